@@ -29,9 +29,14 @@ const NODE_FLAGS = [
 
 /**
  * Makes the allocator of glibc return memory to the system. By default each arena keeps the most it ever had, and so
- * does the heap below the last block in use.
+ * does the heap below the last block in use. The buffers of a block must stay below the thresholds: the system would
+ * otherwise hand out and clear their pages again for every block.
  */
-const NODE_ENVIRONMENT = { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '65536', MALLOC_TRIM_THRESHOLD_: '65536' };
+const NODE_ENVIRONMENT = {
+  MALLOC_ARENA_MAX: '1',
+  MALLOC_MMAP_THRESHOLD_: String(4 * 2 ** 20),
+  MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
+};
 
 const ROOT = path.join(path.dirname(fileURLToPath(import.meta.url)), '..');
 const BUILT = path.join(ROOT, 'program', 'main.js');

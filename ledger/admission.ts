@@ -9,14 +9,14 @@ import { type DedupWindow, isRecorded } from './dedup-window.ts';
 import { hasThresholdKeys } from './modules/members/account.ts';
 import type { Limits, OperationDefinition, Sender } from './modules/operation.ts';
 import { findOperation } from './modules/registry.ts';
-import { countUnexpired, hasOfflineId, includesOfflineId, type OfflineId } from './offline-transactions.ts';
-import { cachedSenderState, type SenderCache } from './sender-cache.ts';
+import { countUnexpired, hasOfflineId, includesOfflineId } from './offline-transactions.ts';
+import { cachedSenderState, type SenderCache, type SenderState } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
-import { decode } from './types/codec.ts';
+import { decodeInPlace } from './types/codec.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { ChainId, Millis, TransactionId } from './types/ids.ts';
 import type { Succession } from './types/succession.ts';
-import { cacheCheck, cachedCheck, type IdentifiedTransaction, type Operation } from './types/transaction.ts';
+import { type IdentifiedTransaction, type Operation, summaryOf, type TransactionSummary } from './types/transaction.ts';
 
 /** What applies to every block: rules from genesis, and what this release can execute. */
 export interface Rules {
@@ -93,27 +93,24 @@ type Form = Result<readonly DecodedOperation[], TransactionRefusal>;
  * TRANSACTION_TOO_LARGE, TOO_MANY_OPERATIONS, then for each operation UNKNOWN_OPERATION, MALFORMED_PAYLOAD.
  */
 export function checkForm(rules: Rules, transaction: IdentifiedTransaction): Form {
-  const { size, body } = transaction;
-  const { operations } = body;
-  if (body.chainId !== rules.chainId) return refusal('WRONG_CHAIN', body.chainId);
+  const { size } = transaction;
+  const summary = summaryOf(transaction);
+  const { chainId, operationCount } = summary;
+  if (chainId !== rules.chainId) return refusal('WRONG_CHAIN', chainId);
   if (size > rules.limits.transactionBytesMax) return refusal('TRANSACTION_TOO_LARGE', size);
-  if (operations.length > rules.limits.operationsMax) return refusal('TOO_MANY_OPERATIONS', operations.length);
-  // The result is cached with the transaction: it is needed at admission, when a block is built and when it is
-  // validated.
-  const cached = cachedCheck(transaction) as Form | null;
-  if (cached !== null) return cached;
-  const form = prepare(operations);
-  cacheCheck(transaction, form);
-  return form;
+  if (operationCount > rules.limits.operationsMax) return refusal('TOO_MANY_OPERATIONS', operationCount);
+  // The result stays with the transaction: it is needed at admission, when a block is built and when it is validated.
+  summary.decoded ??= decodeOperations(summary.operations);
+  return summary.decoded as Form;
 }
 
-function prepare(operations: readonly Operation[]): Form {
+function decodeOperations(operations: readonly Operation[]): Form {
   const decoded = new Array<DecodedOperation>(operations.length);
   for (let i = 0; i < operations.length; i++) {
     const each = operations[i]!;
     const operation = findOperation(each.kind);
     if (operation === null) return refusal('UNKNOWN_OPERATION', each.kind);
-    const payload = decode(operation.schema, each.payload);
+    const payload = decodeInPlace(operation.schema, each.payload);
     if (!payload.ok) {
       const { reason, offset } = payload.error;
       return refusal('MALFORMED_PAYLOAD', `${each.kind}: ${reason}, after ${offset} bytes`);
@@ -127,8 +124,8 @@ function prepare(operations: readonly Operation[]): Form {
  * Returns whether the transaction's `validUntil` lies beyond the deduplication window at `time`. The ids of such
  * transactions are kept in state.
  */
-export const isOffline = (rules: Rules, { body }: IdentifiedTransaction, time: Millis): boolean =>
-  body.validUntil > time + rules.limits.windowMs;
+export const isOffline = (rules: Rules, { validUntil }: TransactionSummary, time: Millis): boolean =>
+  validUntil > time + rules.limits.windowMs;
 
 /**
  * Checks expiry, uniqueness and sender. Refuses, in this order: UNKNOWN_OPERATION (the network does not yet follow the
@@ -140,20 +137,24 @@ export function checkAgainstState(
   context: AdmissionContext,
   transaction: IdentifiedTransaction,
 ): Result<Sender, TransactionRefusal> {
-  const { body, id } = transaction;
+  const { id } = transaction;
+  const summary = summaryOf(transaction);
+  const { sender: address, validUntil, keys } = summary;
   const { time } = context;
-  const early = context.rulesVersion < rules.versionMax ? laterOperation(context, transaction) : null;
+  const early = context.rulesVersion < rules.versionMax ? laterOperation(context, summary) : null;
   if (early !== null) return refusal('UNKNOWN_OPERATION', early);
-  if (body.validUntil < time) return refusal('EXPIRED', body.validUntil);
-  if (body.validUntil > time + rules.limits.offlineWindowMs) return refusal('BEYOND_WINDOW', body.validUntil);
-  if (isDuplicate(rules, context, transaction)) return refusal('DUPLICATE', id);
-  const senderState = cachedSenderState(context.senders, context.state, body.sender);
-  if (senderState === null) return refusal('UNKNOWN_SENDER', body.sender);
-  const { account, sender, offlineIds } = senderState;
-  if (!hasThresholdKeys(account, transaction.signatures)) return refusal('WRONG_KEYS', body.sender);
-  if (!sender.roles.includes('submit')) return refusal('NOT_AUTHORISED', body.sender);
-  if (isOffline(rules, transaction, time) && countUnexpired(offlineIds, time) >= rules.limits.offlineTransactionsMax)
-    return refusal('OFFLINE_FULL', body.sender);
+  if (validUntil < time) return refusal('EXPIRED', validUntil);
+  if (validUntil > time + rules.limits.offlineWindowMs) return refusal('BEYOND_WINDOW', validUntil);
+  const senderState = cachedSenderState(context.senders, context.state, address);
+  if (wasRecordedBy(rules, context, senderState, id)) return refusal('DUPLICATE', id);
+  if (senderState === null) return refusal('UNKNOWN_SENDER', address);
+  const { account, sender, offlineIds, submitKey } = senderState;
+  if (keys.length !== 1 || keys[0] !== submitKey) {
+    if (!hasThresholdKeys(account, keys)) return refusal('WRONG_KEYS', address);
+    if (!sender.roles.includes('submit')) return refusal('NOT_AUTHORISED', address);
+  }
+  if (isOffline(rules, summary, time) && countUnexpired(offlineIds, time) >= rules.limits.offlineTransactionsMax)
+    return refusal('OFFLINE_FULL', address);
   return ok(sender);
 }
 
@@ -161,8 +162,8 @@ export function checkAgainstState(
  * Returns the kind of an operation that a later version of the rules introduces, as older releases refuse it, too. Does
  * not decode the payloads: anyone can send large ones, and most useless transactions are refused by the checks after it.
  */
-const laterOperation = ({ rulesVersion }: AdmissionContext, { body }: IdentifiedTransaction): string | null =>
-  body.operations.find(({ kind }) => (findOperation(kind)?.since ?? 0) > rulesVersion)?.kind ?? null;
+const laterOperation = ({ rulesVersion }: AdmissionContext, { operations }: TransactionSummary): string | null =>
+  operations.find(({ kind }) => (findOperation(kind)?.since ?? 0) > rulesVersion)?.kind ?? null;
 
 /**
  * Returns whether a transaction was recorded: within the deduplication window, or earlier if its id is kept in state.
@@ -174,15 +175,19 @@ export const wasRecorded = (rules: Rules, { state, dedupWindow, time }: Admissio
  * Same as {@link wasRecorded}, for a transaction whose sender is known. Much faster, because it looks up the sender's
  * cached ids instead of reading the state.
  */
-export const isDuplicate = (rules: Rules, context: AdmissionContext, { id, body }: IdentifiedTransaction): boolean =>
-  isRecorded(context.dedupWindow, id, context.time, rules.limits.windowMs) ||
-  includesOfflineId(
-    cachedSenderState(context.senders, context.state, body.sender)?.offlineIds ?? NONE,
-    id,
-    context.time,
-  );
+export function isDuplicate(rules: Rules, context: AdmissionContext, transaction: IdentifiedTransaction): boolean {
+  const senderState = cachedSenderState(context.senders, context.state, summaryOf(transaction).sender);
+  return wasRecordedBy(rules, context, senderState, transaction.id);
+}
 
-const NONE: readonly OfflineId[] = [];
+const wasRecordedBy = (
+  rules: Rules,
+  { dedupWindow, time }: AdmissionContext,
+  sender: SenderState | null,
+  id: TransactionId,
+): boolean =>
+  isRecorded(dedupWindow, id, time, rules.limits.windowMs) ||
+  (sender !== null && includesOfflineId(sender.offlineIds, id, time));
 
 /**
  * Refuses with AFTER_NOT_RECORDED while the transaction that this one names as `after` is not recorded. The check may
@@ -191,9 +196,8 @@ const NONE: readonly OfflineId[] = [];
 export function checkDependency(
   rules: Rules,
   context: AdmissionContext,
-  { body }: IdentifiedTransaction,
+  transaction: IdentifiedTransaction,
 ): Result<null, TransactionRefusal> {
-  return body.after === null || wasRecorded(rules, context, body.after)
-    ? ok(null)
-    : refusal('AFTER_NOT_RECORDED', body.after);
+  const { after } = summaryOf(transaction);
+  return after === null || wasRecorded(rules, context, after) ? ok(null) : refusal('AFTER_NOT_RECORDED', after);
 }

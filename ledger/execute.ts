@@ -30,7 +30,7 @@ import { retainHiddenClass } from './types/hidden-class.ts';
 import type { Height, Millis, TransactionId } from './types/ids.ts';
 import type { Receipt } from './types/receipt.ts';
 import type { Successor } from './types/succession.ts';
-import type { IdentifiedTransaction } from './types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
 
 /**
  * Why a block cannot contain a transaction at this point. A block that does is invalid, permanently and on every node.
@@ -85,7 +85,7 @@ export function* executeBlock(
     const transaction = transactions[i]!;
     const receipt = execution.applyTransaction(transaction);
     if (!receipt.ok) return receipt;
-    operations += transaction.body.operations.length;
+    operations += summaryOf(transaction).operationCount;
     if (operations < OPERATIONS_PER_STEP) continue;
     operations = 0;
     yield;
@@ -128,7 +128,7 @@ export class BlockExecution {
    * the reason and changes nothing.
    */
   applyTransaction(transaction: IdentifiedTransaction): Result<Receipt, InvalidTransaction> {
-    const { id, body, size } = transaction;
+    const { id, size } = transaction;
     const form = checkForm(this.#rules, transaction);
     if (!form.ok) return invalid(id, form.error);
     const sender = checkAgainstState(this.#rules, this.#admission, transaction);
@@ -136,14 +136,14 @@ export class BlockExecution {
     const after = checkDependency(this.#rules, this.#admission, transaction);
     if (!after.ok) return invalid(id, after.error);
     const { limits } = this.#rules;
-    const share = this.#senderCounts.get(body.sender) ?? 0;
-    if (share >= limits.senderTransactionsMax)
-      return invalid(id, { code: 'SENDER_SHARE_EXCEEDED', concerns: body.sender });
+    const { address } = sender.value;
+    const share = this.#senderCounts.get(address) ?? 0;
+    if (share >= limits.senderTransactionsMax) return invalid(id, { code: 'SENDER_SHARE_EXCEEDED', concerns: address });
     if (this.#transactions.length >= limits.blockTransactionsMax || this.#bytes + size > limits.blockBytesMax)
       return invalid(id, { code: 'BLOCK_FULL', concerns: String(this.#transactions.length) });
     this.#ids.add(id);
     this.#bytes += size;
-    this.#senderCounts.set(body.sender, share + 1);
+    this.#senderCounts.set(address, share + 1);
     const receipt = this.#execute(transaction, sender.value, form.value);
     this.#transactions.push(transaction);
     this.#receipts.push(receipt);
@@ -153,10 +153,11 @@ export class BlockExecution {
   #execute(transaction: IdentifiedTransaction, sender: Sender, operations: readonly DecodedOperation[]): Receipt {
     const state = this.#state;
     const { time, rulesVersion } = this.#admission;
-    const { id, body } = transaction;
+    const { id } = transaction;
+    const summary = summaryOf(transaction);
     const checkpoint = state.checkpoint();
-    if (isOffline(this.#rules, transaction, time))
-      storeOfflineId(state, body.sender, { id, validUntil: body.validUntil }, time);
+    if (isOffline(this.#rules, summary, time))
+      storeOfflineId(state, sender.address, { id, validUntil: summary.validUntil }, time);
     const { chainId, limits, quorum } = this.#rules;
     const context = {
       chainId,

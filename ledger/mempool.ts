@@ -24,7 +24,7 @@ import { memberOf } from './sender-cache.ts';
 import type { Address } from './types/address.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { MemberId, Millis, TransactionId } from './types/ids.ts';
-import type { IdentifiedTransaction } from './types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
 
 /** Bounds of the pool. Bytes are measured by {@link weightOf}. */
 export interface MempoolLimits {
@@ -124,8 +124,8 @@ export interface Mempool extends TransactionSource {
 /** Memory of a decoded operation beyond its bytes. The bound on the number of transactions covers the first of each. */
 const OPERATION_BYTES = 300;
 
-const weightOf = ({ size, body }: IdentifiedTransaction): number =>
-  size + OPERATION_BYTES * (body.operations.length - 1);
+const weightOf = (transaction: IdentifiedTransaction): number =>
+  transaction.size + OPERATION_BYTES * (summaryOf(transaction).operationCount - 1);
 
 interface Waiting extends Linked<Waiting> {
   readonly transaction: IdentifiedTransaction;
@@ -300,25 +300,25 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     const waiting = all.get(id);
     if (waiting === undefined) return;
     const { transaction, queue } = waiting;
-    const { body } = transaction;
+    const { sender, after, validUntil } = summaryOf(transaction);
     const weight = weightOf(transaction);
     all.delete(id);
     if (suspects.size > 0) suspects.delete(id);
-    expiries.remove(waiting.expiry!, body.validUntil);
+    expiries.remove(waiting.expiry!, validUntil);
     if (waiting.readyLink !== null) {
       remove(ready, waiting.readyLink);
       remove(queue, waiting);
     } else countHeld(waiting, -1);
-    countOut(queue, body.sender, weight);
+    countOut(queue, sender, weight);
     recount(queue);
-    if (body.after === null) return;
-    const siblings = held.get(body.after);
+    if (after === null) return;
+    const siblings = held.get(after);
     siblings?.delete(id);
-    if (siblings?.size === 0) held.delete(body.after);
+    if (siblings?.size === 0) held.delete(after);
   }
 
   const mustHold = (context: AdmissionContext, transaction: IdentifiedTransaction): boolean =>
-    transaction.body.after !== null && !checkDependency(rules, context, transaction).ok;
+    summaryOf(transaction).after !== null && !checkDependency(rules, context, transaction).ok;
 
   /** Returns which bound one more transaction in a sender's queue would exceed. */
   function capacityRefusalOf(queue: Queue, transaction: IdentifiedTransaction, isHeld: boolean): PoolRefusal | null {
@@ -329,7 +329,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     if (isOver(memberLoad, weight, isHeld, limits.memberTransactionsMax, limits.memberBytesMax))
       return { code: 'MEMBER_FULL', concerns: String(memberLoad.member) };
     if (isOver(queue, weight, isHeld, limits.senderTransactionsMax, limits.senderBytesMax))
-      return { code: 'SENDER_FULL', concerns: transaction.body.sender };
+      return { code: 'SENDER_FULL', concerns: summaryOf(transaction).sender };
     return null;
   }
 
@@ -360,9 +360,9 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     isVerified: boolean,
     isChecked: boolean,
   ): Result<null, PoolRefusal> {
-    const { id, body } = transaction;
-    const after = mustHold(context, transaction) ? body.after : null;
-    const queue = queueOf(context, body.sender);
+    const summary = summaryOf(transaction);
+    const after = mustHold(context, transaction) ? summary.after : null;
+    const queue = queueOf(context, summary.sender);
     const refusal =
       capacityRefusalOf(queue, transaction, after !== null) ??
       (isChecked ? null : admissionRefusal(context, transaction));
@@ -377,9 +377,9 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       previous: null,
       next: null,
     };
-    all.set(id, waiting);
-    countIn(queue, body.sender, weightOf(transaction));
-    waiting.expiry = expiries.add(waiting, body.validUntil);
+    all.set(transaction.id, waiting);
+    countIn(queue, summary.sender, weightOf(transaction));
+    waiting.expiry = expiries.add(waiting, summary.validUntil);
     if (after === null) makeReady(waiting, now);
     else hold(waiting, after);
     return ok(null);
@@ -402,7 +402,11 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     capacityRefusal: (context, transaction) =>
       all.has(transaction.id)
         ? null
-        : capacityRefusalOf(queueOf(context, transaction.body.sender), transaction, mustHold(context, transaction)),
+        : capacityRefusalOf(
+            queueOf(context, summaryOf(transaction).sender),
+            transaction,
+            mustHold(context, transaction),
+          ),
     has: id => all.has(id),
     get senders() {
       return queues.size;

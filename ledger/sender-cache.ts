@@ -8,13 +8,18 @@ import type { Sender } from './modules/operation.ts';
 import { type OfflineId, offlineIdsOf } from './offline-transactions.ts';
 import type { StateReader } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
-import type { MemberId } from './types/ids.ts';
+import type { MemberId, PublicKey } from './types/ids.ts';
 
 export interface SenderState {
   readonly account: Account;
   readonly sender: Sender;
   /** Ids of the account's transactions that are kept in state, including expired ones. */
   readonly offlineIds: readonly OfflineId[];
+  /**
+   * The key of an account that has only one, and may submit; otherwise null. Most accounts are like that, and checking
+   * their transactions then touches this object alone, instead of six that the processor has to fetch from memory.
+   */
+  readonly submitKey: PublicKey | null;
 }
 
 /**
@@ -44,7 +49,10 @@ export const memberOf = (cache: SenderCache, state: StateReader, address: Addres
 
 export function readSenderState(state: StateReader, address: Address): SenderState | null {
   const account = accounts.get(state, address);
-  return account && { account, sender: senderOf(state, address, account), offlineIds: offlineIdsOf(state, address) };
+  if (account === null) return null;
+  const sender = senderOf(state, address, account);
+  const submitKey = account.keys.length === 1 && sender.roles.includes('submit') ? account.keys[0]! : null;
+  return { account, sender, offlineIds: offlineIdsOf(state, address), submitKey };
 }
 
 /**

@@ -1,11 +1,13 @@
 /** Ids and hashes of ledger values: SHA-256 over domain tag, chain id and canonical encoding. */
-import { sha256Each, sha256Hex } from '#crypto';
+import { hexDigests, sha256Each, sha256Hex } from '#crypto';
 import { assert } from '../types/assert.ts';
-import { type Bytes, concatBytes, EMPTY, fromHex, toHex, writeHex } from '../types/bytes.ts';
-import { encode } from '../types/codec.ts';
+import { allocatePooled, type Bytes, concatBytes, EMPTY, fromHex, writeHex } from '../types/bytes.ts';
+import { type DecodeError, decode, encode } from '../types/codec.ts';
 import { tagPrefix } from '../types/domain-tags.ts';
+import { ok, type Result } from '../types/errors.ts';
 import { type Header, header } from '../types/header.ts';
 import { type BlockId, type ChainId, HASH_LENGTH, type Hash, type TransactionId } from '../types/ids.ts';
+import { type Outline, outline, PackedTransaction } from '../types/packed-transaction.ts';
 import {
   type IdentifiedTransaction,
   type Transaction,
@@ -35,30 +37,60 @@ export function identify(transaction: Transaction): IdentifiedTransaction {
   return withIdentity(encoded, id, sha256Hex(bytes.subarray(bodyLength)));
 }
 
-/** Hashing fewer transactions together takes longer than one by one. */
-const TOGETHER_MIN = 16;
-
 /** Same as {@link identify} for many transactions, in two thirds of the time. */
 export function identifyAll(transactions: readonly Transaction[]): IdentifiedTransaction[] {
-  if (transactions.length < TOGETHER_MIN) return transactions.map(identify);
   const all = transactions.map(withEncoding);
-  const { chainId } = all[0]!.body;
-  if (all.some(({ body }) => body.chainId !== chainId)) return all.map(identify);
-  const whole = new Uint8Array(all.reduce((sum, { bytes }) => sum + bytes.length, 0));
-  const [bodies, signatures] = [new Int32Array(2 * all.length), new Int32Array(2 * all.length)];
-  for (let i = 0, at = 0; i < all.length; i++) {
-    const { bytes, bodyLength } = all[i]!;
-    whole.set(bytes, at);
+  const hashes = hashAll(
+    all.map(({ bytes }) => bytes),
+    all.map(({ body, bodyLength }) => ({ chainId: body.chainId, bodyLength })),
+  );
+  return all.map((each, i) => withIdentity(each, hashes.ids[i]!, hashes.signatures[i]!));
+}
+
+/**
+ * Decodes and identifies transactions that are going to wait for a block: see {@link PackedTransaction}. Returns a
+ * result for each encoding, in order. The encodings are copied.
+ */
+export function packTransactions(encodings: readonly Bytes[]): Result<IdentifiedTransaction, DecodeError>[] {
+  const outcomes = encodings.map(each => decode(outline, each));
+  const outlines: Outline[] = [];
+  for (const each of outcomes) if (each.ok) outlines.push(each.value);
+  const { ids, signatures } = hashAll(
+    encodings.filter((_, i) => outcomes[i]!.ok),
+    outlines,
+  );
+  const packed: Result<IdentifiedTransaction, DecodeError>[] = [];
+  for (let i = 0, at = 0; i < outcomes.length; i++) {
+    const each = outcomes[i]!;
+    packed.push(each.ok ? ok(new PackedTransaction(encodings[i]!, each.value, ids[at]!, signatures[at++]!)) : each);
+  }
+  return packed;
+}
+
+/** Returns the ids of encoded transactions, and the hashes of their signatures. */
+function hashAll(
+  encodings: readonly Bytes[],
+  parts: readonly Pick<Outline, 'chainId' | 'bodyLength'>[],
+): { readonly ids: readonly TransactionId[]; readonly signatures: readonly Hash[] } {
+  if (encodings.length === 0) return { ids: [], signatures: [] };
+  const whole = allocatePooled(encodings.reduce((sum, { length }) => sum + length, 0));
+  const [bodies, signatures] = [new Array<number>(2 * parts.length), new Array<number>(2 * parts.length)];
+  for (let i = 0, at = 0; i < parts.length; i++) {
+    whole.set(encodings[i]!, at);
     bodies[2 * i] = at;
-    bodies[2 * i + 1] = at + bodyLength;
-    signatures[2 * i] = at + bodyLength;
-    at += bytes.length;
+    bodies[2 * i + 1] = signatures[2 * i] = at + parts[i]!.bodyLength;
+    at += encodings[i]!.length;
     signatures[2 * i + 1] = at;
   }
-  const ids = sha256Each(tagPrefix('quorate/transaction/1', chainId), whole, bodies);
-  const hashes = sha256Each(EMPTY, whole, signatures);
-  const digest = (digests: Bytes, i: number) => toHex(digests, HASH_LENGTH * i, HASH_LENGTH);
-  return all.map((each, i) => withIdentity(each, digest(ids, i) as TransactionId, digest(hashes, i) as Hash));
+  const { chainId } = parts[0]!;
+  const ids = hexDigests(sha256Each(tagPrefix('quorate/transaction/1', chainId), whole, bodies));
+  for (let i = 1; i < parts.length; i++) {
+    const other = parts[i]!.chainId;
+    if (other === chainId) continue;
+    const body = whole.subarray(bodies[2 * i], bodies[2 * i + 1]);
+    ids[i] = sha256Hex(tagPrefix('quorate/transaction/1', other), body);
+  }
+  return { ids, signatures: hexDigests(sha256Each(EMPTY, whole, signatures)) };
 }
 
 /** Returns the bytes that each key of the sender signs: tag, chain id and the 32 bytes of the transaction's id. */

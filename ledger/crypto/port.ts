@@ -49,6 +49,8 @@ export interface Crypto {
    * trees: hashing many short messages this way takes a fraction of the time.
    */
   sha256Each(prefix: Bytes, bytes: Bytes, spans: Spans): Bytes;
+  /** Splits concatenated digests, such as those of {@link sha256Each}, and returns each in hex. */
+  hexDigests(digests: Bytes): Hash[];
   /** SHA-256 of the UTF-8 encoding of a text, as a binary string. */
   sha256Text(text: string): string;
   /** Returns whether `signature` (64 bytes) is valid; false for malformed input. Never throws. */

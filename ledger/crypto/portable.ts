@@ -8,7 +8,7 @@ import { p256 } from '@noble/curves/nist.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { sha256 as nobleSha256, sha512 } from '@noble/hashes/sha2.js';
 import { type Bytes, concatBytes, equalBytes, fromHex, toHex, utf8 } from '../types/bytes.ts';
-import { type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
+import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import type { SecretKey, SignatureClaim, Spans } from './port.ts';
 
@@ -39,6 +39,9 @@ export function sha256Each(prefix: Bytes, bytes: Bytes, spans: Spans): Bytes {
   for (let i = 0; i < spans.length; i += 2) digests.push(sha256(prefix, bytes.subarray(spans[i], spans[i + 1])));
   return concatBytes(...digests);
 }
+
+export const hexDigests = (digests: Bytes): Hash[] =>
+  Array.from({ length: digests.length / HASH_LENGTH }, (_, i) => toHex(digests, HASH_LENGTH * i, HASH_LENGTH) as Hash);
 
 export function sha256Text(text: string): string {
   return sha256Binary(utf8(text));

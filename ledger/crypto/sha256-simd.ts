@@ -6,7 +6,7 @@
  */
 import type { Bytes } from '../types/bytes.ts';
 import type { Spans } from './port.ts';
-import { type Code, compile, get, integer, joined, load, pick, set, store, vector, xor } from './wasm.ts';
+import { type Code, compile, copyMemory, get, integer, joined, load, pick, set, store, vector, xor } from './wasm.ts';
 
 const LANES = 4;
 const WORD_BYTES = 4;
@@ -41,7 +41,9 @@ const PAGE_BYTES = 64 * 1024;
 /** One word of each message. */
 const VECTOR_BYTES = WORD_BYTES * LANES;
 const STATE_AT = 0;
-const CONSTANTS_AT = STATE_AT + STATE_WORDS * VECTOR_BYTES;
+const STATE_BYTES = STATE_WORDS * VECTOR_BYTES;
+const INITIAL_AT = STATE_AT + STATE_BYTES;
+const CONSTANTS_AT = INITIAL_AT + STATE_BYTES;
 const MESSAGES_AT = CONSTANTS_AT + ROUNDS * VECTOR_BYTES;
 /**
  * Room for one message with prefix and padding. Longer messages are hashed one by one, because OpenSSL is as fast for
@@ -123,19 +125,24 @@ interface Compressor {
   readonly state: Uint32Array;
   /** Processes one block of each message, at this offset in the messages. */
   compress(at: number): void;
+  /** Copies within `heap`, in a fraction of the time of its `copyWithin`. */
+  copy(to: number, from: number, count: number): void;
 }
 
 const inEachLane = (words: readonly number[]): number[] => words.flatMap(word => new Array<number>(LANES).fill(word));
-const initial = new Uint32Array(inEachLane(INITIAL));
 
 function createCompressor(): Compressor {
   const { memory, run } = compile(
-    [{ name: 'compress', parameters: 1, vectors: VECTORS, code: compression() }],
+    [
+      { name: 'compress', parameters: 1, vectors: VECTORS, code: compression() },
+      { name: 'copy', parameters: 3, vectors: 0, code: copyMemory(get(0), get(1), get(2)) },
+    ],
     SOURCE_AT + SOURCE_BYTES,
   );
+  new Uint32Array(memory, INITIAL_AT).set(inEachLane(INITIAL));
   new Uint32Array(memory, CONSTANTS_AT).set(inEachLane(CONSTANTS));
   const state = new Uint32Array(memory, STATE_AT, LANES * STATE_WORDS);
-  return { heap: new Uint8Array(memory), state, compress: run.compress };
+  return { heap: new Uint8Array(memory), state, compress: run.compress, copy: run.copy };
 }
 
 /** Created when the first tree is hashed. Most commands never need it. */
@@ -168,7 +175,7 @@ class Lanes {
 
   /** Puts a message into a lane. Returns false if it is too long. */
   setMessage(lane: number, from: number, to: number): boolean {
-    const { heap } = this.#compressor;
+    const { heap, copy } = this.#compressor;
     const length = this.#prefix.length + to - from;
     if (length + PADDING_BYTES_MIN > MESSAGE_BYTES_MAX) return false;
     if (from < this.#start || to > this.#end) {
@@ -178,7 +185,7 @@ class Lanes {
     }
     if (this.#lengths[lane] !== length) this.#frame(lane, length);
     const at = MESSAGES_AT + lane * MESSAGE_BYTES_MAX + this.#prefix.length;
-    heap.copyWithin(at, SOURCE_AT + from - this.#start, SOURCE_AT + to - this.#start);
+    copy(at, SOURCE_AT + from - this.#start, to - from);
     const blocks = blocksOf(length);
     this.#blocks[lane] = blocks;
     if (blocks > this.#blocksMax) this.#blocksMax = blocks;
@@ -200,8 +207,8 @@ class Lanes {
 
   /** Hashes the messages in all lanes, and writes the digest of lane i to position `first + i`. */
   hashInto(digests: DataView, first: number): void {
-    const { state, compress } = this.#compressor;
-    state.set(initial);
+    const { state, compress, copy } = this.#compressor;
+    copy(STATE_AT, INITIAL_AT, STATE_BYTES);
     for (let block = 1; block <= this.#blocksMax; block++) {
       compress(BLOCK_BYTES * (block - 1));
       for (let lane = 0; lane < LANES; lane++) {

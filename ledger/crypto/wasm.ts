@@ -58,6 +58,8 @@ export const loadLowerHalf = (at: number, base: Code): Code => [base, vector('v1
 /** Loads the 4 bytes at this address into each quarter of the vector. */
 export const loadQuarters = (at: number, base: Code): Code => [base, vector('v128.load32_splat'), 0, leb(at)];
 
+export const copyMemory = (to: Code, from: Code, count: Code): Code => [to, from, count, 0xfc, 10, 0, 0];
+
 /**
  * Builds a vector from parts of two vectors. `bytes` lists the bytes of a part in the order in which they are taken;
  * the parts of both vectors are numbered together.

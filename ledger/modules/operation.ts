@@ -8,6 +8,7 @@ import type { Address } from '../types/address.ts';
 import type { Bytes } from '../types/bytes.ts';
 import { type Codec, decodeTrusted, encode } from '../types/codec.ts';
 import type { ChainId, Height, MemberId, Millis, TransactionId } from '../types/ids.ts';
+import { canonicalText } from '../types/interned.ts';
 import type { Successor } from '../types/succession.ts';
 import type { EventKind } from './event-kinds.ts';
 
@@ -174,6 +175,8 @@ export function changeCount<K>(counts: Entry<number, [K]>, state: ModuleState, k
 
 const PATHS_MAX = 10_000;
 
+const canonical = (key: unknown): unknown => (typeof key === 'string' ? canonicalText(key) : key);
+
 /**
  * Caches paths by the one or two keys that they are made of. Executing a transaction uses a path several times, and
  * creating and hashing its text takes longer than the rest of a look-up.
@@ -196,9 +199,9 @@ function cachedPaths<K extends readonly unknown[]>(makePath: (...key: K) => stri
   function pathOfOne(key: unknown): string {
     let path = byOne.get(key);
     if (path === undefined) {
-      path = make(key);
+      path = canonicalText(make(key));
       countPath();
-      byOne.set(key, path);
+      byOne.set(canonical(key), path);
     }
     return path;
   }
@@ -206,11 +209,11 @@ function cachedPaths<K extends readonly unknown[]>(makePath: (...key: K) => stri
   function pathOfTwo(first: unknown, second: unknown): string {
     let path = byTwo.get(first)?.get(second);
     if (path === undefined) {
-      path = make(first, second);
+      path = canonicalText(make(first, second));
       countPath();
       const paths = byTwo.get(first);
-      if (paths === undefined) byTwo.set(first, new Map([[second, path]]));
-      else paths.set(second, path);
+      if (paths === undefined) byTwo.set(canonical(first), new Map([[canonical(second), path]]));
+      else paths.set(canonical(second), path);
     }
     return path;
   }

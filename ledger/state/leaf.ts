@@ -58,12 +58,13 @@ const valuesEnd = (leaf: Leaf): number => leaf.length - 1;
 /** Returns the value of the entry with this path, or null if there is none. */
 export function findInLeaf(leaf: Leaf, path: Digest): Bytes | null {
   const size = leafSize(leaf);
+  let index = 0;
+  while (index < size && comparePaths(leaf, entryStart(index), path, 0) !== 0) index++;
+  if (index === size) return null;
+  // The values are only walked now, because each long one is in another line of the processor's cache.
   let valueAt = valuesStart(size);
-  for (let i = 0; i < size; i++) {
-    if (comparePaths(leaf, entryStart(i), path, 0) === 0) return unpackValue(leaf, valueAt);
-    valueAt = packedEnd(leaf, valueAt);
-  }
-  return null;
+  for (let i = 0; i < index; i++) valueAt = packedEnd(leaf, valueAt);
+  return unpackValue(leaf, valueAt);
 }
 
 /** Returns the leaf's content after the changes from index `from` to `to`, which are in ascending order of path. */

@@ -43,23 +43,19 @@ export interface Tree {
   get(key: string): Bytes | null;
 }
 
-/** Paths of recently used keys. Within a block, a key is read, written and put into the tree. */
-let recentPaths = new Map<string, Digest>();
 /**
- * The previous generation of {@link recentPaths}. Keys that are used repeatedly are moved to the new generation, others
- * are dropped.
+ * Paths of the keys that were read since the last update, because a block reads most keys before it writes them. Finding
+ * a path in a table that outlives blocks takes longer than hashing the key: the processor no longer has it in its cache.
  */
-let olderPaths = new Map<string, Digest>();
+const recentPaths = new Map<string, Digest>();
+/** Queries read any number of keys between two blocks. */
 const RECENT_MAX = 10_000;
 
 function recentPath(key: string): Digest {
   let path = recentPaths.get(key);
   if (path === undefined) {
-    path = olderPaths.get(key) ?? pathOf(key);
-    if (recentPaths.size >= RECENT_MAX) {
-      olderPaths = recentPaths;
-      recentPaths = new Map();
-    }
+    path = pathOf(key);
+    if (recentPaths.size >= RECENT_MAX) recentPaths.clear();
     recentPaths.set(key, path);
   }
   return path;
@@ -86,9 +82,10 @@ export function update(tree: Tree, writes: ReadonlyMap<string, Bytes | null>): T
   if (writes.size === 0) return tree;
   const changes: Change[] = [];
   for (const [key, value] of writes) {
-    const path = recentPaths.get(key) ?? olderPaths.get(key) ?? pathOf(key);
+    const path = recentPaths.get(key) ?? pathOf(key);
     changes.push(value === null ? path : entryOf(path, value));
   }
+  recentPaths.clear();
   sortByPath(changes);
   return treeOf(apply(tree.node, changes, 0, changes.length, 0));
 }

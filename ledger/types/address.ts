@@ -6,7 +6,7 @@
 import { assert } from './assert.ts';
 import type { Bytes } from './bytes.ts';
 import type { Codec } from './codec.ts';
-import { createInterner } from './interned.ts';
+import { canonicalText, createInterner } from './interned.ts';
 import { failDecode } from './reader.ts';
 
 declare const brand: unique symbol;
@@ -118,12 +118,12 @@ const RECENT_MAX = 20_000;
 
 function cacheBytes(text: string, bytes: Bytes): void {
   if (recentBytes.size >= RECENT_MAX) recentBytes.clear();
-  recentBytes.set(text, bytes);
+  recentBytes.set(canonicalText(text), bytes);
 }
 
 const recentTexts = createInterner(16_384, ADDRESS_BYTES, encoded => {
   if (encoded[0] !== ADDRESS_VERSION || encoded[1] !== ACCOUNT_KIND) return failDecode('unknown kind of address');
-  const text = encodeText(encoded);
+  const text = canonicalText(encodeText(encoded));
   // A copy, because `encoded` may be part of a received frame.
   cacheBytes(text, encoded.slice());
   return text;

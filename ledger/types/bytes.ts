@@ -37,21 +37,33 @@ const LONG_LIVED_BYTES_MAX = 512;
 let longLivedSlab = new Uint8Array(LONG_LIVED_SLAB_BYTES);
 let longLivedUsed = 0;
 
+/** Where a copy is: in `memory`, from `start` on. */
+export interface Placed {
+  readonly memory: Bytes;
+  readonly start: number;
+}
+
 /**
  * Copies bytes that may be kept for long, such as those of a waiting transaction. Allocating memory for each of
  * thousands of copies a second would take longer than decoding them, and garbage collection as long again. A copy keeps
  * at most one slab of 2 KiB in memory, or only itself if it is longer than {@link LONG_LIVED_BYTES_MAX}.
  */
-export function longLivedCopy(bytes: Bytes): Bytes {
-  if (bytes.length > LONG_LIVED_BYTES_MAX) return bytes.slice();
+export function placeLongLived(bytes: Bytes): Placed {
+  if (bytes.length > LONG_LIVED_BYTES_MAX) return { memory: new Uint8Array(bytes), start: 0 };
   if (longLivedUsed + bytes.length > LONG_LIVED_SLAB_BYTES) {
     longLivedSlab = new Uint8Array(LONG_LIVED_SLAB_BYTES);
     longLivedUsed = 0;
   }
-  const at = longLivedUsed;
+  const start = longLivedUsed;
   longLivedUsed += bytes.length;
-  longLivedSlab.set(bytes, at);
-  return longLivedSlab.subarray(at, longLivedUsed);
+  longLivedSlab.set(bytes, start);
+  return { memory: longLivedSlab, start };
+}
+
+/** Same as {@link placeLongLived}, but returns a view of the copy. */
+export function longLivedCopy(bytes: Bytes): Bytes {
+  const { memory, start } = placeLongLived(bytes);
+  return memory.subarray(start, start + bytes.length);
 }
 
 /** Copies the bytes from `start` to `end` into memory from {@link allocatePooled}. */
@@ -89,35 +101,32 @@ export function toHex(bytes: Bytes, at = 0, count: number = bytes.length - at): 
   return String.fromCharCode.apply(null, codes);
 }
 
-/** Returns whether `text` is the lower-case hex encoding of the bytes from `at` on, as far as the text goes. */
-export function isHexOf(text: string, bytes: Bytes, at: number): boolean {
-  if (text.length % 2 !== 0 || at + text.length / 2 > bytes.length) return false;
-  for (let i = 0; i < text.length; i += 2) {
-    const byte = bytes[at + (i >> 1)]!;
-    if (text.charCodeAt(i) !== DIGITS[byte >> 4] || text.charCodeAt(i + 1) !== DIGITS[byte & 15]) return false;
-  }
-  return true;
-}
-
 const NOT_HEX = 16;
 /** The value of each lower-case hex digit, by character code. */
 const NIBBLES = new Uint8Array(256).fill(NOT_HEX);
 for (let value = 0; value < 16; value++) NIBBLES[value.toString(16).charCodeAt(0)] = value;
 
-const nibble = (code: number): number => (code < 256 ? NIBBLES[code]! : NOT_HEX);
+const encoder = new TextEncoder();
+/** Room for the digits of a short value, and for one more character of any kind. */
+const digits = new Uint8Array(2 * SHORT_BYTES_MAX + 4);
 
 /**
  * Decodes lower-case hex `text` into `bytes` from `at` on. Returns false for any other text; then what was written is
  * undefined.
  */
 export function writeHex(text: string, bytes: Bytes, at: number): boolean {
-  if (text.length % 2 !== 0) return false;
+  const count = text.length >> 1;
+  if (2 * count !== text.length) return false;
+  // Copying all characters at once takes less time than reading them one by one. Any that is not ASCII becomes a byte
+  // that is no digit.
+  const codes = count <= SHORT_BYTES_MAX ? digits : new Uint8Array(text.length + 4);
+  encoder.encodeInto(text, codes);
   let invalid = 0;
-  for (let i = 0; i < text.length; i += 2) {
-    const high = nibble(text.charCodeAt(i));
-    const low = nibble(text.charCodeAt(i + 1));
+  for (let i = 0; i < count; i++) {
+    const high = NIBBLES[codes[2 * i]!]!;
+    const low = NIBBLES[codes[2 * i + 1]!]!;
     invalid |= high | low;
-    bytes[at + (i >> 1)] = (high << 4) | low;
+    bytes[at + i] = (high << 4) | low;
   }
   return invalid < NOT_HEX;
 }
@@ -159,23 +168,26 @@ export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function utf8(text: string): Bytes {
   return encoder.encode(text);
 }
 
-/**
- * ASCII text up to this length is decoded without TextDecoder. The names of chains and operations are short and decoded
- * all the time.
- */
-const ASCII_LENGTH_MAX = 64;
+const textCodes = Array.from({ length: SHORT_BYTES_MAX + 1 }, (_, count) => new Array<number>(count).fill(0));
 
 /** Decodes UTF-8. Returns null if `bytes` are invalid. A byte order mark is kept as a character. */
 export function fromUtf8(bytes: Bytes): string | null {
-  if (bytes.length <= ASCII_LENGTH_MAX && bytes.every(byte => byte < 0x80))
-    return String.fromCharCode.apply(null, bytes as unknown as number[]);
+  // Short ASCII text, such as keys and names, is decoded all the time, and takes longer with the TextDecoder.
+  if (bytes.length <= SHORT_BYTES_MAX) {
+    const codes = textCodes[bytes.length]!;
+    let bits = 0;
+    for (let i = 0; i < bytes.length; i++) {
+      codes[i] = bytes[i]!;
+      bits |= bytes[i]!;
+    }
+    if (bits < 0x80) return String.fromCharCode.apply(null, codes);
+  }
   try {
     return decoder.decode(bytes);
   } catch {

@@ -23,6 +23,8 @@ export interface Codec<T> {
   read(reader: Reader): T;
 }
 
+export type Decoder<T> = Pick<Codec<T>, 'read'>;
+
 /** The type that a codec encodes. */
 export type TypeOf<C> = C extends Codec<infer T> ? T : never;
 
@@ -69,18 +71,38 @@ function writeWithSpans<T>(writer: Writer, item: Codec<T>, items: readonly T[], 
 }
 
 /** Decodes all of `bytes`. Never throws, whatever the input. */
-export function decode<T>(codec: Codec<T>, bytes: Bytes): Result<T, DecodeError> {
+export const decode = <T>(codec: Decoder<T>, bytes: Bytes): Result<T, DecodeError> =>
+  decodeFrame(codec, bytes, 0, bytes.length, false);
+
+/**
+ * Same as {@link decode} for the bytes from `start` to `end`, without copying: the byte strings of the value are views
+ * of `bytes`. So `bytes` must never change, and stay in memory as long as the value.
+ */
+export const decodeInPlace = <T>(
+  codec: Decoder<T>,
+  bytes: Bytes,
+  start = 0,
+  end: number = bytes.length,
+): Result<T, DecodeError> => decodeFrame(codec, bytes, start, end, true);
+
+function decodeFrame<T>(
+  codec: Decoder<T>,
+  bytes: Bytes,
+  start: number,
+  end: number,
+  isOwned: boolean,
+): Result<T, DecodeError> {
   readers[decodeDepth] ??= new Reader();
   const reader = readers[decodeDepth]!;
   decodeDepth++;
-  reader.begin(bytes);
+  reader.begin(bytes, start, end, isOwned);
   try {
     const value = codec.read(reader);
     if (reader.remaining > 0) reader.fail('bytes left over');
     return ok(value);
   } catch (error) {
     if (!(error instanceof DecodeFailure)) throw error;
-    return err({ code: 'DECODE_FAILED', reason: error.message, offset: reader.offset });
+    return err({ code: 'DECODE_FAILED', reason: error.message, offset: reader.offset - start });
   } finally {
     reader.end();
     decodeDepth--;

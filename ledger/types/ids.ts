@@ -1,7 +1,7 @@
 import { assert } from './assert.ts';
 import { toHex } from './bytes.ts';
 import { type Codec, hex, text, uint } from './codec.ts';
-import { createInterner } from './interned.ts';
+import { canonicalText, createInterner } from './interned.ts';
 import { failDecode } from './reader.ts';
 
 declare const brand: unique symbol;
@@ -60,7 +60,7 @@ const keyTexts = createInterner(8_192, 34, encoded => {
   const key = toHex(encoded);
   // Decoding must be as strict as encoding. Otherwise hashing a value that contains an accepted but invalid key would
   // throw.
-  return isPublicKey(key) ? key : failDecode('not a compressed point');
+  return isPublicKey(key) ? canonicalText(key) : failDecode('not a compressed point');
 });
 
 /**

@@ -5,6 +5,17 @@
 import { assert } from './assert.ts';
 import type { Bytes } from './bytes.ts';
 
+/**
+ * Returns an equal text that is faster to use, for texts that are kept and compared again and again. V8 keeps a
+ * concatenated text as a tree of its parts, and compares such texts character by character. Of a property name it has
+ * only one flat copy, which it compares by address.
+ */
+export function canonicalText<T extends string>(text: T): T {
+  const names: Record<string, null> = Object.create(null);
+  names[text] = null;
+  return Object.keys(names)[0] as T;
+}
+
 /** Returns the text of the `length` bytes from `at` on. */
 export type Interner<T extends string> = (bytes: Bytes, at: number, length: number) => T;
 

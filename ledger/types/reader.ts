@@ -19,15 +19,18 @@ export class Reader {
   private foreign = false;
   /** Whether `bytes` may be kept, so that decoded byte strings can be views of them. */
   private owned = false;
+  /** Where the frame ends in `bytes`. */
+  private limit = 0;
   offset = 0;
 
-  /** Starts reading a frame. */
-  begin(bytes: Bytes): void {
-    this.foreign = Object.getPrototypeOf(bytes) !== Uint8Array.prototype;
+  /** Starts reading the frame from `start` to `end`. `isOwned`: decoded byte strings may be views of `bytes`. */
+  begin(bytes: Bytes, start: number, end: number, isOwned: boolean): void {
+    this.foreign = bytes.constructor !== Uint8Array;
     // The slice() of a subclass such as Node's Buffer does not copy, so decoded values would change with the frame.
     this.bytes = this.foreign ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : bytes;
-    this.owned = false;
-    this.offset = 0;
+    this.owned = isOwned;
+    this.offset = start;
+    this.limit = end;
   }
 
   /** Releases the frame. */
@@ -36,7 +39,7 @@ export class Reader {
   }
 
   get remaining(): number {
-    return this.bytes.length - this.offset;
+    return this.limit - this.offset;
   }
 
   fail(reason: string): never {
@@ -87,7 +90,7 @@ export class Reader {
   }
 
   /** Skips `count` bytes and returns the offset at which they start. */
-  private skip(count: number): number {
+  skip(count: number): number {
     if (count > this.remaining) this.fail('unexpected end');
     const at = this.offset;
     this.offset += count;
@@ -117,7 +120,7 @@ export class Reader {
 
   /** Returns the bytes read since `offset`: a copy, or a view if the frame is owned. */
   bytesSince(offset: number): Bytes {
-    if (this.owned && offset === 0 && this.remaining === 0) return this.bytes;
+    if (this.owned && offset === 0 && this.offset === this.bytes.length) return this.bytes;
     const view = this.bytes.subarray(offset, this.offset);
     return this.owned ? view : view.slice();
   }

@@ -73,7 +73,7 @@ export interface IdentifiedTransaction extends Transaction {
 // each in a second. An object literal takes a fraction of the time, and half the memory, of an object that is built
 // field by field.
 
-const operationFields = {
+export const operationFields = {
   kind: text(48, value => OPERATION_KIND.test(value)),
   payload: bytes(TRANSACTION_BYTES_MAX),
 };
@@ -83,17 +83,21 @@ export const operation: Codec<Operation> = {
   read: reader => ({ kind: operationFields.kind.read(reader), payload: operationFields.payload.read(reader) }),
 };
 
-const bodyFields = {
+/** The list of the operations of a transaction, each encoded by `item`. */
+export const operationList = <T>(item: Codec<T>): Codec<readonly T[]> =>
+  mapped(
+    list(item, OPERATIONS_MAX),
+    (operations, reader) => (operations.length > 0 ? operations : reader.fail('no operations')),
+    operations => operations,
+  );
+
+export const bodyFields = {
   chainId,
   sender: address,
   validUntil: millis,
   salt: fixed(SALT_BYTES),
   after: option(hash),
-  operations: mapped(
-    list(operation, OPERATIONS_MAX),
-    (operations, reader) => (operations.length > 0 ? operations : reader.fail('no operations')),
-    operations => operations,
-  ),
+  operations: operationList(operation),
 };
 
 export const transactionBody: Codec<TransactionBody> = {
@@ -119,32 +123,57 @@ export const signatures: Codec<readonly KeySignature[]> = ascending(keySignature
   compareText(a.key, b.key),
 );
 
+/** What admission, the mempool and the indexes need of every transaction. */
+export interface TransactionSummary extends Omit<TransactionBody, 'salt'> {
+  /** The length of `operations`, which may have to be decoded first. */
+  readonly operationCount: number;
+  /** The keys of the signatures, in their order. */
+  readonly keys: readonly PublicKey[];
+  /** Room for the decoded payloads, which `checkForm` owns. A WeakMap would cost more than decoding them again. */
+  decoded: unknown;
+}
+
+const summarise = ({ body, signatures }: Transaction): TransactionSummary => ({
+  chainId: body.chainId,
+  sender: body.sender,
+  validUntil: body.validUntil,
+  after: body.after,
+  operations: body.operations,
+  operationCount: body.operations.length,
+  keys: signatures.map(({ key }) => key),
+  decoded: null,
+});
+
 /**
  * A transaction that keeps its canonical encoding, because a node hashes, logs, stores and sends each transaction
- * several times. The encoding is in a private field, so that a modified copy never has the encoding of the original.
- * This is a class instead of a WeakMap because the garbage collector has to scan a WeakMap again and again.
+ * several times. The members are accessors, so comparisons and JSON do not include them, and a modified copy never has
+ * the encoding of the original. This is a class instead of a WeakMap because the garbage collector has to scan a WeakMap
+ * again and again.
  */
-class EncodedTransaction implements Transaction {
+export abstract class EncodedTransaction implements Transaction {
+  abstract readonly body: TransactionBody;
+  abstract readonly signatures: readonly KeySignature[];
+  abstract get bytes(): Bytes;
+  /** How many of the bytes are the body. */
+  abstract readonly bodyLength: number;
+  abstract get summary(): TransactionSummary;
+}
+
+/** Has both the encoding and the decoded values. `PackedTransaction` has only the former. */
+class DecodedTransaction extends EncodedTransaction {
   declare readonly body: TransactionBody;
   declare readonly signatures: readonly KeySignature[];
   readonly #bytes: Bytes;
   readonly #bodyLength: number;
+  #summary: TransactionSummary | null = null;
 
   constructor({ body, signatures }: Transaction, bytes: Bytes, bodyLength: number) {
+    super();
     this.body = body;
     this.signatures = signatures;
     this.#bytes = bytes;
     this.#bodyLength = bodyLength;
   }
-
-  /** Returns the transaction with its encoding; the same object if it has one already. */
-  static of(value: Transaction): EncodedTransaction {
-    if (#bytes in value) return value;
-    const body = encode(transactionBody, value.body);
-    return new EncodedTransaction(value, concatBytes(body, encode(signatures, value.signatures)), body.length);
-  }
-
-  // These are accessors of the class, so copies, comparisons and JSON of the object do not include them.
 
   get bytes(): Bytes {
     return this.#bytes;
@@ -153,16 +182,20 @@ class EncodedTransaction implements Transaction {
   get bodyLength(): number {
     return this.#bodyLength;
   }
+
+  get summary(): TransactionSummary {
+    this.#summary ??= summarise(this);
+    return this.#summary;
+  }
 }
 
-const placeholder = new EncodedTransaction({} as never, EMPTY, 0);
+const placeholder = new DecodedTransaction({} as never, EMPTY, 0);
 retainHiddenClass(placeholder);
 
-class EncodedIdentifiedTransaction extends EncodedTransaction implements IdentifiedTransaction {
+class DecodedIdentifiedTransaction extends DecodedTransaction implements IdentifiedTransaction {
   declare readonly id: TransactionId;
   declare readonly signaturesHash: Hash;
   declare readonly size: number;
-  #checkResult: unknown = null;
 
   constructor(value: EncodedTransaction, id: TransactionId, signaturesHash: Hash) {
     super(value, value.bytes, value.bodyLength);
@@ -170,37 +203,22 @@ class EncodedIdentifiedTransaction extends EncodedTransaction implements Identif
     this.signaturesHash = signaturesHash;
     this.size = value.bytes.length;
   }
-
-  static checkResultOf(value: IdentifiedTransaction): unknown {
-    return #checkResult in value ? value.#checkResult : null;
-  }
-
-  static setCheckResult(value: IdentifiedTransaction, result: unknown): void {
-    if (#checkResult in value) value.#checkResult = result;
-  }
 }
 
-retainHiddenClass(new EncodedIdentifiedTransaction(placeholder, '' as never, '' as never));
+retainHiddenClass(new DecodedIdentifiedTransaction(placeholder, '' as never, '' as never));
 
-/**
- * Returns the cached result of a check of this transaction, or null. Copies of a transaction do not have the result,
- * and it is released together with the transaction. A WeakMap of results would cost the garbage collector more than
- * repeating the checks.
- */
-export const cachedCheck = (value: IdentifiedTransaction): unknown => EncodedIdentifiedTransaction.checkResultOf(value);
+/** Code that runs for every transaction reads this instead of `body` and `signatures`, which may have to be decoded. */
+export const summaryOf = (value: Transaction): TransactionSummary =>
+  value instanceof EncodedTransaction ? value.summary : summarise(value);
 
-/**
- * Caches the result of a check. It must depend on the transaction alone. There is room for one result, so only one kind
- * of check can use this.
- */
-export const cacheCheck = (value: IdentifiedTransaction, result: unknown): void =>
-  EncodedIdentifiedTransaction.setCheckResult(value, result);
+/** Returns the transaction with its encoding; the same object if it has one already. */
+export function withEncoding(value: Transaction): EncodedTransaction {
+  if (value instanceof EncodedTransaction) return value;
+  const body = encode(transactionBody, value.body);
+  return new DecodedTransaction(value, concatBytes(body, encode(signatures, value.signatures)), body.length);
+}
 
-export type { EncodedTransaction };
-
-export const withEncoding = (value: Transaction): EncodedTransaction => EncodedTransaction.of(value);
-
-export const encodeTransaction = (value: Transaction): Bytes => EncodedTransaction.of(value).bytes;
+export const encodeTransaction = (value: Transaction): Bytes => withEncoding(value).bytes;
 
 /** Returns the transaction with its hashes, which the caller must have computed from its encoding. */
 export function withIdentity(
@@ -208,7 +226,7 @@ export function withIdentity(
   id: TransactionId,
   signaturesHash: Hash,
 ): IdentifiedTransaction {
-  return new EncodedIdentifiedTransaction(value, id, signaturesHash);
+  return new DecodedIdentifiedTransaction(value, id, signaturesHash);
 }
 
 /** The leaf of a transaction under the transactions root: id ‖ hash of the encoded signatures. */
@@ -232,6 +250,6 @@ export const transaction: Codec<Transaction> = {
     const start = reader.offset;
     const body = transactionBody.read(reader);
     const bodyLength = reader.offset - start;
-    return new EncodedTransaction({ body, signatures: signatures.read(reader) }, reader.bytesSince(start), bodyLength);
+    return new DecodedTransaction({ body, signatures: signatures.read(reader) }, reader.bytesSince(start), bodyLength);
   },
 };

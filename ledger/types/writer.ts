@@ -1,9 +1,14 @@
 import { type Bytes, pooledCopy, writeHex } from './bytes.ts';
 
+const encoder = new TextEncoder();
+/** Shorter texts are written faster character by character than by the encoder. */
+const LONG_TEXT_MIN = 40;
+
 /** The output of a codec. */
 export class Writer {
-  private buffer = new Uint8Array(256);
-  private view = new DataView(this.buffer.buffer);
+  private memory = new ArrayBuffer(256);
+  private buffer = new Uint8Array(this.memory);
+  private view = new DataView(this.memory);
   private length = 0;
 
   private reserve(count: number): number {
@@ -12,7 +17,8 @@ export class Writer {
       const grown = new Uint8Array(Math.max(this.buffer.length * 2, at + count));
       grown.set(this.buffer.subarray(0, at));
       this.buffer = grown;
-      this.view = new DataView(grown.buffer);
+      this.memory = grown.buffer;
+      this.view = new DataView(this.memory);
     }
     this.length = at + count;
     return at;
@@ -45,13 +51,17 @@ export class Writer {
 
   /**
    * Writes ASCII text, preceded by its length, and returns true. If the text has other characters, writes nothing and
-   * returns false. Nearly all text of a ledger is ASCII, and this is several times faster than a TextEncoder, which
-   * allocates an array for each text.
+   * returns false. Nearly all text of a ledger is ASCII, so that its length is known before it is encoded.
    */
   ascii(value: string): boolean {
     const start = this.length;
     this.varint(value.length);
     const at = this.reserve(value.length);
+    if (value.length >= LONG_TEXT_MIN) {
+      const { read } = encoder.encodeInto(value, new Uint8Array(this.memory, at, value.length));
+      if (read < value.length) this.length = start;
+      return read === value.length;
+    }
     for (let i = 0; i < value.length; i++) {
       const code = value.charCodeAt(i);
       if (code > 0x7f) {

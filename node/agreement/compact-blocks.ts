@@ -3,15 +3,15 @@
  * the pool or are still being verified. Missing ones are usually on their way, and the block is complete when the last
  * one arrives. If they never arrive, the whole block must be fetched.
  */
+import { hexDigests } from '#crypto';
 import { blockId } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
 import { rememberTransactionsRoot, rootOfLeaves } from '../../ledger/transactions-root.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
-import { type Bytes, isHexOf, toHex } from '../../ledger/types/bytes.ts';
 import type { CompactBlock } from '../../ledger/types/compact-block.ts';
 import type { Header } from '../../ledger/types/header.ts';
-import { type BlockId, HASH_LENGTH, type Height, type PublicKey, type TransactionId } from '../../ledger/types/ids.ts';
-import { type IdentifiedTransaction, LEAF_BYTES } from '../../ledger/types/transaction.ts';
+import type { BlockId, Hash, Height, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
 
@@ -46,16 +46,11 @@ export interface CompactBlocks {
 interface Incomplete {
   readonly id: BlockId;
   readonly header: Header;
-  readonly leaves: Bytes;
   readonly from: PublicKey;
   readonly found: (IdentifiedTransaction | null)[];
-  /** The missing transactions with their index in the block. */
-  readonly missing: Map<TransactionId, number>;
+  /** The missing transactions, each with its index in the block and the hash of its signatures. */
+  readonly missing: Map<TransactionId, { readonly index: number; readonly signaturesHash: Hash }>;
 }
-
-/** The id in the leaf at `index`. */
-const idAt = (leaves: Bytes, index: number): TransactionId =>
-  toHex(leaves, LEAF_BYTES * index, HASH_LENGTH) as TransactionId;
 
 /**
  * `findUnverified` takes a leaf and finds its transaction among those whose signatures are still being verified.
@@ -99,16 +94,15 @@ export function createCompactBlocks(
    * Finds the transaction of a leaf, with exactly the signatures that the leaf commits to. They may not be verified
    * yet.
    */
-  function lookUp(id: TransactionId, leaves: Bytes, index: number): IdentifiedTransaction | null {
+  function lookUp(id: TransactionId, signaturesHash: Hash): IdentifiedTransaction | null {
     const pooled = pool.get(id);
-    if (pooled !== null && isHexOf(pooled.signaturesHash, leaves, LEAF_BYTES * index + HASH_LENGTH)) return pooled;
-    return findUnverified(toHex(leaves, LEAF_BYTES * index, LEAF_BYTES));
+    return pooled?.signaturesHash === signaturesHash ? pooled : findUnverified(id + signaturesHash);
   }
 
   /** Adds a missing transaction to the block if it is available now. Returns whether it was. */
-  function fillIn({ leaves, found, missing }: Incomplete, id: TransactionId): boolean {
-    const index = missing.get(id)!;
-    const transaction = lookUp(id, leaves, index);
+  function fillIn({ found, missing }: Incomplete, id: TransactionId): boolean {
+    const { index, signaturesHash } = missing.get(id)!;
+    const transaction = lookUp(id, signaturesHash);
     if (transaction === null) return false;
     found[index] = transaction;
     return missing.delete(id);
@@ -135,17 +129,19 @@ export function createCompactBlocks(
       if (rootOfLeaves(leaves) !== header.transactionsRoot) return 'mismatch';
       if (blocks.has(id)) return 'incomplete';
       const ids = new Set<TransactionId>();
-      const count = leaves.length / LEAF_BYTES;
+      const hashes = hexDigests(leaves);
+      const count = hashes.length / 2;
       const found = new Array<IdentifiedTransaction | null>(count);
-      const missing = new Map<TransactionId, number>();
+      const missing: Incomplete['missing'] = new Map();
       for (let index = 0; index < count; index++) {
-        const each = idAt(leaves, index);
+        const each = hashes[2 * index]!;
+        const signaturesHash = hashes[2 * index + 1]!;
         ids.add(each);
-        found[index] = lookUp(each, leaves, index);
-        if (found[index] === null) missing.set(each, index);
+        found[index] = lookUp(each, signaturesHash);
+        if (found[index] === null) missing.set(each, { index, signaturesHash });
       }
       if (ids.size < count) return 'mismatch';
-      const block: Incomplete = { id, header, leaves, from, found, missing };
+      const block: Incomplete = { id, header, from, found, missing };
       if (missing.size === 0) return assemble(block);
       keep(block);
       return 'incomplete';

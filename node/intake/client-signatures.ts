@@ -10,7 +10,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { retainHiddenClass } from '../../ledger/types/hidden-class.ts';
 import type { PublicKey, TransactionId } from '../../ledger/types/ids.ts';
-import type { IdentifiedTransaction, KeySignature } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, type KeySignature, summaryOf } from '../../ledger/types/transaction.ts';
 import type { Priority, SignatureClaim, SignatureVerdict, Verifier } from './verifier.ts';
 
 /**
@@ -47,8 +47,7 @@ class TransactionClaim implements SignatureClaim {
 
   /** Valid until the message of another claim is read. */
   get message(): Bytes {
-    const { body, id } = this.#transaction;
-    return scratchSigningBytes(body.chainId, id);
+    return scratchSigningBytes(summaryOf(this.#transaction).chainId, this.#transaction.id);
   }
 }
 
@@ -79,9 +78,10 @@ export async function verifyTransactions(
   const verdicts = await verifier.verify(signatureClaims(transactions, isStale), priority, caller);
   if (verdicts === null) return null;
   let at = 0;
-  return transactions.map(({ signatures }) => {
+  return transactions.map(transaction => {
+    const { keys } = summaryOf(transaction);
     let combined: SignatureVerdict = true;
-    for (let i = 0; i < signatures.length; i++) {
+    for (let i = 0; i < keys.length; i++) {
       const verdict = verdicts[at++]!;
       // One invalid signature makes the transaction invalid, whatever the other verdicts are.
       if (combined !== false && verdict !== true) combined = verdict;

@@ -9,7 +9,7 @@ import type { Chain } from '../../ledger/chain.ts';
 import { memberOf } from '../../ledger/sender-cache.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import type { MemberId, Millis } from '../../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 
 /** Execution time that is not counted: twice what a large event takes that names everything it changes. */
 const FREE_MS = 1;
@@ -48,11 +48,10 @@ export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => nu
       const since = performance.now();
       const result = execute(transaction);
       const time = performance.now();
-      const { size, body } = transaction;
-      const usedMs = Math.min(time - since - FREE_MS - size * FREE_MS_PER_BYTE, USED_MS_MAX);
+      const usedMs = Math.min(time - since - FREE_MS - transaction.size * FREE_MS_PER_BYTE, USED_MS_MAX);
       if (usedMs <= 0) return result;
       for (const [each, at] of settledAt) if (at <= time) settledAt.delete(each);
-      const member = memberOfSender(body.sender);
+      const member = memberOfSender(summaryOf(transaction).sender);
       settledAt.set(member, (settledAt.get(member) ?? time) + usedMs / share());
       return result;
     },
@@ -63,7 +62,7 @@ export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => nu
 export const withinQuota = (source: TransactionSource, quota: ExecutionQuota): TransactionSource => ({
   selectTransactions: take =>
     source.selectTransactions(transaction => {
-      const { sender } = transaction.body;
+      const { sender } = summaryOf(transaction);
       if (quota.pauseMs(sender) === 0) return quota.runMetered(transaction, take);
       // This is not the rule of the ledger that has this code. It is used because the mempool then ends the sender's
       // turn in this block.

@@ -4,7 +4,7 @@
  * `peer-intake.ts`.
  */
 import { type AdmissionContext, checkAgainstState, checkForm, refreshContext } from '../../ledger/admission.ts';
-import { identify, identifyAll, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
+import { identify, packTransactions, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
 import type { Sender } from '../../ledger/modules/operation.ts';
 import { memberOf } from '../../ledger/sender-cache.ts';
@@ -12,12 +12,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type DecodeError, decode } from '../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import {
-  encodeTransaction,
-  type IdentifiedTransaction,
-  type Transaction,
-  transaction,
-} from '../../ledger/types/transaction.ts';
+import { encodeTransaction, type IdentifiedTransaction, transaction } from '../../ledger/types/transaction.ts';
 import { fault, refusalFault } from '../rpc/errors.ts';
 import type { Admission } from '../rpc/ports.ts';
 import { toBase64 } from '../rpc/presentation.ts';
@@ -153,22 +148,21 @@ export function createIntake(ports: IntakePorts): Intake {
   ): Promise<readonly Admission[]> {
     const before = ports.admissionContext();
     const answers = new Array<Admission | undefined>(transactions.length);
-    const wellFormed: Transaction[] = [];
-    /** The index in `answers` of each well-formed transaction. */
-    const answerIndexes: number[] = [];
-    for (let at = 0; at < transactions.length; at++) {
-      const decoded = decode(transaction, transactions[at]!);
-      if (decoded.ok) answerIndexes[wellFormed.push(decoded.value) - 1] = at;
-      else answers[at] = refused(malformed(decoded.error));
-    }
+    const candidates = packTransactions(transactions);
     const pending: IdentifiedTransaction[] = [];
-    for (const [i, candidate] of identifyAll(wellFormed).entries()) {
+    for (let at = 0; at < candidates.length; at++) {
+      const decoded = candidates[at]!;
+      if (!decoded.ok) {
+        answers[at] = refused(malformed(decoded.error));
+        continue;
+      }
+      const candidate = decoded.value;
       const decided = checkBeforeSignatures(candidate, before, backlogMax);
       if (decided === null) {
         pending.push(candidate);
         continue;
       }
-      answers[answerIndexes[i]!] = decided;
+      answers[at] = decided;
       // Looking up the receipt of a recorded transaction may take as long as checking a thousand others.
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     }

@@ -11,14 +11,14 @@ import {
   type Rules,
   refreshContext,
 } from '../../ledger/admission.ts';
-import { identifyAll } from '../../ledger/crypto/ids.ts';
+import { packTransactions } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
 import { memberOfNode } from '../../ledger/modules/members/network-node.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
-import { type IdentifiedTransaction, type Transaction, transaction } from '../../ledger/types/transaction.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { transactionBatch } from '../network/transaction-batches.ts';
 import type { Verdict } from '../network/transport.ts';
 import { createScheduler } from '../scheduler.ts';
@@ -92,13 +92,9 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
 
   /** Sorts transactions of a batch into `sorted`. Returns false if one of them does not decode. */
   function sortInto(batch: readonly Bytes[], context: AdmissionContext, sorted: SortedBatch): boolean {
-    const wellFormed: Transaction[] = [];
-    for (const wire of batch) {
-      const decoded = decode(transaction, wire);
+    for (const decoded of packTransactions(batch)) {
       if (!decoded.ok) return false;
-      wellFormed.push(decoded.value);
-    }
-    for (const candidate of identifyAll(wellFormed)) {
+      const candidate = decoded.value;
       const held = pool.get(candidate.id);
       if (held?.signaturesHash === candidate.signaturesHash) continue;
       // Transactions that cannot be recorded or do not fit here, for example because they have expired or are recorded

@@ -11,6 +11,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode, encode, list, uint } from '../../ledger/types/codec.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
+import { summaryOf } from '../../ledger/types/transaction.ts';
 import type { TransactionPosition } from './block-store.ts';
 import { BUCKET, heightInKey, newestFirstKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
@@ -80,7 +81,7 @@ function changeEntries(
     } else if (existing.at(-1) !== index) existing.push(index);
   };
   for (let index = 0; index < transactions.length; index++) {
-    const { sender } = transactions[index]!.body;
+    const { sender } = summaryOf(transactions[index]!);
     note(sender, index);
     for (const { kind, attributes } of receipts[index]!.events) {
       if (isKeyChange(kind)) note(kvHistoryId(attributes.key!), index);

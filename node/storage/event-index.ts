@@ -11,6 +11,7 @@ import { type Codec, decode, encode, list, struct, uint } from '../../ledger/typ
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
+import { summaryOf } from '../../ledger/types/transaction.ts';
 import { BUCKET, heightInKey, idKey, newestFirstKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
 import { type Level, type LevelBatch, PAGE_ENTRIES_MAX } from './level.ts';
@@ -76,7 +77,7 @@ const keyOf = (name: string, height: Height): Bytes => newestFirstKey(idKey(BUCK
 export function* postingsOf({ transactions }: IdentifiedBlock, receipts: readonly Receipt[]): Coroutine<Postings> {
   const found = new Map<string, Posting[]>();
   for (let index = 0; index < transactions.length; index++) {
-    for (const event of capturedBy(transactions[index]!.body, receipts[index]!)) {
+    for (const event of capturedBy(summaryOf(transactions[index]!), receipts[index]!)) {
       const posting = { index, minute: minuteOf(event.content.time) };
       const terms = new Set([...termsOf(event)].map(indexedAs).filter(term => term !== null));
       for (const name of new Set([...terms].map(nameOf))) {

@@ -53,7 +53,7 @@ class AlteredReader extends Reader {
     super();
     this.#alteredAt = alteredAt;
     this.#value = value;
-    this.begin(bytes);
+    this.begin(bytes, 0, bytes.length, false);
   }
 
   override get remaining(): number {

@@ -2,7 +2,7 @@
 import { assert } from '../../../types/assert.ts';
 import { decodeTrusted } from '../../../types/codec.ts';
 import type { Hash } from '../../../types/ids.ts';
-import type { Receipt } from '../../../types/receipt.ts';
+import type { LedgerEvent, Receipt } from '../../../types/receipt.ts';
 import type { Operation, TransactionBody } from '../../../types/transaction.ts';
 import { capture } from '../capture.ts';
 import { type RecordedEvent, readRecorded } from '../epcis/event.ts';
@@ -30,8 +30,8 @@ const REPEATED = ['supply.attested', TAKEN_OVER, 'supply.alreadyRecorded'];
 export const capturedHashes = (events: Receipt['events']): readonly Hash[] =>
   outcomesIn(events).map(({ attributes }) => attributes.hash as Hash);
 
-const outcomesIn = (events: Receipt['events']): Receipt['events'] =>
-  events.filter(({ kind }) => RECORDED.includes(kind) || REPEATED.includes(kind));
+const isOutcome = ({ kind }: LedgerEvent): boolean => RECORDED.includes(kind) || REPEATED.includes(kind);
+const outcomesIn = (events: Receipt['events']): Receipt['events'] => events.filter(isOutcome);
 
 const isCapture = ({ kind }: Operation): boolean => kind === capture.kind;
 const NONE: readonly CapturedEvent[] = [];
@@ -41,11 +41,11 @@ const NONE: readonly CapturedEvent[] = [];
  * recorded before are included only if `more` names the event that their capture emitted.
  */
 export const capturedBy = (
-  { operations }: TransactionBody,
+  content: Pick<TransactionBody, 'operations'>,
   { succeeded, events }: Receipt,
   more: readonly string[] = [],
 ): Iterable<CapturedEvent> =>
-  succeeded && operations.some(isCapture) ? read(operations, events, [...RECORDED, ...more]) : NONE;
+  succeeded && events.some(isOutcome) ? read(content.operations, events, [...RECORDED, ...more]) : NONE;
 
 function* read(
   operations: readonly Operation[],

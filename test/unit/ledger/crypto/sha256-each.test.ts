@@ -32,8 +32,11 @@ test('hashing many messages at once gives the same hashes as one by one, for any
   fc.assert(
     fc.property(prefix, fc.array(message, { maxLength: 13 }), fc.nat(3), (before, messages, gap) => {
       const [bytes, spans] = laidOut(messages, gap);
-      for (const { sha256Each } of [native, portable])
-        expect(toHex(sha256Each(before, bytes, spans))).toBe(digestsOf(before, messages));
+      for (const { sha256Each, hexDigests } of [native, portable]) {
+        const digests = sha256Each(before, bytes, spans);
+        expect(toHex(digests)).toBe(digestsOf(before, messages));
+        expect(hexDigests(digests)).toEqual(messages.map(each => digestsOf(before, [each])));
+      }
     }),
   );
 });

@@ -13,7 +13,7 @@ import { resumeState } from '../../../../ledger/resume.ts';
 import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
-import { cachedCheck } from '../../../../ledger/types/transaction.ts';
+import { summaryOf } from '../../../../ledger/types/transaction.ts';
 import {
   alice,
   applyTransactions,
@@ -131,7 +131,7 @@ describe('the version of the rules', () => {
     const codeOf = (from: BlockState, sender = alice) => {
       const sent = transaction(sender, [op(check, { key: 'none', condition: ABSENT })]);
       const result = checkAgainstState(newer, createAdmissionContext(from, from.header.time + 1), sent);
-      expect(cachedCheck(sent)).toBeNull();
+      expect(summaryOf(sent).decoded).toBeNull();
       return result.ok ? 'ok' : result.error.code;
     };
     expect([codeOf(start), codeOf(start, stranger)]).toEqual(['ok', 'UNKNOWN_SENDER']);

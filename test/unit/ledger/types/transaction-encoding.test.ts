@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { identify } from '../../../../ledger/crypto/ids.ts';
+import { identify, packTransactions } from '../../../../ledger/crypto/ids.ts';
 import { type Address, address } from '../../../../ledger/types/address.ts';
 import { concatBytes, LONG_LIVED_SLAB_BYTES, toHex } from '../../../../ledger/types/bytes.ts';
 import {
@@ -26,6 +26,7 @@ import {
 } from '../../../../ledger/types/ids.ts';
 import {
   encodeTransaction,
+  summaryOf,
   type Transaction,
   transaction,
   transactionBody,
@@ -155,6 +156,37 @@ test.each(['in a frame', 'in a Buffer', 'as a whole Buffer'] as const)(
     expect(encodeTransaction(decodedTransaction)).toEqual(encode(simpleCodec, example));
   },
 );
+
+describe.each(Object.entries(framings))('packed transactions that are received %s', (_, frameOf) => {
+  const plain = (value: Transaction) => {
+    const { chainId, sender, validUntil, after, operations, operationCount, keys } = summaryOf(value);
+    const summary = { chainId, sender, validUntil, after, operations, operationCount, keys };
+    return { value, summary, bytes: encodeTransaction(value) };
+  };
+
+  test('are the decoded ones, or are refused for the same reason, whatever is in their frames afterwards', () => {
+    const damage = fc.option(fc.record({ at: fc.nat(), byte: fc.nat(255), length: fc.constantFrom(-1, 0, 0, 0, 1) }));
+    fc.assert(
+      fc.property(fc.array(fc.tuple(transactions, damage), { maxLength: 9 }), all => {
+        const encodings = all.map(([value, damaged]) => {
+          const encoded = encode(simpleCodec, value);
+          if (damaged === null) return encoded;
+          const at = damaged.at % encoded.length;
+          if (damaged.length < 0) return encoded.subarray(0, at);
+          return damaged.length > 0 ? Uint8Array.of(...encoded, damaged.byte) : encoded.with(at, damaged.byte);
+        });
+        const frames = encodings.map(frameOf);
+        const packed = packTransactions(frames);
+        for (const frame of frames) frame.fill(0xff);
+        const decoded = encodings.map(each => decode(transaction, each));
+        expect(packed.map(each => (each.ok ? plain(each.value) : each.error))).toEqual(
+          decoded.map(each => (each.ok ? plain(identify(each.value)) : each.error)),
+        );
+      }),
+      { numRuns: 300 },
+    );
+  });
+});
 
 test('transactions in a larger frame do not change with it, nor keep it in memory', () => {
   const frame = encode(list(transaction, 10), [example, example]);

@@ -1,0 +1,143 @@
+/**
+ * A transaction as a node keeps it from its arrival until it is stored: its encoding, and the few values that every step
+ * needs. Decoded as a whole, a transfer consists of twenty objects, and the garbage collector copies and marks each of
+ * them, for thousands of waiting transactions. Here `body` and `signatures` are decoded each time that they are read.
+ *
+ * The codec `transaction` is the simple version. Tests compare the two: they must accept the same bytes.
+ */
+import type { Address } from './address.ts';
+import { assert } from './assert.ts';
+import { type Bytes, compareText, placeLongLived } from './bytes.ts';
+import { ascending, type Codec, type Decoder, decodeInPlace } from './codec.ts';
+import { retainHiddenClass } from './hidden-class.ts';
+import { type ChainId, type Hash, type Millis, type PublicKey, publicKey, type TransactionId } from './ids.ts';
+import type { Reader } from './reader.ts';
+import {
+  bodyFields,
+  EncodedTransaction,
+  type IdentifiedTransaction,
+  type KeySignature,
+  type Operation,
+  operationFields,
+  operationList,
+  SALT_BYTES,
+  SIGNATURE_BYTES,
+  SIGNATURES_MAX,
+  signatures,
+  TRANSACTION_BYTES_MAX,
+  type TransactionBody,
+  type TransactionSummary,
+  transactionBody,
+} from './transaction.ts';
+
+/** Reads a text and skips the bytes that follow it. */
+const skipping = <T>(text: Codec<T>, lengthOf: (reader: Reader) => number): Codec<T> => ({
+  write: () => assert(false, 'skipped bytes cannot be written'),
+  read(reader) {
+    const value = text.read(reader);
+    reader.skip(lengthOf(reader));
+    return value;
+  },
+});
+
+const kinds = operationList(
+  skipping(operationFields.kind, reader => {
+    const length = reader.varint();
+    return length > TRANSACTION_BYTES_MAX ? reader.fail(`more than ${TRANSACTION_BYTES_MAX} bytes`) : length;
+  }),
+);
+
+const keys = ascending(
+  skipping(publicKey, () => SIGNATURE_BYTES),
+  SIGNATURES_MAX,
+  compareText,
+);
+
+/** A transaction that is known to be well-formed, with the offsets of its parts. */
+export interface Outline extends Omit<TransactionSummary, 'operations' | 'decoded'> {
+  readonly operationsAt: number;
+  readonly bodyLength: number;
+}
+
+/** Accepts what the codec `transaction` accepts, and refuses the rest for the same reasons. It must start the frame. */
+export const outline: Decoder<Outline> = {
+  read(reader) {
+    const chainId = bodyFields.chainId.read(reader);
+    const sender = bodyFields.sender.read(reader);
+    const validUntil = bodyFields.validUntil.read(reader);
+    reader.skip(SALT_BYTES);
+    const after = bodyFields.after.read(reader);
+    const operationsAt = reader.offset;
+    const operationCount = kinds.read(reader).length;
+    const bodyLength = reader.offset;
+    return { chainId, sender, validUntil, after, operationsAt, operationCount, bodyLength, keys: keys.read(reader) };
+  },
+};
+
+/** Never copy it with `...`: the copy would lack `body` and `signatures`. */
+export class PackedTransaction extends EncodedTransaction implements IdentifiedTransaction, TransactionSummary {
+  declare readonly id: TransactionId;
+  declare readonly signaturesHash: Hash;
+  declare readonly size: number;
+  declare readonly chainId: ChainId;
+  declare readonly sender: Address;
+  declare readonly validUntil: Millis;
+  declare readonly after: TransactionId | null;
+  declare readonly operationCount: number;
+  declare readonly keys: readonly PublicKey[];
+  declare decoded: unknown;
+  declare private readonly memory: Bytes;
+  declare private readonly start: number;
+  declare private readonly operationsAt: number;
+  declare readonly bodyLength: number;
+
+  /** Copies `bytes`. The caller must have computed the other arguments from them. */
+  constructor(bytes: Bytes, parts: Outline, id: TransactionId, signaturesHash: Hash) {
+    super();
+    const { memory, start } = placeLongLived(bytes);
+    this.id = id;
+    this.signaturesHash = signaturesHash;
+    this.size = bytes.length;
+    this.chainId = parts.chainId;
+    this.sender = parts.sender;
+    this.validUntil = parts.validUntil;
+    this.after = parts.after;
+    this.operationCount = parts.operationCount;
+    this.keys = parts.keys;
+    this.decoded = null;
+    this.memory = memory;
+    this.start = start;
+    this.operationsAt = parts.operationsAt;
+    this.bodyLength = parts.bodyLength;
+  }
+
+  get summary(): TransactionSummary {
+    return this;
+  }
+
+  get bytes(): Bytes {
+    return this.memory.subarray(this.start, this.start + this.size);
+  }
+
+  get body(): TransactionBody {
+    return this.part(transactionBody, 0, this.bodyLength);
+  }
+
+  get operations(): readonly Operation[] {
+    return this.part(bodyFields.operations, this.operationsAt, this.bodyLength);
+  }
+
+  get signatures(): readonly KeySignature[] {
+    return this.part(signatures, this.bodyLength, this.size);
+  }
+
+  private part<T>(codec: Decoder<T>, from: number, to: number): T {
+    const decoded = decodeInPlace(codec, this.memory, this.start + from, this.start + to);
+    assert(decoded.ok, 'a part of a well-formed transaction does not decode');
+    return decoded.value;
+  }
+}
+
+const blank = { chainId: '', sender: '', validUntil: 2 ** 40, after: null, keys: [] };
+const counts = { operationCount: 0, operationsAt: 0, bodyLength: 0 };
+retainHiddenClass(new PackedTransaction(new Uint8Array(1), { ...blank, ...counts } as never, '' as never, '' as never));
