@@ -4,6 +4,7 @@ import { utf8 } from '../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../ledger/types/certificate.ts';
 import type { BlockId, Hash, Height } from '../../../ledger/types/ids.ts';
 import { certifiedEvidence, type ProverPorts } from '../../../node/prover.ts';
+import { clientScheduler } from '../../../node/scheduler.ts';
 import { makeChain, setOf } from '../ledger/proof/proof-chain.ts';
 
 it('hashes a long history once, in slices, and only the last few blocks in the step that builds a proof', async () => {
@@ -27,6 +28,8 @@ it('hashes a long history once, in slices, and only the last few blocks in the s
   };
   const ports = { genesis: { consensus: { engine: 'pbft' }, validators, successions: [] }, store, versions: {} };
   const evidence = certifiedEvidence(ports as unknown as ProverPorts, BYZANTINE_COMMIT);
+  // Another test may have begun the current slice with a clock that was ahead.
+  await clientScheduler.nextSlice();
   let turns = 0;
   const turn = setInterval(() => turns++);
   const found = await evidence(20_000);
