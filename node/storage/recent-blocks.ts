@@ -5,7 +5,8 @@ import type { Receipt } from '../../ledger/types/receipt.ts';
 
 /**
  * Limits of the block cache, above which the least recently used block is evicted. Without them, a client that reads
- * the whole chain would load all of it into memory.
+ * the whole chain would load all of it into memory. The last one stays whatever its size: all clients that follow the
+ * chain ask for it.
  */
 export const RECENT_BLOCKS_MAX = 32;
 export const RECENT_BYTES_MAX = 512 * 1024;
@@ -39,7 +40,7 @@ function cached<T>(
     if (!values.delete(height)) bytes += sizeOf(value);
     values.set(height, value);
     for (const [at, oldest] of values) {
-      if (values.size <= valuesMax && bytes <= bytesMax) break;
+      if (at === height || (values.size <= valuesMax && bytes <= bytesMax)) break;
       values.delete(at);
       bytes -= sizeOf(oldest);
     }

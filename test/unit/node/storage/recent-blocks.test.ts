@@ -31,3 +31,11 @@ it('caches the last blocks, with a limit on their number and size', () => {
   for (let at = 119; at >= 100; at--) block(at);
   expect(reads.length, 'the size limit evicts blocks').toBeGreaterThanOrEqual(12);
 });
+
+it('keeps the last block even if it is above the limit of size', () => {
+  const { at, keep } = recentBlocks(() => null);
+  const large = (height: number) => makeBlock(height, GENESIS, { transactions: 4, payloadBytes: RECENT_BYTES_MAX / 2 });
+  keep(large(1));
+  keep(large(2));
+  expect([at(1), at(2)?.header.height]).toEqual([null, 2]);
+});
