@@ -177,8 +177,11 @@ export const SNAPSHOT_HEADERS_PER_FRAME = 256;
 
 // Transaction batches
 
-/** Transactions are sent to other nodes in batches of about this size, or after the delay. */
-export const BATCH_BYTES = 64 * KIB;
+/**
+ * Transactions are sent to other nodes in batches of about this size, or after the delay. With their lengths they fit
+ * into one frame of 64 KiB: a longer batch is copied to split it, and again to join it.
+ */
+export const BATCH_BYTES = 62 * KIB;
 export const BATCH_DELAY_MS = 3;
 /**
  * The delay while more transactions than {@link BATCH_BACKLOG} wait. The next blocks are full without the new ones, and

@@ -48,6 +48,8 @@ export function createFrameReader(messageBytesMax: number): FrameReader {
     end = length;
   }
 
+  const lengthAtStart = (): number => new DataView(buffer.buffer, buffer.byteOffset + start).getUint32(0);
+
   function push(chunk: Bytes): void {
     if (isTooLarge) return;
     const buffered = end - start;
@@ -56,8 +58,10 @@ export function createFrameReader(messageBytesMax: number): FrameReader {
       return;
     }
     if (end + chunk.length > buffer.length) {
-      // Doubling the size avoids a copy for each chunk of a long message.
-      const larger = new Uint8Array(2 * (buffered + chunk.length));
+      // Doubling the size avoids a copy for each chunk of a long message. Room beyond its end would only be cleared.
+      const needed = buffered + chunk.length;
+      const announced = buffered < LENGTH_BYTES ? Number.POSITIVE_INFINITY : LENGTH_BYTES + lengthAtStart();
+      const larger = new Uint8Array(announced >= needed ? Math.min(announced, 2 * needed) : 2 * needed);
       larger.set(buffer.subarray(start, end));
       replaceBuffer(larger, buffered);
     }
@@ -68,7 +72,7 @@ export function createFrameReader(messageBytesMax: number): FrameReader {
   function next(): Bytes | null {
     const from = start + LENGTH_BYTES;
     if (end < from) return null;
-    const length = new DataView(buffer.buffer, buffer.byteOffset + start).getUint32(0);
+    const length = lengthAtStart();
     if (length > messageBytesMax) {
       isTooLarge = true;
       replaceBuffer(EMPTY, 0);
