@@ -58,13 +58,19 @@ const valuesEnd = (leaf: Leaf): number => leaf.length - 1;
 /** Returns the value of the entry with this path, or null if there is none. */
 export function findInLeaf(leaf: Leaf, path: Digest): Bytes | null {
   const size = leafSize(leaf);
-  let index = 0;
-  while (index < size && comparePaths(leaf, entryStart(index), path, 0) !== 0) index++;
-  if (index === size) return null;
-  // The values are only walked now, because each long one is in another line of the processor's cache.
-  let valueAt = valuesStart(size);
-  for (let i = 0; i < index; i++) valueAt = packedEnd(leaf, valueAt);
-  return unpackValue(leaf, valueAt);
+  // Each entry is in another line of the processor's cache, and so is each long value: as few as possible are read.
+  for (let low = 0, high = size; low < high; ) {
+    const middle = (low + high) >>> 1;
+    const order = comparePaths(leaf, entryStart(middle), path, 0);
+    if (order < 0) low = middle + 1;
+    else if (order > 0) high = middle;
+    else {
+      let valueAt = valuesStart(size);
+      for (let i = 0; i < middle; i++) valueAt = packedEnd(leaf, valueAt);
+      return unpackValue(leaf, valueAt);
+    }
+  }
+  return null;
 }
 
 /** Returns the leaf's content after the changes from index `from` to `to`, which are in ascending order of path. */
