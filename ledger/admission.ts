@@ -139,7 +139,7 @@ export function checkAgainstState(
 ): Result<Sender, TransactionRefusal> {
   const { id } = transaction;
   const summary = summaryOf(transaction);
-  const { sender: address, validUntil, keys } = summary;
+  const { sender: address, validUntil, soleKey } = summary;
   const { time } = context;
   const early = context.rulesVersion < rules.versionMax ? laterOperation(context, summary) : null;
   if (early !== null) return refusal('UNKNOWN_OPERATION', early);
@@ -149,8 +149,8 @@ export function checkAgainstState(
   if (wasRecordedBy(rules, context, senderState, id)) return refusal('DUPLICATE', id);
   if (senderState === null) return refusal('UNKNOWN_SENDER', address);
   const { account, sender, offlineIds, submitKey } = senderState;
-  if (keys.length !== 1 || keys[0] !== submitKey) {
-    if (!hasThresholdKeys(account, keys)) return refusal('WRONG_KEYS', address);
+  if (soleKey === null || soleKey !== submitKey) {
+    if (!hasThresholdKeys(account, transaction.signatures)) return refusal('WRONG_KEYS', address);
     if (!sender.roles.includes('submit')) return refusal('NOT_AUTHORISED', address);
   }
   if (isOffline(rules, summary, time) && countUnexpired(offlineIds, time) >= rules.limits.offlineTransactionsMax)

@@ -18,37 +18,13 @@ import {
   type TransactionRefusal,
 } from './admission.ts';
 import type { TransactionSource } from './build.ts';
-import { Expiries } from './expiries.ts';
 import { append, appendLink, type Link, type Linked, type LinkedList, remove } from './linked-list.ts';
+import { addLoad, isOver, type Load, MEMPOOL_LIMITS, type MempoolLimits, weightOf } from './mempool-limits.ts';
 import { memberOf } from './sender-cache.ts';
 import type { Address } from './types/address.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { MemberId, Millis, TransactionId } from './types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
-
-/** Bounds of the pool. Bytes are measured by {@link weightOf}. */
-export interface MempoolLimits {
-  readonly bytesMax: number;
-  readonly transactionsMax: number;
-  /** Transactions of all accounts of one member, which can have any number of accounts. */
-  readonly memberTransactionsMax: number;
-  readonly memberBytesMax: number;
-  readonly senderTransactionsMax: number;
-  readonly senderBytesMax: number;
-  /** How many transactions of one sender count in {@link Mempool.backlog}. */
-  readonly senderBacklogMax: number;
-}
-
-/** About half a minute of a busy network. One member can use up to half of it, one sender an eighth. */
-export const MEMPOOL_LIMITS: MempoolLimits = {
-  bytesMax: 64 * 1024 * 1024,
-  transactionsMax: 100_000,
-  memberTransactionsMax: 50_000,
-  memberBytesMax: 32 * 1024 * 1024,
-  senderTransactionsMax: 12_500,
-  senderBytesMax: 8 * 1024 * 1024,
-  senderBacklogMax: 100,
-};
 
 export type PoolRefusal =
   | TransactionRefusal
@@ -121,12 +97,6 @@ export interface Mempool extends TransactionSource {
   oldestWaitingSince(): Millis | null;
 }
 
-/** Memory of a decoded operation beyond its bytes. The bound on the number of transactions covers the first of each. */
-const OPERATION_BYTES = 300;
-
-const weightOf = (transaction: IdentifiedTransaction): number =>
-  transaction.size + OPERATION_BYTES * (summaryOf(transaction).operationCount - 1);
-
 interface Waiting extends Linked<Waiting> {
   readonly transaction: IdentifiedTransaction;
   isVerified: boolean;
@@ -136,15 +106,6 @@ interface Waiting extends Linked<Waiting> {
   readonly queue: Queue;
   /** Link in the list of all transactions that could go into a block; null while it is held back. */
   readyLink: Link<Waiting> | null;
-  expiry: Link<Waiting> | null;
-}
-
-/** How much is in the pool, and how much of that is held back. */
-interface Load {
-  transactions: number;
-  bytes: number;
-  heldTransactions: number;
-  heldBytes: number;
 }
 
 /** Totals for all senders of one member. */
@@ -164,31 +125,17 @@ interface Queue extends LinkedList<Waiting>, Linked<Queue>, Load {
   inBacklog: number;
 }
 
-/**
- * Held transactions may use one part in this many of each bound. Without that, a few clients whose transactions wait
- * for one that never arrives could block everyone else for weeks.
- */
-const HELD_SHARE = 8;
-
 /** After skipping this many invalid transactions of a sender, a block takes no more from it: the search must end. */
 const SKIPPED_MAX = 8;
+
+/** Expired transactions are dropped at full seconds, so that the whole pool is searched at most once in each. */
+const sweepAfter = (validUntil: Millis): Millis => validUntil - (validUntil % 1_000) + 1_000;
 
 /** How far the transactions of one sender were offered to a block. */
 interface Turn {
   next: Waiting | null;
   skipped: number;
 }
-
-function add(load: Load, transactions: number, bytes: number): void {
-  load.transactions += transactions;
-  load.bytes += bytes;
-}
-
-/** Returns whether one more transaction of `more` bytes would exceed the bounds. */
-const isOver = (load: Load, more: number, isHeld: boolean, transactionsMax: number, bytesMax: number): boolean =>
-  load.transactions >= transactionsMax ||
-  load.bytes + more > bytesMax ||
-  (isHeld && (load.heldTransactions >= transactionsMax / HELD_SHARE || load.heldBytes + more > bytesMax / HELD_SHARE));
 
 const alreadyWaiting = (id: TransactionId): Result<null, PoolRefusal> => err({ code: 'ALREADY_WAITING', concerns: id });
 
@@ -204,7 +151,8 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   const held = new Map<TransactionId, Set<TransactionId>>();
   /** Ids of transactions that a block skipped. They are checked again when the next block is final. */
   const suspects = new Set<TransactionId>();
-  const expiries = new Expiries<Waiting>();
+  /** The block time from which on the pool may have expired transactions. */
+  let nextSweep = Number.POSITIVE_INFINITY;
   let backlog = 0;
   const total: Load = { transactions: 0, bytes: 0, heldTransactions: 0, heldBytes: 0 };
 
@@ -235,9 +183,9 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       append(turnOrder, queue);
       if (memberLoad.transactions === 0) members.set(memberLoad.member, memberLoad);
     }
-    add(queue, 1, weight);
-    add(memberLoad, 1, weight);
-    add(total, 1, weight);
+    addLoad(queue, 1, weight);
+    addLoad(memberLoad, 1, weight);
+    addLoad(total, 1, weight);
   }
 
   /**
@@ -246,9 +194,9 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
    */
   function countOut(queue: Queue, sender: Address, weight: number): void {
     const { memberLoad } = queue;
-    add(queue, -1, -weight);
-    add(memberLoad, -1, -weight);
-    add(total, -1, -weight);
+    addLoad(queue, -1, -weight);
+    addLoad(memberLoad, -1, -weight);
+    addLoad(total, -1, -weight);
     remove(turnOrder, queue);
     if (queue.transactions > 0) append(turnOrder, queue);
     else queues.delete(sender);
@@ -300,11 +248,10 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     const waiting = all.get(id);
     if (waiting === undefined) return;
     const { transaction, queue } = waiting;
-    const { sender, after, validUntil } = summaryOf(transaction);
+    const { sender, after } = summaryOf(transaction);
     const weight = weightOf(transaction);
     all.delete(id);
     if (suspects.size > 0) suspects.delete(id);
-    expiries.remove(waiting.expiry!, validUntil);
     if (waiting.readyLink !== null) {
       remove(ready, waiting.readyLink);
       remove(queue, waiting);
@@ -352,6 +299,15 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     return readyLink !== null && !checkDependency(rules, context, transaction).ok;
   }
 
+  function sweep(time: Millis, dropExpired: (waiting: Waiting) => void): void {
+    nextSweep = Number.POSITIVE_INFINITY;
+    for (const waiting of all.values()) {
+      const at = sweepAfter(summaryOf(waiting.transaction).validUntil);
+      if (at <= time) dropExpired(waiting);
+      else nextSweep = Math.min(nextSweep, at);
+    }
+  }
+
   /** Adds a transaction that is not in the pool. */
   function insert(
     now: Millis,
@@ -373,13 +329,12 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       isVerified,
       since: now,
       readyLink: null,
-      expiry: null,
       previous: null,
       next: null,
     };
     all.set(transaction.id, waiting);
     countIn(queue, summary.sender, weightOf(transaction));
-    waiting.expiry = expiries.add(waiting, summary.validUntil);
+    nextSweep = Math.min(nextSweep, sweepAfter(summary.validUntil));
     if (after === null) makeReady(waiting, now);
     else hold(waiting, after);
     return ok(null);
@@ -451,7 +406,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
         drop(transaction.id);
         dropped.push(transaction.id);
       };
-      expiries.takeExpired(context.time).forEach(dropUnrecorded);
+      if (context.time >= nextSweep) sweep(context.time, dropUnrecorded);
       for (const id of [...suspects]) {
         const waiting = all.get(id)!;
         if (isUnrecordable(context, waiting)) dropUnrecorded(waiting);

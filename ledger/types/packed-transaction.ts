@@ -47,7 +47,7 @@ const kinds = operationList(
   }),
 );
 
-const keys = ascending(
+const signers = ascending(
   skipping(publicKey, () => SIGNATURE_BYTES),
   SIGNATURES_MAX,
   compareText,
@@ -70,7 +70,10 @@ export const outline: Decoder<Outline> = {
     const operationsAt = reader.offset;
     const operationCount = kinds.read(reader).length;
     const bodyLength = reader.offset;
-    return { chainId, sender, validUntil, after, operationsAt, operationCount, bodyLength, keys: keys.read(reader) };
+    const keys = signers.read(reader);
+    const signatureCount = keys.length;
+    const soleKey = signatureCount === 1 ? keys[0]! : null;
+    return { chainId, sender, validUntil, after, operationsAt, operationCount, bodyLength, signatureCount, soleKey };
   },
 };
 
@@ -84,7 +87,8 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   declare readonly validUntil: Millis;
   declare readonly after: TransactionId | null;
   declare readonly operationCount: number;
-  declare readonly keys: readonly PublicKey[];
+  declare readonly signatureCount: number;
+  declare readonly soleKey: PublicKey | null;
   declare decoded: unknown;
   declare private readonly memory: Bytes;
   declare private readonly start: number;
@@ -103,7 +107,8 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
     this.validUntil = parts.validUntil;
     this.after = parts.after;
     this.operationCount = parts.operationCount;
-    this.keys = parts.keys;
+    this.signatureCount = parts.signatureCount;
+    this.soleKey = parts.soleKey;
     this.decoded = null;
     this.memory = memory;
     this.start = start;
@@ -138,6 +143,6 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   }
 }
 
-const blank = { chainId: '', sender: '', validUntil: 2 ** 40, after: null, keys: [] };
-const counts = { operationCount: 0, operationsAt: 0, bodyLength: 0 };
+const blank = { chainId: '', sender: '', validUntil: 2 ** 40, after: null, soleKey: null };
+const counts = { operationCount: 0, signatureCount: 0, operationsAt: 0, bodyLength: 0 };
 retainHiddenClass(new PackedTransaction(new Uint8Array(1), { ...blank, ...counts } as never, '' as never, '' as never));

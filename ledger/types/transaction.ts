@@ -127,8 +127,9 @@ export const signatures: Codec<readonly KeySignature[]> = ascending(keySignature
 export interface TransactionSummary extends Omit<TransactionBody, 'salt'> {
   /** The length of `operations`, which may have to be decoded first. */
   readonly operationCount: number;
-  /** The keys of the signatures, in their order. */
-  readonly keys: readonly PublicKey[];
+  readonly signatureCount: number;
+  /** The key of the signature, if there is exactly one. */
+  readonly soleKey: PublicKey | null;
   /** Room for the decoded payloads, which `checkForm` owns. A WeakMap would cost more than decoding them again. */
   decoded: unknown;
 }
@@ -140,7 +141,8 @@ const summarise = ({ body, signatures }: Transaction): TransactionSummary => ({
   after: body.after,
   operations: body.operations,
   operationCount: body.operations.length,
-  keys: signatures.map(({ key }) => key),
+  signatureCount: signatures.length,
+  soleKey: signatures.length === 1 ? signatures[0]!.key : null,
   decoded: null,
 });
 

@@ -79,9 +79,9 @@ export async function verifyTransactions(
   if (verdicts === null) return null;
   let at = 0;
   return transactions.map(transaction => {
-    const { keys } = summaryOf(transaction);
+    const { signatureCount } = summaryOf(transaction);
     let combined: SignatureVerdict = true;
-    for (let i = 0; i < keys.length; i++) {
+    for (let i = 0; i < signatureCount; i++) {
       const verdict = verdicts[at++]!;
       // One invalid signature makes the transaction invalid, whatever the other verdicts are.
       if (combined !== false && verdict !== true) combined = verdict;

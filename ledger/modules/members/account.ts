@@ -4,6 +4,7 @@ import { type Address, address } from '../../types/address.ts';
 import { assert } from '../../types/assert.ts';
 import { bool, type Codec, mapped, struct } from '../../types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../types/ids.ts';
+import type { KeySignature } from '../../types/transaction.ts';
 import { changeCount, entry, type ModuleState, type Sender } from '../operation.ts';
 import { hasAdministratorRoles, hasVoterRoles, type RoleSet, roleSet } from '../roles.ts';
 import { members, putMember, voterCount } from './member.ts';
@@ -85,9 +86,9 @@ export function senderOf(state: StateReader, address: Address, account: Account)
   return { address, member: account.member, roles: account.roles.filter(role => memberRoles.includes(role)) };
 }
 
-/** Returns whether exactly as many keys have signed as the threshold requires, all of them keys of the account. */
-export function hasThresholdKeys(account: Holders, keys: readonly PublicKey[]): boolean {
-  if (keys.length !== account.threshold) return false;
-  for (const key of keys) if (!account.keys.includes(key)) return false;
+/** Returns whether there are exactly as many signatures as the threshold requires, all by keys of the account. */
+export function hasThresholdKeys(account: Holders, signatures: readonly KeySignature[]): boolean {
+  if (signatures.length !== account.threshold) return false;
+  for (const { key } of signatures) if (!account.keys.includes(key)) return false;
   return true;
 }

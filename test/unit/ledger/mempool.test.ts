@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../ledger/admission.ts';
 import type { SelectionResult } from '../../../ledger/build.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
-import { createMempool, MEMPOOL_LIMITS, type Mempool, type MempoolLimits } from '../../../ledger/mempool.ts';
+import { createMempool, type Mempool } from '../../../ledger/mempool.ts';
+import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../ledger/mempool-limits.ts';
 import { moveAccount } from '../../../ledger/modules/members/move-account.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
@@ -393,6 +394,25 @@ describe('a transaction that depends on another', () => {
 });
 
 describe('after a block has become final', () => {
+  it('each transaction expires once, within a second, unless it was recorded', () => {
+    const waiting = pool();
+    const oldest = pay(alice);
+    const [late, first, recorded, second] = [5_000, 1_000, 1_500, 2_000].map(ms =>
+      pay(clerk, { validUntil: TIME + ms }),
+    );
+    for (const each of [oldest, late!, first!, recorded!, second!]) admit(waiting, each);
+    waiting.onBlockFinal(0, context, [recorded!.id]);
+    const expiredAt = (ms: number) => waiting.onBlockFinal(0, { ...context, time: TIME + ms }, []);
+    expect([1_000, 2_000, 2_000, 3_000, 5_000, 6_000].map(expiredAt)).toEqual([
+      [],
+      [first!.id],
+      [],
+      [second!.id],
+      [],
+      [late!.id],
+    ]);
+  });
+
   it('a skipped transaction is kept if the one that it depends on may still be recorded', () => {
     const waiting = pool();
     const first = pay(alice);

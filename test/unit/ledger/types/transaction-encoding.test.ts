@@ -159,8 +159,9 @@ test.each(['in a frame', 'in a Buffer', 'as a whole Buffer'] as const)(
 
 describe.each(Object.entries(framings))('packed transactions that are received %s', (_, frameOf) => {
   const plain = (value: Transaction) => {
-    const { chainId, sender, validUntil, after, operations, operationCount, keys } = summaryOf(value);
-    const summary = { chainId, sender, validUntil, after, operations, operationCount, keys };
+    const { chainId, sender, validUntil, after, operations, operationCount, signatureCount, soleKey } =
+      summaryOf(value);
+    const summary = { chainId, sender, validUntil, after, operations, operationCount, signatureCount, soleKey };
     return { value, summary, bytes: encodeTransaction(value) };
   };
 

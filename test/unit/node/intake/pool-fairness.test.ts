@@ -1,7 +1,8 @@
 /** Which clients are refused when more transactions wait than the network will record soon. */
 import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
-import { createMempool, MEMPOOL_LIMITS } from '../../../../ledger/mempool.ts';
+import { createMempool } from '../../../../ledger/mempool.ts';
+import { MEMPOOL_LIMITS } from '../../../../ledger/mempool-limits.ts';
 import { addAccount } from '../../../../ledger/modules/members/add-account.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { encodeTransaction } from '../../../../ledger/types/transaction.ts';

@@ -1,0 +1,57 @@
+/** What the mempool may hold, and how that is counted. */
+import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
+
+/** Bounds of the pool. Bytes are measured by {@link weightOf}. */
+export interface MempoolLimits {
+  readonly bytesMax: number;
+  readonly transactionsMax: number;
+  /** Transactions of all accounts of one member, which can have any number of accounts. */
+  readonly memberTransactionsMax: number;
+  readonly memberBytesMax: number;
+  readonly senderTransactionsMax: number;
+  readonly senderBytesMax: number;
+  /** How many transactions of one sender count in {@link Mempool.backlog}. */
+  readonly senderBacklogMax: number;
+}
+
+/** About half a minute of a busy network. One member can use up to half of it, one sender an eighth. */
+export const MEMPOOL_LIMITS: MempoolLimits = {
+  bytesMax: 64 * 1024 * 1024,
+  transactionsMax: 100_000,
+  memberTransactionsMax: 50_000,
+  memberBytesMax: 32 * 1024 * 1024,
+  senderTransactionsMax: 12_500,
+  senderBytesMax: 8 * 1024 * 1024,
+  senderBacklogMax: 100,
+};
+
+/**
+ * Held transactions may use one part in this many of each bound. Without that, a few clients whose transactions wait
+ * for one that never arrives could block everyone else for weeks.
+ */
+const HELD_SHARE = 8;
+
+/** Memory of a decoded operation beyond its bytes. The bound on the number of transactions covers the first of each. */
+const OPERATION_BYTES = 300;
+
+export const weightOf = (transaction: IdentifiedTransaction): number =>
+  transaction.size + OPERATION_BYTES * (summaryOf(transaction).operationCount - 1);
+
+/** How much is in the pool, and how much of that is held back. */
+export interface Load {
+  transactions: number;
+  bytes: number;
+  heldTransactions: number;
+  heldBytes: number;
+}
+
+export function addLoad(load: Load, transactions: number, bytes: number): void {
+  load.transactions += transactions;
+  load.bytes += bytes;
+}
+
+/** Returns whether one more transaction of `more` bytes would exceed the bounds. */
+export const isOver = (load: Load, more: number, isHeld: boolean, transactionsMax: number, bytesMax: number): boolean =>
+  load.transactions >= transactionsMax ||
+  load.bytes + more > bytesMax ||
+  (isHeld && (load.heldTransactions >= transactionsMax / HELD_SHARE || load.heldBytes + more > bytesMax / HELD_SHARE));
