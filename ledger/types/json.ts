@@ -46,8 +46,12 @@ const LITERALS: readonly (readonly [string, boolean | null])[] = [
   ['null', null],
 ];
 const NUMBER = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
-const PLAIN = /[^"\\\p{Cc}]+/uy;
+/** Characters of a string that stand for themselves. Unlike the other controls, RFC 8259 allows DEL and those of C1. */
+const PLAIN = /[\x20\x21\x23-\x5b\x5d-\uffff]*/y;
 const HEX4 = /[0-9a-fA-F]{4}/y;
+
+/** Returns whether a character code is white space in JSON. */
+export const isSpace = (code: number): boolean => code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
 
 class Parser {
   private readonly text: string;
@@ -68,7 +72,7 @@ class Parser {
   }
 
   private space(): void {
-    while (' \t\n\r'.includes(this.text[this.offset] ?? '-')) this.offset++;
+    while (this.offset < this.text.length && isSpace(this.text.charCodeAt(this.offset))) this.offset++;
   }
 
   private match(pattern: RegExp): string | null {
@@ -140,17 +144,13 @@ class Parser {
     return value.isWellFormed() ? value : this.fail('lone surrogate');
   }
 
-  /**
-   * Parses unescaped characters. The RFC allows DEL and the C1 controls, which {@link PLAIN} does not match, so they
-   * are added one by one.
-   */
+  /** Parses unescaped characters. */
   private plain(): string {
-    let value = this.match(PLAIN) ?? '';
-    while (/[\x7f-\x9f]/.test(this.text[this.offset] ?? '')) {
-      value += this.text[this.offset++];
-      value += this.match(PLAIN) ?? '';
-    }
-    return value;
+    const start = this.offset;
+    PLAIN.lastIndex = start;
+    // Unlike `exec`, this allocates nothing.
+    if (PLAIN.test(this.text)) this.offset = PLAIN.lastIndex;
+    return this.text.slice(start, this.offset);
   }
 
   private escape(): string {

@@ -1,7 +1,7 @@
 /** Times as text (RFC 3339). Plain arithmetic, because the ledger must not depend on the platform's calendar. */
 import type { Millis } from './ids.ts';
 
-const TIMESTAMP = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d{1,12}))?(Z|[+-]\d\d:\d\d)$/;
+const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d{1,12}))?(Z|[+-]\d\d:\d\d)$/;
 export const DAY_MS = 86_400_000;
 
 /** Days from 1970-01-01 to a date of the Gregorian calendar. Years start in March here, so that leap days come last. */
@@ -27,10 +27,17 @@ function dateAfter(days: number): readonly [year: number, month: number, day: nu
   return [yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, day];
 }
 
+/** Reads `count` decimal digits from `at` on. */
+function numberAt(text: string, at: number, count: number): number {
+  let value = 0;
+  for (let i = at; i < at + count; i++) value = 10 * value + text.charCodeAt(i) - 0x30;
+  return value;
+}
+
 function offsetMinutes(zone: string): number | null {
   if (zone === 'Z') return 0;
-  const hours = Number(zone.slice(1, 3));
-  const minutes = Number(zone.slice(4, 6));
+  const hours = numberAt(zone, 1, 2);
+  const minutes = numberAt(zone, 4, 2);
   if (hours > 14 || minutes > 59) return null;
   return (zone.startsWith('-') ? -1 : 1) * (hours * 60 + minutes);
 }
@@ -43,15 +50,16 @@ function offsetMinutes(zone: string): number | null {
 export function parseTime(text: string): Millis | null {
   const found = TIMESTAMP.exec(text);
   if (found === null) return null;
-  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = found.slice(1, 7).map(Number);
-  const offset = offsetMinutes(found[8]!);
+  const [year, month, day] = [numberAt(text, 0, 4), numberAt(text, 5, 2), numberAt(text, 8, 2)];
+  const [hour, minute, second] = [numberAt(text, 11, 2), numberAt(text, 14, 2), numberAt(text, 17, 2)];
+  const offset = offsetMinutes(found[2]!);
   if (offset === null || hour > 23 || minute > 59 || second > 59) return null;
   const days = daysUntil(year, month, day);
   // The 30th of February is a day of March.
   const [, actualMonth, actualDay] = dateAfter(days);
   if (actualMonth !== month || actualDay !== day) return null;
-  const fraction = (found[7] ?? '').padEnd(4, '0');
-  const ms = Number(fraction.slice(0, 3)) + (fraction[3]! >= '5' ? 1 : 0);
+  const fraction = (found[1] ?? '').padEnd(4, '0');
+  const ms = numberAt(fraction, 0, 3) + (fraction[3]! >= '5' ? 1 : 0);
   const time = days * DAY_MS + ((hour * 60 + minute - offset) * 60 + second) * 1_000 + ms;
   return time >= 0 ? time : null;
 }

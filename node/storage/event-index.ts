@@ -2,11 +2,11 @@
  * An index of supply events by the terms that people search for, such as a step, a place, an order or an item. It is
  * written with each block and is not part of the state, because consensus does not use it.
  */
-import { sha256 } from '#crypto';
+import { fromBinaryString, sha256Text } from '#crypto';
 import { capturedBy } from '../../ledger/modules/supply/queries/captured-events.ts';
 import { indexedAs, termsOf } from '../../ledger/modules/supply/queries/search-terms.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
-import { type Bytes, toHex, utf8 } from '../../ledger/types/bytes.ts';
+import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
 import { type Codec, decode, encode, list, struct, uint } from '../../ledger/types/codec.ts';
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
@@ -69,7 +69,7 @@ const postings: Codec<readonly Posting[]> = list(
  */
 const NAME_BYTES = 6;
 
-const nameOf = (term: string): string => toHex(sha256(utf8(term)).subarray(0, NAME_BYTES));
+const nameOf = (term: string): string => toHex(fromBinaryString(sha256Text(term), 0, NAME_BYTES));
 
 const keyOf = (name: string, height: Height): Bytes => newestFirstKey(idKey(BUCKET.event, name), height);
 

@@ -4,6 +4,7 @@
  */
 import { compareText } from '../../../types/bytes.ts';
 import type { Result } from '../../../types/errors.ts';
+import { canonicalText } from '../../../types/interned.ts';
 import { decode, type LinkPath, urnPath } from './epc-urn.ts';
 import { checkDigit, type KeyForm, keyForm, type Level, qualifierOf } from './gs1-keys.ts';
 import { fail, type ParseError, tryParse } from './parse-error.ts';
@@ -114,8 +115,27 @@ function idOfLink(uri: string): Parsed | null {
 
 const isCanonicalDomain = (uri: string): boolean => /^id\.gs1\.org\.?$/i.test(LINK.exec(uri)?.[1] ?? '');
 
+/**
+ * The ids that were parsed last. Each id of an event is needed for its hash, for the rules and for the index, and the
+ * same places and classes occur in many events.
+ */
+const recent = new Map<string, Parsed | null>();
+const RECENT_MAX = 4_096;
+
 function parse(uri: string): Parsed | null {
   if (uri.length > ID_BYTES_MAX || !URI.test(uri)) return null;
+  let parsed = recent.get(uri);
+  if (parsed === undefined) {
+    // `uri` may be a slice of a whole event, which it would keep in memory.
+    const copy = canonicalText(uri);
+    parsed = parseUri(copy);
+    if (recent.size >= RECENT_MAX) recent.clear();
+    recent.set(copy, parsed);
+  }
+  return parsed;
+}
+
+function parseUri(uri: string): Parsed | null {
   const path = urnPath(uri);
   if (path === 'bad') return null;
   const id = path === null ? idOfLink(uri) : idOfPath(path);
@@ -138,8 +158,8 @@ export const digitsOf = (uri: string): string | null => parse(uri)?.digits ?? nu
 
 /** Reads an id while parsing an event. Calls {@link fail} if it is invalid; `at` is the field to name in the error. */
 export function readId(uri: string, at: string): Id {
-  const { checkDigitRight, ...id } = parse(uri) ?? fail('BAD_ID', `${at}: ${uri}`);
-  return checkDigitRight ? id : fail('BAD_CHECK_DIGIT', uri);
+  const { uri: canonical, ai, level, digits, lot, checkDigitRight } = parse(uri) ?? fail('BAD_ID', `${at}: ${uri}`);
+  return checkDigitRight ? { uri: canonical, ai, level, digits, lot } : fail('BAD_CHECK_DIGIT', uri);
 }
 
 /** Reads an id in any supported spelling. While parsing an event, use {@link readId} instead. */
@@ -181,6 +201,7 @@ export function lotNumberOf(uri: string): string | null {
  * list.
  */
 export function distinct(ids: readonly Id[]): readonly Id[] {
+  if (ids.length < 2) return ids;
   const sorted = ids.toSorted((a, b) => compareText(a.uri, b.uri) || compareText(a.lot ?? '', b.lot ?? ''));
   return [...new Map(sorted.map(id => [id.uri, id])).values()];
 }

@@ -9,6 +9,7 @@ import type { Hash, Millis } from '../../../types/ids.ts';
 import {
   isJsonArray,
   isJsonObject,
+  isSpace,
   type Json,
   type JsonNumber,
   type JsonObject,
@@ -157,13 +158,11 @@ function open(bytes: Bytes, bytesMax: number): { readonly json: JsonObject; read
   return { json, terms: readContext(json.get('@context')) };
 }
 
-const SPACE = ' \t\r\n';
-
 /** Removes the space around a text. Unlike `trim`, keeps other characters that look empty. */
 export function trimSpace(text: string): string {
   let [start, end] = [0, text.length];
-  while (start < end && SPACE.includes(text[start]!)) start++;
-  while (end > start && SPACE.includes(text[end - 1]!)) end--;
+  while (start < end && isSpace(text.charCodeAt(start))) start++;
+  while (end > start && isSpace(text.charCodeAt(end - 1))) end--;
   return text.slice(start, end);
 }
 
@@ -173,8 +172,10 @@ export function trimSpace(text: string): string {
  */
 function trimmed(json: Json): Json {
   if (isJsonArray(json)) return json.map(trimmed);
-  if (isJsonObject(json)) return new Map([...json].map(([name, value]) => [name, trimmed(value)]));
-  return typeof json === 'string' ? trimSpace(json) : json;
+  if (!isJsonObject(json)) return typeof json === 'string' ? trimSpace(json) : json;
+  const members = new Map<string, Json>();
+  for (const [name, value] of json) members.set(name, trimmed(value));
+  return members;
 }
 
 function eventOf(json: JsonObject, context: HashContext): EpcisEvent {
