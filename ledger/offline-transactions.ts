@@ -4,7 +4,7 @@
  * only once. The number for each account is bounded.
  */
 
-import { entry, type ModuleState, uncachedEntry } from './modules/operation.ts';
+import { entry, type ModuleState } from './modules/operation.ts';
 import type { StateReader } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import { assert } from './types/assert.ts';
@@ -23,7 +23,7 @@ const lists = entry(
   list(struct<OfflineId>({ id: hash, validUntil: millis }), OFFLINE_TRANSACTIONS_MAX),
   (sender: Address) => `transactions/offline/${sender}`,
 );
-const expiryOf = uncachedEntry(millis, (id: TransactionId) => `transactions/offline-id/${id}`);
+const expiryOf = entry(millis, (id: TransactionId) => `transactions/offline-id/${id}`);
 
 /** Returns whether the id of a recorded transaction is in state and has not expired at `time`. Works for any sender. */
 export function hasOfflineId(state: StateReader, id: TransactionId, time: Millis): boolean {

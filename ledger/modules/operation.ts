@@ -121,36 +121,8 @@ export interface Entry<T, K extends readonly unknown[]> {
   set(state: ModuleState, value: T | null, ...key: K): void;
 }
 
-/** Defines state entries whose keys are used repeatedly: paths made of one or two keys are cached. */
-export function entry<T, K extends readonly unknown[]>(codec: Codec<T>, makePath: (...key: K) => string): Entry<T, K> {
-  return uncachedEntry(codec, makePath.length === 1 || makePath.length === 2 ? cachedPaths(makePath) : makePath);
-}
-
-/**
- * Like {@link entry}, for entries that many transactions of a block write. `codec` must not refuse any value written.
- */
-export function hotEntry<T, K extends readonly unknown[]>(
-  codec: Codec<T>,
-  makePath: (...key: K) => string,
-): Entry<T, K> {
-  const plain = entry(codec, makePath);
-  return {
-    ...plain,
-    set(state, value, ...key) {
-      if (state instanceof Overlay) state.writeLazily(codec, plain.path(...key), value);
-      else plain.set(state, value, ...key);
-    },
-  };
-}
-
-/**
- * Like {@link entry}, for keys that are rarely used more than once. Caching their paths would take longer than creating
- * them.
- */
-export function uncachedEntry<T, K extends readonly unknown[]>(
-  codec: Codec<T>,
-  path: (...key: K) => string,
-): Entry<T, K> {
+/** Defines state entries. */
+export function entry<T, K extends readonly unknown[]>(codec: Codec<T>, path: (...key: K) => string): Entry<T, K> {
   return {
     path,
     get(state, ...key) {
@@ -163,6 +135,32 @@ export function uncachedEntry<T, K extends readonly unknown[]>(
       const at = path(...key);
       if (state instanceof Overlay) state.write(codec, at, value);
       else state.set(at, value === null ? null : encode(codec, value));
+    },
+  };
+}
+
+/**
+ * Like {@link entry}, for entries under one or two keys that transactions use again and again: their paths are cached.
+ * For other keys, caching a path would take longer than creating it.
+ */
+export const cachedEntry = <T, K extends readonly unknown[]>(
+  codec: Codec<T>,
+  makePath: (...key: K) => string,
+): Entry<T, K> => entry(codec, makePath.length === 1 || makePath.length === 2 ? cachedPaths(makePath) : makePath);
+
+/**
+ * Like {@link cachedEntry}, for entries that many transactions of a block write. `codec` must not refuse any value written.
+ */
+export function hotEntry<T, K extends readonly unknown[]>(
+  codec: Codec<T>,
+  makePath: (...key: K) => string,
+): Entry<T, K> {
+  const plain = cachedEntry(codec, makePath);
+  return {
+    ...plain,
+    set(state, value, ...key) {
+      if (state instanceof Overlay) state.writeLazily(codec, plain.path(...key), value);
+      else plain.set(state, value, ...key);
     },
   };
 }

@@ -17,7 +17,7 @@ import {
   millis,
   type TransactionId,
 } from '../../types/ids.ts';
-import { type Context, changeCount, done, type ModuleState, type Outcome, uncachedEntry } from '../operation.ts';
+import { type Context, changeCount, done, entry, type ModuleState, type Outcome } from '../operation.ts';
 import { checkParties } from '../tokens/permissions.ts';
 import { positiveAmount, releaseEscrow, tokenId } from '../tokens/token.ts';
 
@@ -80,7 +80,7 @@ export interface Deal extends Terms {
 }
 
 /** Open deals by the id of the transaction that opened them. */
-export const deals = uncachedEntry(
+export const deals = entry(
   struct<Deal>({ ...termsFields, opener: address, member: memberId, setAside: uint(2 ** PAYMENTS_MAX - 1) }),
   (id: TransactionId) => `deals/open/${id}`,
 );
@@ -97,16 +97,13 @@ export interface Escrow extends Payment {
 
 export const escrowCodec = struct<Escrow>({ ...paymentFields, decider: chainId, until: millis, transaction: hash });
 
-export const escrows = uncachedEntry(
-  escrowCodec,
-  (deal: TransactionId, payment: number) => `deals/escrow/${deal}/${payment}`,
-);
+export const escrows = entry(escrowCodec, (deal: TransactionId, payment: number) => `deals/escrow/${deal}/${payment}`);
 
 /**
  * Index of the open deals of an account, whether it has opened them or is a party to them, for listing them. Entries
  * are removed when the deal ends on this ledger.
  */
-const dealIndex = uncachedEntry(bool, (account: Address, deal: TransactionId) => `deals/of/${account}/${deal}`);
+const dealIndex = entry(bool, (account: Address, deal: TransactionId) => `deals/of/${account}/${deal}`);
 
 export const partiesOf = (payments: readonly Pick<Payment, 'from' | 'to'>[]): readonly Address[] =>
   payments.flatMap(({ from, to }) => [from, to]);
@@ -122,10 +119,10 @@ export function indexDeal(
 }
 
 /** Number of open deals that a member has opened. No entry if there are none. */
-export const openDealCounts = uncachedEntry(uint(), (member: MemberId) => `deals/opened/${member}`);
+export const openDealCounts = entry(uint(), (member: MemberId) => `deals/opened/${member}`);
 
 /** Number of payments that are set aside here for deals that another ledger decides. No entry if there are none. */
-export const escrowCounts = uncachedEntry(uint(), (decider: ChainId) => `deals/awaited/${decider}`);
+export const escrowCounts = entry(uint(), (decider: ChainId) => `deals/awaited/${decider}`);
 
 /** How a deal ended: all payments were made, or it was called off. */
 export type DealOutcome = 'made' | 'off';
@@ -142,7 +139,7 @@ export const endedDeal = struct<EndedDeal>({ outcome: oneOf(['made', 'off']), tr
  * Deals that ended on this ledger. These entries are never deleted: without them, a payment could be set aside and made
  * twice, and other ledgers may still need a proof of how the deal ended.
  */
-export const endedDeals = uncachedEntry(endedDeal, (deal: TransactionId) => `deals/ended/${deal}`);
+export const endedDeals = entry(endedDeal, (deal: TransactionId) => `deals/ended/${deal}`);
 
 /**
  * Returns the payments that are set aside here for a deal, each with its index. All are decided by the same ledger,

@@ -10,7 +10,7 @@ import { ascending, bytes, type Codec, decode, option, struct, text } from '../.
 import { type ChainId, chainId, hash, height, type Millis, millis, publicKey } from '../../types/ids.ts';
 import { SUCCESSIONS_MAX, type SuccessionSummary } from '../../types/succession.ts';
 import { TOTAL_POWER_MAX, totalPower, VALIDATORS_MAX, validatorSet } from '../../types/validator.ts';
-import { type Outcome, refuse, uncachedEntry } from '../operation.ts';
+import { entry, type Outcome, refuse } from '../operation.ts';
 import { toValidatorSet } from '../validators/active-set.ts';
 
 /** What the proofs of another ledger are verified with, except for its chain id. */
@@ -33,7 +33,7 @@ const succession = struct<SuccessionSummary>({
 
 const successionsCodec = ascending(succession, SUCCESSIONS_MAX, (a, b) => a.height - b.height);
 
-export const remoteLedgers = uncachedEntry(
+export const remoteLedgers = entry(
   struct<RemoteLedger>({
     genesisId: hash,
     engine: text(16, isProvable),

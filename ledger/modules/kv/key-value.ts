@@ -9,7 +9,7 @@ import type { Bytes } from '../../types/bytes.ts';
 import { bytes, option, struct, text, uint, union } from '../../types/codec.ts';
 import { type MemberId, type Millis, memberId, millis } from '../../types/ids.ts';
 import { memberExists } from '../members/member.ts';
-import { type Context, hotEntry, type ModuleState, type Refusal, refuse, uncachedEntry } from '../operation.ts';
+import { type Context, entry, hotEntry, type ModuleState, type Refusal, refuse } from '../operation.ts';
 import { idempotencyKey } from './idempotency.ts';
 
 export const KEY_BYTES_MAX = 200;
@@ -45,7 +45,7 @@ export interface KeyValue {
   readonly until: Millis | null;
 }
 
-export const keyValues = uncachedEntry(
+export const keyValues = entry(
   struct<KeyValue>({ value, member: memberId, created: uint(), changed: uint(), until: option(millis) }),
   (keyName: string) => `kv/value/${keyName}`,
 );

@@ -5,7 +5,7 @@ import { assert } from '../../types/assert.ts';
 import { bool, type Codec, mapped, struct } from '../../types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../types/ids.ts';
 import type { KeySignature } from '../../types/transaction.ts';
-import { changeCount, entry, type ModuleState, type Sender } from '../operation.ts';
+import { cachedEntry, changeCount, entry, type ModuleState, type Sender } from '../operation.ts';
 import { hasAdministratorRoles, hasVoterRoles, type RoleSet, roleSet } from '../roles.ts';
 import { members, putMember, voterCount } from './member.ts';
 
@@ -36,7 +36,7 @@ export interface Account extends Holders {
   readonly suspended: boolean;
 }
 
-export const accounts = entry(
+export const accounts = cachedEntry(
   struct<Account>({ member: memberId, roles: roleSet, suspended: bool, ...holdersFields }),
   (address: Address) => `members/account/${address}`,
 );

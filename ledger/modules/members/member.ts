@@ -3,7 +3,7 @@ import { assert } from '../../types/assert.ts';
 import { struct, uint } from '../../types/codec.ts';
 import type { MemberId } from '../../types/ids.ts';
 import { name } from '../names.ts';
-import { entry, type ModuleState } from '../operation.ts';
+import { cachedEntry, entry, type ModuleState } from '../operation.ts';
 import { hasAdministratorRoles, hasVoterRoles, type RoleSet, roleSet } from '../roles.ts';
 
 /**
@@ -24,7 +24,7 @@ export interface Member {
   readonly validatorNodes: number;
 }
 
-export const members = entry(
+export const members = cachedEntry(
   struct<Member>({ name, roles: roleSet, administrators: uint(), nodes: uint(), validatorNodes: uint() }),
   (id: MemberId) => `members/member/${id}`,
 );

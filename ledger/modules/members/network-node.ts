@@ -2,7 +2,7 @@ import type { StateReader } from '../../state/overlay.ts';
 import { oneOf, struct } from '../../types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../types/ids.ts';
 import { name } from '../names.ts';
-import { type Context, entry, type ModuleState } from '../operation.ts';
+import { type Context, cachedEntry, type ModuleState } from '../operation.ts';
 import { type Member, members, putMember } from './member.ts';
 
 export const NODE_ROLES = ['validator', 'observer'] as const;
@@ -23,7 +23,7 @@ export interface NetworkNode {
   readonly role: NodeRole;
 }
 
-export const nodes = entry(
+export const nodes = cachedEntry(
   struct<NetworkNode>({ name, member: memberId, role: nodeRole }),
   (key: PublicKey) => `members/node/${key}`,
 );

@@ -7,7 +7,7 @@ import type { StateReader } from '../../state/overlay.ts';
 import { assert } from '../../types/assert.ts';
 import { bool, option, struct, text, uint } from '../../types/codec.ts';
 import { type MemberId, type Millis, memberId, millis } from '../../types/ids.ts';
-import { entry, type ModuleState } from '../operation.ts';
+import { cachedEntry, entry, type ModuleState } from '../operation.ts';
 
 const PREFIX_DIGITS_MIN = 4;
 /**
@@ -31,7 +31,7 @@ interface Delegation {
   readonly until: Millis;
 }
 
-export const prefixTrie = entry(
+export const prefixTrie = cachedEntry(
   struct<Branch>({ owner: option(memberId), longer: uint() }),
   (digits: string) => `members/prefix/${digits}`,
 );

@@ -5,7 +5,7 @@ import { compareText } from '../../types/bytes.ts';
 import { ascending, bigUint, bool, type Codec, flags, mapped, struct, text, uint } from '../../types/codec.ts';
 import { type MemberId, memberId } from '../../types/ids.ts';
 import { name } from '../names.ts';
-import { entry, hotEntry, type ModuleState } from '../operation.ts';
+import { cachedEntry, entry, hotEntry, type ModuleState } from '../operation.ts';
 
 /** Amounts and supplies are below 2^128 base units. */
 const AMOUNT_BYTES = 16;
@@ -70,7 +70,7 @@ export const listedMembers: Codec<readonly MemberId[]> = ascending(memberId, TOK
 const common = struct<Omit<Token, 'creator' | 'terms' | 'members'>>({ name, decimals, supply: amount, admins });
 const creation = struct({ creator: address, terms: tokenTerms, members: listedMembers });
 
-export const tokens = entry<Token, [token: string]>(
+export const tokens = cachedEntry<Token, [token: string]>(
   {
     write(writer, value) {
       common.write(writer, value);
