@@ -9,6 +9,7 @@ import { type Header, header } from '../types/header.ts';
 import { type BlockId, type ChainId, HASH_LENGTH, type Hash, type TransactionId } from '../types/ids.ts';
 import { type Outline, outline, PackedTransaction } from '../types/packed-transaction.ts';
 import {
+  type EncodedTransaction,
   type IdentifiedTransaction,
   type Transaction,
   type TransactionBody,
@@ -29,12 +30,21 @@ export function transactionId(body: TransactionBody): TransactionId {
   return sha256Hex(tagPrefix('quorate/transaction/1', body.chainId), encode(transactionBody, body));
 }
 
+/** What is needed to hash an encoded transaction. */
+type Parts = Pick<Outline, 'chainId' | 'bodyLength'>;
+
+const partsOf = ({ body, bodyLength }: EncodedTransaction): Parts => ({ chainId: body.chainId, bodyLength });
+
+const idOf = (encoding: Bytes, { chainId, bodyLength }: Parts): TransactionId =>
+  sha256Hex(tagPrefix('quorate/transaction/1', chainId), encoding.subarray(0, bodyLength));
+
+const signaturesHashOf = (encoding: Bytes, { bodyLength }: Parts): Hash => sha256Hex(encoding.subarray(bodyLength));
+
 /** Adds the hashes of a transaction, which are needed repeatedly. */
 export function identify(transaction: Transaction): IdentifiedTransaction {
   const encoded = withEncoding(transaction);
-  const { body, bytes, bodyLength } = encoded;
-  const id = sha256Hex(tagPrefix('quorate/transaction/1', body.chainId), bytes.subarray(0, bodyLength));
-  return withIdentity(encoded, id, sha256Hex(bytes.subarray(bodyLength)));
+  const parts = partsOf(encoded);
+  return withIdentity(encoded, idOf(encoded.bytes, parts), signaturesHashOf(encoded.bytes, parts));
 }
 
 /** Same as {@link identify} for many transactions, in two thirds of the time. */
@@ -42,7 +52,7 @@ export function identifyAll(transactions: readonly Transaction[]): IdentifiedTra
   const all = transactions.map(withEncoding);
   const hashes = hashAll(
     all.map(({ bytes }) => bytes),
-    all.map(({ body, bodyLength }) => ({ chainId: body.chainId, bodyLength })),
+    all.map(partsOf),
   );
   return all.map((each, i) => withIdentity(each, hashes.ids[i]!, hashes.signatures[i]!));
 }
@@ -67,12 +77,19 @@ export function packTransactions(encodings: readonly Bytes[]): Result<Identified
   return packed;
 }
 
+/** Hashing fewer transactions together takes longer than one by one. */
+const TOGETHER_MIN = 16;
+
 /** Returns the ids of encoded transactions, and the hashes of their signatures. */
 function hashAll(
   encodings: readonly Bytes[],
-  parts: readonly Pick<Outline, 'chainId' | 'bodyLength'>[],
+  parts: readonly Parts[],
 ): { readonly ids: readonly TransactionId[]; readonly signatures: readonly Hash[] } {
-  if (encodings.length === 0) return { ids: [], signatures: [] };
+  if (encodings.length < TOGETHER_MIN)
+    return {
+      ids: encodings.map((each, i) => idOf(each, parts[i]!)),
+      signatures: encodings.map((each, i) => signaturesHashOf(each, parts[i]!)),
+    };
   const whole = allocatePooled(encodings.reduce((sum, { length }) => sum + length, 0));
   const [bodies, signatures] = [new Array<number>(2 * parts.length), new Array<number>(2 * parts.length)];
   for (let i = 0, at = 0; i < parts.length; i++) {
@@ -84,12 +101,7 @@ function hashAll(
   }
   const { chainId } = parts[0]!;
   const ids = hexDigests(sha256Each(tagPrefix('quorate/transaction/1', chainId), whole, bodies));
-  for (let i = 1; i < parts.length; i++) {
-    const other = parts[i]!.chainId;
-    if (other === chainId) continue;
-    const body = whole.subarray(bodies[2 * i], bodies[2 * i + 1]);
-    ids[i] = sha256Hex(tagPrefix('quorate/transaction/1', other), body);
-  }
+  for (let i = 1; i < parts.length; i++) if (parts[i]!.chainId !== chainId) ids[i] = idOf(encodings[i]!, parts[i]!);
   return { ids, signatures: hexDigests(sha256Each(EMPTY, whole, signatures)) };
 }
 

@@ -2,7 +2,7 @@
 import { createHash, createPublicKey, hash, type KeyObject, verify as opensslVerify } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import sodium from 'sodium-native';
-import { type Bytes, compareBytes, concatBytes, fromHex, toHex, writeHex } from '../types/bytes.ts';
+import { type Bytes, compareBytes, concatBytes, fromHex, toHex } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './ed25519-simd.ts';
@@ -73,16 +73,8 @@ export function sha256Binary(data: string | Bytes, length: number = data.length)
   return hash('sha256', scratchView(scratch.write(data, 0, length, 'latin1')), 'binary');
 }
 
-/** Hashing fewer messages together takes longer than one by one. */
-const TOGETHER_MIN = 3;
-
-export function sha256Each(prefix: Bytes, bytes: Bytes, spans: Spans): Bytes {
-  if (spans.length >= 2 * TOGETHER_MIN) return sha256Simd(prefix, bytes, spans, sha256);
-  const digests = new Uint8Array((HASH_LENGTH * spans.length) / 2);
-  for (let i = 0; i < spans.length; i += 2)
-    writeHex(sha256Hex(prefix, bytes.subarray(spans[i], spans[i + 1])), digests, (HASH_LENGTH * i) / 2);
-  return digests;
-}
+export const sha256Each = (prefix: Bytes, bytes: Bytes, spans: Spans): Bytes =>
+  sha256Simd(prefix, bytes, spans, sha256);
 
 export function hexDigests(digests: Bytes): Hash[] {
   // The memory of a short array is in V8's heap. Making a Buffer of it would move it out, which takes a microsecond.

@@ -168,7 +168,7 @@ describe.each(Object.entries(framings))('packed transactions that are received %
   test('are the decoded ones, or are refused for the same reason, whatever is in their frames afterwards', () => {
     const damage = fc.option(fc.record({ at: fc.nat(), byte: fc.nat(255), length: fc.constantFrom(-1, 0, 0, 0, 1) }));
     fc.assert(
-      fc.property(fc.array(fc.tuple(transactions, damage), { maxLength: 9 }), all => {
+      fc.property(fc.array(fc.tuple(transactions, damage), { maxLength: 30, size: 'max' }), all => {
         const encodings = all.map(([value, damaged]) => {
           const encoded = encode(simpleCodec, value);
           if (damaged === null) return encoded;
@@ -184,7 +184,6 @@ describe.each(Object.entries(framings))('packed transactions that are received %
           decoded.map(each => (each.ok ? plain(identify(each.value)) : each.error)),
         );
       }),
-      { numRuns: 300 },
     );
   });
 });
