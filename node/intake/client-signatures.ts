@@ -10,7 +10,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { retainHiddenClass } from '../../ledger/types/hidden-class.ts';
 import type { PublicKey, TransactionId } from '../../ledger/types/ids.ts';
-import { type IdentifiedTransaction, type KeySignature, summaryOf } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import type { Priority, SignatureClaim, SignatureVerdict, Verifier } from './verifier.ts';
 
 /**
@@ -26,19 +26,26 @@ export type StaleTest = (transaction: IdentifiedTransaction) => boolean;
 const neverStale: StaleTest = () => false;
 
 /**
- * One signature of a transaction. Thousands may be queued, so the signed bytes are encoded only when they are needed.
+ * One signature of a transaction. Thousands may be queued, so the signature and the signed bytes are only read when they
+ * are needed.
  */
 class TransactionClaim implements SignatureClaim {
-  readonly key: PublicKey;
-  readonly signature: Bytes;
   readonly #transaction: IdentifiedTransaction;
+  readonly #index: number;
   readonly #isStale: StaleTest;
 
-  constructor(transaction: IdentifiedTransaction, { key, signature }: KeySignature, isStale: StaleTest) {
-    this.key = key;
-    this.signature = signature;
+  constructor(transaction: IdentifiedTransaction, index: number, isStale: StaleTest) {
     this.#transaction = transaction;
+    this.#index = index;
     this.#isStale = isStale;
+  }
+
+  get key(): PublicKey {
+    return summaryOf(this.#transaction).soleKey ?? this.#transaction.signatures[this.#index]!.key;
+  }
+
+  get signature(): Bytes {
+    return this.#transaction.signatures[this.#index]!.signature;
   }
 
   get isStale(): boolean {
@@ -51,7 +58,7 @@ class TransactionClaim implements SignatureClaim {
   }
 }
 
-retainHiddenClass(new TransactionClaim({} as never, {} as never, neverStale));
+retainHiddenClass(new TransactionClaim({} as never, 0, neverStale));
 
 /** Returns a claim for each signature of the transactions, in order. */
 export function signatureClaims(
@@ -60,7 +67,8 @@ export function signatureClaims(
 ): SignatureClaim[] {
   const claims: SignatureClaim[] = [];
   for (const transaction of transactions)
-    for (const each of transaction.signatures) claims.push(new TransactionClaim(transaction, each, isStale));
+    for (let i = 0; i < summaryOf(transaction).signatureCount; i++)
+      claims.push(new TransactionClaim(transaction, i, isStale));
   return claims;
 }
 
