@@ -10,7 +10,7 @@ import { issuerOf } from '../../ledger/modules/supply/registration.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { isHash, isMemberId, isPublicKey } from '../../ledger/types/ids.ts';
 import type { LedgerEvent, Receipt } from '../../ledger/types/receipt.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { parsePlace } from './event-filters.ts';
 import type { SupplyReader } from './ports.ts';
 
@@ -24,9 +24,10 @@ export function concernsFilter(concern: string, supply: SupplyReader): ConcernsF
     Object.values(attributes).some(each => forms.includes(each));
   const matchesEvent = supplyMatcher(concern, supply);
   if (matchesEvent === null) return () => isNamed;
-  return ({ body }, receipt) => {
+  return (transaction, receipt) => {
     const hashes = new Set<string | undefined>();
-    for (const each of capturedBy(body, receipt, [TAKEN_OVER])) if (matchesEvent(each)) hashes.add(each.hash);
+    for (const each of capturedBy(summaryOf(transaction), receipt, [TAKEN_OVER]))
+      if (matchesEvent(each)) hashes.add(each.hash);
     return event => isNamed(event) || (hashes.size > 0 && hashes.has(event.attributes.hash));
   };
 }

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import type { Topics } from '../../client/api.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';
 import type { JsonOf } from './method.ts';
 import type { ChainReader } from './ports.ts';
@@ -99,13 +99,13 @@ const transactions: Topic<ItemOf<'transactions'>> = {
     const receipts = chain.receipts(height) ?? [];
 
     function matches(transaction: IdentifiedTransaction, receipt: Receipt): boolean {
-      const { body } = transaction;
+      const summary = summaryOf(transaction);
       const { succeeded, events } = receipt;
       const { sender, concerns, kind } = filter;
       if (filter.succeeded !== undefined && filter.succeeded !== succeeded) return false;
-      if (sender !== undefined && sender !== body.sender) return false;
-      if (kind !== undefined && !body.operations.some(each => each.kind === kind)) return false;
-      return concernFilter === null || concerns === body.sender || events.some(concernFilter(transaction, receipt));
+      if (sender !== undefined && sender !== summary.sender) return false;
+      if (kind !== undefined && !summary.operations.some(each => each.kind === kind)) return false;
+      return concernFilter === null || concerns === summary.sender || events.some(concernFilter(transaction, receipt));
     }
 
     function* items() {
@@ -113,7 +113,7 @@ const transactions: Topic<ItemOf<'transactions'>> = {
         const [transaction, receipt] = [transactions[index]!, receipts[index]!];
         yield undefined;
         if (!matches(transaction, receipt)) continue;
-        const { sender, operations } = transaction.body;
+        const { sender, operations } = summaryOf(transaction);
         const { succeeded, code } = receipt;
         const kinds = operations.map(each => each.kind);
         const place = { height, index, time: formatTimestamp(header.time) };
