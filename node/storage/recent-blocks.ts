@@ -5,8 +5,7 @@ import type { Receipt } from '../../ledger/types/receipt.ts';
 
 /**
  * Limits of the block cache, above which the least recently used block is evicted. Without them, a client that reads
- * the whole chain would load all of it into memory. The last one stays whatever its size: all clients that follow the
- * chain ask for it.
+ * the whole chain would load all of it into memory.
  */
 export const RECENT_BLOCKS_MAX = 32;
 export const RECENT_BYTES_MAX = 512 * 1024;
@@ -14,7 +13,7 @@ export const RECENT_BYTES_MAX = 512 * 1024;
 export interface RecentBlocks {
   /** Returns the final block at a height, from the cache or else from the store. */
   at(height: Height): IdentifiedBlock | null;
-  /** Caches a block that has just become final: most clients ask for the newest ones. */
+  /** Caches a block that has just become final. Most clients ask for the newest one, so it stays whatever its size. */
   keep(block: IdentifiedBlock): void;
 }
 
@@ -40,7 +39,7 @@ function cached<T>(
     if (!values.delete(height)) bytes += sizeOf(value);
     values.set(height, value);
     for (const [at, oldest] of values) {
-      if (at === height || (values.size <= valuesMax && bytes <= bytesMax)) break;
+      if (values.size <= valuesMax && bytes <= bytesMax) break;
       values.delete(at);
       bytes -= sizeOf(oldest);
     }
@@ -58,7 +57,14 @@ function cached<T>(
 
 export function recentBlocks(read: (height: Height) => IdentifiedBlock | null): RecentBlocks {
   const { at, keep } = cached(read, RECENT_BLOCKS_MAX, RECENT_BYTES_MAX, blockBytes);
-  return { at, keep: block => keep(block.header.height, block) };
+  let newest: IdentifiedBlock | null = null;
+  return {
+    at: height => (height === newest?.header.height ? newest : at(height)),
+    keep(block) {
+      newest = block;
+      keep(block.header.height, block);
+    },
+  };
 }
 
 /** Caches the receipts of the last blocks that were asked for. */

@@ -32,10 +32,12 @@ it('caches the last blocks, with a limit on their number and size', () => {
   expect(reads.length, 'the size limit evicts blocks').toBeGreaterThanOrEqual(12);
 });
 
-it('keeps the last block even if it is above the limit of size', () => {
-  const { at, keep } = recentBlocks(() => null);
+it('keeps the newest block even if it is above the limit of size, and whatever else is read', () => {
   const large = (height: number) => makeBlock(height, GENESIS, { transactions: 4, payloadBytes: RECENT_BYTES_MAX / 2 });
-  keep(large(1));
-  keep(large(2));
-  expect([at(1), at(2)?.header.height]).toEqual([null, 2]);
+  const { at, keep } = recentBlocks(large);
+  const [older, newest] = [large(1), large(2)];
+  keep(older);
+  keep(newest);
+  expect(at(1)).not.toBe(older);
+  expect(at(2)).toBe(newest);
 });
