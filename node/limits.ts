@@ -178,8 +178,8 @@ export const SNAPSHOT_HEADERS_PER_FRAME = 256;
 // Transaction batches
 
 /**
- * Transactions are sent to other nodes in batches of about this size, or after the delay. With their lengths they fit
- * into one frame of 64 KiB: a longer batch is copied to split it, and again to join it.
+ * Transactions are sent to other nodes in batches of about this size, or after the delay. The rest of a frame of 64 KiB
+ * is for their lengths. A batch that does not fit into one is copied to split it, and again to join it.
  */
 export const BATCH_BYTES = 62 * KIB;
 export const BATCH_DELAY_MS = 3;

@@ -58,23 +58,18 @@ export function identifyAll(transactions: readonly Transaction[]): IdentifiedTra
 }
 
 /**
- * Decodes and identifies transactions that are going to wait for a block: see {@link PackedTransaction}. Returns a
- * result for each encoding, in order. The encodings are copied.
+ * Decodes and identifies transactions that are going to wait for a block: see {@link PackedTransaction}. The encodings
+ * are copied. If one of them does not decode, returns why, without looking at the rest.
  */
-export function packTransactions(encodings: readonly Bytes[]): Result<IdentifiedTransaction, DecodeError>[] {
-  const outcomes = encodings.map(each => decode(outline, each));
+export function packTransactions(encodings: readonly Bytes[]): Result<IdentifiedTransaction[], DecodeError> {
   const outlines: Outline[] = [];
-  for (const each of outcomes) if (each.ok) outlines.push(each.value);
-  const { ids, signatures } = hashAll(
-    encodings.filter((_, i) => outcomes[i]!.ok),
-    outlines,
-  );
-  const packed: Result<IdentifiedTransaction, DecodeError>[] = [];
-  for (let i = 0, at = 0; i < outcomes.length; i++) {
-    const each = outcomes[i]!;
-    packed.push(each.ok ? ok(new PackedTransaction(encodings[i]!, each.value, ids[at]!, signatures[at++]!)) : each);
+  for (const each of encodings) {
+    const decoded = decode(outline, each);
+    if (!decoded.ok) return decoded;
+    outlines.push(decoded.value);
   }
-  return packed;
+  const { ids, signatures } = hashAll(encodings, outlines);
+  return ok(outlines.map((each, i) => new PackedTransaction(encodings[i]!, each, ids[i]!, signatures[i]!)));
 }
 
 /** Hashing fewer transactions together takes longer than one by one. */

@@ -149,7 +149,8 @@ export const cachedEntry = <T, K extends readonly unknown[]>(
 ): Entry<T, K> => entry(codec, makePath.length === 1 || makePath.length === 2 ? cachedPaths(makePath) : makePath);
 
 /**
- * Like {@link cachedEntry}, for entries that many transactions of a block write. `codec` must not refuse any value written.
+ * Like {@link cachedEntry}, for entries that many transactions of a block write. `codec` must not refuse any value
+ * written.
  */
 export function hotEntry<T, K extends readonly unknown[]>(
   codec: Codec<T>,

@@ -44,8 +44,9 @@ export interface Tree {
 }
 
 /**
- * Paths of the keys that were read since the last update, because a block reads most keys before it writes them. Finding
- * a path in a table that outlives blocks takes longer than hashing the key: the processor no longer has it in its cache.
+ * Paths of the keys that were read since the last update, because a block reads most keys before it writes them.
+ * Finding a path in a table that outlives blocks takes longer than hashing the key: the processor no longer has it in
+ * its cache.
  */
 const recentPaths = new Map<string, Digest>();
 /** Queries read any number of keys between two blocks. */

@@ -1,7 +1,8 @@
 /**
- * A transaction as a node keeps it from its arrival until it is stored: its encoding, and the few values that every step
- * needs. Decoded as a whole, a transfer consists of twenty objects, and the garbage collector copies and marks each of
- * them, for thousands of waiting transactions. Here `body` and `signatures` are decoded each time that they are read.
+ * A transaction as a node keeps it from its arrival until it is stored: its encoding, and the few values that every
+ * step needs. Decoded as a whole, a transfer consists of twenty objects, and the garbage collector copies and marks
+ * each of them, for thousands of waiting transactions. Here `body`, `operations` and `signatures` are decoded each time
+ * that they are read.
  *
  * The codec `transaction` is the simple version. Tests compare the two: they must accept the same bytes.
  */
@@ -90,9 +91,9 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   declare readonly signatureCount: number;
   declare readonly soleKey: PublicKey | null;
   declare decoded: unknown;
-  declare private readonly memory: Bytes;
-  declare private readonly start: number;
-  declare private readonly operationsAt: number;
+  readonly #memory: Bytes;
+  readonly #start: number;
+  readonly #operationsAt: number;
   declare readonly bodyLength: number;
 
   /** Copies `bytes`. The caller must have computed the other arguments from them. */
@@ -110,9 +111,9 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
     this.signatureCount = parts.signatureCount;
     this.soleKey = parts.soleKey;
     this.decoded = null;
-    this.memory = memory;
-    this.start = start;
-    this.operationsAt = parts.operationsAt;
+    this.#memory = memory;
+    this.#start = start;
+    this.#operationsAt = parts.operationsAt;
     this.bodyLength = parts.bodyLength;
   }
 
@@ -121,23 +122,23 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   }
 
   get bytes(): Bytes {
-    return this.memory.subarray(this.start, this.start + this.size);
+    return this.#memory.subarray(this.#start, this.#start + this.size);
   }
 
   get body(): TransactionBody {
-    return this.part(transactionBody, 0, this.bodyLength);
+    return this.#part(transactionBody, 0, this.bodyLength);
   }
 
   get operations(): readonly Operation[] {
-    return this.part(bodyFields.operations, this.operationsAt, this.bodyLength);
+    return this.#part(bodyFields.operations, this.#operationsAt, this.bodyLength);
   }
 
   get signatures(): readonly KeySignature[] {
-    return this.part(signatures, this.bodyLength, this.size);
+    return this.#part(signatures, this.bodyLength, this.size);
   }
 
-  private part<T>(codec: Decoder<T>, from: number, to: number): T {
-    const decoded = decodeInPlace(codec, this.memory, this.start + from, this.start + to);
+  #part<T>(codec: Decoder<T>, from: number, to: number): T {
+    const decoded = decodeInPlace(codec, this.#memory, this.#start + from, this.#start + to);
     assert(decoded.ok, 'a part of a well-formed transaction does not decode');
     return decoded.value;
   }

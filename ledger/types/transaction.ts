@@ -148,9 +148,9 @@ const summarise = ({ body, signatures }: Transaction): TransactionSummary => ({
 
 /**
  * A transaction that keeps its canonical encoding, because a node hashes, logs, stores and sends each transaction
- * several times. The members are accessors, so comparisons and JSON do not include them, and a modified copy never has
- * the encoding of the original. This is a class instead of a WeakMap because the garbage collector has to scan a WeakMap
- * again and again.
+ * several times. The encoding is in private fields, so comparisons and JSON do not include it, and a modified copy
+ * never has that of the original. This is a class instead of a WeakMap because the garbage collector has to scan a
+ * WeakMap again and again.
  */
 export abstract class EncodedTransaction implements Transaction {
   abstract readonly body: TransactionBody;
@@ -161,7 +161,7 @@ export abstract class EncodedTransaction implements Transaction {
   abstract get summary(): TransactionSummary;
 }
 
-/** Has both the encoding and the decoded values. `PackedTransaction` has only the former. */
+/** Keeps the decoded `body` and `signatures`, unlike `PackedTransaction`. */
 class DecodedTransaction extends EncodedTransaction {
   declare readonly body: TransactionBody;
   declare readonly signatures: readonly KeySignature[];

@@ -10,7 +10,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { retainHiddenClass } from '../../ledger/types/hidden-class.ts';
 import type { PublicKey, TransactionId } from '../../ledger/types/ids.ts';
-import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, type KeySignature, summaryOf } from '../../ledger/types/transaction.ts';
 import type { Priority, SignatureClaim, SignatureVerdict, Verifier } from './verifier.ts';
 
 /**
@@ -26,26 +26,27 @@ export type StaleTest = (transaction: IdentifiedTransaction) => boolean;
 const neverStale: StaleTest = () => false;
 
 /**
- * One signature of a transaction. Thousands may be queued, so the signature and the signed bytes are only read when they
- * are needed.
+ * One signature of a transaction. Thousands may be queued, so the signed bytes are encoded only when they are needed.
+ * So is the signature decoded, if it is the only one.
  */
 class TransactionClaim implements SignatureClaim {
   readonly #transaction: IdentifiedTransaction;
-  readonly #index: number;
+  /** Null for the only signature of a transaction. */
+  readonly #signed: KeySignature | null;
   readonly #isStale: StaleTest;
 
-  constructor(transaction: IdentifiedTransaction, index: number, isStale: StaleTest) {
+  constructor(transaction: IdentifiedTransaction, signed: KeySignature | null, isStale: StaleTest) {
     this.#transaction = transaction;
-    this.#index = index;
+    this.#signed = signed;
     this.#isStale = isStale;
   }
 
   get key(): PublicKey {
-    return summaryOf(this.#transaction).soleKey ?? this.#transaction.signatures[this.#index]!.key;
+    return this.#signed?.key ?? summaryOf(this.#transaction).soleKey!;
   }
 
   get signature(): Bytes {
-    return this.#transaction.signatures[this.#index]!.signature;
+    return (this.#signed ?? this.#transaction.signatures[0]!).signature;
   }
 
   get isStale(): boolean {
@@ -58,7 +59,7 @@ class TransactionClaim implements SignatureClaim {
   }
 }
 
-retainHiddenClass(new TransactionClaim({} as never, 0, neverStale));
+retainHiddenClass(new TransactionClaim({} as never, null, neverStale));
 
 /** Returns a claim for each signature of the transactions, in order. */
 export function signatureClaims(
@@ -67,8 +68,8 @@ export function signatureClaims(
 ): SignatureClaim[] {
   const claims: SignatureClaim[] = [];
   for (const transaction of transactions)
-    for (let i = 0; i < summaryOf(transaction).signatureCount; i++)
-      claims.push(new TransactionClaim(transaction, i, isStale));
+    if (summaryOf(transaction).soleKey !== null) claims.push(new TransactionClaim(transaction, null, isStale));
+    else for (const each of transaction.signatures) claims.push(new TransactionClaim(transaction, each, isStale));
   return claims;
 }
 

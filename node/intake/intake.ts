@@ -54,6 +54,13 @@ const badSignature = ({ id, body }: IdentifiedTransaction): Fault =>
 const malformed = ({ reason, offset }: DecodeError): Fault =>
   fault('MALFORMED_TRANSACTION', `not the canonical encoding of a transaction: ${reason}, after ${offset} bytes`);
 
+/** Returns each transaction, or why it does not decode. A malformed one must not keep out the others of a request. */
+function packEach(encodings: readonly Bytes[]): readonly (IdentifiedTransaction | DecodeError)[] {
+  const packed = packTransactions(encodings);
+  if (packed.ok) return packed.value;
+  return encodings.length === 1 ? [packed.error] : encodings.flatMap(each => packEach([each]));
+}
+
 export function createIntake(ports: IntakePorts): Intake {
   const { rules, pool, verifier } = ports;
   const { shares } = verifier;
@@ -148,15 +155,14 @@ export function createIntake(ports: IntakePorts): Intake {
   ): Promise<readonly Admission[]> {
     const before = ports.admissionContext();
     const answers = new Array<Admission | undefined>(transactions.length);
-    const candidates = packTransactions(transactions);
+    const candidates = packEach(transactions);
     const pending: IdentifiedTransaction[] = [];
     for (let at = 0; at < candidates.length; at++) {
-      const decoded = candidates[at]!;
-      if (!decoded.ok) {
-        answers[at] = refused(malformed(decoded.error));
+      const candidate = candidates[at]!;
+      if ('reason' in candidate) {
+        answers[at] = refused(malformed(candidate));
         continue;
       }
-      const candidate = decoded.value;
       const decided = checkBeforeSignatures(candidate, before, backlogMax);
       if (decided === null) {
         pending.push(candidate);

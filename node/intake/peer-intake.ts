@@ -92,9 +92,9 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
 
   /** Sorts transactions of a batch into `sorted`. Returns false if one of them does not decode. */
   function sortInto(batch: readonly Bytes[], context: AdmissionContext, sorted: SortedBatch): boolean {
-    for (const decoded of packTransactions(batch)) {
-      if (!decoded.ok) return false;
-      const candidate = decoded.value;
+    const packed = packTransactions(batch);
+    if (!packed.ok) return false;
+    for (const candidate of packed.value) {
       const held = pool.get(candidate.id);
       if (held?.signaturesHash === candidate.signaturesHash) continue;
       // Transactions that cannot be recorded or do not fit here, for example because they have expired or are recorded

@@ -5,11 +5,10 @@
 
 import { sourceOf } from '../../ledger/build.ts';
 import { createChain } from '../../ledger/chain.ts';
-import { identifyAll } from '../../ledger/crypto/ids.ts';
+import { packTransactions } from '../../ledger/crypto/ids.ts';
 import { rulesOf } from '../../ledger/genesis.ts';
 import { genesisBlock } from '../../ledger/genesis-block.ts';
-import { decodeTrusted } from '../../ledger/types/codec.ts';
-import { transaction as codec, type Transaction } from '../../ledger/types/transaction.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
 import { loadGenesis } from '../../node/home.ts';
 import { decodeTemplates, type EncodedTemplates, UnsignedTransfers } from './unsigned-transfers.ts';
 
@@ -34,13 +33,14 @@ function measureRate({ genesis: path, templates }: LedgerLoopTask): number {
     const { id: parent, header } = chain.head;
     const time = Math.max(Date.now(), header.time + 1);
     const bytes = Buffer.alloc(transfers.transferBytes * BLOCK_TRANSACTIONS);
-    const decoded: Transaction[] = [];
+    const encodings: Bytes[] = [];
     for (let at = 0; at < bytes.length; ) {
       const end = transfers.write(bytes, at);
-      decoded.push(decodeTrusted(codec, bytes.subarray(at, end)));
+      encodings.push(bytes.subarray(at, end));
       at = end;
     }
-    const source = sourceOf(identifyAll(decoded));
+    const packed = packTransactions(encodings);
+    const source = sourceOf(packed.ok ? packed.value : []);
     const built = chain.build(source, { parent, time, proposer, seal: new Uint8Array(0) })!;
     if (built.block.transactions.length !== BLOCK_TRANSACTIONS) throw new Error('a transfer was refused');
     chain.adopt(built.block.id, built.block.header.height);

@@ -9,7 +9,7 @@ export const IDLE = 'idle';
  * innermost frame that matches any pattern decides for the stack.
  */
 const COMPONENTS: readonly (readonly [component: string, pattern: RegExp])[] = [
-  ['hashes', /ledger\/crypto\/(native\.ts#(sha256|joined|scratchView)|ids|merkle|sha256-simd)/],
+  ['hashes', /ledger\/crypto\/(native\.ts#(sha256|hexDigests|joined|scratchView)|ids|merkle|sha256-simd)/],
   ['signatures', /ledger\/crypto\/|sodium-native/],
   ['encoding', /ledger\/types\//],
   ['state tree', /ledger\/state\/(tree|node|leaf|change|value|path|paging)\.ts/],

@@ -3,9 +3,8 @@
  * its keys, its time zone and the spelling of its ids. docs/protocol.md ("Supply: event hash") specifies what the
  * standard and the published hashes leave open.
  */
-import { sha256Text } from '#crypto';
-import { toHash } from '../../../state/path.ts';
-import { compareText } from '../../../types/bytes.ts';
+import { sha256Hex } from '#crypto';
+import { compareText, utf8 } from '../../../types/bytes.ts';
 import { type Hash, isHash, type Millis } from '../../../types/ids.ts';
 import { isJsonArray, isJsonNumber, isJsonObject, type Json, type JsonObject } from '../../../types/json.ts';
 import { formatTime, parseTime } from '../../../types/timestamp.ts';
@@ -206,7 +205,7 @@ export function prehash(type: EventType, event: JsonObject, context: HashContext
   return `eventType=${type}${groupText(EVENT_GROUPS[type], event, type, context, UNHASHED)}`;
 }
 
-export const eventHash = (prehash: string): Hash => toHash(sha256Text(prehash));
+export const eventHash = (prehash: string): Hash => sha256Hex(utf8(prehash));
 
 /**
  * A hash that distinguishes the error declarations of one event. It is made like an event hash, but from the
@@ -214,7 +213,7 @@ export const eventHash = (prehash: string): Hash => toHash(sha256Text(prehash));
  */
 export function declarationHash(declaration: JsonObject, context: HashContext): Hash {
   const text = groupText(ERROR_DECLARATION, declaration, 'errorDeclaration', { ...context, ignored: new Set() });
-  return eventHash(`errorDeclaration${text}`);
+  return sha256Hex(utf8(`errorDeclaration${text}`));
 }
 
 /** The RFC 6920 URI of an event hash, which CBV 2.0 uses as `eventID`. */

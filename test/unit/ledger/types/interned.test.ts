@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { toHex } from '../../../../ledger/types/bytes.ts';
-import { createInterner } from '../../../../ledger/types/interned.ts';
+import { canonicalText, createInterner } from '../../../../ledger/types/interned.ts';
 
 test('returns the same text as without a cache, at any offset and for any table size', () => {
   // Few different bytes and few slots, so that texts are found and replaced often, and confusing them would be noticed.
@@ -44,3 +44,10 @@ test('does not cache refused bytes, and refuses them again', () => {
   texts(Uint8Array.of(1), 0, 1);
   for (let i = 0; i < 2; i++) expect(() => texts(Uint8Array.of(7), 0, 1)).toThrow('refused');
 });
+
+test.each(['', '0', '-1', '4294967296', '__proto__', 'constructor', '\ud800'])(
+  'the canonical form of %j is equal to it',
+  text => {
+    expect(canonicalText(text)).toBe(text);
+  },
+);

@@ -165,25 +165,35 @@ describe.each(Object.entries(framings))('packed transactions that are received %
     return { value, summary, bytes: encodeTransaction(value) };
   };
 
-  test('are the decoded ones, or are refused for the same reason, whatever is in their frames afterwards', () => {
-    const damage = fc.option(fc.record({ at: fc.nat(), byte: fc.nat(255), length: fc.constantFrom(-1, 0, 0, 0, 1) }));
+  test('are the decoded ones, whatever is in their frames afterwards', () => {
     fc.assert(
-      fc.property(fc.array(fc.tuple(transactions, damage), { maxLength: 30, size: 'max' }), all => {
-        const encodings = all.map(([value, damaged]) => {
-          const encoded = encode(simpleCodec, value);
-          if (damaged === null) return encoded;
-          const at = damaged.at % encoded.length;
-          if (damaged.length < 0) return encoded.subarray(0, at);
-          return damaged.length > 0 ? Uint8Array.of(...encoded, damaged.byte) : encoded.with(at, damaged.byte);
-        });
-        const frames = encodings.map(frameOf);
+      fc.property(fc.array(transactions, { maxLength: 30, size: 'max' }), all => {
+        const frames = all.map(each => frameOf(encode(simpleCodec, each)));
         const packed = packTransactions(frames);
         for (const frame of frames) frame.fill(0xff);
-        const decoded = encodings.map(each => decode(transaction, each));
-        expect(packed.map(each => (each.ok ? plain(each.value) : each.error))).toEqual(
-          decoded.map(each => (each.ok ? plain(identify(each.value)) : each.error)),
+        expect(packed.ok && packed.value.map(plain)).toEqual(all.map(identify).map(plain));
+      }),
+      { numRuns: 30 },
+    );
+  });
+
+  test('are refused at the same offset and for the same reason as decoded ones', () => {
+    const damages = fc.constantFrom<(encoded: Uint8Array, at: number, byte: number) => Uint8Array>(
+      (encoded, at, byte) => encoded.with(at, byte),
+      (encoded, at) => encoded.subarray(0, at),
+      (encoded, at, byte) => Uint8Array.of(...encoded.subarray(0, at), byte, ...encoded.subarray(at)),
+      (encoded, _, byte) => Uint8Array.of(...encoded, byte),
+    );
+    fc.assert(
+      fc.property(transactions, damages, fc.nat(), fc.nat(255), (value, damage, at, byte) => {
+        const encoded = encode(simpleCodec, value);
+        const damaged = damage(encoded, at % encoded.length, byte);
+        const [packed, decoded] = [packTransactions([frameOf(damaged)]), decode(transaction, damaged)];
+        expect(packed.ok ? plain(packed.value[0]!) : packed.error).toEqual(
+          decoded.ok ? plain(identify(decoded.value)) : decoded.error,
         );
       }),
+      { numRuns: 1_000 },
     );
   });
 });
