@@ -223,7 +223,7 @@ export const VERDICT_RETRY_MS = 20;
 /**
  * How far above the head an unrequested block is kept. Without it, peers fill the memory with blocks of the far future.
  */
-export const UNSOLICITED_HEIGHTS_MAX = 2;
+export const UNSOLICITED_HEIGHTS_MAX = 4;
 
 // Clients
 

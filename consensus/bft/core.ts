@@ -182,7 +182,7 @@ function onBuilt(state: State, { job, block }: EventOf<Message, 'built'>): void 
 function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
   if (event.header.height < state.instance.height) return;
   advanceHead(state, event, byzantineQuorum);
-  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders]);
+  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders, state.early]);
   setTimer(state, 'view', null);
   openHeight(state);
   resumeHeight(state);
@@ -220,7 +220,7 @@ function status(state: State): Status {
       instance.changes.size +
       instance.proposals.size +
       state.headers.size +
-      state.early.size +
+      [...state.early.values()].flat().length +
       state.timers.size,
   };
 }

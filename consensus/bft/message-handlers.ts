@@ -1,5 +1,5 @@
 /**
- * Handles messages about a (height, view). A message about a decided height is answered, one about the next height is
+ * Handles messages about a (height, view). A message about a decided height is answered, one about a later height is
  * kept until that height opens, and any other is counted once.
  */
 
@@ -18,7 +18,7 @@ import {
   type ViewMessage,
 } from './messages.ts';
 import { acceptProposal, enterView } from './phases.ts';
-import { type EarlyMessage, EQUIVOCATIONS_MAX, leaderAt, type State } from './state.ts';
+import { EARLY_HEIGHTS_MAX, type EarlyMessage, EQUIVOCATIONS_MAX, leaderAt, type State } from './state.ts';
 import type { Phase } from './statement.ts';
 
 export function onViewMessage(state: State, from: NodeId, message: ViewMessage, signature: Bytes): void {
@@ -34,17 +34,24 @@ export function onViewMessage(state: State, from: NodeId, message: ViewMessage, 
   else count(state, from, message, signature);
 }
 
+/**
+ * Keeps a validator's messages about the next height and about its latest heights. Block sync delivers the blocks in
+ * between, but not the last one: nothing proves it final until the next leader proposes, which may be this node.
+ */
 function keepEarly(state: State, from: NodeId, message: ViewMessage, signature: Bytes): void {
-  if (message.height !== state.instance.height + 1 || !hasValidAttachments(state, message)) return;
-  const messages = state.early.get(from) ?? new Map<ViewMessage['type'], EarlyMessage>();
-  const latest = messages.get(message.type);
-  if (latest === undefined || latest.message.view < message.view)
-    state.early.set(from, messages.set(message.type, { message, signature }));
+  const kept = state.early.get(from) ?? [];
+  const same = kept.find(each => each.message.height === message.height && each.message.type === message.type);
+  if ((same !== undefined && same.message.view >= message.view) || !hasValidAttachments(state, message)) return;
+  const messages = [...kept.filter(each => each !== same), { message, signature }];
+  const latest = Math.max(...messages.map(each => each.message.height));
+  const isKept = ({ message: { height } }: EarlyMessage) =>
+    height === state.instance.height + 1 || height > latest - EARLY_HEIGHTS_MAX;
+  state.early.set(from, messages.filter(isKept));
 }
 
 /**
  * Whether the attachments prove what the message claims. The signature does not cover them, so a copy whose attachments
- * someone removed must not replace a complete one. The next height may have other validators; a message that is dropped
+ * someone removed must not replace a complete one. A later height may have other validators; a message that is dropped
  * for that reason is sent again.
  */
 function hasValidAttachments({ validators, quorum }: State, message: ViewMessage): boolean {
@@ -56,12 +63,13 @@ function hasValidAttachments({ validators, quorum }: State, message: ViewMessage
 
 /** Processes the messages that arrived early for the height that has just opened. */
 export function replayEarly(state: State): void {
-  const early = [...state.early];
-  state.early.clear();
-  for (const [from, messages] of early) {
-    for (const { message, signature } of messages.values()) {
-      if (message.height === state.instance.height) onViewMessage(state, from, message, signature);
-    }
+  const { height } = state.instance;
+  for (const [from, messages] of [...state.early]) {
+    const later = messages.filter(each => each.message.height > height);
+    if (later.length > 0) state.early.set(from, later);
+    else state.early.delete(from);
+    for (const { message, signature } of messages)
+      if (message.height === height) onViewMessage(state, from, message, signature);
   }
 }
 

@@ -21,6 +21,9 @@ import type { RequiredProposal, RoundChanges } from './view-change.ts';
  */
 export const EQUIVOCATIONS_MAX = 256;
 
+/** Number of a validator's latest heights whose messages are kept, in addition to those about the next height. */
+export const EARLY_HEIGHTS_MAX = 4;
+
 /**
  * Returns the leader of `view` at the height above `parent`. This is where engines of this family differ. The result
  * must depend only on data that all validators agree on. Safety requires nothing else. For progress, the views of a
@@ -67,8 +70,8 @@ export interface State extends HeightState<Message> {
   record: VoteRecord;
   /** The stored record of a height that the ledger, having lost blocks, has yet to reach again. */
   futureRecord: VoteRecord | null;
-  /** Messages about the next height: at most one of each type per validator. */
-  readonly early: Map<NodeId, Map<ViewMessage['type'], EarlyMessage>>;
+  /** Messages about later heights: at most one for each validator, type and height. */
+  readonly early: Map<NodeId, readonly EarlyMessage[]>;
   /** Leaders that missed their last turn and have not been heard since. */
   readonly missedLeaders: Set<NodeId>;
   viewChanges: number;

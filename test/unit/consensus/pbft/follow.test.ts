@@ -213,16 +213,23 @@ describe('when other validators are ahead', () => {
     expect(node.core.claims(proposal(block))).toEqual([]);
   });
 
-  it('stores no messages from two heights above, and at most one of each type per validator for the next height', () => {
+  it.each([2, 9])('decides the last block by the votes that arrived while it was %i heights behind', behind => {
+    const node = startCore();
+    const blocks = [block];
+    while (blocks.length <= behind) blocks.push(blockBy(A, 0, blocks.at(-1)));
+    for (const each of blocks.slice(1)) for (const key of [A, C, D]) deliver(node, key, vote('commit', each));
+    // Anyone can repeat old votes.
+    for (const key of [A, C, D]) deliver(node, key, vote('commit', blocks[1]!));
+    for (const each of blocks.slice(0, -1)) apply(node, each);
+    expect(node.core.status()).toMatchObject({ height: behind + 1, phase: 'decided' });
+  });
+
+  it('stores at most one message of each type for the next height and the four latest of a validator', () => {
     const node = startCore();
     const before = node.core.status().held;
-    for (let height = 2; height < 200; height++) {
-      for (const key of [A, C, D]) {
-        deliver(node, key, { type: 'prepare', height, view: height, block: block.id });
-        deliver(node, key, { type: 'prepare', height: 2, view: height, block: block.id });
-      }
-    }
-    expect(node.core.status().held - before).toBeLessThan(6);
+    for (let height = 2; height < 200; height++)
+      for (let view = 0; view < 3; view++) deliver(node, A, { type: 'prepare', height, view, block: block.id });
+    expect(node.core.status().held - before).toBe(5);
   });
 });
 
