@@ -1,69 +1,114 @@
 /**
- * A leaf of the state tree is a single string that consists of:
+ * A leaf of the state tree has 1 to {@link LEAF_ENTRIES_MAX} entries in ascending order of path. Usually it is a single
+ * string that consists of:
  *
- * - the bytes that its digest covers: a prefix and 1 to {@link LEAF_ENTRIES_MAX} entries in ascending order of path
+ * - the bytes that its digest covers: a prefix, and the path and value digest of each entry
  * - the values of the entries in the same order, each preceded by its length
  * - the number of entries
  *
  * A million keys are a few hundred thousand such strings, which the garbage collector does not have to scan. With
  * separate objects for entries and values, the tree needed four times the memory, and most of the time of an update was
  * garbage collection.
+ *
+ * A leaf with long values is a list of its entries instead, so that a change to one value does not copy all others. The
+ * form of a leaf is visible only in this file.
  */
+import { sha256Binary } from '#crypto';
 import type { Bytes } from '../types/bytes.ts';
 import { type Change, type Entry, isEntry } from './change.ts';
 import { comparePaths, DIGEST_BYTES, type Digest } from './path.ts';
 import { packedEnd, unpackValue } from './value.ts';
 
-export type Leaf = string;
+export type Leaf = string | readonly Entry[];
 
-/** Size of an entry: its path, which is the digest of its key, and the digest of its value. */
+/** Size of an entry without its value: its path, which is the digest of its key, and the digest of its value. */
 export const ENTRY_BYTES = 2 * DIGEST_BYTES;
 /** A subtree with at most this many entries is a single leaf. */
 export const LEAF_ENTRIES_MAX = 16;
+/** A leaf is one string if its values have at most this many bytes on average. */
+const JOINED_VALUE_BYTES_MAX = 128;
+/** Approximate memory that a string or a list needs in addition to its content. */
+export const OBJECT_BYTES = 32;
 
 /** The first byte of a leaf. RFC 9162 trees use 0 and 1, so their nodes cannot be confused with these. */
 const LEAF_PREFIX = '\u0002';
 const LEAF_HEAD = LEAF_PREFIX.length;
-
-/** The parts of a leaf. */
-export interface LeafContent {
-  /** Path and value digest of each entry, concatenated in ascending order of path. */
-  readonly entries: string;
-  /** The values, encoded by {@link packValue} and concatenated in the same order. */
-  readonly values: string;
-  readonly size: number;
-}
+const LEAF_TAIL = 1;
 
 /** Returns the bytes that the digest of a leaf covers. `entries` are concatenated in ascending order of path. */
 export const leafBytes = (entries: string): string => LEAF_PREFIX + entries;
 
-export const leafOf = ({ entries, values, size }: LeafContent): Leaf =>
-  leafBytes(entries) + values + String.fromCharCode(size);
-
-export const leafSize = (leaf: Leaf): number => leaf.charCodeAt(leaf.length - 1);
-
-/** Returns how many characters at the start of a leaf its digest covers. */
-export const committedLength = (leaf: Leaf): number => valuesStart(leafSize(leaf));
-
-export const contentOf = (leaf: Leaf): LeafContent => {
-  const size = leafSize(leaf);
-  const start = valuesStart(size);
-  return { entries: leaf.slice(LEAF_HEAD, start), values: leaf.slice(start, valuesEnd(leaf)), size };
-};
-
 const entryStart = (index: number): number => LEAF_HEAD + index * ENTRY_BYTES;
 const valuesStart = entryStart;
-const valuesEnd = (leaf: Leaf): number => leaf.length - 1;
+
+export const leafSize = (leaf: Leaf): number =>
+  typeof leaf === 'string' ? leaf.charCodeAt(leaf.length - LEAF_TAIL) : leaf.length;
+
+/** Returns how many bytes the digest of a leaf covers. */
+export const committedLength = (leaf: Leaf): number => valuesStart(leafSize(leaf));
+
+export function leafDigest(leaf: Leaf): Digest {
+  if (typeof leaf === 'string') return sha256Binary(leaf, committedLength(leaf));
+  let entries = '';
+  for (const entry of leaf) entries += entry.slice(0, ENTRY_BYTES);
+  return sha256Binary(leafBytes(entries));
+}
+
+/** Returns the length that a leaf has as one string. */
+export const leafLength = (leaf: Leaf): number =>
+  typeof leaf === 'string' ? leaf.length : leaf.reduce((sum, { length }) => sum + length, LEAF_HEAD + LEAF_TAIL);
+
+/** Returns the approximate memory of a leaf. */
+export const leafMemory = (leaf: Leaf): number =>
+  leafLength(leaf) + OBJECT_BYTES * (typeof leaf === 'string' ? 1 : 1 + leaf.length);
+
+/** Returns the same leaf as one string, however long its values are. */
+export const joinedLeaf = (leaf: Leaf): string => (typeof leaf === 'string' ? leaf : join(leaf, 0, leaf.length));
+
+/** Returns the leaf with the entries from index `from` to `to`, which are in ascending order of path. */
+export function leafOf(entries: readonly Entry[], from: number, to: number): Leaf {
+  let valuesBytes = 0;
+  for (let i = from; i < to; i++) valuesBytes += entries[i]!.length - ENTRY_BYTES;
+  return valuesBytes <= (to - from) * JOINED_VALUE_BYTES_MAX ? join(entries, from, to) : entries.slice(from, to);
+}
+
+function join(parts: readonly Entry[], from: number, to: number): string {
+  let entries = '';
+  let values = '';
+  for (let i = from; i < to; i++) {
+    entries += parts[i]!.slice(0, ENTRY_BYTES);
+    values += parts[i]!.slice(ENTRY_BYTES);
+  }
+  return leafBytes(entries) + values + String.fromCharCode(to - from);
+}
+
+/** Returns the entries of a leaf in ascending order of path. */
+export const entriesOf = (leaf: Leaf): readonly Entry[] =>
+  typeof leaf === 'string' ? split(leaf.slice(LEAF_HEAD), leaf.slice(committedLength(leaf)), leafSize(leaf)) : leaf;
+
+/** `entries` begins with the paths and value digests of `size` entries, and `values` with their values. */
+function split(entries: string, values: string, size: number): Entry[] {
+  const parts: Entry[] = [];
+  let valueAt = 0;
+  for (let i = 0; i < size; i++) {
+    const end = packedEnd(values, valueAt);
+    parts.push(entries.slice(i * ENTRY_BYTES, (i + 1) * ENTRY_BYTES) + values.slice(valueAt, end));
+    valueAt = end;
+  }
+  return parts;
+}
 
 /** Returns the value of the entry with this path, or null if there is none. */
 export function findInLeaf(leaf: Leaf, path: Digest): Bytes | null {
   const size = leafSize(leaf);
+  const isJoined = typeof leaf === 'string';
   // Each entry is in another line of the processor's cache, and so is each long value: as few as possible are read.
   for (let low = 0, high = size; low < high; ) {
     const middle = (low + high) >>> 1;
-    const order = comparePaths(leaf, entryStart(middle), path, 0);
+    const order = isJoined ? comparePaths(leaf, entryStart(middle), path, 0) : comparePaths(leaf[middle]!, 0, path, 0);
     if (order < 0) low = middle + 1;
     else if (order > 0) high = middle;
+    else if (!isJoined) return unpackValue(leaf[middle]!, ENTRY_BYTES);
     else {
       let valueAt = valuesStart(size);
       for (let i = 0; i < middle; i++) valueAt = packedEnd(leaf, valueAt);
@@ -73,8 +118,30 @@ export function findInLeaf(leaf: Leaf, path: Digest): Bytes | null {
   return null;
 }
 
-/** Returns the leaf's content after the changes from index `from` to `to`, which are in ascending order of path. */
-export function mergeIntoLeaf(leaf: Leaf, changes: readonly Change[], from: number, to: number): LeafContent {
+/**
+ * Applies the changes from index `from` to `to`, which are in ascending order of path. The result has any number of
+ * entries. It is a string only if it is a leaf.
+ */
+export const mergeIntoLeaf = (leaf: Leaf, changes: readonly Change[], from: number, to: number): string | Entry[] =>
+  typeof leaf === 'string' ? mergeIntoString(leaf, changes, from, to) : mergeIntoList(leaf, changes, from, to);
+
+function mergeIntoList(leaf: readonly Entry[], changes: readonly Change[], from: number, to: number): Entry[] {
+  const merged: Entry[] = [];
+  let index = 0;
+  for (let i = from; i < to; i++) {
+    const change = changes[i]!;
+    for (; index < leaf.length; index++) {
+      const order = comparePaths(leaf[index]!, 0, change, 0);
+      if (order > 0) break;
+      if (order < 0) merged.push(leaf[index]!);
+    }
+    if (isEntry(change)) merged.push(change);
+  }
+  while (index < leaf.length) merged.push(leaf[index++]!);
+  return merged;
+}
+
+function mergeIntoString(leaf: string, changes: readonly Change[], from: number, to: number): string | Entry[] {
   const before = leafSize(leaf);
   let entries = '';
   let values = '';
@@ -109,29 +176,7 @@ export function mergeIntoLeaf(leaf: Leaf, changes: readonly Change[], from: numb
     size++;
   }
   entries += leaf.slice(entriesCopied, valuesStart(before));
-  values += leaf.slice(valuesCopied, valuesEnd(leaf));
-  return { entries, values, size };
-}
-
-/** Returns the entries of `content` one by one. */
-export function splitEntries({ entries, values, size }: LeafContent): Entry[] {
-  const parts: Entry[] = [];
-  let valueAt = 0;
-  for (let i = 0; i < size; i++) {
-    const end = packedEnd(values, valueAt);
-    parts.push(entries.slice(i * ENTRY_BYTES, (i + 1) * ENTRY_BYTES) + values.slice(valueAt, end));
-    valueAt = end;
-  }
-  return parts;
-}
-
-/** Returns the content of a leaf with the entries from index `from` to `to`. */
-export function joinEntries(parts: readonly Entry[], from: number, to: number): LeafContent {
-  let entries = '';
-  let values = '';
-  for (let i = from; i < to; i++) {
-    entries += parts[i]!.slice(0, ENTRY_BYTES);
-    values += parts[i]!.slice(ENTRY_BYTES);
-  }
-  return { entries, values, size: to - from };
+  values += leaf.slice(valuesCopied, leaf.length - LEAF_TAIL);
+  const isJoinable = size > 0 && size <= LEAF_ENTRIES_MAX && values.length <= size * JOINED_VALUE_BYTES_MAX;
+  return isJoinable ? leafBytes(entries) + values + String.fromCharCode(size) : split(entries, values, size);
 }

@@ -4,7 +4,7 @@
  * branch's children may change: they can be paged out to storage (`paging.ts`), for all versions of the tree at once.
  */
 import { sha256Binary } from '#crypto';
-import { committedLength, type Leaf, leafBytes, leafSize } from './leaf.ts';
+import { type Leaf, leafBytes, leafDigest, leafSize } from './leaf.ts';
 import type { Digest } from './path.ts';
 
 export const CHILDREN = 16;
@@ -51,7 +51,8 @@ export const branchOf = (size: number, children: BranchContent['children'], comm
   used: false,
 });
 
-export const isBranch = (node: Node | null): node is Branch => node !== null && typeof node !== 'string';
+export const isBranch = (node: Node | null): node is Branch =>
+  node !== null && typeof node !== 'string' && !Array.isArray(node);
 
 /** Returns the children of a branch, reading them from storage if they are paged out. */
 export function loadBranch(branch: Branch): BranchContent {
@@ -60,13 +61,11 @@ export function loadBranch(branch: Branch): BranchContent {
 }
 
 export const nodeSize = (node: Node | null): number =>
-  node === null ? 0 : typeof node === 'string' ? leafSize(node) : node.size;
+  node === null ? 0 : isBranch(node) ? node.size : leafSize(node);
 
 /** Computes the digest of a node. Nodes do not store their own digest; their parent does. */
 export const digestOf = (node: Node): Digest =>
-  typeof node === 'string'
-    ? sha256Binary(node, committedLength(node))
-    : sha256Binary(node.committed ?? loadBranch(node).committed);
+  isBranch(node) ? sha256Binary(node.committed ?? loadBranch(node).committed) : leafDigest(node);
 
 export const EMPTY_DIGEST: Digest = sha256Binary(leafBytes(''));
 

@@ -9,6 +9,7 @@ import { type Codec, list, struct, uint } from '../types/codec.ts';
 import type { Coroutine } from '../types/coroutine.ts';
 import { type Hash, hash } from '../types/ids.ts';
 import { type Entry, entryOf } from './change.ts';
+import { leafLength } from './leaf.ts';
 import {
   BRANCH_HEAD,
   bitmapOf,
@@ -96,7 +97,7 @@ export function* cutTree({ node, digest }: Tree, bytesMax: number): Coroutine<Cu
 /** Returns the size of a subtree. Stops counting above `limit`. */
 function bytesUpTo(node: Node | null, limit: number): number {
   if (node === null) return 0;
-  if (!isBranch(node)) return node.length;
+  if (!isBranch(node)) return leafLength(node);
   if (node.children === null) return node.page!.leafBytes;
   let bytes = 0;
   for (const child of node.children) {

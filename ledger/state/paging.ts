@@ -4,6 +4,7 @@
  * do the few leaves directly below those.
  */
 import { assert } from '../types/assert.ts';
+import { joinedLeaf, leafMemory, OBJECT_BYTES } from './leaf.ts';
 import {
   type Branch,
   type BranchContent,
@@ -25,11 +26,7 @@ import {
  */
 export const PAGE_ENTRIES_MAX = 512;
 
-/**
- * Approximate memory that the string of a node needs in addition to its characters, and a branch in addition to its
- * bytes.
- */
-const STRING_BYTES = 32;
+/** Approximate memory that a branch needs in addition to its bytes. */
 const BRANCH_BYTES = 256;
 
 /** A branch that can be paged out, and whether it was added to the tree or removed from it. */
@@ -65,9 +62,9 @@ const childrenAbovePages = (node: Node | null): BranchContent['children'] | null
 /** Returns the approximate memory of a subtree, without the parts that are paged out. */
 export function memoryOf(node: Node | null): number {
   if (node === null) return 0;
-  if (typeof node === 'string') return node.length + STRING_BYTES;
+  if (!isBranch(node)) return leafMemory(node);
   if (node.children === null) return BRANCH_BYTES;
-  let bytes = BRANCH_BYTES + node.committed!.length + STRING_BYTES;
+  let bytes = BRANCH_BYTES + node.committed!.length + OBJECT_BYTES;
   for (const child of node.children) bytes += memoryOf(child);
   return bytes;
 }
@@ -87,7 +84,7 @@ function addPieces(branch: Branch, pieces: string[]): void {
   pieces.push(committed);
   for (const child of children) {
     if (isBranch(child)) addPieces(child, pieces);
-    else if (child !== null) pieces.push(child);
+    else if (child !== null) pieces.push(joinedLeaf(child));
   }
 }
 

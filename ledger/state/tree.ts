@@ -8,16 +8,7 @@ import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 import type { Hash } from '../types/ids.ts';
 import { type Change, type Entry, entryOf, isEntry, sortByPath } from './change.ts';
-import {
-  contentOf,
-  findInLeaf,
-  joinEntries,
-  LEAF_ENTRIES_MAX,
-  type Leaf,
-  leafOf,
-  mergeIntoLeaf,
-  splitEntries,
-} from './leaf.ts';
+import { entriesOf, findInLeaf, LEAF_ENTRIES_MAX, type Leaf, leafOf, mergeIntoLeaf } from './leaf.ts';
 import {
   BRANCH_HEAD,
   type Branch,
@@ -137,15 +128,9 @@ function apply(node: Node | null, changes: readonly Change[], from: number, to: 
     const entries = changes.slice(from, to).filter(isEntry);
     return subtree(entries, 0, entries.length, depth);
   }
-  return typeof node === 'string'
-    ? applyToLeaf(node, changes, from, to, depth)
-    : applyToBranch(node, changes, from, to, depth);
-}
-
-function applyToLeaf(leaf: Leaf, changes: readonly Change[], from: number, to: number, depth: number): Node | null {
-  const content = mergeIntoLeaf(leaf, changes, from, to);
-  if (content.size === 0) return null;
-  return content.size <= LEAF_ENTRIES_MAX ? leafOf(content) : subtree(splitEntries(content), 0, content.size, depth);
+  if (isBranch(node)) return applyToBranch(node, changes, from, to, depth);
+  const merged = mergeIntoLeaf(node, changes, from, to);
+  return typeof merged === 'string' ? merged : subtree(merged, 0, merged.length, depth);
 }
 
 function applyToBranch(
@@ -177,7 +162,7 @@ function applyToBranch(
     first = next;
   }
   if (size === 0) return null;
-  if (size <= LEAF_ENTRIES_MAX) return collapse(children, size);
+  if (size <= LEAF_ENTRIES_MAX) return collapse(children);
   return branchOf(size, children, branchBytes(bitmap, digests + content.committed.slice(copied)));
 }
 
@@ -206,17 +191,12 @@ function prefetch(branch: Branch, changes: readonly Change[], from: number, to: 
 }
 
 /** Merges a subtree that has become small into a single leaf. All its children are leaves. */
-function collapse(children: readonly (Node | null)[], size: number): Leaf {
-  let entries = '';
-  let values = '';
-  for (const child of children) {
-    if (child === null) continue;
-    assert(typeof child === 'string', 'a branch with fewer entries than a leaf may have');
-    const content = contentOf(child);
-    entries += content.entries;
-    values += content.values;
-  }
-  return leafOf({ entries, values, size });
+function collapse(children: readonly (Node | null)[]): Leaf {
+  const entries = children.flatMap(child => {
+    assert(!isBranch(child), 'a branch with fewer entries than a leaf may have');
+    return child === null ? [] : entriesOf(child);
+  });
+  return leafOf(entries, 0, entries.length);
 }
 
 /**
@@ -231,7 +211,7 @@ function endOfSlot(changes: readonly Change[], first: number, to: number, depth:
 /** Builds the subtree at `depth` from the entries from index `from` to `to`, which are in ascending order of path. */
 export function subtree(entries: readonly Entry[], from: number, to: number, depth: number): Node | null {
   if (from === to) return null;
-  if (to - from <= LEAF_ENTRIES_MAX) return leafOf(joinEntries(entries, from, to));
+  if (to - from <= LEAF_ENTRIES_MAX) return leafOf(entries, from, to);
   assert(depth < DEPTH_MAX, 'more entries with the same path than a leaf can hold');
   const children: (Node | null)[] = [];
   let first = from;
@@ -256,5 +236,5 @@ function parentOf(children: readonly (Node | null)[]): Node | null {
     digests += digestOf(child);
   }
   if (size === 0) return null;
-  return size <= LEAF_ENTRIES_MAX ? collapse(children, size) : branchOf(size, children, branchBytes(bitmap, digests));
+  return size <= LEAF_ENTRIES_MAX ? collapse(children) : branchOf(size, children, branchBytes(bitmap, digests));
 }

@@ -69,8 +69,13 @@ describe('the root', () => {
 
 type Write = [key: string, value: Bytes | null];
 
+/** With some long values, so that leaves change their form in both directions. */
+const someValue = fc.oneof(
+  { weight: 7, arbitrary: fc.uint8Array({ maxLength: 90 }) },
+  { weight: 1, arbitrary: fc.nat(255).map(byte => new Uint8Array(900).fill(byte)) },
+);
 const someWrites: fc.Arbitrary<Write[]> = fc.array(
-  fc.tuple(fc.constantFrom(...POOL), fc.option(fc.uint8Array({ maxLength: 90 }), { freq: 2 })),
+  fc.tuple(fc.constantFrom(...POOL), fc.option(someValue, { freq: 2 })),
   { maxLength: 70, size: 'max' },
 );
 /** Deletes all but a few keys, so that branches collapse to leaves. */
