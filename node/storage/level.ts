@@ -13,7 +13,7 @@ import { FaultError } from '../../ledger/types/errors.ts';
 import { retainHiddenClass } from '../../ledger/types/hidden-class.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
-import { BUCKET, heightOf } from './database-keys.ts';
+import { BUCKET, type Bucket, heightOf } from './database-keys.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
 import { diskFault, storeDamaged } from './fault.ts';
 import { withJitter } from './jitter.ts';
@@ -69,7 +69,7 @@ export const PAGE_ENTRIES_MAX = 1_000;
  * Bytes of one page of a scan. The library's default of 16 KB would take many more round trips to its thread, for data
  * that is read only once.
  */
-const SCAN_PAGE_BYTES = 256 * 1024;
+const SCAN_OPTIONS = { highWaterMarkBytes: 256 * 1024 };
 
 /**
  * Entries that are written together. No key may occur twice. Keys and values are copied at once, so the caller may
@@ -110,12 +110,16 @@ export interface Level {
    * iteration yields once it has begun.
    */
   scan(prefix: Bytes): AsyncGenerator<(readonly [key: Bytes, value: Bytes])[]>;
+  /**
+   * Same as {@link scan} for a bucket whose keys are text, in half the time. Yields the keys without their bucket.
+   */
+  scanTexts(bucket: Bucket): AsyncGenerator<(readonly [key: string, value: Bytes])[]>;
   /** Returns a consistent view of the database as it is now. Old data stays on the disk until the view is closed. */
   view(): LevelView;
   close(): Promise<void>;
 }
 
-export interface LevelView extends Pick<Level, 'path' | 'get' | 'scan'> {
+export interface LevelView extends Pick<Level, 'path' | 'get' | 'scanTexts'> {
   close(): Promise<void>;
 }
 
@@ -125,6 +129,11 @@ interface ChainedBatch {
   put(key: Bytes, value: Bytes): unknown;
   del(key: Bytes): unknown;
   write(options: { readonly sync: boolean }): Promise<void>;
+  close(): Promise<void>;
+}
+
+interface PageIterator<K> {
+  nextv(size: number): Promise<[K, Bytes][]>;
   close(): Promise<void>;
 }
 
@@ -177,7 +186,7 @@ const allocateSealed = scratchAllocator();
  * which detects a value that ended up under another key. The checksum of a pointer is inverted, which tells it from a
  * value.
  */
-function checksumOf(key: Bytes, value: Bytes, isPointer: boolean): number {
+function checksumOf(key: Bytes | string, value: Bytes, isPointer: boolean): number {
   const checksum = crc32(value, crc32(key));
   return isPointer ? ~checksum >>> 0 : checksum;
 }
@@ -195,18 +204,19 @@ function seal(key: Bytes, value: Bytes, isPointer = false): Bytes {
 }
 
 /** Removes the checksum; null if it does not match. */
-function tryUnseal(key: Bytes, sealed: Bytes, isPointer = false): Bytes | null {
+function tryUnseal(key: Bytes | string, sealed: Bytes, isPointer = false): Bytes | null {
+  if (sealed.length < CHECKSUM_BYTES) return null;
   // LevelDB returns Buffers, whose `slice()` does not copy. Code outside this file must only see plain Uint8Arrays.
-  const value = new Uint8Array(sealed.buffer, sealed.byteOffset, sealed.byteLength).subarray(CHECKSUM_BYTES);
-  const view = new DataView(sealed.buffer, sealed.byteOffset, sealed.byteLength);
-  return sealed.length >= CHECKSUM_BYTES && view.getUint32(0) === checksumOf(key, value, isPointer) ? value : null;
+  const value = new Uint8Array(sealed.buffer, sealed.byteOffset + CHECKSUM_BYTES, sealed.length - CHECKSUM_BYTES);
+  const checksum = ((sealed[0]! << 24) | (sealed[1]! << 16) | (sealed[2]! << 8) | sealed[3]!) >>> 0;
+  return checksum === checksumOf(key, value, isPointer) ? value : null;
 }
 
-function damaged(path: string, key: Bytes): never {
-  throw storeDamaged(path, `a value in bucket ${key[0]} does not match its checksum`);
+function damaged(path: string, bucket: number): never {
+  throw storeDamaged(path, `a value in bucket ${bucket} does not match its checksum`);
 }
 
-const unseal = (path: string, key: Bytes, sealed: Bytes): Bytes => tryUnseal(key, sealed) ?? damaged(path, key);
+const unseal = (path: string, key: Bytes, sealed: Bytes): Bytes => tryUnseal(key, sealed) ?? damaged(path, key[0]!);
 
 /**
  * The directories that this process has open. LevelDB locks its directory against other processes with a POSIX lock. A
@@ -292,25 +302,35 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
     if (sealed === undefined) return null;
     const value = tryUnseal(key, sealed);
     const series = SERIES.get(key[0]!);
-    if (value !== null || series === undefined) return value ?? damaged(path, key);
-    const pointer = tryUnseal(key, sealed, true) ?? damaged(path, key);
+    if (value !== null || series === undefined) return value ?? damaged(path, key[0]!);
+    const pointer = tryUnseal(key, sealed, true) ?? damaged(path, key[0]!);
     return blobs.read(series, heightOf(key), decodeTrusted(blobPointer, pointer));
   }
 
-  async function* scan(prefix: Bytes, options: ReadOptions): AsyncGenerator<(readonly [Bytes, Bytes])[]> {
-    const range = { gte: prefix, lt: prefixEnd(prefix), highWaterMarkBytes: SCAN_PAGE_BYTES };
-    const iterator = database.iterator({ ...range, ...options });
+  /** Yields the pages of an iterator. LevelDB reads each page while the caller processes the one before. */
+  async function* pages<K, T>(iterator: PageIterator<K>, convert: (key: K, sealed: Bytes) => T): AsyncGenerator<T[]> {
     try {
-      for (;;) {
-        const entries = await iterator.nextv(PAGE_ENTRIES_MAX);
-        if (entries.length === 0) return;
-        yield entries.map(([key, sealed]) => [key, unseal(path, key, sealed)] as const);
+      for (let entries = await iterator.nextv(PAGE_ENTRIES_MAX); entries.length > 0; ) {
+        const next = iterator.nextv(PAGE_ENTRIES_MAX);
+        // The caller may never ask for it.
+        next.catch(() => {});
+        yield entries.map(([key, sealed]) => convert(key, sealed));
+        entries = await next;
       }
     } catch (error) {
       throw error instanceof FaultError ? error : readFault(error);
     } finally {
       await iterator.close();
     }
+  }
+
+  async function* scanTexts(bucket: Bucket, options: ReadOptions): AsyncGenerator<(readonly [string, Bytes])[]> {
+    const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
+    // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
+    yield* pages(database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, ...options }), (key, sealed) => [
+      key.slice(1),
+      tryUnseal(key, sealed) ?? damaged(path, bucket),
+    ]);
   }
 
   return {
@@ -372,13 +392,17 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
         });
       return keys[0] ?? null;
     },
-    scan: prefix => scan(prefix, {}),
+    async *scan(prefix) {
+      const iterator = database.iterator({ gte: prefix, lt: prefixEnd(prefix), ...SCAN_OPTIONS });
+      yield* pages(iterator, (key, sealed) => [key, unseal(path, key, sealed)] as const);
+    },
+    scanTexts: bucket => scanTexts(bucket, {}),
     view() {
       const snapshot = database.snapshot();
       return {
         path,
         get: key => read(key, { snapshot }),
-        scan: prefix => scan(prefix, { snapshot }),
+        scanTexts: bucket => scanTexts(bucket, { snapshot }),
         close: () => snapshot.close(),
       };
     },

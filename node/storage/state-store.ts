@@ -86,11 +86,8 @@ function keyOf({ path }: { readonly path: string }, key: Bytes): string {
 }
 
 /** Yields the whole state of a database or a view of it, in order of key bytes and in pages. */
-export async function* stateEntries(level: Level | LevelView): AsyncGenerator<readonly StateEntry[]> {
-  for await (const page of level.scan(Uint8Array.of(BUCKET.state))) {
-    yield page.map(([key, value]) => [keyOf(level, key), value] as const);
-  }
-}
+export const stateEntries = (level: Level | LevelView): AsyncGenerator<readonly StateEntry[]> =>
+  level.scanTexts(BUCKET.state);
 
 export function openStateStore(level: Level): StateStore {
   return {

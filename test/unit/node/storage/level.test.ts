@@ -6,7 +6,13 @@ import { InvariantError } from '../../../../ledger/types/assert.ts';
 import { type Bytes, concatBytes, fromHex, utf8 } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { BUCKET, idKey, textKey } from '../../../../node/storage/database-keys.ts';
-import { BLOB_BYTES_MIN, openLevel, UNDO_BLOCKS } from '../../../../node/storage/level.ts';
+import {
+  BLOB_BYTES_MIN,
+  type Level,
+  openLevel,
+  PAGE_ENTRIES_MAX,
+  UNDO_BLOCKS,
+} from '../../../../node/storage/level.ts';
 import { scratchAllocator } from '../../../../node/storage/scratch.ts';
 import { openStateStore, putState, type StateValues } from '../../../../node/storage/state-store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
@@ -35,6 +41,35 @@ describe('keys', () => {
       }),
     );
     expect(() => idKey(BUCKET.transaction, 'zz')).toThrow(InvariantError);
+  });
+});
+
+describe('a scan of keys that are text', () => {
+  async function scanned(level: Level) {
+    const entries = [];
+    for await (const page of level.scanTexts(BUCKET.state)) entries.push(...page);
+    return entries;
+  }
+
+  it('yields the entries of its bucket in order of their bytes, over several pages', async () => {
+    const level = await openLevel(temporaryDirectory());
+    const numbered = Array.from({ length: 2 * PAGE_ENTRIES_MAX }, (_, i) => `key/${10_000 + i}`);
+    const keys = ['', '\0', 'a\0b', ...numbered, 'ключ', '\ufeffmark', '\ufffd', '😀'];
+    await level.write(batch => {
+      for (const key of keys) batch.put(textKey(BUCKET.state, key), utf8(key));
+      for (const bucket of [BUCKET.transaction, BUCKET.undo]) batch.put(Uint8Array.of(bucket), utf8('other'));
+    });
+    expect(await scanned(level)).toEqual(keys.map(key => [key, utf8(key)]));
+    // The next page is being read when this scan is given up.
+    for await (const _ of level.scanTexts(BUCKET.state)) break;
+    await level.close();
+  });
+
+  it('takes a key that is not UTF-8 for damage', async () => {
+    const level = await openLevel(temporaryDirectory());
+    await level.write(batch => batch.put(Uint8Array.of(BUCKET.state, 0xff), utf8('value')));
+    await expect(scanned(level)).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
+    await level.close();
   });
 });
 
