@@ -354,14 +354,11 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return total.bytes;
     },
     isFull: bytes => isOver(total, bytes, false, limits.transactionsMax, limits.bytesMax),
-    capacityRefusal: (context, transaction) =>
-      all.has(transaction.id)
-        ? null
-        : capacityRefusalOf(
-            queueOf(context, summaryOf(transaction).sender),
-            transaction,
-            mustHold(context, transaction),
-          ),
+    capacityRefusal(context, transaction) {
+      const queue = queueOf(context, summaryOf(transaction).sender);
+      const refusal = capacityRefusalOf(queue, transaction, mustHold(context, transaction));
+      return refusal === null || all.has(transaction.id) ? null : refusal;
+    },
     has: id => all.has(id),
     get senders() {
       return queues.size;

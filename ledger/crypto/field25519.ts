@@ -11,6 +11,8 @@ export const PRIME = 2n ** 255n - 19n;
 export const LIMBS = 12;
 /** A number is the sum of its limbs. Limb i is a multiple of 2^POSITIONS[i]. */
 const POSITIONS = Array.from({ length: LIMBS + 1 }, (_, i) => Math.ceil((255 * i) / LIMBS));
+/** 2^POSITIONS[i]. Powers are slow to compute. */
+const WEIGHTS = Float64Array.from(POSITIONS, position => 2 ** position);
 /** In bits. */
 export const LIMB_SIZES = Uint8Array.from({ length: LIMBS }, (_, i) => POSITIONS[i + 1]! - POSITIONS[i]!);
 
@@ -106,23 +108,23 @@ const scaled = new Float64Array(LIMBS);
 
 /** Writes the limbs of one number of a pair, the first (0) or the second (1), as integers without their weight. */
 export function readLimbs(pair: Pair, which: number, to: Float64Array): void {
-  for (let i = 0; i < LIMBS; i++) scaled[i] = pair[2 * i + which]! * 2 ** -POSITIONS[i]!;
+  for (let i = 0; i < LIMBS; i++) scaled[i] = pair[2 * i + which]! / WEIGHTS[i]!;
   // What is left above the highest limb is added to the lowest one, which can leave something again.
   for (let above = regroup(scaled, LIMB_SIZES, to, LIMB_SIZES); above !== 0; ) {
     to[0]! += 19 * above;
     above = regroup(to, LIMB_SIZES, to, LIMB_SIZES);
   }
   // The number is now below 2^255. Those from p on have to become 0 to 18.
-  const lowest = 2 ** LIMB_SIZES[0]! - 19;
-  for (let i = LIMBS - 1; i > 0; i--) if (to[i] !== 2 ** LIMB_SIZES[i]! - 1) return;
+  const lowest = (1 << LIMB_SIZES[0]!) - 19;
+  for (let i = LIMBS - 1; i > 0; i--) if (to[i] !== (1 << LIMB_SIZES[i]!) - 1) return;
   if (to[0]! >= lowest) to.fill(0, 1)[0]! -= lowest;
 }
 
 /** The reverse of {@link readLimbs}, for both numbers of a pair. */
 export function writeLimbs(first: Float64Array, second: Float64Array, pair: Pair): void {
   for (let i = 0; i < LIMBS; i++) {
-    pair[2 * i] = first[i]! * 2 ** POSITIONS[i]!;
-    pair[2 * i + 1] = second[i]! * 2 ** POSITIONS[i]!;
+    pair[2 * i] = first[i]! * WEIGHTS[i]!;
+    pair[2 * i + 1] = second[i]! * WEIGHTS[i]!;
   }
 }
 

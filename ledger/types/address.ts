@@ -92,7 +92,7 @@ export function addressBytes(text: string): Bytes | null {
   const cached = recentBytes.get(text);
   if (cached !== undefined) return cached;
   const bytes = decodeText(text);
-  if (bytes !== null) cacheBytes(text, bytes);
+  if (bytes !== null) cacheBytes(canonicalText(text), bytes);
   return bytes;
 }
 
@@ -118,7 +118,7 @@ const RECENT_MAX = 20_000;
 
 function cacheBytes(text: string, bytes: Bytes): void {
   if (recentBytes.size >= RECENT_MAX) recentBytes.clear();
-  recentBytes.set(canonicalText(text), bytes);
+  recentBytes.set(text, bytes);
 }
 
 const recentTexts = createInterner(16_384, ADDRESS_BYTES, encoded => {

@@ -161,7 +161,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const stalledMs = STALL_HEARTBEATS * params.heartbeatMs;
   const forkDetector = createForkDetector({
     chain,
-    finalAt: height => store.header(height)?.id ?? null,
+    finalAt: height => (height === chain.final.header.height ? chain.final.id : (store.header(height)?.id ?? null)),
     stalledMs,
     now: ports.clock.now,
     weakQuorumMax: connectedQuorumMax,
