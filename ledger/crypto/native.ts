@@ -2,7 +2,7 @@
 import { createHash, createPublicKey, hash, type KeyObject, verify as opensslVerify } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import sodium from 'sodium-native';
-import { type Bytes, compareBytes, concatBytes, fromHex, toHex } from '../types/bytes.ts';
+import { type Bytes, compareBytes, concatBytes, fromHex, shortBinaryString, toHex } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './ed25519-simd.ts';
@@ -49,16 +49,9 @@ function joined(parts: readonly Bytes[]): Bytes | null {
 
 /** Up to this length, a loop is faster than a call of Node's own functions. */
 const SHORT_BYTES_MAX = 64;
-/** The character codes of short byte arrays are collected in these arrays, one for each length. */
-const codesByLength = Array.from({ length: SHORT_BYTES_MAX + 1 }, (_, length) => new Array<number>(length).fill(0));
 
-export function toBinaryString(bytes: Bytes): string {
-  const { length } = bytes;
-  if (length > SHORT_BYTES_MAX) return Buffer.from(bytes.buffer, bytes.byteOffset, length).toString('latin1');
-  const codes = codesByLength[length]!;
-  for (let i = 0; i < length; i++) codes[i] = bytes[i]!;
-  return String.fromCharCode.apply(null, codes);
-}
+export const toBinaryString = (bytes: Bytes): string =>
+  shortBinaryString(bytes) ?? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 
 export function fromBinaryString(text: string, at: number, count: number): Bytes {
   const bytes = new Uint8Array(count);

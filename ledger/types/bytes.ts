@@ -176,18 +176,24 @@ export function utf8(text: string): Bytes {
 
 const textCodes = Array.from({ length: SHORT_BYTES_MAX + 1 }, (_, count) => new Array<number>(count).fill(0));
 
+/** Returns one character for each byte; null if there are so many that the runtime's own functions are faster. */
+export function shortBinaryString(bytes: Bytes): string | null {
+  if (bytes.length > SHORT_BYTES_MAX) return null;
+  const codes = textCodes[bytes.length]!;
+  for (let i = 0; i < codes.length; i++) codes[i] = bytes[i]!;
+  return String.fromCharCode.apply(null, codes);
+}
+
+function isShortAscii(bytes: Bytes): boolean {
+  if (bytes.length > SHORT_BYTES_MAX) return false;
+  for (let i = 0; i < bytes.length; i++) if (bytes[i]! > 0x7f) return false;
+  return true;
+}
+
 /** Decodes UTF-8. Returns null if `bytes` are invalid. A byte order mark is kept as a character. */
 export function fromUtf8(bytes: Bytes): string | null {
   // Short ASCII text, such as keys and names, is decoded all the time, and takes longer with the TextDecoder.
-  if (bytes.length <= SHORT_BYTES_MAX) {
-    const codes = textCodes[bytes.length]!;
-    let bits = 0;
-    for (let i = 0; i < bytes.length; i++) {
-      codes[i] = bytes[i]!;
-      bits |= bytes[i]!;
-    }
-    if (bits < 0x80) return String.fromCharCode.apply(null, codes);
-  }
+  if (isShortAscii(bytes)) return shortBinaryString(bytes);
   try {
     return decoder.decode(bytes);
   } catch {
