@@ -222,6 +222,7 @@ export const STALL_HEARTBEATS = 3;
 export const VERDICT_RETRY_MS = 20;
 /**
  * How far above the head an unrequested block is kept. Without it, peers fill the memory with blocks of the far future.
+ * A validator that has paused for a few blocks then has them all, and need not wait for the last one.
  */
 export const UNSOLICITED_HEIGHTS_MAX = 4;
 

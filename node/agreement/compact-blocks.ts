@@ -71,6 +71,9 @@ export function createCompactBlocks(
   const awaiting = new Map<TransactionId, Set<Incomplete>>();
 
   function keep(block: Incomplete): void {
+    // Blocks above the head outlast the count of their peer, which would otherwise fill the memory over several heights.
+    const unrequested = [...blocks.values()].filter(each => each.from === block.from && !isRequested(each.id));
+    if (unrequested.length >= UNSOLICITED_BLOCKS_PER_PEER_MAX && !isRequested(block.id)) drop(unrequested[0]!);
     blocks.set(block.id, block);
     for (const id of block.missing.keys()) {
       const waiting = awaiting.get(id);

@@ -167,6 +167,20 @@ describe('a compact block', () => {
     expect(compacts.offer(falsified, ANN)).toBe('mismatch');
   });
 
+  it('displaces the oldest unrequested one of its peer if that has too many incomplete blocks', () => {
+    const { compacts, wanted, block } = setup();
+    const [requested, other] = [block(1), block(1)];
+    const proposed = Array.from({ length: UNSOLICITED_BLOCKS_PER_PEER_MAX + 1 }, () => block(1));
+    wanted.add(requested.id);
+    compacts.offer(compactOf(other), BEN);
+    for (const each of [requested, ...proposed]) {
+      compacts.offer(compactOf(each), ANN);
+      compacts.prune(0);
+    }
+    const dropped = [requested, other, ...proposed].filter(({ id }) => compacts.missingCount(id) === null);
+    expect(dropped).toEqual([proposed[0]]);
+  });
+
   it('is dropped once the ledger has reached its height', () => {
     const { compacts, block } = setup();
     const proposed = block(1);

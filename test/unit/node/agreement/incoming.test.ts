@@ -19,18 +19,18 @@ import { createEnvelopes } from '../../../../node/agreement/envelope.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
 import { createIncoming, type IncomingPorts } from '../../../../node/agreement/incoming.ts';
 import { createVerifier, type Priority } from '../../../../node/intake/verifier.ts';
-import { UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../../../../node/limits.ts';
+import { UNSOLICITED_BLOCKS_PER_PEER_MAX, UNSOLICITED_HEIGHTS_MAX } from '../../../../node/limits.ts';
 import type { Peer } from '../../../../node/network/network.ts';
 import { sealed } from '../../../sealed.ts';
 import { CHAIN_ID, createTestLedger, GENESIS_TIME, key } from '../../ledger/fixtures.ts';
 
-/** A node at height 0 and the encoded compact blocks of heights 1 to 3, which are empty. */
+/** A node at height 0 and the encoded compact blocks of the next heights, which are empty. The last is too high. */
 function setup() {
   const net = createTestLedger();
   const bodies: Uint8Array[] = [];
   const ids: BlockId[] = [];
   const ahead = createTestLedger().chain;
-  for (let height = 1; height <= 3; height++) {
+  for (let height = 1; height <= UNSOLICITED_HEIGHTS_MAX + 1; height++) {
     const request = { parent: ahead.head.id, time: GENESIS_TIME + height, proposer: key(100), seal: EMPTY };
     const { block } = ahead.build(sourceOf([]), request)!;
     ahead.adopt(block.id, height);
@@ -97,11 +97,11 @@ describe('a compact block from a peer', () => {
 
   it('shows the height of its peer to a node that receives no votes', () => {
     const { incoming, bodies, claims, posted, peer } = setup();
-    expect(incoming.receiveBlock(bodies[2]!, peer, 'anyone')).toBe('ignore');
-    expect(incoming.receiveBlock(bodies[1]!, peer, 'anyone')).toBe('accept');
+    expect(incoming.receiveBlock(bodies.at(-1)!, peer, 'anyone')).toBe('ignore');
+    expect(incoming.receiveBlock(bodies.at(-2)!, peer, 'anyone')).toBe('accept');
     expect(claims).toEqual([
-      [peer.key, 2],
-      [peer.key, 1],
+      [peer.key, UNSOLICITED_HEIGHTS_MAX],
+      [peer.key, UNSOLICITED_HEIGHTS_MAX - 1],
     ]);
     expect(posted).toEqual([]);
   });
