@@ -72,7 +72,7 @@ export interface HeightState<M = unknown> extends VotingState<M> {
   readonly statusRequests: Map<NodeId, Pick<StatusRequest, 'nonce' | 'time'>>;
   /** Headers of the blocks that this node has for this height and the next. */
   readonly headers: Map<BlockId, Header>;
-  /** Messages of validators about the next height, kept until it opens. */
+  /** Messages of validators about later heights, kept until these open. */
   readonly early: Map<NodeId, unknown>;
   readonly lastSeen: Map<NodeId, LastSeen>;
   equivocations: number;

@@ -182,7 +182,7 @@ function onBuilt(state: State, { job, block }: EventOf<Message, 'built'>): void 
 function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
   if (event.header.height < state.instance.height) return;
   advanceHead(state, event, byzantineQuorum);
-  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders, state.early]);
+  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders]);
   setTimer(state, 'view', null);
   openHeight(state);
   resumeHeight(state);
@@ -195,8 +195,8 @@ function claims(state: State, message: Message) {
   // Verify the signatures even if this message is late or already known and will not be counted. This node relays it to
   // nodes that may count it, and they would penalise this node for an invalid signature.
   const claims = claimsOf(state.chainId, message);
-  // The message is too far ahead to be counted soon. Votes and decisions show the same progress with less verification
-  // work.
+  // Beyond the next height, attachments are not worth their verification and their memory: votes and decisions show the
+  // same progress.
   const isFarAhead = message.height > instance.height + 1 && message.type !== 'decision';
   return isFarAhead && claims.length > 0 ? null : claims;
 }

@@ -18,7 +18,7 @@ import {
   type ViewMessage,
 } from './messages.ts';
 import { acceptProposal, enterView } from './phases.ts';
-import { EARLY_HEIGHTS_MAX, type EarlyMessage, EQUIVOCATIONS_MAX, leaderAt, type State } from './state.ts';
+import { type EarlyMessage, EQUIVOCATIONS_MAX, LATEST_HEIGHTS_KEPT, leaderAt, type State } from './state.ts';
 import type { Phase } from './statement.ts';
 
 export function onViewMessage(state: State, from: NodeId, message: ViewMessage, signature: Bytes): void {
@@ -45,7 +45,7 @@ function keepEarly(state: State, from: NodeId, message: ViewMessage, signature: 
   const messages = [...kept.filter(each => each !== same), { message, signature }];
   const latest = Math.max(...messages.map(each => each.message.height));
   const isKept = ({ message: { height } }: EarlyMessage) =>
-    height === state.instance.height + 1 || height > latest - EARLY_HEIGHTS_MAX;
+    height === state.instance.height + 1 || height > latest - LATEST_HEIGHTS_KEPT;
   state.early.set(from, messages.filter(isKept));
 }
 

@@ -21,8 +21,8 @@ import type { RequiredProposal, RoundChanges } from './view-change.ts';
  */
 export const EQUIVOCATIONS_MAX = 256;
 
-/** Number of a validator's latest heights whose messages are kept, in addition to those about the next height. */
-export const EARLY_HEIGHTS_MAX = 4;
+/** Early messages of a validator are kept for the next height, and for this many heights up to its highest. */
+export const LATEST_HEIGHTS_KEPT = 4;
 
 /**
  * Returns the leader of `view` at the height above `parent`. This is where engines of this family differ. The result

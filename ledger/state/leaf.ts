@@ -10,8 +10,8 @@
  * separate objects for entries and values, the tree needed four times the memory, and most of the time of an update was
  * garbage collection.
  *
- * A leaf with long values is a list of its entries instead, so that a change to one value does not copy all others. The
- * form of a leaf is visible only in this file.
+ * A leaf that is written with long values is a list of its entries instead, so that a change to one value does not copy
+ * all others. Paging turns it into a string. So the form depends on a node's history, and must not affect any result.
  */
 import { sha256Binary } from '#crypto';
 import type { Bytes } from '../types/bytes.ts';
@@ -25,7 +25,7 @@ export type Leaf = string | readonly Entry[];
 export const ENTRY_BYTES = 2 * DIGEST_BYTES;
 /** A subtree with at most this many entries is a single leaf. */
 export const LEAF_ENTRIES_MAX = 16;
-/** A leaf is one string if its values have at most this many bytes on average. */
+/** A leaf is one string if its values have at most this many bytes on average, with their lengths. */
 const JOINED_VALUE_BYTES_MAX = 128;
 /** Approximate memory that a string or a list needs in addition to its content. */
 export const OBJECT_BYTES = 32;
@@ -47,12 +47,16 @@ export const leafSize = (leaf: Leaf): number =>
 /** Returns how many bytes the digest of a leaf covers. */
 export const committedLength = (leaf: Leaf): number => valuesStart(leafSize(leaf));
 
-export function leafDigest(leaf: Leaf): Digest {
-  if (typeof leaf === 'string') return sha256Binary(leaf, committedLength(leaf));
+/** Returns the path and the value digest of each entry, concatenated. */
+export function committedEntries(leaf: Leaf): string {
+  if (typeof leaf === 'string') return leaf.slice(LEAF_HEAD, committedLength(leaf));
   let entries = '';
   for (const entry of leaf) entries += entry.slice(0, ENTRY_BYTES);
-  return sha256Binary(leafBytes(entries));
+  return entries;
 }
+
+export const leafDigest = (leaf: Leaf): Digest =>
+  sha256Binary(typeof leaf === 'string' ? leaf : leafBytes(committedEntries(leaf)), committedLength(leaf));
 
 /** Returns the length that a leaf has as one string. */
 export const leafLength = (leaf: Leaf): number =>

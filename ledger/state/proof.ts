@@ -4,7 +4,7 @@ import { type Bytes, compareText } from '../types/bytes.ts';
 import { ascending, type Codec, list, option, struct, uint } from '../types/codec.ts';
 import { type Hash, hash } from '../types/ids.ts';
 import { valueDigest } from './change.ts';
-import { ENTRY_BYTES, entriesOf, LEAF_ENTRIES_MAX, type Leaf, leafBytes } from './leaf.ts';
+import { committedEntries, ENTRY_BYTES, LEAF_ENTRIES_MAX, type Leaf, leafBytes } from './leaf.ts';
 import { BRANCH_HEAD, bitmapOf, branchBytes, CHILDREN, EMPTY_DIGEST, isBranch, loadBranch, rank } from './node.ts';
 import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathOf, toHash } from './path.ts';
 import type { Tree } from './tree.ts';
@@ -64,8 +64,9 @@ function digestsOf(joined: string): Digest[] {
 
 function othersOf(leaf: Leaf, path: Hash): ProofEntry[] {
   const others: ProofEntry[] = [];
-  for (const entry of entriesOf(leaf)) {
-    const [key, value] = digestsOf(entry.slice(0, ENTRY_BYTES)).map(toHash);
+  const entries = committedEntries(leaf);
+  for (let at = 0; at < entries.length; at += ENTRY_BYTES) {
+    const [key, value] = digestsOf(entries.slice(at, at + ENTRY_BYTES)).map(toHash);
     if (key !== path) others.push({ path: key!, value: value! });
   }
   return others;

@@ -66,8 +66,8 @@ const CACHE_BYTES = 2 * 1024 * 1024;
 export const PAGE_ENTRIES_MAX = 1_000;
 
 /**
- * Bytes of one page of a scan. The library's default of 16 KB would take many more round trips to its thread, for data
- * that is read only once.
+ * Scans read large pages. The library's default of 16 KB would take many more round trips to its thread, for data that
+ * is read only once.
  */
 const SCAN_OPTIONS = { highWaterMarkBytes: 256 * 1024 };
 

@@ -13,7 +13,7 @@ import { type Context, entry, hotEntry, type ModuleState, type Refusal, refuse }
 import { idempotencyKey } from './idempotency.ts';
 
 export const KEY_BYTES_MAX = 200;
-/** Every node keeps the state in memory. Store the hash of longer data instead. */
+/** Every node stores every value. Store the hash of longer data instead. */
 export const VALUE_BYTES_MAX = 4 * 1024;
 export const TTL_MS_MAX = 366 * 24 * 60 * 60 * 1_000;
 
