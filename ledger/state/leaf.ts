@@ -38,6 +38,11 @@ const LEAF_TAIL = 1;
 /** Returns the bytes that the digest of a leaf covers. `entries` are concatenated in ascending order of path. */
 export const leafBytes = (entries: string): string => LEAF_PREFIX + entries;
 
+const leafString = (entries: string, values: string, size: number): string =>
+  leafBytes(entries) + values + String.fromCharCode(size);
+
+const areShort = (valuesBytes: number, size: number): boolean => valuesBytes <= size * JOINED_VALUE_BYTES_MAX;
+
 const entryStart = (index: number): number => LEAF_HEAD + index * ENTRY_BYTES;
 const valuesStart = entryStart;
 
@@ -73,7 +78,7 @@ export const joinedLeaf = (leaf: Leaf): string => (typeof leaf === 'string' ? le
 export function leafOf(entries: readonly Entry[], from: number, to: number): Leaf {
   let valuesBytes = 0;
   for (let i = from; i < to; i++) valuesBytes += entries[i]!.length - ENTRY_BYTES;
-  return valuesBytes <= (to - from) * JOINED_VALUE_BYTES_MAX ? join(entries, from, to) : entries.slice(from, to);
+  return areShort(valuesBytes, to - from) ? join(entries, from, to) : entries.slice(from, to);
 }
 
 function join(parts: readonly Entry[], from: number, to: number): string {
@@ -83,7 +88,7 @@ function join(parts: readonly Entry[], from: number, to: number): string {
     entries += parts[i]!.slice(0, ENTRY_BYTES);
     values += parts[i]!.slice(ENTRY_BYTES);
   }
-  return leafBytes(entries) + values + String.fromCharCode(to - from);
+  return leafString(entries, values, to - from);
 }
 
 /** Returns the entries of a leaf in ascending order of path. */
@@ -181,6 +186,6 @@ function mergeIntoString(leaf: string, changes: readonly Change[], from: number,
   }
   entries += leaf.slice(entriesCopied, valuesStart(before));
   values += leaf.slice(valuesCopied, leaf.length - LEAF_TAIL);
-  const isJoinable = size > 0 && size <= LEAF_ENTRIES_MAX && values.length <= size * JOINED_VALUE_BYTES_MAX;
-  return isJoinable ? leafBytes(entries) + values + String.fromCharCode(size) : split(entries, values, size);
+  const isJoinable = size > 0 && size <= LEAF_ENTRIES_MAX && areShort(values.length, size);
+  return isJoinable ? leafString(entries, values, size) : split(entries, values, size);
 }

@@ -110,9 +110,7 @@ export interface Level {
    * iteration yields once it has begun.
    */
   scan(prefix: Bytes): AsyncGenerator<(readonly [key: Bytes, value: Bytes])[]>;
-  /**
-   * Same as {@link scan} for a bucket whose keys are text, in half the time. Yields the keys without their bucket.
-   */
+  /** Same as {@link scan} for a bucket whose keys are text, and faster. Yields the keys without their bucket. */
   scanTexts(bucket: Bucket): AsyncGenerator<(readonly [key: string, value: Bytes])[]>;
   /** Returns a consistent view of the database as it is now. Old data stays on the disk until the view is closed. */
   view(): LevelView;
