@@ -130,7 +130,7 @@ const BFT: EngineRules = {
     ...{ proposal: 2, prepare: 8.5, commit: 7, 'round-change': 4.2 },
     ...{ decision: 1.7, 'status-request': 1.9, status: 3.2 },
   },
-  ...{ heldMax: 160, digestBytesMax: 100_000 },
+  ...{ heldMax: 60, digestBytesMax: 100_000 },
   requiredCoverage: [
     ...COMMON_COVERAGE,
     ...(['view change', 're-proposal', 'equivocation', 'decision', 'votes again after a wipe'] as const),
