@@ -3,6 +3,7 @@
  * these keys gets a table of precomputed points (Lim and Lee, "More flexible exponentiation with precomputation", 1994).
  * Not constant-time: only for public values.
  */
+import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 import { type AffinePoint, createAccumulator } from './edwards25519.ts';
 import { LIMB_SIZES, LIMBS, PRIME } from './field25519.ts';
@@ -95,17 +96,15 @@ export type SignatureCheck = (index: number, r: Bytes, s: Bytes, k: Bytes) => vo
 
 export interface KeyTables {
   /**
-   * Makes the tables of a public key, which must be in the subgroup of the base point. Returns the check for signatures
-   * of this key, or null if there is no room left.
+   * Makes the tables of a public key, which must be in the subgroup of the base point, in a place below `keysMax`.
+   * Returns the check for signatures of this key. The check of the key that had this place must not be used any more.
    */
-  add(key: AffinePoint): SignatureCheck | null;
+  put(place: number, key: AffinePoint): SignatureCheck;
   /**
    * Returns the results of the first `count` checks, all of which must have been started since the last call. They share
    * the inversion that each would need.
    */
   finish(count: number): boolean[];
-  /** Removes all keys. Their checks must not be used any more. */
-  clear(): void;
 }
 
 /** Creates room for the tables of `keysMax` keys. */
@@ -115,7 +114,6 @@ export function createKeyTables(keysMax: number): KeyTables {
   const [x, y, expectedY] = [new Float64Array(LIMBS), new Float64Array(LIMBS), new Float64Array(LIMBS)];
   /** The R of each started check; null if the check has failed already. */
   const started: (Bytes | null)[] = [];
-  let keys = 0;
 
   /** Writes the first `count` slots to the entries from `entry` on. */
   function write(entry: number, count: number): void {
@@ -175,9 +173,9 @@ export function createKeyTables(keysMax: number): KeyTables {
   writeCombs(BASE, [BASE_COMB]);
 
   return {
-    add({ x: keyX, y: keyY }) {
-      if (keys === keysMax) return null;
-      const entry = KEYS_AT + keys++ * KEY_ENTRIES;
+    put(place, { x: keyX, y: keyY }) {
+      assert(place >= 0 && place < keysMax, 'no such place for tables');
+      const entry = KEYS_AT + place * KEY_ENTRIES;
       const [even, odd] = [
         { entry, start: 0, step: KEY_STEP },
         { entry: entry + entriesOf(KEY_STEP), start: 1, step: KEY_STEP },
@@ -199,9 +197,6 @@ export function createKeyTables(keysMax: number): KeyTables {
     finish(count) {
       if (count > 0) sum.normalise(CHECKS_AT, count);
       return started.splice(0, count).map((r, i) => r !== null && isEncoding(r, CHECKS_AT + i));
-    },
-    clear() {
-      keys = 0;
     },
   };
 }

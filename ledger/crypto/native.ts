@@ -6,6 +6,7 @@ import { type Bytes, compareBytes, concatBytes, fromHex, shortBinaryString, toHe
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './ed25519-simd.ts';
+import { createFrequentKeys } from './frequent-keys.ts';
 import type { SecretKey, SignatureClaim, Spans } from './port.ts';
 import * as portable from './portable.ts';
 import { sha256Simd } from './sha256-simd.ts';
@@ -53,6 +54,13 @@ const SHORT_BYTES_MAX = 64;
 export const toBinaryString = (bytes: Bytes): string =>
   shortBinaryString(bytes) ?? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 
+export function binaryStrings(bytes: Bytes, spans: Spans): string[] {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const texts: string[] = [];
+  for (let i = 0; i < spans.length; i += 2) texts.push(buffer.toString('latin1', spans[i], spans[i + 1]));
+  return texts;
+}
+
 export function fromBinaryString(text: string, at: number, count: number): Bytes {
   const bytes = new Uint8Array(count);
   if (count > SHORT_BYTES_MAX) Buffer.from(bytes.buffer).write(text.slice(at, at + count), 'latin1');
@@ -84,11 +92,7 @@ export function sha256Text(text: string): string {
 }
 
 /** Verifies signatures of one key, which is decoded only once. */
-interface Verifier {
-  /** Starts a check with tables: {@link SignatureCheck}. Returns false if the key has none. */
-  start?(index: number, message: Bytes, signature: Bytes): boolean;
-  verify(message: Bytes, signature: Bytes): boolean;
-}
+type Verifier = (message: Bytes, signature: Bytes) => boolean;
 
 /**
  * Verifiers of recently seen keys. A chain has few keys that sign often, and decoding a key can take as long as a
@@ -102,9 +106,11 @@ const RECENT_MAX = 4_096;
 let tables: KeyTables | null = null;
 /** Tables for this many keys take 19 MB. */
 const TABLES_MAX = 2_048;
+/** For each key that has tables: its 32 bytes, and the check of its signatures. */
+const frequent = createFrequentKeys<{ readonly point: Bytes; readonly check: SignatureCheck }>(TABLES_MAX);
 /**
- * Making the tables of a key takes as long as some ten verifications. They are made once it has caused as much work
- * without them.
+ * Making the tables of a key takes as long as some ten verifications. The key is offered a place each time that it has
+ * caused as much work without them.
  */
 const VERIFICATIONS_BEFORE_TABLES = 12;
 
@@ -122,73 +128,65 @@ export function verifyEach(claims: readonly SignatureClaim[]): boolean[] {
 function verifyTogether(claims: readonly SignatureClaim[]): boolean[] {
   /** The claims that are checked with tables. */
   const started: number[] = [];
-  const verifiers = claims.map(({ key, message, signature }, i) => {
-    const verifier = signature.length === SIGNATURE_BYTES ? verifierOf(key) : null;
-    if (verifier?.start?.(started.length, message, signature)) started.push(i);
-    return verifier;
-  });
+  for (let i = 0; i < claims.length; i++) if (startCheck(started.length, claims[i]!)) started.push(i);
   const verdicts = claims.map(() => false);
   tables?.finish(started.length).forEach((isValid, check) => {
     verdicts[started[check]!] = isValid;
   });
   // libsodium has the last word on refusals, which are rare.
-  return verdicts.map(
-    (isValid, i) => isValid || (verifiers[i]?.verify(claims[i]!.message, claims[i]!.signature) ?? false),
-  );
+  return verdicts.map((isValid, i) => isValid || verifyWithoutTables(claims[i]!));
 }
 
-/** Returns null if `key` is not a public key. */
-function verifierOf(key: PublicKey): Verifier | null {
+/** Starts a check with tables: {@link SignatureCheck}. Returns false if the claim cannot be checked with them. */
+function startCheck(index: number, claim: SignatureClaim): boolean {
+  const found = frequent.use(claim.key);
+  if (found === null) return false;
+  const { message, signature } = claim;
+  if (signature.length !== SIGNATURE_BYTES) return false;
+  const r = signature.subarray(0, 32);
+  found.check(index, r, signature.subarray(32), challengeOf(r, found.point, message));
+  return true;
+}
+
+function verifyWithoutTables({ key, message, signature }: SignatureClaim): boolean {
+  if (signature.length !== SIGNATURE_BYTES) return false;
   let verifier = recent.get(key);
   if (verifier === undefined) {
-    if (!isPublicKey(key)) return null;
+    if (!isPublicKey(key)) return false;
     verifier = createVerifier(key);
-    if (recent.size >= RECENT_MAX) {
-      recent.clear();
-      tables?.clear();
-    }
+    if (recent.size >= RECENT_MAX) recent.clear();
     recent.set(key, verifier);
   }
-  return verifier;
+  return verifier(message, signature);
 }
 
 function createVerifier(key: PublicKey): Verifier {
   const bytes = fromHex(key)!;
   const point = view(bytes.subarray(1));
-  if (bytes[0] === 1) return ed25519Verifier(point);
+  if (bytes[0] === 1) return ed25519Verifier(key, point);
   const curve = bytes[0] === 2 ? P256 : SECP256K1;
   const decoded = ecdsaKey(curve, point);
-  if (decoded === null) return { verify: () => false };
+  if (decoded === null) return () => false;
   const options = { key: decoded, dsaEncoding: 'ieee-p1363' } as const;
-  return {
-    verify: (message, signature) =>
-      compareBytes(signature.subarray(32), curve.sMax) <= 0 && opensslVerify('sha256', message, options, signature),
+  return (message, signature) =>
+    compareBytes(signature.subarray(32), curve.sMax) <= 0 && opensslVerify('sha256', message, options, signature);
+}
+
+function ed25519Verifier(key: PublicKey, point: Buffer): Verifier {
+  let verifications = 0;
+  return (message, signature) => {
+    const isValid = sodium.crypto_sign_verify_detached(view(signature), view(message), point);
+    if (isValid && ++verifications % VERIFICATIONS_BEFORE_TABLES === 0) offerTables(key, point);
+    return isValid;
   };
 }
 
-function ed25519Verifier(key: Buffer): Verifier {
-  let verifications = 0;
-  let check: SignatureCheck | null = null;
-  return {
-    start(index, message, signature) {
-      if (check === null) return false;
-      const r = signature.subarray(0, 32);
-      check(index, r, signature.subarray(32), challengeOf(r, key, message));
-      return true;
-    },
-    verify(message, signature) {
-      const isValid = sodium.crypto_sign_verify_detached(view(signature), view(message), key);
-      if (
-        isValid &&
-        ++verifications === VERIFICATIONS_BEFORE_TABLES &&
-        sodium.crypto_core_ed25519_is_valid_point(key)
-      ) {
-        tables ??= createKeyTables(TABLES_MAX);
-        check = tables.add(ed25519.Point.fromBytes(key).toAffine());
-      }
-      return isValid;
-    },
-  };
+function offerTables(key: PublicKey, point: Buffer): void {
+  frequent.offer(key, place => {
+    if (!sodium.crypto_core_ed25519_is_valid_point(point)) return null;
+    tables ??= createKeyTables(TABLES_MAX);
+    return { point, check: tables.put(place, ed25519.Point.fromBytes(point).toAffine()) };
+  });
 }
 
 const digest = Buffer.alloc(64);

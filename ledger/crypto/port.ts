@@ -37,6 +37,8 @@ export interface Crypto {
    * the memory of a byte array, and strings are concatenated without copying.
    */
   toBinaryString(bytes: Bytes): string;
+  /** Returns each of the parts of `bytes` as a binary string of its own, which keeps no other part in memory. */
+  binaryStrings(bytes: Bytes, spans: Spans): string[];
   /** Returns the bytes of `count` characters of a binary string, from `at` on. */
   fromBinaryString(text: string, at: number, count: number): Bytes;
   /**

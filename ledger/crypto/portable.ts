@@ -26,6 +26,9 @@ export function toBinaryString(bytes: Bytes): string {
   return text;
 }
 
+export const binaryStrings = (bytes: Bytes, spans: Spans): string[] =>
+  Array.from({ length: spans.length / 2 }, (_, i) => toBinaryString(bytes.subarray(spans[2 * i], spans[2 * i + 1])));
+
 export function fromBinaryString(text: string, at: number, count: number): Bytes {
   return Uint8Array.from({ length: count }, (_, i) => text.charCodeAt(at + i));
 }

@@ -15,14 +15,12 @@
  */
 import { sha256Binary } from '#crypto';
 import type { Bytes } from '../types/bytes.ts';
-import { type Change, type Entry, isEntry } from './change.ts';
-import { comparePaths, DIGEST_BYTES, type Digest } from './path.ts';
+import { type Change, ENTRY_BYTES, type Entry, isEntry } from './change.ts';
+import { comparePaths, type Digest } from './path.ts';
 import { packedEnd, unpackValue } from './value.ts';
 
 export type Leaf = string | readonly Entry[];
 
-/** Size of an entry without its value: its path, which is the digest of its key, and the digest of its value. */
-export const ENTRY_BYTES = 2 * DIGEST_BYTES;
 /** A subtree with at most this many entries is a single leaf. */
 export const LEAF_ENTRIES_MAX = 16;
 /** A leaf is one string if its values have at most this many bytes on average, with their lengths. */

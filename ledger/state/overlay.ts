@@ -1,5 +1,5 @@
 /** Writes that are not part of a state tree yet: those of the block that is being executed. */
-import { assert } from '../types/assert.ts';
+import { InvariantError } from '../types/assert.ts';
 import { type Bytes, equalBytes } from '../types/bytes.ts';
 import { type Codec, decodeTrusted, encode } from '../types/codec.ts';
 import { retainHiddenClass } from '../types/hidden-class.ts';
@@ -219,7 +219,7 @@ export class Overlay implements StateReader {
   #put(key: string, content: Content): void {
     const cell = this.#cellOf(key);
     if (!cell.written) {
-      assert(key.length <= STATE_KEY_BYTES_MAX, `a state key of ${key.length} characters`);
+      if (key.length > STATE_KEY_BYTES_MAX) throw new InvariantError(`a state key of ${key.length} characters`);
       cell.written = true;
       this.#written.push(cell);
     }

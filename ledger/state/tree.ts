@@ -7,7 +7,7 @@
 import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 import type { Hash } from '../types/ids.ts';
-import { type Change, type Entry, entryOf, isEntry, sortByPath } from './change.ts';
+import { type Change, changesOf, type Entry, isEntry, sortByPath, type Write } from './change.ts';
 import { entriesOf, findInLeaf, LEAF_ENTRIES_MAX, type Leaf, leafOf, mergeIntoLeaf } from './leaf.ts';
 import {
   BRANCH_HEAD,
@@ -34,27 +34,8 @@ export interface Tree {
   get(key: string): Bytes | null;
 }
 
-/**
- * Paths of the keys that were read since the last update, because a block reads most keys before it writes them.
- * Finding a path in a table that outlives blocks takes longer than hashing the key: the processor no longer has it in
- * its cache.
- */
-const recentPaths = new Map<string, Digest>();
-/** Queries read any number of keys between two blocks. */
-const RECENT_MAX = 10_000;
-
-function recentPath(key: string): Digest {
-  let path = recentPaths.get(key);
-  if (path === undefined) {
-    path = pathOf(key);
-    if (recentPaths.size >= RECENT_MAX) recentPaths.clear();
-    recentPaths.set(key, path);
-  }
-  return path;
-}
-
 function treeOf(node: Node | null): Tree {
-  return { node, digest: node === null ? EMPTY_DIGEST : digestOf(node), get: key => find(node, recentPath(key)) };
+  return { node, digest: node === null ? EMPTY_DIGEST : digestOf(node), get: key => find(node, pathOf(key)) };
 }
 
 export const emptyTree: Tree = treeOf(null);
@@ -72,12 +53,7 @@ function find(root: Node | null, path: Digest): Bytes | null {
 /** Returns the tree with `writes` applied; null deletes. `tree` is not modified. */
 export function update(tree: Tree, writes: ReadonlyMap<string, Bytes | null>): Tree {
   if (writes.size === 0) return tree;
-  const changes: Change[] = [];
-  for (const [key, value] of writes) {
-    const path = recentPaths.get(key) ?? pathOf(key);
-    changes.push(value === null ? path : entryOf(path, value));
-  }
-  recentPaths.clear();
+  const changes = changesOf(writes);
   sortByPath(changes);
   return treeOf(apply(tree.node, changes, 0, changes.length, 0));
 }
@@ -112,13 +88,18 @@ export function joinParts(parts: readonly (Node | null)[]): Node | null {
 /** Returns the tree that consists of these parts, in order. */
 export const treeFromParts = (parts: readonly (Node | null)[]): Tree => treeOf(joinParts(parts));
 
+/** Number of entries that are hashed together when a tree is built. */
+const ENTRIES_AT_ONCE = 1_000;
+
 /** Builds a tree from entries with distinct keys in a single pass. For startup. */
 export function treeFrom(entries: Iterable<readonly [key: string, value: Bytes]>): Tree {
   const parts = emptyParts();
-  for (const [key, value] of entries) {
-    const entry = entryOf(pathOf(key), value);
-    parts[partIndex(entry, 0)]!.push(entry);
+  const pending: Write[] = [];
+  function addPending(): void {
+    for (const entry of changesOf(pending.splice(0))) parts[partIndex(entry, 0)]!.push(entry);
   }
+  for (const each of entries) if (pending.push(each) === ENTRIES_AT_ONCE) addPending();
+  addPending();
   return treeFromParts(parts.map(each => buildPart(each, 0)));
 }
 

@@ -1,16 +1,20 @@
 /** Encoding of values in the state tree: packed one after the other in a string. */
-import { fromBinaryString, toBinaryString } from '#crypto';
+import { fromBinaryString } from '#crypto';
 import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 
-const LENGTH_BYTES = 3;
+export const LENGTH_BYTES = 3;
 const VALUE_BYTES_MAX = 2 ** (8 * LENGTH_BYTES) - 1;
 
-/** Packs a value for a leaf: its length, big-endian, and its bytes. */
-export function packValue(value: Bytes): string {
+/** Packs a value for a leaf into `bytes` from `at` on: its length, big-endian, and its bytes. Returns where it ends. */
+export function packValue(value: Bytes, bytes: Bytes, at: number): number {
   const { length } = value;
   assert(length <= VALUE_BYTES_MAX, 'a value too large for the state');
-  return String.fromCharCode(length >>> 16, (length >>> 8) & 0xff, length & 0xff) + toBinaryString(value);
+  bytes[at] = length >>> 16;
+  bytes[at + 1] = length >>> 8;
+  bytes[at + 2] = length;
+  bytes.set(value, at + LENGTH_BYTES);
+  return at + LENGTH_BYTES + length;
 }
 
 const packedLength = (packed: string, at: number): number =>

@@ -3,10 +3,9 @@
  * path, so they are sorted into parts first. If they exceed the memory limit they wait on the disk, and the tree is
  * built part by part; parts that are too large are split again.
  */
-import { type Entry, entryOf } from '../../ledger/state/change.ts';
+import { changesOf, type Entry } from '../../ledger/state/change.ts';
 import type { Node } from '../../ledger/state/node.ts';
 import { PAGE_ENTRIES_MAX } from '../../ledger/state/paging.ts';
-import { pathOf } from '../../ledger/state/path.ts';
 import {
   buildPart,
   emptyParts,
@@ -41,8 +40,7 @@ export async function loadTree(
   let swapped: SwappedParts | null = null;
   try {
     for await (const page of pages) {
-      for (const [key, value] of page) {
-        const entry = entryOf(pathOf(key), value);
+      for (const entry of changesOf(page)) {
         parts[partIndex(entry, 0)]!.push(entry);
         bytes += entry.length + ENTRY_OVERHEAD_BYTES;
       }

@@ -105,7 +105,7 @@ describe('tables of a key', () => {
   const tables = createKeyTables(8);
   const secrets = [1n, 2n, Fn.ORDER - 1n, 0x1234567890abcdefn ** 4n % Fn.ORDER];
   const keys = secrets.map(secret => BASE.multiply(secret));
-  const checks = keys.map(key => tables.add(key.toAffine())!);
+  const checks = keys.map((key, place) => tables.put(place, key.toAffine()));
   const isValid = (key: number, r: Bytes, s: bigint, k: bigint): boolean => {
     checks[key]!(0, r, bytesOf(s), bytesOf(k));
     return tables.finish(1)[0]!;
@@ -147,8 +147,7 @@ describe('tables of a key', () => {
     const one = createKeyTables(1);
     /** The result for a key that signs nothing else. */
     const check = (key: typeof BASE, r: typeof BASE, s: bigint, k: bigint): boolean => {
-      one.clear();
-      one.add(key.toAffine())!(0, r.toBytes(), bytesOf(s), bytesOf(k));
+      one.put(0, key.toAffine())(0, r.toBytes(), bytesOf(s), bytesOf(k));
       return one.finish(1)[0]!;
     };
     for (const point of points)
@@ -183,12 +182,8 @@ describe('tables of a key', () => {
     expect(isValid(0, r, 5n + Fn.ORDER, 0n)).toBe(false);
   });
 
-  test('have room for a limited number of keys, until they are cleared', () => {
-    const few = createKeyTables(1);
-    const key = keys[0]!.toAffine();
-    expect([few.add(key), few.add(key)]).toEqual([expect.any(Function), null]);
-    few.clear();
-    expect(few.add(key)).not.toBeNull();
+  test('have room for a limited number of keys', () => {
+    expect(() => tables.put(8, keys[0]!.toAffine())).toThrow('no such place');
   });
 });
 
