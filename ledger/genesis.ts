@@ -35,6 +35,7 @@ import {
   type PublicKey,
   publicKey,
 } from './types/ids.ts';
+import { canonicalText } from './types/interned.ts';
 import type { Reader } from './types/reader.ts';
 import type { Succession } from './types/succession.ts';
 import { VALIDATORS_MAX } from './types/validator.ts';
@@ -296,7 +297,9 @@ export const genesis: Codec<Genesis> = {
 };
 
 export const rulesOf = ({ chainId, limits, successions, consensus }: Genesis): Rules => ({
-  ...{ versionMax: RULES_VERSION_MAX, chainId, limits, successions },
+  ...{ versionMax: RULES_VERSION_MAX, limits, successions },
+  // It is a slice of the genesis file, which takes several times as long to compare with each transaction's.
+  chainId: canonicalText(chainId),
   quorum: quorumForEngine(consensus.engine),
 });
 

@@ -6,7 +6,10 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
-/** Throws {@link InvariantError} unless `condition` holds. Never use it to check input from outside the process. */
+/**
+ * Throws {@link InvariantError} unless `condition` holds. Never use it to check input from outside the process. The
+ * message is composed even if the condition holds, so code that runs for every transaction throws by itself instead.
+ */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);
 }

@@ -4,7 +4,7 @@
  * form. Lists and byte strings start with their length. Every length is checked against its bound and against the
  * remaining bytes before anything is allocated.
  */
-import { assert } from './assert.ts';
+import { assert, InvariantError } from './assert.ts';
 import { type Bytes, fromHex, fromUtf8, toHex, utf8 } from './bytes.ts';
 import { err, ok, type Result } from './errors.ts';
 import { createInterner } from './interned.ts';
@@ -115,7 +115,7 @@ function decodeFrame<T>(
  */
 export function decodeTrusted<T>(codec: Codec<T>, bytes: Bytes): T {
   const result = decode(codec, bytes);
-  assert(result.ok, `own bytes do not decode: ${result.ok ? '' : `${result.error.reason} at ${result.error.offset}`}`);
+  if (!result.ok) throw new InvariantError(`own bytes do not decode: ${result.error.reason} at ${result.error.offset}`);
   return result.value;
 }
 
@@ -147,7 +147,8 @@ export const bool: Codec<boolean> = {
 export function uint(max: number = Number.MAX_SAFE_INTEGER): Codec<number> {
   return {
     write(writer, value) {
-      assert(Number.isSafeInteger(value) && value >= 0 && value <= max, `integer out of range: ${value}`);
+      if (!Number.isSafeInteger(value) || value < 0 || value > max)
+        throw new InvariantError(`integer out of range: ${value}`);
       writer.varint(value);
     },
     read(reader) {
@@ -210,7 +211,7 @@ export function fixed(length: number): Codec<Bytes> {
   return {
     write(writer, value) {
       assertBytes(value);
-      assert(value.length === length, `expected ${length} bytes, got ${value.length}`);
+      if (value.length !== length) throw new InvariantError(`expected ${length} bytes, got ${value.length}`);
       writer.raw(value);
     },
     read: reader => reader.raw(length),
@@ -221,7 +222,8 @@ export function fixed(length: number): Codec<Bytes> {
 export function hex<T extends string>(length: number): Codec<T> {
   return {
     write(writer, value) {
-      assert(value.length === 2 * length && writer.hex(value), `expected ${length} bytes in hex`);
+      if (value.length !== 2 * length || !writer.hex(value))
+        throw new InvariantError(`expected ${length} bytes in hex`);
     },
     read: reader => reader.hex(length) as T,
   };
@@ -232,7 +234,7 @@ export function bytes(max: number): Codec<Bytes> {
   return {
     write(writer, value) {
       assertBytes(value);
-      assert(value.length <= max, `more than ${max} bytes`);
+      if (value.length > max) throw new InvariantError(`more than ${max} bytes`);
       writer.varint(value.length);
       writer.raw(value);
     },
@@ -301,7 +303,7 @@ export function list<T>(item: Codec<T>, max: number): Codec<readonly T[]> {
   return {
     write(writer, value) {
       assert(Array.isArray(value), 'not a list');
-      assert(value.length <= max, `more than ${max} items`);
+      if (value.length > max) throw new InvariantError(`more than ${max} items`);
       writer.varint(value.length);
       for (const element of value) item.write(writer, element);
     },
@@ -406,9 +408,15 @@ export const oneOf = <T>(values: readonly T[]): Codec<T> =>
   );
 
 /** A set of `values` in their order, without duplicates. On the wire, bit i stands for the i-th value. */
-export const flags = <T>(values: readonly T[]): Codec<readonly T[]> =>
-  mapped(
+export function flags<T>(values: readonly T[]): Codec<readonly T[]> {
+  /** The decoded sets by their bits. Thousands of accounts have the same few. */
+  const sets: (readonly T[])[] = [];
+  return mapped(
     uint(2 ** values.length - 1),
-    bits => values.filter((_, i) => (bits >>> i) & 1),
+    bits => {
+      sets[bits] ??= values.filter((_, i) => (bits >>> i) & 1);
+      return sets[bits];
+    },
     set => values.reduce((bits, value, i) => (set.includes(value) ? bits | (1 << i) : bits), 0),
   );
+}

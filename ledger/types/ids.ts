@@ -1,7 +1,7 @@
 import { assert } from './assert.ts';
 import { toHex } from './bytes.ts';
 import { type Codec, hex, text, uint } from './codec.ts';
-import { canonicalText, createInterner } from './interned.ts';
+import { createInterner } from './interned.ts';
 import { failDecode } from './reader.ts';
 
 declare const brand: unique symbol;
@@ -49,8 +49,9 @@ export const memberId = text(32, isMemberId) as Codec<MemberId>;
 const HASH = /^[0-9a-f]{64}$/;
 export const isHash = (value: string): value is Hash => HASH.test(value);
 
+const ED25519 = 1;
 /** Length of the key bytes by key type. */
-const KEY_LENGTHS: Readonly<Record<number, number>> = { 1: 32, 2: 33, 3: 33 };
+const KEY_LENGTHS: Readonly<Record<number, number>> = { [ED25519]: 32, 2: 33, 3: 33 };
 
 /**
  * Interns recently seen keys. A chain has few keys that sign often, and look-ups in maps are faster with the same
@@ -60,7 +61,7 @@ const keyTexts = createInterner(8_192, 34, encoded => {
   const key = toHex(encoded);
   // Decoding must be as strict as encoding. Otherwise hashing a value that contains an accepted but invalid key would
   // throw.
-  return isPublicKey(key) ? canonicalText(key) : failDecode('not a compressed point');
+  return encoded[0] === ED25519 || isPublicKey(key) ? (key as PublicKey) : failDecode('not a compressed point');
 });
 
 /**

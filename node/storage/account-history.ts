@@ -5,7 +5,7 @@
  */
 import { sha256Text } from '#crypto';
 import { isKeyChange } from '../../ledger/modules/kv/changes.ts';
-import { type Address, addressBytes, isAddress } from '../../ledger/types/address.ts';
+import { ADDRESS_LENGTH, type Address, addressBytes, isAddress } from '../../ledger/types/address.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode, encode, list, uint } from '../../ledger/types/codec.ts';
@@ -80,6 +80,9 @@ function changeEntries(
       if (existing !== index) found.set(id, [existing, index]);
     } else if (existing.at(-1) !== index) existing.push(index);
   };
+  // Looking an address up takes less time than checking it again. The ids of kv keys are shorter.
+  const isAccount = (text: string): text is Address =>
+    text.length === ADDRESS_LENGTH && (found.has(text as Address) || isAddress(text));
   for (let index = 0; index < transactions.length; index++) {
     const { sender } = summaryOf(transactions[index]!);
     note(sender, index);
@@ -87,7 +90,7 @@ function changeEntries(
       if (isKeyChange(kind)) note(kvHistoryId(attributes.key!), index);
       for (const name in attributes) {
         const value = attributes[name]!;
-        if (value !== sender && isAddress(value)) note(value, index);
+        if (value !== sender && isAccount(value)) note(value, index);
       }
     }
   }

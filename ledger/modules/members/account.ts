@@ -5,7 +5,7 @@ import { assert } from '../../types/assert.ts';
 import { bool, type Codec, mapped, struct } from '../../types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../types/ids.ts';
 import type { KeySignature } from '../../types/transaction.ts';
-import { cachedEntry, changeCount, entry, type ModuleState, type Sender } from '../operation.ts';
+import { changeCount, entry, type ModuleState, type Role, type Sender } from '../operation.ts';
 import { hasAdministratorRoles, hasVoterRoles, type RoleSet, roleSet } from '../roles.ts';
 import { members, putMember, voterCount } from './member.ts';
 
@@ -36,7 +36,7 @@ export interface Account extends Holders {
   readonly suspended: boolean;
 }
 
-export const accounts = cachedEntry(
+export const accounts = entry(
   struct<Account>({ member: memberId, roles: roleSet, suspended: bool, ...holdersFields }),
   (address: Address) => `members/account/${address}`,
 );
@@ -83,7 +83,9 @@ const NO_ROLES: RoleSet = [];
 /** Returns the account as a sender, with the roles that its member has too. A suspended account has none. */
 export function senderOf(state: StateReader, address: Address, account: Account): Sender {
   const memberRoles = account.suspended ? NO_ROLES : (members.get(state, account.member)?.roles ?? NO_ROLES);
-  return { address, member: account.member, roles: account.roles.filter(role => memberRoles.includes(role)) };
+  const isShared = (role: Role): boolean => memberRoles.includes(role);
+  const { member, roles } = account;
+  return { address, member, roles: roles.every(isShared) ? roles : roles.filter(isShared) };
 }
 
 /** Returns whether there are exactly as many signatures as the threshold requires, all by keys of the account. */
