@@ -119,12 +119,13 @@ export function chainReader({
 }
 
 function recordedAt(store: Store, height: Height, indexes: readonly number[]): readonly RecordedTransaction[] {
-  const block = store.block(height);
-  const receipts = store.receipts(height);
-  if (!block || !receipts) return [];
-  const { id, header, transactions } = block;
+  const stored = store.header(height);
+  const transactions = store.lazyTransactions(height);
+  const receipts = store.lazyReceipts(height);
+  if (!stored || !transactions || !receipts) return [];
+  const { id, header } = stored;
   return indexes.flatMap(index => {
-    const [transaction, receipt] = [transactions[index], receipts[index]];
+    const [transaction, receipt] = [transactions.at(index), receipts.at(index)];
     return transaction && receipt ? [{ transaction, receipt, height, index, block: id, time: header.time }] : [];
   });
 }
@@ -132,7 +133,7 @@ function recordedAt(store: Store, height: Height, indexes: readonly number[]): r
 /** Returns the receipt of a recorded transaction and its position; null if the store does not have it. */
 export function finalReceipt(store: Store, id: TransactionId): FinalReceipt | null {
   const position = store.transactionPosition(id);
-  const receipt = position && store.receipts(position.height)?.[position.index];
+  const receipt = position && store.lazyReceipts(position.height)?.at(position.index);
   return position && receipt ? { receipt, height: position.height, index: position.index } : null;
 }
 

@@ -48,12 +48,15 @@ export function evenSpans(count: number, length: number): Spans {
 export function merkleRoot(bytes: Bytes, spans: Spans): Hash {
   if (spans.length === 0) return EMPTY_ROOT;
   let level = sha256Each(LEAF, bytes, spans);
-  while (level.length > HASH_LENGTH) {
-    const pairs = Math.floor(level.length / PAIR_BYTES);
-    const above = sha256Each(NODE, level, evenSpans(pairs, PAIR_BYTES));
-    level = level.length === pairs * PAIR_BYTES ? above : concatBytes(above, level.subarray(pairs * PAIR_BYTES));
-  }
+  while (level.length > HASH_LENGTH) level = levelAbove(level);
   return toHex(level) as Hash;
+}
+
+/** A level is the concatenated hashes of its nodes. */
+function levelAbove(level: Bytes): Bytes {
+  const pairs = Math.floor(level.length / PAIR_BYTES);
+  const above = sha256Each(NODE, level, evenSpans(pairs, PAIR_BYTES));
+  return level.length === pairs * PAIR_BYTES ? above : concatBytes(above, level.subarray(pairs * PAIR_BYTES));
 }
 
 /**
@@ -117,13 +120,12 @@ export function inclusionOf(index: number, size: number, nodeAt: CompleteNode): 
   return { index, size, path };
 }
 
-/** Proves that `leaves[index]` is in the tree that {@link merkleRoot} builds of the same leaves. */
-export function proveInclusion(leaves: readonly Bytes[], index: number): Inclusion {
-  return inclusionOf(
-    index,
-    leaves.length,
-    completeNodes(i => leafHash(leaves[i]!)),
-  );
+/** Proves that the leaf at `index` is in the tree that {@link merkleRoot} builds of the same arguments. */
+export function proveInclusion(bytes: Bytes, spans: Spans, index: number): Inclusion {
+  const levels = [sha256Each(LEAF, bytes, spans)];
+  while (levels.at(-1)!.length > HASH_LENGTH) levels.push(levelAbove(levels.at(-1)!));
+  const nodeAt: CompleteNode = (level, position) => toHex(levels[level]!, HASH_LENGTH * position, HASH_LENGTH) as Hash;
+  return inclusionOf(index, spans.length / 2, nodeAt);
 }
 
 /**

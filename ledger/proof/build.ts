@@ -1,15 +1,15 @@
 import { minimalCertificate } from '../certificate.ts';
-import { proveInclusion } from '../crypto/merkle.ts';
+import { evenSpans, proveInclusion } from '../crypto/merkle.ts';
 import { proveState } from '../state/proof.ts';
 import type { Tree } from '../state/tree.ts';
 import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 import type { CertificateRule } from '../types/certificate.ts';
-import { encode } from '../types/codec.ts';
+import { encode, encodeList } from '../types/codec.ts';
 import type { Header } from '../types/header.ts';
 import type { Hash, Height } from '../types/ids.ts';
 import { type Receipt, receipt } from '../types/receipt.ts';
-import { type IdentifiedTransaction, leafOf } from '../types/transaction.ts';
+import { type IdentifiedTransaction, LEAF_BYTES, leavesOf } from '../types/transaction.ts';
 import type { ValidatorSet } from '../types/validator.ts';
 import {
   bundle,
@@ -64,16 +64,14 @@ export function buildTransactionProof(
   const result = receipts[index];
   assert(transaction !== undefined && result !== undefined, 'no such transaction');
   const { body, signatures } = transaction;
+  const encoded = encodeList(receipt, receipts.length, receipts);
   return build(evidence, {
     type: 'transaction',
     transaction: { body, signatures },
     receipt: result,
     sides: sidesOf(index, transactions.length),
-    transactionPath: proveInclusion(transactions.map(leafOf), index).path,
-    receiptPath: proveInclusion(
-      receipts.map(each => encode(receipt, each)),
-      index,
-    ).path,
+    transactionPath: proveInclusion(leavesOf(transactions), evenSpans(transactions.length, LEAF_BYTES), index).path,
+    receiptPath: proveInclusion(encoded.bytes, encoded.spans, index).path,
   });
 }
 

@@ -14,7 +14,7 @@ declare const brand: unique symbol;
 /** `qr1…`, 64 characters, lower case. */
 export type Address = string & { readonly [brand]: 'Address' };
 
-const ADDRESS_BYTES = 34;
+export const ADDRESS_BYTES = 34;
 export const ADDRESS_VERSION = 1;
 /** The only kind so far: an account, whose hash is over its threshold and sorted keys. */
 export const ACCOUNT_KIND = 0;

@@ -2,7 +2,7 @@ import { assert } from './assert.ts';
 import { toHex } from './bytes.ts';
 import { type Codec, hex, text, uint } from './codec.ts';
 import { createInterner } from './interned.ts';
-import { failDecode } from './reader.ts';
+import { failDecode, type Reader } from './reader.ts';
 
 declare const brand: unique symbol;
 type Branded<Base, Name extends string> = Base & { readonly [brand]: Name };
@@ -64,6 +64,10 @@ const keyTexts = createInterner(8_192, 34, encoded => {
   return encoded[0] === ED25519 || isPublicKey(key) ? (key as PublicKey) : failDecode('not a compressed point');
 });
 
+/** Returns the length of the encoded key that a reader is at. */
+export const nextKeyLength = (reader: Reader): number =>
+  1 + (KEY_LENGTHS[reader.peek()] ?? reader.fail('unknown key type'));
+
 /**
  * A type byte, then the key bytes. Only the form is checked. The signature verifier checks whether the bytes are a
  * point of the curve.
@@ -72,10 +76,7 @@ export const publicKey: Codec<PublicKey> = {
   write(writer, value) {
     assert(isPublicKey(value) && writer.hex(value), 'not a public key');
   },
-  read(reader) {
-    const length = KEY_LENGTHS[reader.peek()];
-    return length === undefined ? reader.fail('unknown key type') : reader.interned(keyTexts, 1 + length);
-  },
+  read: reader => reader.interned(keyTexts, nextKeyLength(reader)),
 };
 
 const PUBLIC_KEY = /^(01[0-9a-f]{64}|0[23]0[23][0-9a-f]{64})$/;

@@ -97,6 +97,11 @@ export class Reader {
     return at;
   }
 
+  /** Skips bytes or a text that are preceded by their length. */
+  skipSized(): void {
+    this.skip(this.varint());
+  }
+
   /**
    * Returns the next `count` bytes: a copy, or a view if the frame is owned. A view keeps the whole frame in memory, a
    * copy does not.

@@ -1,6 +1,7 @@
 import { assert } from './assert.ts';
 import { bool, type Codec, list, struct, text, uint } from './codec.ts';
-import { hash, type TransactionId } from './ids.ts';
+import { HASH_LENGTH, hash, type TransactionId } from './ids.ts';
+import type { Reader } from './reader.ts';
 
 export const EVENTS_MAX = 2_000;
 export const ATTRIBUTES_MAX = 16;
@@ -91,3 +92,15 @@ export const receipt: Codec<Receipt> = {
     receiptFields.events.write(writer, value.events);
   },
 };
+
+/** Moves a reader past a receipt without checking it. Only for bytes that {@link receipt} has written. */
+export function skipReceipt(reader: Reader): void {
+  reader.skip(HASH_LENGTH + 1); // transaction, succeeded
+  reader.varint(); // operation
+  reader.skipSized(); // code
+  reader.skipSized(); // concerns
+  for (let events = reader.varint(); events > 0; events--) {
+    reader.skipSized(); // kind
+    for (let left = 2 * reader.varint(); left > 0; left--) reader.skipSized(); // name and value of each attribute
+  }
+}

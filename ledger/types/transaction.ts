@@ -1,5 +1,5 @@
 import type { Address } from './address.ts';
-import { address } from './address.ts';
+import { ADDRESS_BYTES, address } from './address.ts';
 import type { Bytes } from './bytes.ts';
 import { compareText, concatBytes, EMPTY, writeHex } from './bytes.ts';
 import { ascending, bytes, type Codec, encode, fixed, list, mapped, option, struct, text } from './codec.ts';
@@ -12,10 +12,12 @@ import {
   hash,
   type Millis,
   millis,
+  nextKeyLength,
   type PublicKey,
   publicKey,
   type TransactionId,
 } from './ids.ts';
+import type { Reader } from './reader.ts';
 
 /** Bounds of the wire format. The limits in genesis cannot be higher. */
 export const TRANSACTION_BYTES_MAX = 300 * 1024;
@@ -255,3 +257,14 @@ export const transaction: Codec<Transaction> = {
     return new DecodedTransaction({ body, signatures: signatures.read(reader) }, reader.bytesSince(start), bodyLength);
   },
 };
+
+/** Moves a reader past a transaction without checking it. Only for bytes that {@link transaction} has accepted. */
+export function skipTransaction(reader: Reader): void {
+  reader.skipSized(); // chainId
+  reader.skip(ADDRESS_BYTES);
+  reader.varint(); // validUntil
+  reader.skip(SALT_BYTES);
+  if (reader.u8() === 1) reader.skip(HASH_LENGTH); // after
+  for (let left = 2 * reader.varint(); left > 0; left--) reader.skipSized(); // kind and payload of each operation
+  for (let left = reader.varint(); left > 0; left--) reader.skip(nextKeyLength(reader) + SIGNATURE_BYTES);
+}

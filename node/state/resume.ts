@@ -15,7 +15,7 @@ import { successionBlock, unsignedCertificate } from '../../ledger/succession.ts
 import type { Certificate, CertificateRule } from '../../ledger/types/certificate.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Header, IdentifiedHeader } from '../../ledger/types/header.ts';
-import type { BlockId, Height, Millis } from '../../ledger/types/ids.ts';
+import type { BlockId, Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { type Succession, successionOf } from '../../ledger/types/succession.ts';
 import type { Log } from '../log.ts';
 import type { Store } from '../storage/store.ts';
@@ -25,7 +25,7 @@ import { loadTree } from './state-loading.ts';
 const HEADERS_PAGE = 1_000;
 
 /** `done`: the number of entries or blocks that were read. */
-type ResumeProgress = (step: 'history' | 'state' | 'replay', done: number) => void;
+type ResumeProgress = (step: 'history' | 'state' | 'window' | 'replay', done: number) => void;
 
 const LOG_INTERVAL_MS = 10_000;
 
@@ -184,10 +184,9 @@ async function createFromGenesis(rules: Rules, genesis: Genesis, store: Store): 
 async function loadFromStore(rules: Rules, store: Store, cache: StateCache, progress: ResumeProgress): Promise<Chain> {
   const { height } = store.recovered.final!;
   const { header } = headerAt(store, height);
-  // Loading the state takes longest, so it comes last: damage elsewhere is reported sooner.
-  const windowBlocks = loadWindow(store, header, windowStart(rules, header));
   const history = await loadHistory(store, height, progress);
   const tree = await loadTree(store.stateEntries(), cache, read => progress('state', read));
+  const windowBlocks = loadWindow(store, header, windowStart(rules, header), progress);
   const state = unwrap(resumeState(rules, { header, tree, history, windowBlocks }));
   // Only now is it verified. A wrong one would prevent every later start.
   await store.blockHistory.save(history);
@@ -214,13 +213,29 @@ async function loadHistory(store: Store, height: Height, progress: ResumeProgres
   return history;
 }
 
-/** Returns the transaction ids of the blocks since the time `start`, oldest block first, for deduplication. */
-function loadWindow(store: Store, last: Header, start: number): BlockTransactionIds[] {
-  const blocks: BlockTransactionIds[] = [];
-  for (let height = last.height; height > 0 && headerAt(store, height).header.time >= start; height--) {
-    const block = store.block(height);
-    if (block === null) throw missing('block', height);
-    blocks.push({ time: block.header.time, ids: block.transactions.map(each => each.id) });
+/**
+ * Yields the transaction ids of the blocks since the time `start`, oldest block first, for deduplication. They may be
+ * millions, so only those of one block are in memory at a time.
+ */
+function* loadWindow(
+  store: Store,
+  last: Header,
+  start: number,
+  progress: ResumeProgress,
+): Generator<BlockTransactionIds> {
+  let first = last.height + 1;
+  while (first > 1 && headerAt(store, first - 1).header.time >= start) first--;
+  for (let height = first; height <= last.height; height++) {
+    yield { time: headerAt(store, height).header.time, ids: transactionIdsAt(store, height) };
+    progress('window', height + 1 - first);
   }
-  return blocks.reverse();
+}
+
+function transactionIdsAt(store: Store, height: Height): TransactionId[] {
+  const ids = store.receiptIds(height);
+  if (ids !== null) return Array.from({ length: ids.length }, (_, i) => ids.at(i)!);
+  // Blocks that came with a snapshot have no receipts.
+  const block = store.block(height);
+  if (block === null) throw missing('block', height);
+  return block.transactions.map(each => each.id);
 }

@@ -2,18 +2,30 @@
  * Stores final blocks with their certificates and receipts by height, and finds heights by block id and by transaction
  * id.
  */
-import { blockId, identify } from '../../ledger/crypto/ids.ts';
+import { blockId, identify, identifyAll } from '../../ledger/crypto/ids.ts';
 import { encodeReceipts } from '../../ledger/receipts.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
-import { type Codec, decode, encode, list, struct, uint, zeroCopy } from '../../ledger/types/codec.ts';
+import {
+  type Codec,
+  type DecodeError,
+  decode,
+  encode,
+  list,
+  struct,
+  uint,
+  zeroCopy,
+} from '../../ledger/types/codec.ts';
+import type { Result } from '../../ledger/types/errors.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
 import { type BlockId, HASH_LENGTH, type Height, height, type TransactionId } from '../../ledger/types/ids.ts';
-import { type Receipt, receipt } from '../../ledger/types/receipt.ts';
-import { transaction } from '../../ledger/types/transaction.ts';
+import type { Reader } from '../../ledger/types/reader.ts';
+import { type Receipt, receipt, skipReceipt } from '../../ledger/types/receipt.ts';
+import { type IdentifiedTransaction, skipTransaction, transaction } from '../../ledger/types/transaction.ts';
 import { BUCKET, heightKey, heightOf, idKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
+import { type LazyList, lazyList } from './lazy-list.ts';
 import type { Level, LevelBatch } from './level.ts';
 import { encodeIntegers, scratchAllocator } from './scratch.ts';
 
@@ -49,6 +61,12 @@ export interface BlockStore {
   encoded(height: Height): EncodedBlock | null;
   certificate(height: Height): Certificate | null;
   receipts(height: Height): readonly Receipt[] | null;
+  /** For reading few transactions of a block. */
+  lazyTransactions(height: Height): LazyList<IdentifiedTransaction> | null;
+  /** For reading few receipts of a block. */
+  lazyReceipts(height: Height): LazyList<Receipt> | null;
+  /** The ids of the transactions of a block, from their receipts: nothing is hashed. Null if it has no receipts here. */
+  receiptIds(height: Height): LazyList<TransactionId> | null;
   heightOf(id: BlockId): Height | null;
   transactionPosition(id: TransactionId): TransactionPosition | null;
   /** Returns up to `limit` headers, starting at the height `from`. */
@@ -112,7 +130,7 @@ export function decodeBlock(encoded: EncodedBlock): IdentifiedBlock | null {
   const head = decode(header, encoded.header);
   const body = decode(transactions, encoded.body);
   if (!head.ok || !body.ok) return null;
-  return { id: blockId(head.value), header: head.value, transactions: body.value.map(identify) };
+  return { id: blockId(head.value), header: head.value, transactions: identifyAll(body.value) };
 }
 
 /**
@@ -124,12 +142,26 @@ export function openBlockStore(level: Level, oldest: () => Height = () => 0): Bl
     throw storeDamaged(level.path, what);
   }
 
+  const intact = <T>(result: Result<T, DecodeError>, what: string): T =>
+    result.ok ? result.value : damaged(`${what} does not decode`);
+
   function read<T>(codec: Codec<T>, key: Bytes, what: string): T | null {
     const bytes = level.get(key);
-    if (bytes === null) return null;
-    const result = decode(codec, bytes);
-    return result.ok ? result.value : damaged(`${what} does not decode`);
+    return bytes === null ? null : intact(decode(codec, bytes), what);
   }
+
+  function readLazily<T>(
+    key: Bytes,
+    what: string,
+    skip: (reader: Reader) => void,
+    convert: (item: Bytes) => T,
+  ): LazyList<T> | null {
+    const bytes = level.get(key);
+    return bytes === null ? null : intact(lazyList(bytes, skip, convert), what);
+  }
+
+  const readReceiptsLazily = <T>(at: Height, convert: (item: Bytes) => T): LazyList<T> | null =>
+    readLazily(heightKey(BUCKET.receipts, at), `the receipts at height ${at}`, skipReceipt, convert);
 
   function readHeader(bytes: Bytes, at: Height): StoredHeader {
     const id = toHex(bytes.subarray(0, HASH_LENGTH)) as BlockId;
@@ -154,7 +186,7 @@ export function openBlockStore(level: Level, oldest: () => Height = () => 0): Bl
       if (head === null) return null;
       const body = read(transactions, heightKey(BUCKET.body, at), `the body at height ${at}`);
       if (body === null) return missingBody(at);
-      return { ...head, transactions: body.map(identify) };
+      return { ...head, transactions: identifyAll(body) };
     },
     encoded(at) {
       const head = level.get(heightKey(BUCKET.header, at));
@@ -164,6 +196,15 @@ export function openBlockStore(level: Level, oldest: () => Height = () => 0): Bl
     },
     certificate: at => read(certificate, heightKey(BUCKET.certificate, at), `the certificate at height ${at}`),
     receipts: at => read(receipts, heightKey(BUCKET.receipts, at), `the receipts at height ${at}`),
+    lazyTransactions(at) {
+      const what = `the body at height ${at}`;
+      const convert = (item: Bytes) => identify(intact(decode(transaction, item), what));
+      const found = readLazily(heightKey(BUCKET.body, at), what, skipTransaction, convert);
+      return found ?? (headerAt(at) === null ? null : missingBody(at));
+    },
+    lazyReceipts: at => readReceiptsLazily(at, item => intact(decode(receipt, item), `a receipt at height ${at}`)),
+    // A receipt begins with the id.
+    receiptIds: at => readReceiptsLazily(at, item => toHex(item, 0, HASH_LENGTH) as TransactionId),
     heightOf: id => read(height, idKey(BUCKET.height, id), `the height of block ${id}`),
     transactionPosition: id => read(positionCodec, idKey(BUCKET.transaction, id), `the position of transaction ${id}`),
     async headers(from, limit) {

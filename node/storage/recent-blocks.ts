@@ -1,7 +1,6 @@
 /** Caches for decoded blocks and receipts: decoding a block and computing its ids takes 20 µs for each transaction. */
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import type { Receipt } from '../../ledger/types/receipt.ts';
 
 /**
  * Limits of the block cache, above which the least recently used block is evicted. Without them, a client that reads
@@ -17,8 +16,8 @@ export interface RecentBlocks {
   keep(block: IdentifiedBlock): void;
 }
 
-/** Number of blocks whose receipts are cached. Clients often ask for the receipts of a block one by one. */
-const RECEIPTS_KEPT = 2;
+/** Number of blocks whose receipts, or encoded transactions, are cached. Clients often ask for them one by one. */
+const LISTS_KEPT = 2;
 
 const blockBytes = (block: IdentifiedBlock): number => block.transactions.reduce((sum, { size }) => sum + size, 0);
 
@@ -67,6 +66,6 @@ export function recentBlocks(read: (height: Height) => IdentifiedBlock | null): 
   };
 }
 
-/** Caches the receipts of the last blocks that were asked for. */
-export const recentReceipts = (read: (height: Height) => readonly Receipt[] | null): typeof read =>
-  cached(read, RECEIPTS_KEPT, Number.POSITIVE_INFINITY, () => 0).at;
+/** Caches the lists of the last blocks that were asked for. */
+export const recentLists = <T>(read: (height: Height) => T | null): typeof read =>
+  cached(read, LISTS_KEPT, Number.POSITIVE_INFINITY, () => 0).at;

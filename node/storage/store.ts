@@ -7,8 +7,8 @@
  * - log: `write-ahead-log.ts` over `log-writer.ts`, `log-reader.ts`, `segment.ts` and `log-file.ts`. `log-state.ts` has
  *   what the log contains, and `recovery.ts` its entries and how they are read back.
  * - database: `level.ts`, with long values in `blobs.ts`. `database-keys.ts` says what it contains. On it `metadata.ts`,
- *   `block-store.ts`, `state-store.ts` and `block-history.ts`, and two indexes, `account-history.ts` and
- *   `event-index.ts`. `index-comparison.ts` finds damage in the indexes.
+ *   `block-store.ts` with `lazy-list.ts`, `state-store.ts` and `block-history.ts`, and two indexes,
+ *   `account-history.ts` and `event-index.ts`. `index-comparison.ts` finds damage in the indexes.
  * - between the two: `write-behind.ts`. `retention.ts` deletes old blocks, `snapshot-stage.ts` replaces the database.
  */
 import { join } from 'node:path';
@@ -50,7 +50,7 @@ import {
   setUpDatabase,
 } from './metadata.ts';
 import { checkDirectoryOwner } from './owner.ts';
-import { recentBlocks, recentReceipts } from './recent-blocks.ts';
+import { recentBlocks, recentLists } from './recent-blocks.ts';
 import { type BlockRef, createLogRecovery, type DecidedBlock, type Recovered, withoutDecisions } from './recovery.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
@@ -65,7 +65,7 @@ export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
   readonly certificate: Certificate | null;
 }
 
-export interface Store {
+export interface Store extends Pick<BlockStore, 'lazyTransactions' | 'lazyReceipts' | 'receiptIds'> {
   readonly recovered: {
     /** The engine's records by name. */
     readonly records: ReadonlyMap<string, Bytes>;
@@ -417,7 +417,10 @@ async function startStore(parts: Parts): Promise<Store> {
       }),
     ),
     certificate: readFrom(({ certificate }) => certificate, blocks.certificate),
-    receipts: readFrom(({ receipts }) => receipts, unlessPruned(recentReceipts(blocks.receipts))),
+    receipts: readFrom(({ receipts }) => receipts, unlessPruned(recentLists(blocks.receipts))),
+    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(recentLists(blocks.lazyTransactions))),
+    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(recentLists(blocks.lazyReceipts))),
+    receiptIds: readFrom(({ receipts }) => receipts.map(each => each.transaction), unlessPruned(blocks.receiptIds)),
     transactionPosition(id) {
       const position = writeBehind.transactionPosition(id) ?? blocks.transactionPosition(id);
       return position === null || position.height < retention.oldest ? null : position;

@@ -113,13 +113,17 @@ test('all client requests share one slice, whichever part of the node serves the
   };
   setImmediate(beat);
   const seen: number[] = [];
-  const block = () => {
+  const header = () => {
     seen.push(turn);
     busyFor(6);
     return null;
   };
   const readers = [0, 1, 2].map(() =>
-    chainReader({ store: { block, receipts: () => null }, genesis: { consensus: {} }, waiters: {} } as never),
+    chainReader({
+      store: { header, lazyTransactions: () => null, lazyReceipts: () => null },
+      genesis: { consensus: {} },
+      waiters: {},
+    } as never),
   );
   await clientScheduler.nextSlice();
   await Promise.all(readers.map(each => each.transactionsAt(1, [0])));

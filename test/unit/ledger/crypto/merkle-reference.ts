@@ -6,15 +6,18 @@ import type { Hash } from '../../../../ledger/types/ids.ts';
 
 const sha256 = (...parts: Bytes[]): Buffer => hash('sha256', Buffer.concat(parts), 'buffer');
 
-/** Returns the root from the real implementation for separate leaves. */
-export function productRoot(leaves: readonly Bytes[]): Hash {
+/** Returns separate leaves as the real implementation takes them. */
+export function laidOut(leaves: readonly Bytes[]): [bytes: Bytes, spans: number[]] {
   const spans: number[] = [];
   for (const { length } of leaves) {
     const from = spans.at(-1) ?? 0;
     spans.push(from, from + length);
   }
-  return merkleRoot(concatBytes(...leaves), spans);
+  return [concatBytes(...leaves), spans];
 }
+
+/** Returns the root from the real implementation for separate leaves. */
+export const productRoot = (leaves: readonly Bytes[]): Hash => merkleRoot(...laidOut(leaves));
 
 /** MTH of RFC 9162 §2.1.1, word for word. */
 export function mth(leaves: readonly Bytes[]): Buffer {

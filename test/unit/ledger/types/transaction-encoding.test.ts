@@ -26,6 +26,7 @@ import {
 } from '../../../../ledger/types/ids.ts';
 import {
   encodeTransaction,
+  skipTransaction,
   summaryOf,
   type Transaction,
   transaction,
@@ -89,6 +90,14 @@ function read<T>(codec: Codec<T>, frame: Uint8Array): T {
   if (!decoded.ok) throw new Error(decoded.error.reason);
   return decoded.value;
 }
+
+test('skipping a transaction moves past exactly its bytes', () => {
+  fc.assert(
+    fc.property(transactions, value => {
+      expect(decode({ read: skipTransaction }, encode(simpleCodec, value)).ok).toBe(true);
+    }),
+  );
+});
 
 describe.each(Object.entries(framings))('a transaction that is received %s', (_, frameOf) => {
   test('is decoded according to its schema', () => {

@@ -7,6 +7,7 @@ import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
+import { clientScheduler } from '../../../../node/scheduler.ts';
 import { stateVersions } from '../../../../node/state/state-versions.ts';
 import { UNDO_BLOCKS } from '../../../../node/storage/level.ts';
 import { openStore } from '../../../../node/storage/store.ts';
@@ -64,6 +65,8 @@ describe('the state after an earlier block', () => {
     const after = treeFrom(keys.map(each => [each, Uint8Array.of(1)]));
     const chain = { final: { tree: after, header: { height: 20 } } } as Chain;
     const undo = (height: number) => new Map(keys.slice(1_000 * (height - 1), 1_000 * height).map(key => [key, EMPTY]));
+    // The current slice may have begun by the faked clock of another test, and never end.
+    await clientScheduler.nextSlice();
     const rebuilt = stateVersions(chain, { oldest: 0, undo }).at(0);
     let turns = 0;
     const turn = setInterval(() => turns++);

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { BlockId } from '../../../../ledger/types/ids.ts';
+import type { LazyList } from '../../../../node/storage/lazy-list.ts';
 import type { CommittedBlock, Store } from '../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { finalize, GENESIS, makeBlock } from './chain.ts';
@@ -62,6 +63,8 @@ class Model {
   }
 }
 
+const itemsOf = <T>(list: LazyList<T> | null) => list && Array.from({ length: list.length }, (_, i) => list.at(i));
+
 async function compare(store: Store, model: Model): Promise<void> {
   const { oldest } = store;
   expect(oldest).toBeLessThanOrEqual(Math.max(0, model.finals.length - SHORT.keptBlocks));
@@ -71,6 +74,9 @@ async function compare(store: Store, model: Model): Promise<void> {
     expect(store.certificate(height)).toEqual(certificate);
     expect(store.block(height)).toEqual(isKept ? block : null);
     expect(store.receipts(height)).toEqual(isKept ? receipts : null);
+    expect(itemsOf(store.lazyTransactions(height))).toEqual(isKept ? block.transactions : null);
+    expect(itemsOf(store.lazyReceipts(height))).toEqual(isKept ? receipts : null);
+    expect(itemsOf(store.receiptIds(height))).toEqual(isKept ? block.transactions.map(({ id }) => id) : null);
     expect(store.transactionPosition(block.transactions[0]!.id)).toEqual(isKept ? { height, index: 0 } : null);
   }
   expect((await store.headers(0, 1000)).map(({ id }) => id)).toEqual(model.finals.map(({ block }) => block.id));
