@@ -56,7 +56,7 @@ export function registerBench(program: Command): void {
     .option('--transactions <n>', 'number of transactions', integer(1, 10_000_000))
     .option('--validators <n>', 'number of validators; for growth, of the largest network', integer(1, VALIDATORS_MAX))
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
-    .option('--keys <n>', 'number of entries in the state', integer(10_000, 20_000_000))
+    .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
     // The help lists the benchmarks, which must be loaded first. So the action handles --help itself.
     .helpOption(false)

@@ -5,6 +5,7 @@
 import { benchFault } from './fault.ts';
 import { benchGateway } from './gateway.ts';
 import { benchGrowth } from './growth.ts';
+import { benchHistory } from './history.ts';
 import { benchKv } from './kv.ts';
 import { benchLatency } from './latency.ts';
 import { benchMemory } from './memory.ts';
@@ -96,6 +97,19 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: null,
     run: ({ transactions = 60_000, validators = VALIDATORS }, progress) =>
       benchKv({ transactions, validators, senders: 1_000 }, progress),
+  },
+  accounts: {
+    about: 'transfers committed on all validators per second when many accounts take turns',
+    short: null,
+    run: async ({ transactions = 60_000, validators = VALIDATORS, keys = 50_000 }, progress) => ({
+      ...(await benchTps({ transactions, validators, senders: keys }, progress)),
+      name: 'accounts',
+    }),
+  },
+  history: {
+    about: 'time to read old transactions from full blocks, and to start again with them',
+    short: null,
+    run: ({ transactions = 1_000_000, seconds = 3 }, progress) => benchHistory({ transactions, seconds }, progress),
   },
   gateway: {
     about: 'EPCIS documents with one event that the capture interface records per second',
