@@ -2,7 +2,7 @@ import type { Rules } from './admission.ts';
 import { appendHistory, type BlockState, validatorsOf } from './block-state.ts';
 import { blockId, validatorSetHash } from './crypto/ids.ts';
 import { type Frontier, frontierRoot } from './crypto/merkle.ts';
-import { type BlockTransactionIds, createDedupWindow } from './dedup-window.ts';
+import type { DedupWindow } from './dedup-window.ts';
 import { checkRulesKnown, rulesVersionOf } from './modules/validators/rules.ts';
 import { type Tree, treeRoot } from './state/tree.ts';
 import { err, type Fault, ok, type Result } from './types/errors.ts';
@@ -15,11 +15,8 @@ export interface StoredState {
   readonly tree: Tree;
   /** The history tree with the ids of the blocks before it, in order of height from 0. */
   readonly history: Frontier;
-  /**
-   * The transaction ids of the blocks in the deduplication window, oldest first, including this block. See
-   * {@link windowStart}.
-   */
-  readonly windowBlocks: Iterable<BlockTransactionIds>;
+  /** The ids of the transactions of the blocks since {@link windowStart}, including this block. */
+  readonly dedupWindow: DedupWindow;
 }
 
 /** Once `header` is final, blocks with an earlier time than this are not needed to detect duplicate transactions. */
@@ -31,7 +28,7 @@ export const windowStart = (rules: Rules, header: Header): number => header.time
  * Fails with `RULES_TOO_NEW` if a newer release has written the data, and the network has changed its rules since.
  */
 export function resumeState(rules: Rules, stored: StoredState): Result<BlockState, Fault> {
-  const { header, tree, history } = stored;
+  const { header, tree, history, dedupWindow } = stored;
   if (treeRoot(tree) !== header.stateRoot) return differs('STORED_STATE_DIFFERS', 'state', header);
   if (history.size !== header.height || frontierRoot(history) !== header.historyRoot)
     return differs('STORED_HISTORY_DIFFERS', 'history', header);
@@ -42,7 +39,6 @@ export function resumeState(rules: Rules, stored: StoredState): Result<BlockStat
   if (validatorSetHash(rules.chainId, validators) !== header.nextValidatorsHash)
     return differs('STORED_VALIDATORS_DIFFER', 'validator set', header);
   const id = blockId(header);
-  const dedupWindow = createDedupWindow(stored.windowBlocks);
   return ok({
     ...{ id, header, tree, validators, history: appendHistory(history, id), dedupWindow, senders: new Map() },
     rulesVersion,

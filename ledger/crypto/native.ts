@@ -2,7 +2,7 @@
 import { createHash, createPublicKey, hash, type KeyObject, verify as opensslVerify } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import sodium from 'sodium-native';
-import { type Bytes, compareBytes, concatBytes, fromHex, shortBinaryString, toHex } from '../types/bytes.ts';
+import { type Bytes, compareBytes, concatBytes, fromHex, toHex } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './ed25519-simd.ts';
@@ -50,9 +50,6 @@ function joined(parts: readonly Bytes[]): Bytes | null {
 
 /** Up to this length, a loop is faster than a call of Node's own functions. */
 const SHORT_BYTES_MAX = 64;
-
-export const toBinaryString = (bytes: Bytes): string =>
-  shortBinaryString(bytes) ?? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 
 export function binaryStrings(bytes: Bytes, spans: Spans): string[] {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

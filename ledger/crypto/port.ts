@@ -33,11 +33,10 @@ export interface Crypto {
   /** SHA-256 of the concatenated parts, as 64 lower-case hex digits. */
   sha256Hex(...parts: readonly Bytes[]): Hash;
   /**
-   * Returns a binary string: one character for each byte. For tables of very many values: a short string needs a fifth of
-   * the memory of a byte array, and strings are concatenated without copying.
+   * Returns each of the parts of `bytes` as a binary string of its own: one character for each byte. For tables of very
+   * many values: a short string needs a fifth of the memory of a byte array, and strings are concatenated without
+   * copying.
    */
-  toBinaryString(bytes: Bytes): string;
-  /** Returns each of the parts of `bytes` as a binary string of its own, which keeps no other part in memory. */
   binaryStrings(bytes: Bytes, spans: Spans): string[];
   /** Returns the bytes of `count` characters of a binary string, from `at` on. */
   fromBinaryString(text: string, at: number, count: number): Bytes;
@@ -48,7 +47,7 @@ export interface Crypto {
   sha256Binary(data: string | Bytes, length?: number): string;
   /**
    * SHA-256 of `prefix` followed by each of the messages in `bytes`. Returns the concatenated digests. For Merkle
-   * trees: hashing many short messages this way takes a fraction of the time.
+   * trees and changes of the state: hashing many short messages this way takes a fraction of the time.
    */
   sha256Each(prefix: Bytes, bytes: Bytes, spans: Spans): Bytes;
   /** Splits concatenated digests, such as those of {@link sha256Each}, and returns each in hex. */

@@ -20,7 +20,7 @@ export function sha256Hex(...parts: readonly Bytes[]): Hash {
   return toHex(sha256(...parts)) as Hash;
 }
 
-export function toBinaryString(bytes: Bytes): string {
+function toBinaryString(bytes: Bytes): string {
   let text = '';
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;

@@ -1,8 +1,8 @@
 /**
  * SHA-256 (FIPS 180-4) of many short messages, four at a time. Every node builds three Merkle trees over the
- * transactions of each block, and for so few bytes calling OpenSSL takes longer than hashing. The work is done by a
- * WebAssembly function that this file generates. Each of its vectors holds the same word of four messages.
- * `portable.ts` is the simple version, which the tests compare this one with.
+ * transactions of each block and hashes the keys and values that it writes, and for so few bytes calling OpenSSL takes
+ * longer than hashing. The work is done by a WebAssembly function that this file generates. Each of its vectors holds
+ * the same word of four messages. `portable.ts` is the simple version, which the tests compare this one with.
  */
 import type { Bytes } from '../types/bytes.ts';
 import type { Spans } from './port.ts';

@@ -24,7 +24,7 @@ export type Write = readonly [key: string, value: Bytes | null];
  * Returns the change for each write, in the same order. Pass many at once: they are hashed together and assembled as
  * bytes, in half the time of one after the other.
  */
-export function changesOf(writes: Iterable<Write>): Change[] {
+export function hashWrites(writes: Iterable<Write>): Change[] {
   const keys: string[] = [];
   const values: (Bytes | null)[] = [];
   let length = 0;

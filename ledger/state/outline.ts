@@ -8,7 +8,7 @@ import type { Bytes } from '../types/bytes.ts';
 import { type Codec, list, struct, uint } from '../types/codec.ts';
 import type { Coroutine } from '../types/coroutine.ts';
 import { type Hash, hash } from '../types/ids.ts';
-import { changesOf } from './change.ts';
+import { hashWrites } from './change.ts';
 import { leafLength } from './leaf.ts';
 import {
   BRANCH_HEAD,
@@ -142,7 +142,7 @@ export function verifiedChunks(root: Hash, { shape, digests }: Outline): readonl
 
 /** Returns whether `entries`, in any order, are exactly the entries of the chunk. */
 export function verifyChunk({ prefix, digest }: Chunk, entries: ChunkEntries): boolean {
-  const sorted = changesOf(entries);
+  const sorted = hashWrites(entries);
   sorted.sort((a, b) => comparePaths(a, 0, b, 0));
   for (let i = 1; i < sorted.length; i++) if (comparePaths(sorted[i - 1]!, 0, sorted[i]!, 0) === 0) return false;
   // The entries are sorted, so if the first and the last have the prefix, all others do.

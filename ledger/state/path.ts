@@ -1,6 +1,6 @@
 /** Positions of keys in the state tree: digests, their nibbles and their order. */
-import { fromBinaryString, sha256, sha256Each, sha256Text, toBinaryString } from '#crypto';
-import { type Bytes, EMPTY, fromHex, toHex, utf8 } from '../types/bytes.ts';
+import { fromBinaryString, sha256, sha256Each, sha256Text } from '#crypto';
+import { type Bytes, EMPTY, fromHex, shortBinaryString, toHex, utf8 } from '../types/bytes.ts';
 import type { Hash } from '../types/ids.ts';
 
 /** 32 bytes as a binary string, with one character for each byte. */
@@ -45,4 +45,4 @@ export function comparePaths(a: string, aAt: number, b: string, bAt: number): nu
 
 export const toHash = (digest: Digest): Hash => toHex(fromBinaryString(digest, 0, DIGEST_BYTES)) as Hash;
 
-export const fromHash = (hash: Hash): Digest => toBinaryString(fromHex(hash)!);
+export const fromHash = (hash: Hash): Digest => shortBinaryString(fromHex(hash)!)!;

@@ -7,7 +7,7 @@
 import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 import type { Hash } from '../types/ids.ts';
-import { type Change, changesOf, type Entry, isEntry, sortByPath, type Write } from './change.ts';
+import { type Change, type Entry, hashWrites, isEntry, sortByPath, type Write } from './change.ts';
 import { entriesOf, findInLeaf, LEAF_ENTRIES_MAX, type Leaf, leafOf, mergeIntoLeaf } from './leaf.ts';
 import {
   BRANCH_HEAD,
@@ -53,7 +53,7 @@ function find(root: Node | null, path: Digest): Bytes | null {
 /** Returns the tree with `writes` applied; null deletes. `tree` is not modified. */
 export function update(tree: Tree, writes: ReadonlyMap<string, Bytes | null>): Tree {
   if (writes.size === 0) return tree;
-  const changes = changesOf(writes);
+  const changes = hashWrites(writes);
   sortByPath(changes);
   return treeOf(apply(tree.node, changes, 0, changes.length, 0));
 }
@@ -96,7 +96,7 @@ export function treeFrom(entries: Iterable<readonly [key: string, value: Bytes]>
   const parts = emptyParts();
   const pending: Write[] = [];
   function addPending(): void {
-    for (const entry of changesOf(pending.splice(0))) parts[partIndex(entry, 0)]!.push(entry);
+    for (const entry of hashWrites(pending.splice(0))) parts[partIndex(entry, 0)]!.push(entry);
   }
   for (const each of entries) if (pending.push(each) === ENTRIES_AT_ONCE) addPending();
   addPending();

@@ -8,7 +8,8 @@ export class InvariantError extends Error {
 
 /**
  * Throws {@link InvariantError} unless `condition` holds. Never use it to check input from outside the process. The
- * message is composed even if the condition holds, so code that runs for every transaction throws by itself instead.
+ * message is evaluated even if the condition holds: code that runs for every transaction, and has to compose its
+ * message, throws by itself instead.
  */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);

@@ -409,12 +409,12 @@ export const oneOf = <T>(values: readonly T[]): Codec<T> =>
 
 /** A set of `values` in their order, without duplicates. On the wire, bit i stands for the i-th value. */
 export function flags<T>(values: readonly T[]): Codec<readonly T[]> {
-  /** The decoded sets by their bits. Thousands of accounts have the same few. */
+  /** The decoded sets by their bits. Thousands of accounts share the same few, so they are frozen. */
   const sets: (readonly T[])[] = [];
   return mapped(
     uint(2 ** values.length - 1),
     bits => {
-      sets[bits] ??= values.filter((_, i) => (bits >>> i) & 1);
+      sets[bits] ??= Object.freeze(values.filter((_, i) => (bits >>> i) & 1));
       return sets[bits];
     },
     set => values.reduce((bits, value, i) => (set.includes(value) ? bits | (1 << i) : bits), 0),

@@ -6,7 +6,7 @@ import type { Rules } from '../../ledger/admission.ts';
 import { appendHistory } from '../../ledger/block-state.ts';
 import { type Chain, createChain } from '../../ledger/chain.ts';
 import { EMPTY_FRONTIER, type Frontier } from '../../ledger/crypto/merkle.ts';
-import type { BlockTransactionIds } from '../../ledger/dedup-window.ts';
+import { type BlockTransactionIds, createDedupWindow } from '../../ledger/dedup-window.ts';
 import { type Genesis, rulesOf } from '../../ledger/genesis.ts';
 import { genesisBlock } from '../../ledger/genesis-block.ts';
 import { activeSet } from '../../ledger/modules/validators/active-set.ts';
@@ -184,10 +184,11 @@ async function createFromGenesis(rules: Rules, genesis: Genesis, store: Store): 
 async function loadFromStore(rules: Rules, store: Store, cache: StateCache, progress: ResumeProgress): Promise<Chain> {
   const { height } = store.recovered.final!;
   const { header } = headerAt(store, height);
+  // Loading the state takes longest, so it comes last: damage elsewhere is reported sooner.
+  const dedupWindow = createDedupWindow(loadWindow(store, header, windowStart(rules, header), progress));
   const history = await loadHistory(store, height, progress);
   const tree = await loadTree(store.stateEntries(), cache, read => progress('state', read));
-  const windowBlocks = loadWindow(store, header, windowStart(rules, header), progress);
-  const state = unwrap(resumeState(rules, { header, tree, history, windowBlocks }));
+  const state = unwrap(resumeState(rules, { header, tree, history, dedupWindow }));
   // Only now is it verified. A wrong one would prevent every later start.
   await store.blockHistory.save(history);
   return createChain(rules, state);

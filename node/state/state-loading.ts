@@ -3,7 +3,7 @@
  * path, so they are sorted into parts first. If they exceed the memory limit they wait on the disk, and the tree is
  * built part by part; parts that are too large are split again.
  */
-import { changesOf, type Entry } from '../../ledger/state/change.ts';
+import { type Entry, hashWrites } from '../../ledger/state/change.ts';
 import type { Node } from '../../ledger/state/node.ts';
 import { PAGE_ENTRIES_MAX } from '../../ledger/state/paging.ts';
 import {
@@ -40,7 +40,7 @@ export async function loadTree(
   let swapped: SwappedParts | null = null;
   try {
     for await (const page of pages) {
-      for (const entry of changesOf(page)) {
+      for (const entry of hashWrites(page)) {
         parts[partIndex(entry, 0)]!.push(entry);
         bytes += entry.length + ENTRY_OVERHEAD_BYTES;
       }

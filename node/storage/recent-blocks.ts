@@ -1,4 +1,4 @@
-/** Caches for decoded blocks and receipts: decoding a block and computing its ids takes 20 µs for each transaction. */
+/** Caches for what was read of stored blocks: decoding a block and computing its ids takes 5 µs for each transaction. */
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 

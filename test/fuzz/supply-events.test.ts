@@ -11,7 +11,7 @@ import { eventsOf } from '../../ledger/modules/supply/queries/events.ts';
 import { contentsPage, inbound, inventory } from '../../ledger/modules/supply/queries/inventory.ts';
 import { itemOf } from '../../ledger/modules/supply/queries/item.ts';
 import { recall } from '../../ledger/modules/supply/queries/recall.ts';
-import { changesOf } from '../../ledger/state/change.ts';
+import { hashWrites } from '../../ledger/state/change.ts';
 import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
 import { type Bytes, fromHex, utf8 } from '../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../ledger/types/coroutine.ts';
@@ -176,7 +176,7 @@ const bytesOf = (event: unknown): Bytes => utf8(JSON.stringify(event));
 function checkStorable(ledger: Ledger): void {
   for (const [key, value] of Object.entries(ledger.dump(/^/))) {
     expect(utf8(key).length, key.slice(0, 100)).toBeLessThanOrEqual(STATE_KEY_BYTES_MAX);
-    changesOf([[key, fromHex(value)!]]);
+    hashWrites([[key, fromHex(value)!]]);
   }
 }
 

@@ -2,10 +2,12 @@
  * Restores the ledger after a restart: loads the state of the database and executes the decided blocks that only the
  * log has.
  */
+
 import type { Rules } from '../../ledger/admission.ts';
 import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
 import { type Chain, createChain } from '../../ledger/chain.ts';
 import { EMPTY_FRONTIER } from '../../ledger/crypto/merkle.ts';
+import { createDedupWindow } from '../../ledger/dedup-window.ts';
 import { rulesOf } from '../../ledger/genesis.ts';
 import type { GenesisBlock } from '../../ledger/genesis-block.ts';
 import { resumeState, windowStart } from '../../ledger/resume.ts';
@@ -50,7 +52,12 @@ function stateOf({ blocks }: Disk, rules: Rules, first: GenesisBlock): BlockStat
   const windowBlocks = blocks
     .filter(({ block }) => block.header.time >= start)
     .map(({ block }) => ({ time: block.header.time, ids: block.transactions.map(each => each.id) }));
-  const state = resumeState(rules, { header, tree: treeFrom(entries), history, windowBlocks });
+  const state = resumeState(rules, {
+    header,
+    tree: treeFrom(entries),
+    history,
+    dedupWindow: createDedupWindow(windowBlocks),
+  });
   if (!state.ok) throw new Violation(state.error.message);
   return state.value;
 }

@@ -6,7 +6,7 @@ import { sourceOf } from '../../../ledger/build.ts';
 import { CANDIDATES_MAX, type Chain, createChain } from '../../../ledger/chain.ts';
 import { blockId } from '../../../ledger/crypto/ids.ts';
 import { EMPTY_FRONTIER, frontierRoot } from '../../../ledger/crypto/merkle.ts';
-import { type BlockTransactionIds, isRecorded } from '../../../ledger/dedup-window.ts';
+import { type BlockTransactionIds, createDedupWindow, isRecorded } from '../../../ledger/dedup-window.ts';
 import { genesisBlock } from '../../../ledger/genesis-block.ts';
 import { createMempool } from '../../../ledger/mempool.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
@@ -294,7 +294,12 @@ describe('a chain that resumes', () => {
     const value = stored();
     const { net, header, recorded: windowBlocks, paid } = value;
     const history = historyOf(value.ids);
-    const resumed = resumeState(net.rules, { header, tree: treeFrom(all(value)), history, windowBlocks });
+    const resumed = resumeState(net.rules, {
+      header,
+      tree: treeFrom(all(value)),
+      history,
+      dedupWindow: createDedupWindow(windowBlocks),
+    });
     expect(resumed.ok).toBe(true);
     if (!resumed.ok) return;
     const chain = createChain(net.rules, resumed.value);
@@ -312,7 +317,13 @@ describe('a chain that resumes', () => {
     const tree = treeFrom(all(value));
     const history = historyOf(ids);
     const fault = (change: object) => {
-      const result = resumeState(net.rules, { header, tree, history, windowBlocks: recorded, ...change });
+      const result = resumeState(net.rules, {
+        header,
+        tree,
+        history,
+        dedupWindow: createDedupWindow(recorded),
+        ...change,
+      });
       return result.ok ? 'ok' : result.error.code;
     };
     const { proposer: _, ...rest } = header;

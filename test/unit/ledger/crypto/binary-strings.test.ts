@@ -6,8 +6,8 @@ import { toHex, utf8 } from '../../../../ledger/types/bytes.ts';
 test.each([0, 1, 64, 65, 20_000])('%i bytes become a binary string and back, in both adapters', length => {
   const bytes = Uint8Array.from({ length: length + 2 }, (_, i) => (i * 7) % 256).subarray(1, -1);
   const text = Array.from(bytes, byte => String.fromCharCode(byte)).join('');
-  for (const { toBinaryString, binaryStrings, fromBinaryString } of [native, portable]) {
-    expect(toBinaryString(bytes)).toBe(text);
+  for (const { binaryStrings, fromBinaryString } of [native, portable]) {
+    expect(binaryStrings(bytes, [0, length])).toEqual([text]);
     expect(binaryStrings(bytes, [0, 0, 0, length >> 1, length >> 1, length])).toEqual([
       '',
       text.slice(0, length >> 1),

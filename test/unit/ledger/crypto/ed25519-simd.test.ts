@@ -199,6 +199,32 @@ test('a key gives the same results when it has signed often', () => {
   }
 });
 
+const NATIVE = '../../../../ledger/crypto/native.ts';
+
+test('a key that has taken the place of another cannot sign for it', async () => {
+  // A copy of the module, whose places are all free. Other tests need free places, too.
+  const { verifyEach }: typeof native = await import(`${NATIVE}?copy`);
+  const { BASE, Fn } = Point;
+  const [places, verificationsPerOffer] = [2_048, 12];
+  const message = Uint8Array.of(1);
+  function signOften(seed: number, times: number): { readonly key: PublicKey; readonly secret: Bytes } {
+    const secretKey = { type: 'ed25519', secret: bytesOf(BigInt(seed) << 64n) } as const;
+    const claim = { key: native.publicKeyOf(secretKey), message, signature: native.sign(secretKey, message) };
+    expect(verifyEach(new Array(times).fill(claim))).not.toContain(false);
+    return { key: claim.key, secret: secretKey.secret };
+  }
+  const former = Array.from({ length: places }, (_, i) => signOften(1 + i, verificationsPerOffer).key);
+  // After one round of offers no key counts as used any more.
+  const { secret } = signOften(1 + places, (places + 2) * verificationsPerOffer);
+  const { scalar } = ed25519.utils.getExtendedPublicKey(secret);
+  const r = BASE.toBytes();
+  const forged = former.map(key => {
+    const k = Fn.create(BigInt(`0x${toHex(sha512(concatBytes(r, fromHex(key.slice(2))!, message)).reverse())}`));
+    return { key, message, signature: concatBytes(r, bytesOf(Fn.create(1n + k * scalar))) };
+  });
+  expect(verifyEach(forged)).not.toContain(true);
+});
+
 test('a key or an R outside the subgroup gives the same results when the key has signed often', () => {
   const { BASE, Fn } = Point;
   /** A point of order 8. */

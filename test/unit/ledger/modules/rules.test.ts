@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { checkAgainstState, createAdmissionContext } from '../../../../ledger/admission.ts';
 import type { BlockState } from '../../../../ledger/block-state.ts';
+import { createDedupWindow } from '../../../../ledger/dedup-window.ts';
 import { genesis as genesisCodec } from '../../../../ledger/genesis.ts';
 import { parseGenesis } from '../../../../ledger/genesis-file.ts';
 import { check } from '../../../../ledger/modules/kv/check.ts';
@@ -122,7 +123,12 @@ describe('the version of the rules', () => {
 
   it('keeps an older release from continuing with the data of a newer one', () => {
     const { state } = adopt(start, 2);
-    const stored = { header: state.header, tree: state.tree, history: start.history, windowBlocks: [] };
+    const stored = {
+      header: state.header,
+      tree: state.tree,
+      history: start.history,
+      dedupWindow: createDedupWindow([]),
+    };
     expect(resumeState(newer, stored).ok).toBe(true);
     expect(resumeState(older, stored)).toMatchObject({ ok: false, error: { code: 'RULES_TOO_NEW' } });
   });

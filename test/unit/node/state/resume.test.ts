@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { sourceOf } from '../../../../ledger/build.ts';
 import type { Chain } from '../../../../ledger/chain.ts';
 import { genesisId } from '../../../../ledger/genesis.ts';
+import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
 import { progressLog, resumeChain } from '../../../../node/state/resume.ts';
@@ -11,7 +12,7 @@ import { openStateCache } from '../../../../node/state/state-cache.ts';
 import type { StoredHeader } from '../../../../node/storage/block-store.ts';
 import type { Store } from '../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
-import { key, readGenesis } from '../../ledger/fixtures.ts';
+import { alice, bob, GENESIS_TIME, key, op, readGenesis, transaction } from '../../ledger/fixtures.ts';
 import { open } from '../storage/fixtures.ts';
 
 it('a start reads only the headers since the last checkpoint, unless a power failure has lost some', async () => {
@@ -62,6 +63,42 @@ it('a start reads only the headers since the last checkpoint, unless a power fai
   expect([await start(growAndCrash), await start(grow)]).toEqual([10, 15]);
   const lost = await start((_, store) => store.blockHistory.save({ size: 99, peaks: [genesisId(genesis)] }));
   expect([lost, await start(grow)]).toEqual([undefined, 0]);
+});
+
+it.each([
+  ['their receipts', {}],
+  ['blocks without receipts, as after a snapshot', { receiptIds: () => null }],
+])('a start learns the transactions of the deduplication window from %s', async (_, without: Partial<Store>) => {
+  const genesis = readGenesis();
+  const directory = temporaryDirectory();
+  async function start<T>(use: (chain: Chain, store: Store) => T | Promise<T>): Promise<T> {
+    const store = await open(directory, { genesisId: genesisId(genesis) });
+    const cache = await openStateCache(directory, Number.POSITIVE_INFINITY, error => expect.unreachable(String(error)));
+    try {
+      return await use(await resumeChain(genesis, { ...store, ...without }, cache, () => {}), store);
+    } finally {
+      await cache.close();
+      await store.close();
+    }
+  }
+  // The first block is just outside the window of the last one, the second just inside.
+  const times = [1, 2, 3, 2 + genesis.limits.windowMs].map(each => GENESIS_TIME + each);
+  const blocks = times.map(validUntil =>
+    [1n, 10n ** 15n].map(amount =>
+      transaction(alice, [op(transfer, { token: 'QRT', to: bob.address, amount })], { validUntil }),
+    ),
+  );
+  await start(async (chain, store) => {
+    for (const [i, time] of times.entries()) {
+      const request = { parent: chain.head.id, time, proposer: key(100), seal: EMPTY };
+      const { block, receipts } = chain.build(sourceOf(blocks[i]!), request)!;
+      expect(receipts.map(each => each.succeeded)).toEqual([true, false]);
+      for (const final of chain.adopt(block.id, block.header.height))
+        await store.commit({ ...final, certificate: null });
+    }
+  });
+  const recordedAt = await start(({ final }) => blocks.map(ids => ids.map(({ id }) => final.dedupWindow.base.get(id))));
+  expect(recordedAt).toEqual([undefined, ...times.slice(1)].map(time => [time, time]));
 });
 
 it('a start that takes long is logged every ten seconds', () => {
