@@ -3,6 +3,7 @@ import { below, rng } from '../../consensus/rng.ts';
 import { holdings } from '../../ledger/modules/tokens/token.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
+import { canonicalText } from '../../ledger/types/interned.ts';
 
 const random = rng(1n);
 /** The last entry that the tokens module wrote to {@link recorder}. */
@@ -10,7 +11,8 @@ let entry: readonly [key: string, value: Bytes];
 const recorder = {
   get: () => null,
   set(key: string, value: Bytes | null) {
-    entry = [key, value!];
+    // Joining the parts of a key is not the tree's work. A node has done that when it executed the block.
+    entry = [canonicalText(key), value!];
   },
 };
 
