@@ -49,9 +49,8 @@ export const memberId = text(32, isMemberId) as Codec<MemberId>;
 const HASH = /^[0-9a-f]{64}$/;
 export const isHash = (value: string): value is Hash => HASH.test(value);
 
-const ED25519 = 1;
 /** Length of the key bytes by key type. */
-const KEY_LENGTHS: Readonly<Record<number, number>> = { [ED25519]: 32, 2: 33, 3: 33 };
+const KEY_LENGTHS: Readonly<Record<number, number>> = { 1: 32, 2: 33, 3: 33 };
 
 /**
  * Interns recently seen keys. A chain has few keys that sign often, and look-ups in maps are faster with the same
@@ -61,7 +60,7 @@ const keyTexts = createInterner(8_192, 34, encoded => {
   const key = toHex(encoded);
   // Decoding must be as strict as encoding. Otherwise hashing a value that contains an accepted but invalid key would
   // throw.
-  return encoded[0] === ED25519 || isPublicKey(key) ? (key as PublicKey) : failDecode('not a compressed point');
+  return isPublicKey(key) ? key : failDecode('not a compressed point');
 });
 
 /** Returns the length of the encoded key that a reader is at. */

@@ -1,5 +1,5 @@
 /**
- * Reads single transactions and receipts of a stored block. Finding where each of two thousand begins takes a fiftieth
+ * Reads single transactions and receipts of a stored block. Finding where each of two thousand begins takes a fraction
  * of the time of decoding them all.
  */
 import type { Bytes } from '../../ledger/types/bytes.ts';
