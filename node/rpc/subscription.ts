@@ -68,10 +68,12 @@ function subscribe(chain: ChainReader, node: NodeReader, supply: SupplyReader): 
       if (subscriptions === null) return err(needsWebSocket('subscribe'));
       const problem = filterFault(topic, filter);
       if (problem) return err(problem);
-      const next = from === undefined ? { height: chain.status().finalHeight + 1, index: 0 } : parseCursor(from);
+      const next = from === undefined ? { height: chain.finalHeight + 1, index: 0 } : parseCursor(from);
       // All headers are stored, even if this node started from a snapshot.
       if (topic !== 'blocks' && next.height < chain.oldestHeight) return err(noBlock(next.height, chain));
-      const concernFilter = filter.concerns === undefined ? null : concernsFilter(filter.concerns, supply);
+      // A transaction concerns its sender, so the others need not be looked at.
+      const concern = filter.concerns ?? filter.sender;
+      const concernFilter = concern === undefined ? null : concernsFilter(concern, supply);
       const subscription = subscriptions.add((id, to) =>
         runSubscription(chain, node, { id, topic, filter, concernFilter, from: next }, to),
       );
@@ -169,13 +171,13 @@ async function runSubscription(
     while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     if (signal.aborted || isPruned()) return;
     const { height, index: first } = next;
-    const { transactionsRead, items } = TOPICS[topic].read(chain, height, first, filter, concernFilter);
-    calls = (1 + transactionsRead) / READS_PER_CALL;
+    calls = 1 / READS_PER_CALL;
     let [bytes, reserved] = [0, 0];
     let lastSent: Promise<void> | null = null;
     let isComplete = true;
-    for (const item of items) {
+    for (const item of TOPICS[topic].read(chain, height, first, filter, concernFilter)) {
       if (item === undefined) {
+        calls += 1 / READS_PER_CALL;
         while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
         continue;
       }
@@ -200,7 +202,7 @@ async function runSubscription(
     const idleMs = performance.now() - lastSentAt;
     if (idleMs >= HEARTBEAT_MS)
       await to.runExclusive(() => to.send(notification(node.unreadyReasons().length === 0 ? {} : { ready: false })));
-    else if (next.height > chain.status().finalHeight) {
+    else if (next.height > chain.finalHeight) {
       const waited = await chain.waitForBlock(next.height, HEARTBEAT_MS - idleMs, signal, caller);
       if (waited === 'busy') await sleep(HEARTBEAT_MS - idleMs, signal);
     } else {

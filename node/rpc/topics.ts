@@ -2,7 +2,6 @@
 import * as v from 'valibot';
 import type { Topics } from '../../client/api.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import type { Receipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';
 import type { JsonOf } from './method.ts';
@@ -60,20 +59,13 @@ export interface Item<R = unknown> {
   readonly result: R;
 }
 
-/** The items of a topic in one block. */
-export interface BlockItems<R = unknown> {
-  /** Number of transactions that were read for them. */
-  readonly transactionsRead: number;
-  /** Yields undefined where the caller can let other work run before it continues. */
-  readonly items: Iterable<Item<R> | undefined>;
-}
-
 export interface Topic<R = unknown> {
   /** The conditions that a filter can have. */
   readonly filter: readonly (keyof Filter)[];
   /**
-   * Reads the items of a final block, from `index` on, that match the filter. The block must be stored on this node.
-   * `concernFilter` is the matcher of `filter.concerns`.
+   * Yields the items of a final block, from `index` on, that match the filter. The block must be stored on this node.
+   * `concernFilter` is that of `filter.concerns`, or else of `filter.sender`. Also yields undefined for each transaction
+   * that it reads: the caller can count them, and let other work run before it continues.
    */
   read(
     chain: ChainReader,
@@ -81,78 +73,71 @@ export interface Topic<R = unknown> {
     index: number,
     filter: Filter,
     concernFilter: ConcernsFilter | null,
-  ): BlockItems<R>;
+  ): Iterable<Item<R> | undefined>;
 }
 
 const blocks: Topic<ItemOf<'blocks'>> = {
   filter: [],
   read(chain, height, index) {
     const { id, header } = chain.header(height)!;
-    return { transactionsRead: 0, items: index > 0 ? [] : [{ index, result: { id, header: presentHeader(header) } }] };
+    return index > 0 ? [] : [{ index, result: { id, header: presentHeader(header) } }];
   },
 };
 
+/**
+ * Returns a function that reads the transactions of a block at its first call. That must come before the first pause,
+ * during which the block may be pruned.
+ */
+function transactionsOnce(chain: ChainReader, height: Height): () => readonly IdentifiedTransaction[] {
+  let transactions: readonly IdentifiedTransaction[] | undefined;
+  return () => {
+    transactions ??= chain.block(height)!.block.transactions;
+    return transactions;
+  };
+}
+
 const transactions: Topic<ItemOf<'transactions'>> = {
   filter: ['sender', 'concerns', 'kind', 'succeeded'],
-  read(chain, height, from, filter, concernFilter) {
-    const { header, transactions } = chain.block(height)!.block;
+  *read(chain, height, from, filter, concernFilter) {
     const receipts = chain.receipts(height) ?? [];
-
-    function matches(transaction: IdentifiedTransaction, receipt: Receipt): boolean {
-      const summary = summaryOf(transaction);
-      const { succeeded, events } = receipt;
-      const { sender, concerns, kind } = filter;
-      if (filter.succeeded !== undefined && filter.succeeded !== succeeded) return false;
-      if (sender !== undefined && sender !== summary.sender) return false;
-      if (kind !== undefined && !summary.operations.some(each => each.kind === kind)) return false;
-      return concernFilter === null || concerns === summary.sender || events.some(concernFilter(transaction, receipt));
+    const readTransactions = transactionsOnce(chain, height);
+    const matches = concernFilter && (yield* concernFilter(receipts, readTransactions));
+    if (matches?.transactions.size === 0) return;
+    const transactions = readTransactions();
+    const time = formatTimestamp(chain.header(height)!.header.time);
+    for (let index = 0; index < receipts.length; index++) {
+      if (matches?.transactions.has(index) === false) continue;
+      yield undefined;
+      const summary = summaryOf(transactions[index]!);
+      const { sender } = summary;
+      const { transaction: id, succeeded, code } = receipts[index]!;
+      if (index < from || (filter.succeeded ?? succeeded) !== succeeded || (filter.sender ?? sender) !== sender)
+        continue;
+      const operations = summary.operations.map(each => each.kind);
+      if (filter.kind !== undefined && !operations.includes(filter.kind)) continue;
+      yield { index, result: { id, height, index, time, sender, operations, succeeded, code } };
     }
-
-    function* items() {
-      for (let index = from; index < receipts.length; index++) {
-        const [transaction, receipt] = [transactions[index]!, receipts[index]!];
-        yield undefined;
-        if (!matches(transaction, receipt)) continue;
-        const { sender, operations } = summaryOf(transaction);
-        const { succeeded, code } = receipt;
-        const kinds = operations.map(each => each.kind);
-        const place = { height, index, time: formatTimestamp(header.time) };
-        yield { index, result: { id: transaction.id, ...place, sender, operations: kinds, succeeded, code } };
-      }
-    }
-
-    return { transactionsRead: transactions.length, items: items() };
   },
 };
 
 const events: Topic<ItemOf<'events'>> = {
   filter: ['concerns', 'prefix', 'kind'],
-  read(chain, height, from, { prefix, kind }, concernFilter) {
-    const time = formatTimestamp(chain.header(height)!.header.time);
+  *read(chain, height, from, { prefix, kind }, concernFilter) {
     const receipts = chain.receipts(height) ?? [];
-    const transactions = concernFilter === null ? [] : chain.block(height)!.block.transactions;
-
-    function* items() {
-      let index = -1;
-      for (const [i, receipt] of receipts.entries()) {
-        const { transaction, events } = receipt;
-        if (index + events.length < from) {
-          index += events.length;
-          continue;
-        }
-        yield undefined;
-        const matchesConcern = concernFilter?.(transactions[i]!, receipt);
-        for (const event of events) {
-          if (++index < from) continue;
-          if (kind !== undefined && kind !== event.kind) continue;
-          if (matchesConcern?.(event) === false) continue;
-          if (prefix !== undefined && !Object.values(event.attributes).some(each => each.startsWith(prefix))) continue;
-          yield { index, result: { height, index, time, transaction, ...event } };
-        }
+    const matches = concernFilter && (yield* concernFilter(receipts, transactionsOnce(chain, height)));
+    if (matches?.events.size === 0) return;
+    const time = formatTimestamp(chain.header(height)!.header.time);
+    for (let at = 0, first = 0; at < receipts.length; first += receipts[at++]!.events.length) {
+      if (matches?.transactions.has(at) === false) continue;
+      yield undefined;
+      const { transaction, events } = receipts[at]!;
+      for (const [offset, event] of events.entries()) {
+        const index = first + offset;
+        if (index < from || (kind ?? event.kind) !== event.kind || matches?.events.has(event) === false) continue;
+        if (prefix !== undefined && !Object.values(event.attributes).some(each => each.startsWith(prefix))) continue;
+        yield { index, result: { height, index, time, transaction, ...event } };
       }
     }
-
-    return { transactionsRead: receipts.length, items: items() };
   },
 };
 

@@ -36,6 +36,10 @@ export const observation = (time: Millis, note: string): Uint8Array =>
     }),
   );
 
+/** Returns the item that an encoded transaction of {@link packCaptures} observes. */
+export const itemIn = (transaction: Buffer): string =>
+  /urn:epc:id:sgtin:[\d.]+/.exec(transaction.toString('latin1'))![0];
+
 /**
  * Returns a function that signs transactions of `bytes` bytes with one event each. The senders take turns. If `bytes`
  * is too small for the required fields, the transactions are larger.

@@ -18,6 +18,7 @@ import { benchSnapshot } from './snapshot.ts';
 import { benchSoak } from './soak.ts';
 import { benchState } from './state.ts';
 import { benchStateCache } from './state-cache.ts';
+import { benchSubscribers } from './subscribers.ts';
 import { benchSync } from './sync.ts';
 import { benchTps } from './tps.ts';
 import { benchWideArea } from './wide-area.ts';
@@ -110,6 +111,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     about: 'time to read old transactions from full blocks, and to start again with them',
     short: null,
     run: ({ transactions = 1_000_000, seconds = 3 }, progress) => benchHistory({ transactions, seconds }, progress),
+  },
+  subscribers: {
+    about: 'processor time of a node whose subscribers each wait for one account or item',
+    short: null,
+    run: ({ keys = 400, seconds = 8 }, progress) => benchSubscribers({ subscribers: keys, seconds }, progress),
   },
   gateway: {
     about: 'EPCIS documents with one event that the capture interface records per second',

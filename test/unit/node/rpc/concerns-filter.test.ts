@@ -1,10 +1,10 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { registerPrefix } from '../../../../ledger/modules/members/prefixes.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { concernsFilter } from '../../../../node/rpc/concerns-filter.ts';
-import { TOPICS } from '../../../../node/rpc/topics.ts';
+import { type Item, TOPICS } from '../../../../node/rpc/topics.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
-import { bob, member } from '../../ledger/fixtures.ts';
+import { alice, bob, member } from '../../ledger/fixtures.ts';
 import { declared, inspect, pack, receive, sell, ship } from '../../ledger/modules/supply/event-builders.ts';
 import { BETA, DOCK, FOREIGN, PALLET, to } from '../../ledger/modules/supply/ids.ts';
 import { storedEvents } from '../../ledger/modules/supply/stored-events.ts';
@@ -31,9 +31,7 @@ test('a concerns filter matches supply events by item, lot, place, recording mem
   };
   const heights = (topic: 'events' | 'transactions', concerns: string) =>
     [1, 2, 3, 4, 5, 6, 7, 8, 9].filter(height =>
-      [...TOPICS[topic].read(ledger.reader, height, 0, { concerns }, concernsFilter(concerns, supply)).items].some(
-        Boolean,
-      ),
+      [...TOPICS[topic].read(ledger.reader, height, 0, { concerns }, concernsFilter(concerns, supply))].some(Boolean),
     );
   for (const topic of ['events', 'transactions'] as const) {
     expect(heights(topic, FOREIGN(1))).toEqual([1, 3]);
@@ -50,4 +48,56 @@ test('a concerns filter matches supply events by item, lot, place, recording mem
     ]);
   }
   await ledger.close();
+});
+
+/** A ledger whose first block has six transactions, which inspect the items 0, 1, 2, 0, 1, 2. */
+async function inspections() {
+  const ledger = await storedEvents(temporaryDirectory());
+  onTestFinished(ledger.close);
+  await ledger.capture([[0, 1, 2, 3, 4, 5].map(i => inspect(1 + i, [FOREIGN(i % 3)]))]);
+  await ledger.store.flush();
+  const read = (concerns: string, from = 0, topic: 'events' | 'transactions' = 'transactions') =>
+    TOPICS[topic].read(ledger.reader, 1, from, { concerns }, concernsFilter(concerns, ledger.supply));
+  return { ledger, read };
+}
+
+const indexesIn = (steps: Iterable<Item | undefined>) => [...steps].flatMap(each => each?.index ?? []);
+const readsIn = (steps: Iterable<Item | undefined>) => [...steps].filter(each => each === undefined).length;
+
+test('after the first subscriber, the others read only the transactions that concern them', async () => {
+  const { ledger, read } = await inspections();
+  expect(readsIn(read(FOREIGN(0)))).toBe(6 + 6 + 2);
+  expect(readsIn(read(FOREIGN(1)))).toBe(2);
+  const block = vi.spyOn(ledger.reader, 'block');
+  expect([...read(FOREIGN(7)), ...read(bob.address)]).toEqual([]);
+  expect(block).not.toHaveBeenCalled();
+});
+
+test('a subscriber to an account does not parse EPCIS events', async () => {
+  const { ledger, read } = await inspections();
+  const newest = vi.spyOn(ledger.supply, 'newest');
+  expect(indexesIn(read(alice.address))).toEqual([0, 1, 2, 3, 4, 5]);
+  expect(newest).not.toHaveBeenCalled();
+});
+
+test.each([1, 4, 8, 11])(
+  'subscribers get all their items if one pauses after %i steps, and the block is pruned',
+  async steps => {
+    const { ledger, read } = await inspections();
+    const paused = Iterator.from(read(FOREIGN(0)));
+    const first = Array.from({ length: steps }, () => paused.next().value as Item | undefined);
+    expect(indexesIn(read(FOREIGN(2)))).toEqual([2, 5]);
+    vi.spyOn(ledger.reader, 'block').mockReturnValue(null);
+    expect(indexesIn([...first, ...paused])).toEqual([0, 3]);
+  },
+);
+
+test('a cursor within a block counts all its items, not only those that match', async () => {
+  const { ledger, read } = await inspections();
+  expect(indexesIn(read(FOREIGN(1), 2))).toEqual([4]);
+  const receipts = ledger.reader.receipts(1)!;
+  const all = receipts.flatMap(each => each.events);
+  const expected = [1, 4].map(at => all.indexOf(receipts[at]!.events.find(({ kind }) => kind === 'supply.recorded')!));
+  expect(indexesIn(read(FOREIGN(1), 0, 'events'))).toEqual(expected);
+  expect(indexesIn(read(FOREIGN(1), expected[0]! + 1, 'events'))).toEqual(expected.slice(1));
 });

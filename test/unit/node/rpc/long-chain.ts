@@ -13,6 +13,7 @@ export function longChain({ chain }: ReturnType<typeof memoryLedger>, height: nu
   const seal = new Uint8Array(SEAL_BYTES);
   let read = 0;
   vi.spyOn(chain, 'status').mockReturnValue({ ...status, finalHeight: height });
+  vi.spyOn(chain, 'finalHeight', 'get').mockReturnValue(height);
   vi.spyOn(chain, 'header').mockImplementation(at => {
     read = Math.max(read, at);
     return { id: status.head, header: { ...header, height: at, seal } };
