@@ -45,4 +45,4 @@ export function comparePaths(a: string, aAt: number, b: string, bAt: number): nu
 
 export const toHash = (digest: Digest): Hash => toHex(fromBinaryString(digest, 0, DIGEST_BYTES)) as Hash;
 
-export const fromHash = (hash: Hash): Digest => shortBinaryString(fromHex(hash)!)!;
+export const fromHash = (hash: Hash): Digest => shortBinaryString(fromHex(hash)!);

@@ -176,9 +176,8 @@ export function utf8(text: string): Bytes {
 
 const textCodes = Array.from({ length: SHORT_BYTES_MAX + 1 }, (_, count) => new Array<number>(count).fill(0));
 
-/** Returns one character for each byte; null if there are so many that the runtime's own functions are faster. */
-export function shortBinaryString(bytes: Bytes): string | null {
-  if (bytes.length > SHORT_BYTES_MAX) return null;
+/** Returns one character for each byte. Takes at most {@link SHORT_BYTES_MAX} bytes. */
+export function shortBinaryString(bytes: Bytes): string {
   const codes = textCodes[bytes.length]!;
   for (let i = 0; i < codes.length; i++) codes[i] = bytes[i]!;
   return String.fromCharCode.apply(null, codes);

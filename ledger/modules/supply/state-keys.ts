@@ -10,8 +10,20 @@ const ESCAPED: ReadonlyMap<string, string> = new Map([
   ['/', '~'],
 ]);
 
+/**
+ * The last two ids and their segments. Packing an item takes some twenty keys of the item and its container, and
+ * escaping an id takes longer than looking up its key.
+ */
+let newer = { uri: '', segment: '' };
+let older = newer;
+
 /** Returns `01~04012345111118~21~9876` for `https://id.gs1.org/01/04012345111118/21/9876`. */
-export const segment = (uri: string): string =>
+export function segment(uri: string): string {
+  if (uri !== newer.uri) [newer, older] = [uri === older.uri ? older : { uri, segment: escaped(uri) }, newer];
+  return newer.segment;
+}
+
+const escaped = (uri: string): string =>
   (uri.startsWith(CANONICAL_DOMAIN) ? uri.slice(CANONICAL_DOMAIN.length) : uri).replace(/[%~/]/g, c => ESCAPED.get(c)!);
 
 /** The id of a key segment: reverses {@link segment}. */
