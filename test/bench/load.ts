@@ -18,12 +18,10 @@ export const REQUEST_TRANSACTIONS = 400;
 const REQUEST_BYTES = 1024 * 1024;
 /** Concurrent requests to one node. */
 const REQUESTS_AT_ONCE = 2;
-/** Interval at which blocks are polled. Each poll costs the node as much as a few transfers. */
-const POLL_MS = 100;
-/** Interval at which the height is polled, which is cheaper. */
+/** How long one call waits for the next block. */
+const BLOCK_WAIT_MS = 1_000;
+/** Interval at which the height of the other nodes is polled. */
 const HEIGHT_POLL_MS = 10;
-/** Blocks per poll: about as many as can become final between two polls. Those that are not final yet are ignored. */
-const BLOCKS_AT_ONCE = 5;
 /** Delay before a retry if a busy node does not specify one. */
 const BUSY_PAUSE_MS = 100;
 
@@ -99,17 +97,13 @@ async function countFinal(
   let id = '';
   while (done < count) {
     signal.throwIfAborted();
-    const heights = Array.from({ length: BLOCKS_AT_ONCE }, (_, i) => ({ height: height + 1 + i }));
-    const blocks = await node.rpc.callMany('chain_getBlock', heights);
-    for (const block of blocks) {
-      if (!block.ok && block.error.code === 'NOT_FOUND') break;
-      if (!block.ok) throw new Error(`${node.name}: ${block.error.code}: ${block.error.message}`);
-      done += block.value.transactions.length;
-      id = block.value.id;
-      height++;
-    }
+    const block = await node.rpc.call('chain_getBlock', { height: height + 1, timeoutMs: BLOCK_WAIT_MS });
+    if (!block.ok && block.error.code === 'NOT_FOUND') continue;
+    if (!block.ok) throw new Error(`${node.name}: ${block.error.code}: ${block.error.message}`);
+    done += block.value.transactions.length;
+    id = block.value.id;
+    height++;
     onProgress(done);
-    if (done < count && !blocks.at(-1)!.ok) await pause(POLL_MS, signal);
   }
   return { height, id };
 }

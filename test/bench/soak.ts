@@ -4,6 +4,7 @@ import { pause } from '../../client/rpc.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { countTransactions, finalHeight } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
+import { stolenSeconds } from './cpu-time.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad, type Sample } from './open-loop-load.ts';
 import { packTransfers } from './packed-transfers.ts';
@@ -22,7 +23,7 @@ const MINUTE_MS = 60_000;
  * the first third is ignored instead.
  */
 const SETTLING_MS = 2 * MINUTE_MS;
-const MEMORY_POLL_MS = 5_000;
+const MACHINE_POLL_MS = 5_000;
 /** Time in which the nodes write their latest blocks to the database, and the database compacts its files. */
 const DISK_SETTLE_MS = 5_000;
 /** Target for the growth of resident memory. */
@@ -43,12 +44,12 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
     const diskBefore = diskOf(network);
     const above = await finalHeight(nodes[0]!);
     const before = await allMetrics(nodes);
-    const memory = watchMemory(network);
+    const machine = watchMachine(network);
     const load = await offerLoad(nodes, transactions, { perSecond, seconds }, done =>
       progress('Half load', Math.floor(done), seconds),
     );
     const after = await allMetrics(nodes);
-    const history = memory.stop();
+    const history = machine.stop();
     // Read this before the blocks: the database maps files that it reads into memory, which counts as resident.
     const finalMemory = network.memory();
     const { samples, unfinished, refused } = await load.waitForAnswers();
@@ -58,6 +59,7 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
     const recorded = await countTransactions(nodes[0]!, above, height);
     const growth = growthOf(history, seconds * 1_000);
     const value = Math.max(...growth);
+    const minutes = minuteSamples(history);
     const p99s = p99ByMinute(samples, seconds * 1_000);
     return {
       ...{ name: 'soak', value: rounded(value, 2), unit: 'MB/min', limit: LIMIT_MB_PER_MINUTE },
@@ -70,10 +72,12 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
           offeredPerSecond: rounded(load.offered / load.seconds),
         },
         residentMbPerMinute: growth.map(each => rounded(each, 2)),
-        residentMbCourse: minuteSamples(history),
+        residentMbCourse: minutes.map(each => each.residentMb),
         ...finalMemory,
         ...finalityPercentiles(samples),
         p99MsByMinute: p99s,
+        // The p99 follows what other programs on the host take. Compare these before blaming the nodes.
+        stolenSecondsByMinute: p99s.map((_, i) => rounded(minutes[i + 1]!.stolenSeconds - minutes[i]!.stolenSeconds)),
         p99DriftMsPerMinute: rounded(slope(p99s.map((p99, minute) => [minute, p99])), 2),
         ...{ unfinished: unfinished.length, refused, withheld: load.withheld },
         ...{ blocks: height - above, recorded, bytesEach: transactions.bytes(0).length },
@@ -87,20 +91,26 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
   }
 }
 
-/** Resident memory of each node, `atMs` after the start of the load. */
-interface MemorySample {
+/** Resident memory of each node and {@link stolenSeconds}, `atMs` after the start of the load. */
+interface MachineSample {
   readonly atMs: number;
   readonly residentMb: readonly number[];
+  readonly stolenSeconds: number;
 }
 
-function watchMemory(network: BenchNetwork) {
+function watchMachine(network: BenchNetwork) {
   const start = performance.now();
-  const history: MemorySample[] = [];
-  const sample = () => history.push({ atMs: performance.now() - start, residentMb: network.memory().residentMb });
+  const history: MachineSample[] = [];
+  const sample = () =>
+    history.push({
+      atMs: performance.now() - start,
+      residentMb: network.memory().residentMb,
+      stolenSeconds: stolenSeconds(),
+    });
   sample();
-  const timer = setInterval(sample, MEMORY_POLL_MS);
+  const timer = setInterval(sample, MACHINE_POLL_MS);
   return {
-    stop(): readonly MemorySample[] {
+    stop(): readonly MachineSample[] {
       clearInterval(timer);
       sample();
       return history;
@@ -109,18 +119,16 @@ function watchMemory(network: BenchNetwork) {
 }
 
 /** Returns the memory growth of each node in MB per minute, without the time until memory settles. */
-function growthOf(history: readonly MemorySample[], durationMs: number): readonly number[] {
+function growthOf(history: readonly MachineSample[], durationMs: number): readonly number[] {
   const settled = history.filter(({ atMs }) => atMs >= Math.min(SETTLING_MS, durationMs / 3));
   return history[0]!.residentMb.map((_, node) =>
     slope(settled.map(({ atMs, residentMb }) => [atMs / MINUTE_MS, residentMb[node]!])),
   );
 }
 
-/** Returns the memory at the first sample of each minute and at the last sample. */
-const minuteSamples = (history: readonly MemorySample[]): readonly (readonly number[])[] =>
-  history
-    .filter((each, i) => i === history.length - 1 || minuteOf(each) !== minuteOf(history[i - 1]))
-    .map(each => each.residentMb);
+/** Returns the first sample of each minute, and the last sample. */
+const minuteSamples = (history: readonly MachineSample[]): readonly MachineSample[] =>
+  history.filter((each, i) => i === history.length - 1 || minuteOf(each) !== minuteOf(history[i - 1]));
 
 const minuteOf = (sample: { readonly atMs: number } | undefined) =>
   sample === undefined ? -1 : Math.floor(sample.atMs / MINUTE_MS);
