@@ -2,8 +2,9 @@
  * The `concerns` filter of subscriptions. It matches the sender of a transaction and the value of any attribute of an
  * event. For supply events, it also matches what the EPCIS event itself contains.
  *
- * Hundreds of subscribers may each wait for one account or item. So a block is read once, into indexes that all of them
- * share, and a subscriber whom it does not concern costs a look-up.
+ * Hundreds of subscribers may each wait for one account or item. So a block is read once, into an index that all of
+ * them share, and a subscriber whom it does not concern costs a look-up. The index must hold only what the block itself
+ * says: otherwise a subscriber's items would depend on when others have read the block.
  */
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';
 import { type CapturedEvent, capturedBy, TAKEN_OVER } from '../../ledger/modules/supply/queries/captured-events.ts';
@@ -13,7 +14,7 @@ import { issuerOf } from '../../ledger/modules/supply/registration.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
-import { isHash, isMemberId, isPublicKey } from '../../ledger/types/ids.ts';
+import { isHash, isMemberId, isPublicKey, type MemberId } from '../../ledger/types/ids.ts';
 import type { LedgerEvent, Receipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { parsePlace } from './event-filters.ts';
@@ -21,126 +22,133 @@ import type { SupplyReader } from './ports.ts';
 
 /** What matches in one block. */
 export interface Matches {
-  /** Indexes of the transactions whose sender or one of whose events matches. */
-  readonly transactions: ReadonlySet<number>;
+  /** The transactions whose sender or one of whose events matches, by their index. */
+  readonly transactions: ReadonlyMap<number, IdentifiedTransaction>;
   readonly events: ReadonlySet<LedgerEvent>;
 }
 
 /**
- * Finds the matches in a final block. Yields after each transaction that it has to read: none if other subscriptions
- * have read them. `readTransactions` is not called then.
+ * Finds the matches in a final block. Yields after each transaction that no subscription has read yet and, for a member,
+ * after each EPCIS event. Calls `readTransactions` before it yields, and only if the block has no index.
  */
 export type ConcernsFilter = (
   receipts: readonly Receipt[],
   readTransactions: () => readonly IdentifiedTransaction[],
 ) => Coroutine<Matches>;
 
+/** By the receipts of their block. An index lasts while the store or a subscription has these in memory. */
+const indexes = new WeakMap<readonly Receipt[], BlockIndex>();
+
 export function concernsFilter(concern: string, supply: SupplyReader): ConcernsFilter {
   // The ledger writes public keys differently from the API.
   const forms = new Set([concern, parsePublicKey(concern) ?? concern]);
-  const supplyTerm = supplyTermOf(concern);
-  const noteContents: NoteTerms = (transaction, receipt, note) => {
-    for (const each of capturedBy(summaryOf(transaction), receipt, [TAKEN_OVER])) {
-      const events = receipt.events.filter(({ attributes }) => attributes.hash === each.hash);
-      for (const term of supplyTermsOf(each, supply.newest())) note(term, events);
-    }
-  };
+  const member = isMemberId(concern) ? concern : null;
+  const id = member === null ? supplyIdOf(concern) : null;
   return function* (receipts, readTransactions) {
-    const matches = { transactions: new Set<number>(), events: new Set<LedgerEvent>() };
-    const add = (mentions: readonly Mention[] = []): void => {
-      for (const { transaction, events } of mentions) {
-        matches.transactions.add(transaction);
-        for (const each of events) matches.events.add(each);
-      }
+    const index = indexes.get(receipts) ?? new BlockIndex(receipts, readTransactions());
+    indexes.set(receipts, index);
+    yield* index.complete(member !== null || id !== null);
+    const matches = { transactions: new Map<number, IdentifiedTransaction>(), events: new Set<LedgerEvent>() };
+    const add = ({ at, events }: Mention): void => {
+      matches.transactions.set(at, index.transactions[at]!);
+      for (const each of events) matches.events.add(each);
     };
-    const named = yield* indexOf(namesByBlock, receipts, readTransactions, noteNames);
-    for (const each of forms) add(named.get(each));
-    if (supplyTerm !== null)
-      add((yield* indexOf(contentsByBlock, receipts, readTransactions, noteContents)).get(supplyTerm));
+    for (const each of forms) index.names.get(each)?.forEach(add);
+    if (id !== null) index.ids.get(id)?.forEach(add);
+    if (member === null) return matches;
+    for (const each of index.captures) {
+      if (involves(supply.newest(), each, member)) add(each);
+      yield;
+    }
     return matches;
   };
 }
 
-/** Where a block has a term: in these events of a transaction, or as its sender if there are none. */
+/** Returns the canonical id of a thing, place or party; null if no EPCIS event could contain `concern`. */
+function supplyIdOf(concern: string): string | null {
+  if (isAddress(concern) || isHash(concern) || isPublicKey(concern) || parsePublicKey(concern) !== null) return null;
+  const id = parsePlace(concern, 'filter.concerns');
+  return id.ok && typeof id.value === 'string' ? id.value : null;
+}
+
+/** Whether a member is the recorder of an EPCIS event, or has the prefix of one of its parties. Both can change. */
+function involves(state: StateReader, { hash, declaration, parties }: Capture, member: MemberId): boolean {
+  const record =
+    declaration === null ? eventRecords.get(state, hash) : declarationRecords.get(state, hash, declaration);
+  return record?.member === member || parties.some(digits => issuerOf(state, { digits }) === member);
+}
+
+/** Where a block has a name or an id: in these events of the transaction `at`, or as its sender if there are none. */
 interface Mention {
-  readonly transaction: number;
+  readonly at: number;
   readonly events: readonly LedgerEvent[];
 }
 
-/** Calls `note` with each term of a transaction. */
-type NoteTerms = (
-  transaction: IdentifiedTransaction,
-  receipt: Receipt,
-  note: (term: string, events: readonly LedgerEvent[]) => void,
-) => void;
-
-interface BlockIndex {
-  readonly mentions: Map<string, Mention[]>;
-  /** The number of transactions that are in `mentions`. */
-  count: number;
+/** An EPCIS event, with the events that the ledger has emitted about it. */
+interface Capture extends Mention, Pick<CapturedEvent, 'hash' | 'declaration'> {
+  /** The digits of the GS1 keys of its sources and destinations. */
+  readonly parties: readonly string[];
 }
 
-/** Indexes by the receipts of their block. An index lasts as long as the store keeps these in memory. */
-type Indexes = WeakMap<readonly Receipt[], BlockIndex>;
+const THING_OR_PLACE = /^(?:thing|place) (.*)/s;
 
-const namesByBlock: Indexes = new WeakMap();
-/** Separate, because EPCIS events have to be parsed, and subscribers to accounts have no use for them. */
-const contentsByBlock: Indexes = new WeakMap();
+class BlockIndex {
+  readonly transactions: readonly IdentifiedTransaction[];
+  /** Senders, and the values of attributes. */
+  readonly names = new Map<string, Mention[]>();
+  /** The things, places and parties of EPCIS events. */
+  readonly ids = new Map<string, Mention[]>();
+  readonly captures: Capture[] = [];
+  readonly #receipts: readonly Receipt[];
+  /** How many transactions are in `names`, and how many of these are in `ids` and `captures`. */
+  #named = 0;
+  #parsed = 0;
 
-/** Completes the index of a block. Several subscriptions may be doing so at the same time: they share the work. */
-function* indexOf(
-  indexes: Indexes,
-  receipts: readonly Receipt[],
-  readTransactions: () => readonly IdentifiedTransaction[],
-  noteTerms: NoteTerms,
-): Coroutine<ReadonlyMap<string, readonly Mention[]>> {
-  const index = indexes.get(receipts) ?? { mentions: new Map<string, Mention[]>(), count: 0 };
-  const { mentions } = index;
-  if (index.count === receipts.length) return mentions;
-  indexes.set(receipts, index);
-  const transactions = readTransactions();
-  while (index.count < receipts.length) {
-    const transaction = index.count;
-    noteTerms(transactions[transaction]!, receipts[transaction]!, (term, events) => {
-      const known = mentions.get(term);
-      if (known === undefined) mentions.set(term, [{ transaction, events }]);
-      else known.push({ transaction, events });
-    });
-    // Only now: if reading a transaction throws, the next subscription must not take it for read.
-    index.count++;
-    yield;
+  constructor(receipts: readonly Receipt[], transactions: readonly IdentifiedTransaction[]) {
+    this.#receipts = receipts;
+    this.transactions = transactions;
   }
-  return mentions;
-}
 
-const noteNames: NoteTerms = (transaction, receipt, note) => {
-  note(summaryOf(transaction).sender, []);
-  for (const event of receipt.events) {
-    const events = [event];
-    for (const value of Object.values(event.attributes)) note(value, events);
+  /**
+   * Adds the transactions that are missing, and yields after each. Several subscriptions may do so at the same time: they
+   * share the work. EPCIS events are parsed only if `withEpcis`, as subscribers to accounts have no use for them.
+   */
+  *complete(withEpcis: boolean): Coroutine<void> {
+    while ((withEpcis ? this.#parsed : this.#named) < this.#receipts.length) {
+      if (!withEpcis || this.#named === this.#parsed) this.#addNames();
+      if (withEpcis) this.#addCaptures();
+      yield;
+    }
   }
-};
 
-/** Returns the term of {@link supplyTermsOf} that a concern stands for; null if no EPCIS event could contain it. */
-function supplyTermOf(concern: string): string | null {
-  if (isMemberId(concern)) return `member ${concern}`;
-  if (isAddress(concern) || isHash(concern) || isPublicKey(concern) || parsePublicKey(concern) !== null) return null;
-  const id = parsePlace(concern, 'filter.concerns');
-  return id.ok ? `id ${id.value}` : null;
+  #addNames(): void {
+    const at = this.#named++;
+    note(this.names, summaryOf(this.transactions[at]!).sender, { at, events: [] });
+    for (const event of this.#receipts[at]!.events) {
+      const mention = { at, events: [event] };
+      for (const value of Object.values(event.attributes)) note(this.names, value, mention);
+    }
+  }
+
+  #addCaptures(): void {
+    const at = this.#parsed;
+    const receipt = this.#receipts[at]!;
+    for (const event of capturedBy(summaryOf(this.transactions[at]!), receipt, [TAKEN_OVER])) {
+      const { hash, declaration, content } = event;
+      const parties = [...content.sources, ...content.destinations].map(({ id }) => id);
+      const events = receipt.events.filter(({ attributes }) => attributes.hash === hash);
+      const capture = { at, events, hash, declaration, parties: parties.flatMap(({ digits }) => digits ?? []) };
+      this.captures.push(capture);
+      const named = [...termsOf(event)].flatMap(term => THING_OR_PLACE.exec(term)?.[1] ?? []);
+      for (const uri of [...named, ...parties.map(each => each.uri)]) note(this.ids, uri, capture);
+    }
+    // Only now: if an event cannot be read, the next subscription must not pass over it.
+    this.#parsed++;
+  }
 }
 
-/** Returns the things, places and parties of an event, who has recorded it, and the members that its parties belong to. */
-function supplyTermsOf(event: CapturedEvent, state: StateReader): ReadonlySet<string> {
-  const { hash, declaration, content } = event;
-  const parties = [...content.sources, ...content.destinations].map(({ id }) => id);
-  const record =
-    declaration === null ? eventRecords.get(state, hash) : declarationRecords.get(state, hash, declaration);
-  const members = [record?.member ?? null, ...parties.map(id => issuerOf(state, id))];
-  return new Set([
-    ...members.filter(each => each !== null).map(each => `member ${each}`),
-    ...parties.map(({ uri }) => `id ${uri}`),
-    ...[...termsOf(event)].filter(each => THING_OR_PLACE.test(each)).map(each => each.replace(THING_OR_PLACE, 'id ')),
-  ]);
+function note(mentions: Map<string, Mention[]>, key: string, mention: Mention): void {
+  const known = mentions.get(key);
+  if (known === undefined) mentions.set(key, [mention]);
+  else known.push(mention);
 }
-
-const THING_OR_PLACE = /^(?:thing|place) /;

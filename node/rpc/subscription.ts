@@ -179,6 +179,7 @@ async function runSubscription(
       if (item === undefined) {
         calls += 1 / READS_PER_CALL;
         while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+        if (signal.aborted) break;
         continue;
       }
       const { index, result } = item;

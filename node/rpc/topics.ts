@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { Topics } from '../../client/api.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
+import { summaryOf } from '../../ledger/types/transaction.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';
 import type { JsonOf } from './method.ts';
 import type { ChainReader } from './ports.ts';
@@ -84,38 +84,29 @@ const blocks: Topic<ItemOf<'blocks'>> = {
   },
 };
 
-/**
- * Returns a function that reads the transactions of a block at its first call. That must come before the first pause,
- * during which the block may be pruned.
- */
-function transactionsOnce(chain: ChainReader, height: Height): () => readonly IdentifiedTransaction[] {
-  let transactions: readonly IdentifiedTransaction[] | undefined;
-  return () => {
-    transactions ??= chain.block(height)!.block.transactions;
-    return transactions;
-  };
-}
+const transactionsOf = (chain: ChainReader, height: Height) => chain.block(height)!.block.transactions;
 
 const transactions: Topic<ItemOf<'transactions'>> = {
   filter: ['sender', 'concerns', 'kind', 'succeeded'],
   *read(chain, height, from, filter, concernFilter) {
     const receipts = chain.receipts(height) ?? [];
-    const readTransactions = transactionsOnce(chain, height);
-    const matches = concernFilter && (yield* concernFilter(receipts, readTransactions));
-    if (matches?.transactions.size === 0) return;
-    const transactions = readTransactions();
+    const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
+    const candidates = matches?.transactions ?? new Map(transactionsOf(chain, height).entries());
+    if (candidates.size === 0) return;
     const time = formatTimestamp(chain.header(height)!.header.time);
     for (let index = 0; index < receipts.length; index++) {
-      if (matches?.transactions.has(index) === false) continue;
+      const transaction = candidates.get(index);
+      if (transaction === undefined) continue;
       yield undefined;
-      const summary = summaryOf(transactions[index]!);
+      if (index < from) continue;
+      const summary = summaryOf(transaction);
       const { sender } = summary;
-      const { transaction: id, succeeded, code } = receipts[index]!;
-      if (index < from || (filter.succeeded ?? succeeded) !== succeeded || (filter.sender ?? sender) !== sender)
-        continue;
+      const { succeeded, code } = receipts[index]!;
+      if (filter.succeeded !== undefined && filter.succeeded !== succeeded) continue;
+      if (filter.sender !== undefined && filter.sender !== sender) continue;
       const operations = summary.operations.map(each => each.kind);
       if (filter.kind !== undefined && !operations.includes(filter.kind)) continue;
-      yield { index, result: { id, height, index, time, sender, operations, succeeded, code } };
+      yield { index, result: { id: transaction.id, height, index, time, sender, operations, succeeded, code } };
     }
   },
 };
@@ -124,7 +115,7 @@ const events: Topic<ItemOf<'events'>> = {
   filter: ['concerns', 'prefix', 'kind'],
   *read(chain, height, from, { prefix, kind }, concernFilter) {
     const receipts = chain.receipts(height) ?? [];
-    const matches = concernFilter && (yield* concernFilter(receipts, transactionsOnce(chain, height)));
+    const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
     if (matches?.events.size === 0) return;
     const time = formatTimestamp(chain.header(height)!.header.time);
     for (let at = 0, first = 0; at < receipts.length; first += receipts[at++]!.events.length) {
@@ -133,7 +124,8 @@ const events: Topic<ItemOf<'events'>> = {
       const { transaction, events } = receipts[at]!;
       for (const [offset, event] of events.entries()) {
         const index = first + offset;
-        if (index < from || (kind ?? event.kind) !== event.kind || matches?.events.has(event) === false) continue;
+        if (index < from || matches?.events.has(event) === false) continue;
+        if (kind !== undefined && kind !== event.kind) continue;
         if (prefix !== undefined && !Object.values(event.attributes).some(each => each.startsWith(prefix))) continue;
         yield { index, result: { height, index, time, transaction, ...event } };
       }

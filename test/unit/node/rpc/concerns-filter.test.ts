@@ -66,21 +66,34 @@ const readsIn = (steps: Iterable<Item | undefined>) => [...steps].filter(each =>
 
 test('after the first subscriber, the others read only the transactions that concern them', async () => {
   const { ledger, read } = await inspections();
-  expect(readsIn(read(FOREIGN(0)))).toBe(6 + 6 + 2);
-  expect(readsIn(read(FOREIGN(1)))).toBe(2);
+  expect(readsIn(read(FOREIGN(0)))).toBe(6 + 2);
   const block = vi.spyOn(ledger.reader, 'block');
+  expect(readsIn(read(FOREIGN(1)))).toBe(2);
   expect([...read(FOREIGN(7)), ...read(bob.address)]).toEqual([]);
   expect(block).not.toHaveBeenCalled();
 });
 
-test('a subscriber to an account does not parse EPCIS events', async () => {
-  const { ledger, read } = await inspections();
-  const newest = vi.spyOn(ledger.supply, 'newest');
+test('a subscriber to an account leaves the EPCIS events to the first subscriber to an item', async () => {
+  const { read } = await inspections();
   expect(indexesIn(read(alice.address))).toEqual([0, 1, 2, 3, 4, 5]);
-  expect(newest).not.toHaveBeenCalled();
+  const steps = [...read(FOREIGN(0))];
+  expect([readsIn(steps), indexesIn(steps)]).toEqual([6 + 2, [0, 3]]);
 });
 
-test.each([1, 4, 8, 11])(
+test('an event that a member has taken over concerns it, even if others have read its block before', async () => {
+  const { ledger } = await inspections();
+  const sold = sell(8, [FOREIGN(4)]);
+  await ledger.capture([receive(7, [FOREIGN(4)])]);
+  await ledger.capture([sold], bob);
+  await ledger.store.flush();
+  const read = (concerns: string) =>
+    indexesIn(TOPICS.transactions.read(ledger.reader, 3, 0, {}, concernsFilter(concerns, ledger.supply)));
+  expect(read('org0')).toEqual([]);
+  await ledger.capture([sold]);
+  expect(read('org0')).toEqual([0]);
+});
+
+test.each([1, 4, 7])(
   'subscribers get all their items if one pauses after %i steps, and the block is pruned',
   async steps => {
     const { ledger, read } = await inspections();

@@ -352,3 +352,34 @@ test('more subscriptions than waiting places all get the next block', async () =
   await waitUntil(() => blocks().length === calls.length);
   for (const { socket } of clients) socket.close();
 });
+
+test('the transactions that a subscription reads count against the rate limit', async () => {
+  const harness = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
+  const { chain } = harness.ledger;
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+  onTestFinished(() => clock.mockRestore());
+  const [receipt] = chain.receipts(1)!;
+  const silent = Array.from({ length: 200 }, () => ({ ...receipt!, events: [] }));
+  vi.spyOn(chain, 'receipts').mockImplementation(at => (at === 1 ? silent : [receipt!]));
+  const { call, notifications, socket } = await openSocket(harness.url);
+  await call('subscribe', ['events', {}, '1:0']);
+  await waitUntil(() => notifications.length > 0);
+  expect((await harness.post('{"jsonrpc":"2.0","id":1,"method":"chain_getStatus"}')).status).toBe(429);
+  socket.close();
+});
+
+test('a sender filter leaves out transactions that only name the account', async () => {
+  const harness = await rpcServer();
+  const { chain } = harness.ledger;
+  const events = [{ kind: 'tokens.transferred', attributes: { to: addressOf('bob') } }];
+  const receipts = chain.receipts(1)!.map(each => ({ ...each, events }));
+  vi.spyOn(chain, 'receipts').mockImplementation(at => (at === 1 ? receipts : []));
+  const { call, notifications, socket } = await openSocket(harness.url);
+  // Subscriptions take turns, so the first has read the block when the second has.
+  await call('subscribe', ['transactions', { sender: addressOf('bob') }, '1:0']);
+  await call('subscribe', ['transactions', { concerns: addressOf('bob') }, '1:0']);
+  const items = () => notifications.filter(each => each.result);
+  await waitUntil(() => items().length >= receipts.length);
+  expect(items().map(each => each.subscription)).toEqual(receipts.map(() => 2));
+  socket.close();
+});
