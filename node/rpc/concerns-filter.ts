@@ -68,7 +68,7 @@ export function concernsFilter(concern: string, supply: SupplyReader): ConcernsF
 function supplyIdOf(concern: string): string | null {
   if (isAddress(concern) || isHash(concern) || isPublicKey(concern) || parsePublicKey(concern) !== null) return null;
   const id = parsePlace(concern, 'filter.concerns');
-  return id.ok && typeof id.value === 'string' ? id.value : null;
+  return id.ok ? id.value : null;
 }
 
 /** Whether a member is the recorder of an EPCIS event, or has the prefix of one of its parties. Both can change. */

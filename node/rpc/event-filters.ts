@@ -101,7 +101,7 @@ export const parseIdOrCompany: ParseValue = (text, parameter) => {
 };
 
 /** Accepts the id of a place, or the thirteen digits of its GLN. */
-export const parsePlace: ParseValue = (text, parameter) =>
+export const parsePlace: ParseValue<string> = (text, parameter) =>
   parseEpcId(/^\d{13}$/.test(text) ? `${CANONICAL_DOMAIN}414/${text}` : text, parameter);
 
 /**
