@@ -22,8 +22,10 @@ import type { SupplyReader } from './ports.ts';
 
 /** What matches in one block. */
 export interface Matches {
-  /** The transactions whose sender or one of whose events matches, by their index. */
-  readonly transactions: ReadonlyMap<number, IdentifiedTransaction>;
+  /** All transactions of the block, so that the caller need not decode it again. */
+  readonly transactions: readonly IdentifiedTransaction[];
+  /** The indexes of those whose sender or one of whose events matches. */
+  readonly indexes: ReadonlySet<number>;
   readonly events: ReadonlySet<LedgerEvent>;
 }
 
@@ -37,7 +39,7 @@ export type ConcernsFilter = (
 ) => Coroutine<Matches>;
 
 /** By the receipts of their block. An index lasts while the store or a subscription has these in memory. */
-const indexes = new WeakMap<readonly Receipt[], BlockIndex>();
+const blockIndexes = new WeakMap<readonly Receipt[], BlockIndex>();
 
 export function concernsFilter(concern: string, supply: SupplyReader): ConcernsFilter {
   // The ledger writes public keys differently from the API.
@@ -45,12 +47,12 @@ export function concernsFilter(concern: string, supply: SupplyReader): ConcernsF
   const member = isMemberId(concern) ? concern : null;
   const id = member === null ? supplyIdOf(concern) : null;
   return function* (receipts, readTransactions) {
-    const index = indexes.get(receipts) ?? new BlockIndex(receipts, readTransactions());
-    indexes.set(receipts, index);
+    const index = blockIndexes.get(receipts) ?? new BlockIndex(receipts, readTransactions());
+    blockIndexes.set(receipts, index);
     yield* index.complete(member !== null || id !== null);
-    const matches = { transactions: new Map<number, IdentifiedTransaction>(), events: new Set<LedgerEvent>() };
+    const matches = { transactions: index.transactions, indexes: new Set<number>(), events: new Set<LedgerEvent>() };
     const add = ({ at, events }: Mention): void => {
-      matches.transactions.set(at, index.transactions[at]!);
+      matches.indexes.add(at);
       for (const each of events) matches.events.add(each);
     };
     for (const each of forms) index.names.get(each)?.forEach(add);

@@ -91,14 +91,14 @@ const transactions: Topic<ItemOf<'transactions'>> = {
   *read(chain, height, from, filter, concernFilter) {
     const receipts = chain.receipts(height) ?? [];
     const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
-    const candidates = matches?.transactions ?? new Map(transactionsOf(chain, height).entries());
-    if (candidates.size === 0) return;
+    if (matches?.indexes.size === 0) return;
+    const transactions = matches?.transactions ?? transactionsOf(chain, height);
     const time = formatTimestamp(chain.header(height)!.header.time);
     for (let index = 0; index < receipts.length; index++) {
-      const transaction = candidates.get(index);
-      if (transaction === undefined) continue;
+      if (matches?.indexes.has(index) === false) continue;
       yield undefined;
       if (index < from) continue;
+      const transaction = transactions[index]!;
       const summary = summaryOf(transaction);
       const { sender } = summary;
       const { succeeded, code } = receipts[index]!;
@@ -119,7 +119,7 @@ const events: Topic<ItemOf<'events'>> = {
     if (matches?.events.size === 0) return;
     const time = formatTimestamp(chain.header(height)!.header.time);
     for (let at = 0, first = 0; at < receipts.length; first += receipts[at++]!.events.length) {
-      if (matches?.transactions.has(at) === false) continue;
+      if (matches?.indexes.has(at) === false) continue;
       yield undefined;
       const { transaction, events } = receipts[at]!;
       for (const [offset, event] of events.entries()) {
