@@ -76,7 +76,7 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
         ...finalMemory,
         ...finalityPercentiles(samples),
         p99MsByMinute: p99s,
-        // The p99 follows what other programs on the host take. Compare these before blaming the nodes.
+        // The p99 can follow what other programs on the host take. Compare these before blaming the nodes.
         stolenSecondsByMinute: p99s.map((_, i) => rounded(minutes[i + 1]!.stolenSeconds - minutes[i]!.stolenSeconds)),
         p99DriftMsPerMinute: rounded(slope(p99s.map((p99, minute) => [minute, p99])), 2),
         ...{ unfinished: unfinished.length, refused, withheld: load.withheld },

@@ -79,7 +79,7 @@ async function measure(
 ) {
   const { nodes } = network;
   const transactions = pack(network, perSecond * seconds);
-  // From the last transactions, so that a subscriber who has its item has seen nearly all blocks.
+  // From the last transactions, so that a subscriber to an item is served only once it has read the blocks before.
   const concerns = Array.from({ length: subscribers }, (_, i) =>
     concernOf(network, transactions, transactions.count - 1 - (i % transactions.count)),
   );
