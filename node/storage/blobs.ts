@@ -2,8 +2,8 @@
  * Stores long values in append-only files beside LevelDB, which would rewrite them each time it merges its tables
  * (WiscKey, Lu et al., FAST 2016). LevelDB holds a pointer to each value.
  */
-import { closeSync, existsSync, openSync, readSync } from 'node:fs';
-import { open, readdir, rm } from 'node:fs/promises';
+import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
+import { readdir, rm, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -11,6 +11,7 @@ import { type Codec, struct, uint } from '../../ledger/types/codec.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
 import { diskFault, storeDamaged } from './fault.ts';
+import { syncData, writeInBackground } from './log-file.ts';
 
 /** A series of files whose values have the same lifetime. */
 export interface BlobSeries {
@@ -56,6 +57,16 @@ const numberOf = ({ heights }: BlobSeries, height: Height): number => Math.floor
 
 const nameOf = ({ name }: BlobSeries, number: number): string => `${name}-${String(number).padStart(10, '0')}`;
 
+/** Returns each value with its pointer, if they follow each other in a file from `start` on. */
+function pointersFrom<T extends Blob>(start: number, blobs: readonly T[]): (readonly [T, BlobPointer])[] {
+  let end = start;
+  return blobs.map(blob => {
+    const [offset, { length }] = [end, blob.value];
+    end += length;
+    return [blob, { offset, length, checksum: crc32(blob.value) }];
+  });
+}
+
 /**
  * Opens the blob files of the database at `path`. Calls fail with STORE_DAMAGED if a value is not as it was written,
  * with DISK_FULL, or with STORE_FAILED.
@@ -76,26 +87,33 @@ export function openBlobs(path: string): Blobs {
     }
   }
 
-  /** Appends the values to one file and returns the offset of the first. */
-  async function appendTo(name: string, blobs: readonly Blob[]): Promise<number> {
-    const file = await open(join(directory, name), 'a', 0o600);
+  /**
+   * Appends the values to one file and returns their pointers. Only what waits for the disk is asynchronous: each such
+   * call ends with a turn of the event loop, of which there are only a few while a block is executed.
+   */
+  async function appendTo<T extends Blob>(name: string, blobs: readonly T[]): Promise<(readonly [T, BlobPointer])[]> {
+    const file = join(directory, name);
+    const fd = openSync(file, 'a', 0o600);
     try {
-      const { size } = await file.stat();
+      const { size } = fstatSync(fd);
       try {
-        for (const { value } of blobs) await file.appendFile(value);
-        await file.datasync();
+        await writeInBackground(
+          fd,
+          blobs.map(each => each.value),
+        );
+        await syncData(fd);
       } catch (error) {
         // Otherwise each start on a full disk would leave part of a value behind.
-        await file.truncate(size).catch(() => {});
+        await truncate(file, size).catch(() => {});
         throw error;
       }
       if (size === 0) {
         await syncDirectory(directory);
         newFiles.push(blobs[0]!);
       }
-      return size;
+      return pointersFrom(size, blobs);
     } finally {
-      await file.close();
+      closeSync(fd);
     }
   }
 
@@ -117,17 +135,11 @@ export function openBlobs(path: string): Blobs {
       await syncDirectory(directory);
     }
     hasDirectory = true;
-    const pointers: (readonly [T, BlobPointer])[] = [];
     const files = Map.groupBy(blobs, ({ series, height }) => nameOf(series, numberOf(series, height)));
-    for (const [name, group] of files) {
-      let offset = await appendTo(name, group);
-      for (const blob of group) {
-        const { length } = blob.value;
-        pointers.push([blob, { offset, length, checksum: crc32(blob.value) }]);
-        offset += length;
-      }
-    }
-    return pointers;
+    const appends = [...files].map(([name, group]) => appendTo(name, group));
+    // If one fails, the next append still must not start before the others have ended.
+    await Promise.allSettled(appends);
+    return (await Promise.all(appends)).flat();
   }
 
   async function removeBefore({ name: series }: BlobSeries, first: string): Promise<void> {

@@ -24,7 +24,9 @@ const SYNCHRONOUS_BYTES_MAX = 64 * 1024;
 
 const openFile = promisify(open);
 const closeFile = promisify(close);
-const syncData = promisify(fdatasync);
+
+/** Resolves when everything written to the file is durable. */
+export const syncData: (fd: number) => Promise<void> = promisify(fdatasync);
 
 function writePieces(fd: number, pieces: readonly Bytes[]): Promise<number> {
   return new Promise((resolve, reject) => {
@@ -32,7 +34,8 @@ function writePieces(fd: number, pieces: readonly Bytes[]): Promise<number> {
   });
 }
 
-async function writeInBackground(fd: number, chunks: readonly Bytes[]): Promise<void> {
+/** Writes all of `chunks` in order, in another thread. */
+export async function writeInBackground(fd: number, chunks: readonly Bytes[]): Promise<void> {
   for (let i = 0; i < chunks.length; i += CHUNKS_MAX) {
     let left: readonly Bytes[] = chunks.slice(i, i + CHUNKS_MAX);
     while (left.length > 0) left = dropBytes(left, await writePieces(fd, left));

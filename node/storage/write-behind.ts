@@ -21,6 +21,11 @@ const WAITING_BYTES_MAX = 512 * 1024;
 const BATCH_BYTES_MAX = 512 * 1024;
 /** How long a block waits for more blocks, and for a sync of the log that happens anyway. */
 const LINGER_MS = 20;
+/**
+ * Encoded bytes from which on blocks do not wait for more. They have to be written while the next block is executed, or
+ * it would find the queue full.
+ */
+const LINGER_BYTES_MAX = WAITING_BYTES_MAX / 4;
 
 export interface UnwrittenBlock extends StoredBlock {
   readonly changes: StateValues;
@@ -69,9 +74,10 @@ export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehin
   let fault: Error | null = null;
 
   const isFull = (): boolean => queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX;
+  const isDue = (): boolean => hurried || isFull() || bytes >= LINGER_BYTES_MAX;
 
   function linger(): Promise<void> {
-    if (hurried || isFull()) return Promise.resolve();
+    if (isDue()) return Promise.resolve();
     return new Promise(resolve => {
       const timer = setTimeout(resolve, LINGER_MS);
       wake = () => {
@@ -159,8 +165,8 @@ export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehin
       bytes += sizeOf(block);
       added++;
       startWriting();
+      if (isDue()) wake?.();
       if (!isFull()) return Promise.resolve();
-      wake?.();
       assert(queue.length <= 4 * WAITING_BLOCKS_MAX, 'blocks are committed without waiting for room');
       return wait(written + 1);
     },
