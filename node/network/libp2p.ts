@@ -37,6 +37,7 @@ import { frameCost } from './frame-cost.ts';
 import { sliceFrame } from './frame-slices.ts';
 import { PING_MS, startIdleTimeout } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
+import { pauseSafely } from './stream-pause.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
 import { transportFault } from './transport-fault.ts';
 import { coalesceWindowUpdates } from './window-credit.ts';
@@ -85,7 +86,6 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
     if (stream.status === 'open' || stream.status === 'closing') stream.addEventListener('close', () => resolve());
     else resolve();
   });
-  const reading = (): boolean => stream.readStatus === 'readable' || stream.readStatus === 'paused';
   return {
     closed,
     get writable() {
@@ -127,12 +127,7 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
       stream.addEventListener('message', ({ data }) => guarded(() => bytes(toBytes(data))));
       if (stream.readableEnded) once();
     },
-    pause() {
-      if (reading()) stream.pause();
-    },
-    resume() {
-      if (reading()) stream.resume();
-    },
+    ...pauseSafely(stream),
     close: () => void stream.close().catch(() => {}),
     abort: reason => stream.abort(new Error(reason)),
   };

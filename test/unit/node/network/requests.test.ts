@@ -99,6 +99,18 @@ describe('requests', () => {
     expect(read).toBe(150);
   });
 
+  it('are complete even if the client always reads more slowly than the server sends', async () => {
+    const { server, client } = await startPair(async function* () {
+      for (let i = 0; i < 30; i++) yield new Uint8Array(400_000);
+    });
+    const results: boolean[] = [];
+    for await (const item of client.network.request(server.key, utf8('?'), live)) {
+      results.push(item.ok);
+      await wait(30);
+    }
+    expect(results).toEqual(new Array(30).fill(true));
+  });
+
   it('fail if the response is too large', async () => {
     const { server, client } = await startPair(async function* () {
       for (;;) yield new Uint8Array(1024 * 1024);
