@@ -33,6 +33,8 @@ export interface BenchSizes {
   /** Number of entries in the state. */
   readonly keys?: number;
   readonly blocks?: number;
+  /** Time that data takes from one node to another. */
+  readonly delayMs?: number;
 }
 
 export interface Bench {
@@ -58,6 +60,7 @@ export function registerBench(program: Command): void {
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
     .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
+    .option('--delay-ms <n>', 'time from one node to another, for tps, sync and snapshot', integer(1, 250))
     // The help lists the benchmarks, which must be loaded first. So the action handles --help itself.
     .helpOption(false)
     .option('-h, --help', 'display help for command')
@@ -123,7 +126,7 @@ const isTable = (figure: unknown): figure is readonly Row[] =>
 
 function resultText({ name, value, unit, ratio, limit, figures }: BenchResult): string {
   const plain = (each: unknown) => (typeof each === 'object' ? JSON.stringify(each) : each);
-  const entries = Object.entries(figures);
+  const entries = Object.entries(figures).filter(([, each]) => each !== undefined);
   const head = fieldTable([
     [name, `${value} ${unit}`],
     ['limit', `${limit} ${unit} in this run (ratio ${ratio})`],

@@ -11,6 +11,7 @@ import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc.ts';
 import type { Genesis } from '../../ledger/genesis.ts';
 import { createFundedNetwork, type Sender } from '../funded-network.ts';
+import { type Link, type PeerProxy, startPeerProxy } from '../peer-proxy.ts';
 
 const SENDER_BASE_UNITS = 1_000_000_000n;
 const UNCHECKED = '\n[bench]\nuncheckedSignatures = true\n';
@@ -42,6 +43,8 @@ export interface BenchNetworkOptions {
   readonly engine?: string;
   /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
   readonly uncheckedSignatures?: boolean;
+  /** Time that data takes from one node to another, in addition. Clients are not delayed. */
+  readonly delayMs?: number | undefined;
 }
 
 /** Creates a network in a temporary directory, starts its nodes on this machine, and waits until they are ready. */
@@ -50,12 +53,15 @@ export async function startBenchNetwork({
   senders,
   engine = 'pbft',
   uncheckedSignatures = false,
+  delayMs,
 }: BenchNetworkOptions): Promise<BenchNetwork> {
   const parent = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
   const directory = join(parent, 'net');
+  let proxy: PeerProxy | null = null;
   const close = async () => {
     for (const name of TERMINATION_SIGNALS) process.off(name, interrupted);
     await Promise.all(nodeHomes(directory).map(each => stopNode(each.home)));
+    proxy?.close();
     rmSync(parent, { recursive: true, force: true });
   };
   // The nodes are detached processes, which would keep running after Ctrl-C.
@@ -66,6 +72,7 @@ export async function startBenchNetwork({
   const homes = nodeHomes(directory).map(each => each.home);
   if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
   try {
+    if (delayMs !== undefined) proxy = await startPeerProxy(homes, link => forwardAfter(delayMs, link));
     await networkUp(directory);
   } catch (error) {
     await close();
@@ -76,6 +83,11 @@ export async function startBenchNetwork({
     rpc: rpcClient({ urls: [rpcUrl] }),
   }));
   return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), close };
+}
+
+/** Timers of the same duration fire in the order in which they were set. */
+function forwardAfter(delayMs: number, { input, output }: Link): void {
+  input.on('data', bytes => setTimeout(() => output.write(bytes), delayMs));
 }
 
 function memoryOf(nodes: readonly BenchNode[]): { residentMb: number[]; peakMb: number[] } {

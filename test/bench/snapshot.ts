@@ -21,10 +21,10 @@ import { openLevel } from '../../node/storage/level.ts';
 import { putMeta, SNAPSHOT_BASE } from '../../node/storage/metadata.ts';
 import type { BlockRef } from '../../node/storage/recovery.ts';
 import { openStore, type Store } from '../../node/storage/store.ts';
-import { type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface SnapshotOptions {
+export interface SnapshotOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   readonly keys: number;
 }
 
@@ -39,8 +39,8 @@ type Entries = ReadonlyMap<string, Bytes>;
  * Returns the seconds from the start of a node without data until it has the state. The limit is the time to hash the
  * state and write it to disk.
  */
-export async function benchSnapshot({ keys }: SnapshotOptions, progress: BenchProgress): Promise<BenchResult> {
-  const network = await startBenchNetwork({ validators: 2, senders: 1 });
+export async function benchSnapshot({ keys, delayMs }: SnapshotOptions, progress: BenchProgress): Promise<BenchResult> {
+  const network = await startBenchNetwork({ validators: 2, senders: 1, delayMs });
   try {
     const [full, fresh] = network.nodes as [BenchNode, BenchNode];
     await Promise.all([stopNode(full.home), stopNode(fresh.home)]);
@@ -61,7 +61,7 @@ export async function benchSnapshot({ keys }: SnapshotOptions, progress: BenchPr
     return {
       ...{ name: 'snapshot', value: rounded(seconds, 2), unit: 's', ratio: rounded(limit / seconds, 3) },
       limit: rounded(limit, 2),
-      figures: { keys, keysPerSecond: rounded(keys / seconds), ...network.memory() },
+      figures: { keys, delayMs, keysPerSecond: rounded(keys / seconds), ...network.memory() },
     };
   } finally {
     await network.close();

@@ -31,8 +31,8 @@ export const benches: Readonly<Record<string, Bench>> = {
   tps: {
     about: 'transfers committed on all validators per second',
     short: { transactions: 20_000, floor: 0.25 },
-    run: ({ transactions = 60_000, validators = VALIDATORS }, progress) =>
-      benchTps({ transactions, validators, senders: 1_000 }, progress),
+    run: ({ transactions = 60_000, validators = VALIDATORS, delayMs }, progress) =>
+      benchTps({ transactions, validators, senders: 1_000, delayMs }, progress),
   },
   latency: {
     about: 'time from submission to finality, on an idle network and at half load',
@@ -70,13 +70,13 @@ export const benches: Readonly<Record<string, Bench>> = {
   sync: {
     about: 'transactions that a validator replays per second after it was offline',
     short: { transactions: 40_000, floor: 0.19 },
-    run: ({ transactions = 200_000, validators = VALIDATORS }, progress) =>
-      benchSync({ transactions, validators }, progress),
+    run: ({ transactions = 200_000, validators = VALIDATORS, delayMs }, progress) =>
+      benchSync({ transactions, validators, delayMs }, progress),
   },
   snapshot: {
     about: 'time in which a new node downloads a large state as a snapshot',
     short: null,
-    run: ({ keys = 1_000_000 }, progress) => benchSnapshot({ keys }, progress),
+    run: ({ keys = 1_000_000, delayMs }, progress) => benchSnapshot({ keys, delayMs }, progress),
   },
   state: {
     about: 'time to update the state tree, per key, in blocks of 1,000 updates',

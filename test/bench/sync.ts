@@ -1,7 +1,7 @@
 /** Measures how fast a validator that was offline catches up with the others. */
 import { logPath, runningPid, spawnNode, stopNode } from '../../cli/network/process.ts';
 import { pause } from '../../client/rpc.ts';
-import { type BenchNetwork, type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, readBlocks } from './blocks.ts';
 import { verifyLimit } from './calibration.ts';
 import { type CpuTime, readCpuTime } from './cpu-time.ts';
@@ -10,7 +10,7 @@ import { packTransfers } from './packed-transfers.ts';
 import { executionLimit } from './replay.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface SyncOptions {
+export interface SyncOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   /** Number of transactions that the validator misses while it is offline. */
   readonly transactions: number;
   readonly validators: number;
@@ -28,9 +28,9 @@ const POLL_MS = 50;
  * the head.
  */
 export async function benchSync(options: SyncOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { transactions: count, validators } = options;
+  const { transactions: count, validators, delayMs } = options;
   const { cores, secondsPerVerify } = await verifyLimit();
-  const network = await startBenchNetwork({ validators, senders: 1_000 });
+  const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes } = network;
     const offline = nodes.at(-1)!;
@@ -49,7 +49,7 @@ export async function benchSync(options: SyncOptions, progress: BenchProgress): 
       ...{ name: 'sync', value: rounded(value), unit: 'transactions/s', ratio: rounded(value / limit, 3) },
       limit: rounded(limit),
       figures: {
-        ...{ transactions: recorded[head]! - recorded[from]!, blocks: head - from, validators, cores },
+        ...{ transactions: recorded[head]! - recorded[from]!, blocks: head - from, validators, cores, delayMs },
         replayedTransactions: recorded[head]! - recorded[replay.firstHeight]!,
         replaySeconds: rounded(replay.seconds, 2),
         secondsSinceProcessStart: rounded(replay.secondsSinceStart, 2),

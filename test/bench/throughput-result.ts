@@ -10,7 +10,7 @@ export interface ThroughputRun {
   /** Transactions per second that this machine could reach at best. */
   readonly limit: number;
   /** Further figures to report. */
-  readonly figures: Readonly<Record<string, number>>;
+  readonly figures: Readonly<Record<string, number | undefined>>;
 }
 
 /** Returns the result of a benchmark that measures transactions committed on all validators per second. */

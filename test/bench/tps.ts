@@ -1,4 +1,4 @@
-import { startBenchNetwork } from './bench-network.ts';
+import { type BenchNetworkOptions, startBenchNetwork } from './bench-network.ts';
 import { verifyLimit } from './calibration.ts';
 import { runLoad } from './load.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
@@ -6,7 +6,7 @@ import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import { throughputResult } from './throughput-result.ts';
 
-export interface TpsOptions {
+export interface TpsOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   readonly transactions: number;
   readonly validators: number;
   readonly senders: number;
@@ -20,9 +20,9 @@ const TIMEOUT_MS = 180_000;
  * measurements before and after the run, because the load from other programs on the machine may change.
  */
 export async function benchTps(options: TpsOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { transactions: count, validators } = options;
+  const { transactions: count, validators, delayMs } = options;
   const before = await verifyLimit();
-  const network = await startBenchNetwork({ validators, senders: options.senders });
+  const network = await startBenchNetwork({ validators, senders: options.senders, delayMs });
   try {
     const { genesis, nodes, senders } = network;
     const run = (step: string, transactions: PackedTransactions) =>
@@ -34,7 +34,8 @@ export async function benchTps(options: TpsOptions, progress: BenchProgress): Pr
     const secondsPerVerify = (before.secondsPerVerify + after.secondsPerVerify) / 2;
     const { cores } = before;
     const limit = cores / (validators * secondsPerVerify);
-    const figures = { warmUpTransactions: count, verifyMicroseconds: rounded(secondsPerVerify * 1e6), cores };
+    const verifyMicroseconds = rounded(secondsPerVerify * 1e6);
+    const figures = { warmUpTransactions: count, verifyMicroseconds, cores, delayMs };
     return throughputResult('tps', network, { transactions, load, limit, figures });
   } finally {
     await network.close();
