@@ -130,8 +130,14 @@ export const RESPONSE_BYTES_MAX = 2 * NETWORK_MESSAGE_BYTES_MAX;
 
 // Block sync
 
-/** A range response ends when it has reached this size. A single block may exceed it. */
+/**
+ * A response of blocks or headers ends when it has reached the first size and has taken the time, or at the second
+ * size. A single block may exceed either. Each request costs two round trips in which nothing arrives, so responses on
+ * a fast line must be long. On a slow one they must be short, or the peer takes them for stalled and asks others, too.
+ */
 export const SYNC_RANGE_BYTES = 2 * MIB;
+export const SYNC_RANGE_MS = 1_500;
+export const SYNC_RANGE_BYTES_MAX = 8 * MIB;
 /** Blocks in one range request. Without it, a response could consist of any number of small blocks. */
 export const SYNC_RANGE_BLOCKS_MAX = 512;
 /**
@@ -170,6 +176,8 @@ export const SNAPSHOT_CLAIM_PAUSE_MS = 2_000;
  * search that found nothing is repeated after the same time.
  */
 export const SNAPSHOT_PAUSE_MS_MAX = 600_000;
+/** A response of chunks has at most this size, or a single chunk. */
+export const SNAPSHOT_RESPONSE_BYTES_MAX = 8 * MIB;
 /** Concurrent chunk requests to one peer. They must leave some of its {@link REQUESTS_PER_PEER_MAX} for blocks. */
 export const SNAPSHOT_FETCHES = 4;
 /** Headers in one message. Verifying more of them at a time would block the event loop. */
@@ -243,13 +251,14 @@ assert(
   'responses, direct channels and gossip in transit to a slow peer would disconnect it',
 );
 assert(DIRECT_MESSAGE_BYTES_MAX <= DIRECT_QUEUE_BYTES_MAX, 'the largest direct message would not fit into the queue');
-assert(SYNC_RANGE_BYTES + NETWORK_MESSAGE_BYTES_MAX <= RESPONSE_BYTES_MAX, 'an honest range response would be cut');
+assert(SYNC_RANGE_BYTES_MAX + NETWORK_MESSAGE_BYTES_MAX <= RESPONSE_BYTES_MAX, 'an honest range response would be cut');
 assert(
   2 * SNAPSHOT_FRAME_BYTES <= NETWORK_MESSAGE_BYTES_MAX,
   'a chunk of large values would not fit into its messages',
 );
 assert(2 * SYNC_BRANCH_BLOCKS_MAX <= HELD_BLOCKS_MAX, 'fetched blocks would evict those being executed');
 assert(SNAPSHOT_PAUSE_MS_MAX < SNAPSHOT_AGE_MS, 'a large snapshot would be deleted before anybody asks for it again');
+assert(SNAPSHOT_RESPONSE_BYTES_MAX < RESPONSE_BYTES_MAX, 'an honest response of chunks would be cut');
 assert(SNAPSHOT_FETCHES < REQUESTS_PER_PEER_MAX, 'fetching a snapshot would leave no request for blocks');
 assert(
   2 * VALIDATORS_MAX <= CONNECTIONS_MAX,

@@ -47,10 +47,11 @@ export const certifiedBlockBytes = (encodedBlock: Bytes, proof: Certificate | nu
 const countTo = (max: number): Codec<number> =>
   mapped(
     uint(max),
-    (value, reader) => (value > 0 ? value : reader.fail('a range of no blocks')),
+    (value, reader) => (value > 0 ? value : reader.fail('an empty range')),
     value => value,
   );
 const count = countTo(SYNC_RANGE_BLOCKS_MAX);
+const chunkIndex = uint(CHUNKS_MAX - 1);
 
 export const syncQuestion = union({
   /** Up to `count` final blocks with their certificates, from height `from` upwards. */
@@ -60,7 +61,7 @@ export const syncQuestion = union({
   /** The manifest of the snapshot that the peer offers. */
   manifest: [3, struct({})],
   /** The chunk with the given index of the snapshot at `height`. */
-  chunk: [4, struct({ height, index: uint(CHUNKS_MAX - 1) })],
+  chunk: [4, struct({ height, index: chunkIndex })],
   /** The headers of the final blocks below a height, highest first. */
   headers: [5, struct({ below: height })],
   /** The same blocks as `range`, without certificates. */
@@ -71,6 +72,8 @@ export const syncQuestion = union({
   clock: [8, struct({})],
   /** The peer's final height, and the addresses of the nodes it is connected to. */
   peers: [9, struct({})],
+  /** Up to `count` chunks, from the given index upwards. No message has entries of two chunks. */
+  chunks: [10, struct({ height, index: chunkIndex, count: countTo(CHUNKS_MAX) })],
 });
 
 export type SyncQuestion = TypeOf<typeof syncQuestion>;

@@ -3,8 +3,8 @@ import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode, decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
-import { type BlockId, type Height, millis } from '../../ledger/types/ids.ts';
-import { SNAPSHOT_HEADERS_PER_FRAME, SYNC_RANGE_BYTES } from '../limits.ts';
+import { type BlockId, type Height, type Millis, millis } from '../../ledger/types/ids.ts';
+import { SNAPSHOT_HEADERS_PER_FRAME, SYNC_RANGE_BYTES, SYNC_RANGE_BYTES_MAX, SYNC_RANGE_MS } from '../limits.ts';
 import { createScheduler, peerScheduler, type Scheduler } from '../scheduler.ts';
 import { certifiedBlockBytes, headersBelow, type SyncQuestion, syncQuestion } from './sync-messages.ts';
 
@@ -22,8 +22,11 @@ export interface BlockSource {
 export interface SnapshotSource {
   /** The manifest of the snapshot that this node currently offers; null if there is none yet. */
   manifest(): Bytes | null;
-  /** The messages of the chunk with this index. None if this node does not offer a snapshot at `height`. */
-  chunk(height: Height, index: number): AsyncIterable<Bytes>;
+  /**
+   * The messages of up to `count` whole chunks, from the one with this index upwards. None if this node does not offer
+   * a snapshot at `height`.
+   */
+  chunks(height: Height, index: number, count: number): AsyncIterable<Bytes>;
   /** An encoded final block; null if this node does not have it. */
   blockBytes(height: Height): Bytes | null;
   /** The header of a final block; null if this node does not have it. */
@@ -33,8 +36,8 @@ export interface SnapshotSource {
 type Question<Type extends SyncQuestion['type']> = Extract<SyncQuestion, { readonly type: Type }>;
 
 /**
- * The frames of the response to any question but `chunk`, which is read from a file. Yields null where there is none
- * yet, so that other work can run.
+ * The frames of the response to any question but those for chunks, which are read from a file. Yields null where there
+ * is none yet, so that other work can run. The caller must end a response that gets too long.
  */
 export function* framesOf(source: BlockSource, question: SyncQuestion): Generator<Bytes | null, void> {
   const { snapshots } = source;
@@ -92,27 +95,21 @@ const headerFirst: Codec<Header> = {
   },
 };
 
-/**
- * The final blocks of a range, in order. Stops at the first block that this node does not have, and once the response
- * has reached {@link SYNC_RANGE_BYTES}.
- */
+/** The final blocks of a range, in order. Stops at the first block that this node does not have. */
 function* blocksInRange(
   source: { blockBytes(height: Height): Bytes | null },
   { from, count }: Question<'range' | 'bodies'>,
 ): Generator<readonly [height: Height, bytes: Bytes], void> {
-  let sent = 0;
-  for (let height = from; height < from + count && sent < SYNC_RANGE_BYTES; height++) {
+  for (let height = from; height < from + count; height++) {
     const bytes = source.blockBytes(height);
     if (!bytes) return;
-    sent += bytes.length;
     yield [height, bytes];
   }
 }
 
 /** Messages of headers below a height, highest first. Yields null after each header that is read. */
 function* headersOf(source: SnapshotSource, below: Height): Generator<Bytes | null, void> {
-  let sent = 0;
-  for (let top = below; top > 0 && sent < SYNC_RANGE_BYTES; top -= SNAPSHOT_HEADERS_PER_FRAME) {
+  for (let top = below; top > 0; top -= SNAPSHOT_HEADERS_PER_FRAME) {
     const headers: Header[] = [];
     for (let height = top - 1; height >= Math.max(0, top - SNAPSHOT_HEADERS_PER_FRAME); height--) {
       const stored = source.header(height);
@@ -120,9 +117,7 @@ function* headersOf(source: SnapshotSource, below: Height): Generator<Bytes | nu
       headers.push(stored.header);
       yield null;
     }
-    const frame = encode(headersBelow, headers);
-    sent += frame.length;
-    yield frame;
+    yield encode(headersBelow, headers);
   }
 }
 
@@ -132,6 +127,9 @@ function* headersOf(source: SnapshotSource, below: Height): Generator<Bytes | nu
  */
 const singleMessageScheduler = createScheduler();
 const LONG_RESPONSES: readonly SyncQuestion['type'][] = ['range', 'headers', 'bodies'];
+
+const isLongEnough = (bytes: number, elapsedMs: Millis): boolean =>
+  bytes >= (elapsedMs < SYNC_RANGE_MS ? SYNC_RANGE_BYTES_MAX : SYNC_RANGE_BYTES);
 
 /**
  * Yields the frames of the response to a request until `signal` aborts, which it does when the peer has disconnected.
@@ -148,16 +146,19 @@ export async function* answerSync(
   const decoded = decode(syncQuestion, request);
   if (!decoded.ok) return;
   const question = decoded.value;
-  if (question.type === 'chunk') {
-    yield* source.snapshots?.chunk(question.height, question.index) ?? [];
+  if (question.type === 'chunk' || question.type === 'chunks') {
+    yield* source.snapshots?.chunks(question.height, question.index, 'count' in question ? question.count : 1) ?? [];
     return;
   }
   const scheduler = LONG_RESPONSES.includes(question.type) ? longScheduler : singleMessageScheduler;
   const frames = framesOf(source, question);
-  while (!signal.aborted) {
+  const began = performance.now();
+  for (let sent = 0; !signal.aborted && !isLongEnough(sent, performance.now() - began); ) {
     while (scheduler.shouldYield()) await scheduler.nextSlice();
     const { done, value } = frames.next();
     if (done) return;
-    if (value) yield value;
+    if (!value) continue;
+    sent += value.length;
+    yield value;
   }
 }

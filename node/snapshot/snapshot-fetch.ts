@@ -8,7 +8,7 @@ import { blockId } from '../../ledger/crypto/ids.ts';
 import type { FinalityProof } from '../../ledger/proof/bundle.ts';
 import type { TrustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { isAncestorChain, type Manifest, manifest, verifyManifest } from '../../ledger/snapshot.ts';
-import { type Chunk, verifyChunk } from '../../ledger/state/outline.ts';
+import { type Chunk, chunkFinder, verifyChunk } from '../../ledger/state/outline.ts';
 import { identifyBlock } from '../../ledger/transactions-root.ts';
 import { block } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -92,6 +92,8 @@ interface Plan {
   readonly finality: FinalityProof;
   readonly target: Header;
   readonly chunks: readonly Chunk[];
+  /** Returns the index of the chunk to which a key belongs. */
+  chunkOf(key: string): number;
 }
 
 /** The peer that is currently being asked. */
@@ -217,7 +219,7 @@ async function fetchPlan(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
   const chunks = verifyManifest(offered, genesis, rule);
   if (!chunks.ok) throw new PeerFailure('lied', 'manifest');
   const { finality } = offered;
-  return { finality, target: finality.target.header, chunks: chunks.value };
+  return { finality, target: finality.target.header, chunks: chunks.value, chunkOf: chunkFinder(chunks.value) };
 }
 
 async function fetchAll(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan): Promise<void> {
@@ -231,24 +233,32 @@ async function finish(stage: SnapshotStage, { target, finality }: Plan): Promise
   await stage.finish({ height: target.height, id: blockId(target) }, certificates);
 }
 
-async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, { target, chunks }: Plan): Promise<void> {
+async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan): Promise<void> {
+  const { target, chunks } = plan;
   const stored = await ports.stage.retainChunks(chunks);
-  const missing = [...chunks.entries()].filter(([, { prefix }]) => !stored.has(prefix));
+  const missing = [...chunks.keys()].filter(index => !stored.has(chunks[index]!.prefix));
   let done = stored.size;
-  const next = missing.values();
+  const onStored = (): void => ports.progress({ height: target.height, chunks: ++done, of: chunks.length });
+  /** Falls to 1 for a peer of an earlier release, which does not know `chunks` and answers it with nothing. */
+  let countMax = chunks.length;
   let failed = false;
 
-  /** All workers take chunks from the same iterator. */
-  async function fetchNext(): Promise<void> {
-    for (const [index, chunk] of next) {
-      if (failed) return;
-      await fetchChunk(ports, peer, { type: 'chunk', height: target.height, index }, chunk);
-      ports.progress({ height: target.height, chunks: ++done, of: chunks.length });
+  async function fetchShare(indexes: readonly number[]): Promise<void> {
+    for (let at = 0; at < indexes.length && !failed; ) {
+      const index = indexes[at]!;
+      let count = 1;
+      while (count < countMax && indexes[at + count] === index + count) count++;
+      const received = await fetchConsecutive(ports, peer, plan, { index, count }, onStored);
+      // An empty response to `chunk` means that the peer has replaced this snapshot with a newer one.
+      if (received === 0 && count === 1) throw new PeerFailure('stalled', 'chunk');
+      if (received === 0) countMax = 1;
+      at += received;
     }
   }
 
-  const workers = Array.from({ length: SNAPSHOT_FETCHES }, () =>
-    fetchNext().catch((error: unknown) => {
+  const shareLength = Math.ceil(missing.length / SNAPSHOT_FETCHES);
+  const workers = Array.from({ length: SNAPSHOT_FETCHES }, (_, i) =>
+    fetchShare(missing.slice(i * shareLength, (i + 1) * shareLength)).catch((error: unknown) => {
       failed = true;
       throw error;
     }),
@@ -258,21 +268,39 @@ async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, { targe
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
-async function fetchChunk(
+/**
+ * Requests `count` chunks from `index` on, and stores each as soon as it is complete and verified. Resolves to the
+ * number that the response had.
+ */
+async function fetchConsecutive(
   ports: SnapshotFetchPorts,
   peer: CurrentPeer,
-  question: Extract<SyncQuestion, { type: 'chunk' }>,
-  chunk: Chunk,
-): Promise<void> {
-  const entries: (readonly [string, Bytes])[] = [];
-  const messages = await ask(ports, peer, question, chunkEntries, more => {
+  { target: { height }, chunks, chunkOf }: Plan,
+  { index, count }: { readonly index: number; readonly count: number },
+  onStored: () => void,
+): Promise<number> {
+  const question: SyncQuestion =
+    count === 1 ? { type: 'chunk', height, index } : { type: 'chunks', height, index, count };
+  let received = 0;
+  let entries: (readonly [string, Bytes])[] = [];
+
+  async function store(): Promise<void> {
+    const chunk = chunks[index + received]!;
+    if (!verifyChunk(chunk, entries)) throw new PeerFailure('lied', question.type);
+    await ports.stage.putChunk(chunk, entries);
+    entries = [];
+    received++;
+    onStored();
+  }
+
+  await ask(ports, peer, question, chunkEntries, async more => {
+    // A message is never empty. The chunk is complete when a message of another one arrives.
+    if (entries.length > 0 && chunkOf(more[0]![0]) !== index + received) await store();
     for (const entry of more) entries.push(entry);
-    if (entries.length > SNAPSHOT_CHUNK_ENTRIES_MAX) throw new PeerFailure('lied', 'chunk');
+    if (received === count || entries.length > SNAPSHOT_CHUNK_ENTRIES_MAX) throw new PeerFailure('lied', question.type);
   });
-  // An empty response means that the peer has replaced this snapshot with a newer one.
-  if (messages === 0) throw new PeerFailure('stalled', 'chunk');
-  if (!verifyChunk(chunk, entries)) throw new PeerFailure('lied', 'chunk');
-  await ports.stage.putChunk(chunk, entries);
+  if (entries.length > 0) await store();
+  return received;
 }
 
 /**

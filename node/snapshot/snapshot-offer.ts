@@ -18,6 +18,7 @@ import {
   SNAPSHOT_AGE_MS_MAX,
   SNAPSHOT_CHUNK_BYTES,
   SNAPSHOT_FRAME_BYTES,
+  SNAPSHOT_RESPONSE_BYTES_MAX,
 } from '../limits.ts';
 import { chunkEntries } from '../network/sync-messages.ts';
 import type { SnapshotSource } from '../network/sync-server.ts';
@@ -53,7 +54,7 @@ export interface SnapshotOfferPorts {
   failed(error: unknown): void;
 }
 
-/** A part of a chunk in the file. It contains complete entries and is sent as one message. */
+/** A part of a chunk in the file. It contains complete entries, and fits into a message. */
 interface Piece {
   readonly at: number;
   readonly length: number;
@@ -127,16 +128,13 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
           });
       return null;
     },
-    async *chunk(height, index) {
+    async *chunks(height, index, count) {
       const snapshot = current;
       if (snapshot?.height !== height) return;
       snapshot.readers++;
       try {
-        for (const { at, length } of snapshot.pieces[index] ?? []) {
-          const bytes = new Uint8Array(length);
-          await snapshot.file.read(bytes, 0, length, at);
-          yield bytes;
-        }
+        for (const chunk of chunksOfResponse(snapshot.pieces.slice(index, index + count)))
+          for (const message of messagesOf(chunk)) yield await readPieces(snapshot.file, message);
       } finally {
         snapshot.readers--;
         snapshot.usedAt = now();
@@ -156,6 +154,44 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
       if (last?.readers === 0) await last.file.close();
     },
   };
+}
+
+const lengthOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { length }) => sum + length, 0);
+
+/** Yields the first chunk, and as many of the following ones as fit into a response with it. */
+function* chunksOfResponse(chunks: Snapshot['pieces']): Generator<readonly Piece[], void> {
+  let bytes = 0;
+  for (const [i, pieces] of chunks.entries()) {
+    bytes += lengthOf(pieces);
+    if (i > 0 && bytes > SNAPSHOT_RESPONSE_BYTES_MAX) return;
+    yield pieces;
+  }
+}
+
+/** Groups the pieces of a chunk into messages. The chunks of a large state have many pieces of a few kilobytes. */
+function messagesOf(pieces: readonly Piece[]): Piece[][] {
+  const messages: Piece[][] = [];
+  let room = 0;
+  for (const piece of pieces) {
+    if (piece.length > room) {
+      messages.push([]);
+      room = SNAPSHOT_FRAME_BYTES;
+    }
+    messages.at(-1)!.push(piece);
+    room -= piece.length;
+  }
+  return messages;
+}
+
+/** Reads one piece at a time, because the log shares the threads that do it. */
+async function readPieces(file: FileHandle, pieces: readonly Piece[]): Promise<Bytes> {
+  const bytes = new Uint8Array(lengthOf(pieces));
+  let offset = 0;
+  for (const { at, length } of pieces) {
+    await file.read(bytes, offset, length, at);
+    offset += length;
+  }
+  return bytes;
 }
 
 /** Writes the current state to a file. Resolves to null if no snapshot can be created at the moment. */

@@ -152,6 +152,7 @@ const CODECS: Readonly<Record<string, [Codec<unknown>, readonly Bytes[]]>> = {
     { type: 'range', from: 5, count: 512 },
     { type: 'block', id: ID },
     { type: 'branch', id: ID, count: 32 },
+    { type: 'chunks', height: 5, index: 3, count: 300 },
   ),
   'branch of blocks': samplesOf(branch, [
     { block: sampleBlock, certificate: null },

@@ -6,7 +6,7 @@ import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import { err, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Height, PublicKey } from '../../../../ledger/types/ids.ts';
-import { SYNC_BRANCH_BLOCKS_MAX, SYNC_RANGE_BLOCKS_MAX } from '../../../../node/limits.ts';
+import { SYNC_BRANCH_BLOCKS_MAX, SYNC_RANGE_BLOCKS_MAX, SYNC_RANGE_MS } from '../../../../node/limits.ts';
 import type { RequestFailure } from '../../../../node/network/requests.ts';
 import { createSyncClient, type SyncClient, type SyncClientOptions } from '../../../../node/network/sync-client.ts';
 import { branch, certifiedBlock, type SyncQuestion, syncQuestion } from '../../../../node/network/sync-messages.ts';
@@ -309,7 +309,7 @@ describe('the sync server', () => {
     };
     const snapshots: SnapshotSource = {
       manifest: () => null,
-      async *chunk() {},
+      async *chunks() {},
       header: height => slowly(CHAIN_BLOCKS[height]!),
       blockBytes: height => slowly(blockBytes(height)),
     };
@@ -341,14 +341,22 @@ describe('the sync server', () => {
     }
   });
 
-  it('limits the bytes of a response', async () => {
+  it.each([
+    ['8 MiB on a fast line', 0, 17],
+    ['2 MiB on a slow line', SYNC_RANGE_MS, 5],
+    ['what the line takes in a limited time', SYNC_RANGE_MS / 10, 10],
+  ])('limits a response to %s', async (_, msPerBlock, blocks) => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
     const large = new Uint8Array(500_000);
-    expect(
-      await ask(encode(syncQuestion, { type: 'range', from: 0, count: 100 }), {
-        blockBytes: () => large,
-        certificate: () => null,
-      }),
-    ).toBe(5);
+    const source = { blockBytes: () => large, certificate: () => null };
+    const question = encode(syncQuestion, { type: 'range', from: 0, count: 100 });
+    let count = 0;
+    for await (const _ of answerSync(source, question, new AbortController().signal, createScheduler())) {
+      vi.advanceTimersByTime(msPerBlock);
+      count++;
+    }
+    expect(count).toBe(blocks);
   });
 });
 

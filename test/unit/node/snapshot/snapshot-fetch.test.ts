@@ -1,172 +1,65 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
-import { buildFinality } from '../../../../ledger/proof/build.ts';
 import { manifest } from '../../../../ledger/snapshot.ts';
-import { type ChunkEntries, chunkFinder, cutTree } from '../../../../ledger/state/outline.ts';
-import { treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
+import { chunkFinder } from '../../../../ledger/state/outline.ts';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
-import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
 import { decode, decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
-import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
-import { err, ok, type Result } from '../../../../ledger/types/errors.ts';
-import type { Height, MemberId, PublicKey } from '../../../../ledger/types/ids.ts';
 import { SNAPSHOT_CHUNK_ENTRIES_MAX, SNAPSHOT_FETCHES } from '../../../../node/limits.ts';
-import type { RequestFailure } from '../../../../node/network/requests.ts';
-import { chunkEntries, headersBelow, type SyncQuestion, syncQuestion } from '../../../../node/network/sync-messages.ts';
-import { answerSync, type SnapshotSource } from '../../../../node/network/sync-server.ts';
-import {
-  fetchSnapshot,
-  SNAPSHOT_PEER_TIMEOUT_MS,
-  SNAPSHOT_STALLS_MAX,
-  type SnapshotFetchPorts,
-} from '../../../../node/snapshot/snapshot-fetch.ts';
-import { openBlockStore } from '../../../../node/storage/block-store.ts';
+import { chunkEntries, headersBelow, type SyncQuestion } from '../../../../node/network/sync-messages.ts';
+import type { SnapshotSource } from '../../../../node/network/sync-server.ts';
+import { SNAPSHOT_PEER_TIMEOUT_MS, SNAPSHOT_STALLS_MAX } from '../../../../node/snapshot/snapshot-fetch.ts';
 import { openLevel } from '../../../../node/storage/level.ts';
 import { FINAL, putMeta, readMeta, SNAPSHOT_BASE } from '../../../../node/storage/metadata.ts';
-import { installSnapshot, withStage } from '../../../../node/storage/snapshot-stage.ts';
-import { stateEntries } from '../../../../node/storage/state-store.ts';
+import { installSnapshot } from '../../../../node/storage/snapshot-stage.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
-import { type Chain, makeChain, setOf, stateKey } from '../../ledger/proof/proof-chain.ts';
 import { open } from '../storage/fixtures.ts';
 
-const LENGTH = 12;
-const WINDOW_MS = 3_000;
-let chain: Chain;
-
-beforeAll(() => {
-  const validators = setOf({ a: 1, b: 1, c: 1, d: 1 });
-  chain = makeChain({ length: LENGTH, validators, changes: new Map([[5, setOf({ b: 1, c: 1, d: 1, e: 1 })]]) });
-});
-
-function entriesAt(height: Height): ChunkEntries {
-  const { tree } = chain.block(height);
-  const keys = Array.from({ length: 200 }, (_, i) => stateKey(i));
-  return keys.flatMap(key => {
-    const value = tree.get(key);
-    return value === null ? [] : [[key, value] as const];
-  });
-}
-
-const cutAt = (height: Height, bytesMax: number) => runToCompletion(cutTree(chain.block(height).tree, bytesMax))!;
-
-/** The data of an honest peer that offers a snapshot of `height`. */
-function honest(height: Height, chunkBytesMax = 500): SnapshotSource {
-  const { outline: state, chunks } = cutAt(height, chunkBytesMax);
-  const find = chunkFinder(chunks);
-  const headerAt = (at: Height) => (at === 0 ? chain.block(1).parent : chain.block(at).header);
-  return {
-    manifest: () => encode(manifest, { finality: buildFinality(chain.evidence(height)), state }),
-    async *chunk(of, index) {
-      if (of !== height) return;
-      for (const entry of entriesAt(height)) if (find(entry[0]) === index) yield encode(chunkEntries, [entry]);
-    },
-    header: at => (at <= LENGTH ? { header: headerAt(at) } : null),
-    blockBytes(at) {
-      const { header, transactions } = chain.block(at);
-      return encode(blockCodec, { header, transactions });
-    },
-  };
-}
-
-/** Changes a frame of a response. `cut`: the connection is lost. `end`: the response ends before this frame. */
-type Tamper = (question: SyncQuestion, frame: Bytes, index: number) => Bytes | 'cut' | 'end';
-
-interface Peer {
-  readonly source: SnapshotSource;
-  readonly tamper?: Tamper;
-}
-
-interface Run {
-  readonly height: Height | null;
-  readonly failures: { readonly peer: string; readonly outcome: string; readonly what: string }[];
-  /** All requests with the peer they were sent to. */
-  readonly requests: readonly (readonly [peer: string, question: SyncQuestion])[];
-}
-
-async function run(
-  directory: string,
-  peers: Readonly<Record<string, Peer>>,
-  heightMin: () => Height = () => 2,
-  genesis = chain.genesis,
-): Promise<Run> {
-  const failures: Run['failures'] = [];
-  const requests: [string, SyncQuestion][] = [];
-  async function* request(
-    name: string,
-    bytes: Bytes,
-    signal: AbortSignal,
-    onBytes: (bytes: number) => void,
-  ): AsyncGenerator<Result<Bytes, RequestFailure>> {
-    const { source: snapshots, tamper } = peers[name]!;
-    const question = decodeTrusted(syncQuestion, bytes);
-    requests.push([name, question]);
-    let index = 0;
-    for await (const frame of answerSync(
-      { blockBytes: () => null, certificate: () => null, snapshots },
-      bytes,
-      signal,
-    )) {
-      const sent = tamper?.(question, frame, index++) ?? frame;
-      if (sent === 'cut') return void (yield err('REQUEST_CUT'));
-      if (sent === 'end') return;
-      onBytes(sent.length);
-      yield signal.aborted ? err('REQUEST_ABORTED') : ok(sent);
-    }
-  }
-  const ports: Omit<SnapshotFetchPorts, 'stage'> = {
-    genesis,
-    rule: BYZANTINE_COMMIT,
-    windowMs: WINDOW_MS,
-    heightMin,
-    async checkSpace() {},
-    fetchStarted() {},
-    fetchFailed() {},
-    request,
-    peers: () => Object.keys(peers) as PublicKey[],
-    memberOf: peer => peer.split(' ')[0] as MemberId,
-    progress() {},
-    peerFailed: it => void failures.push(it),
-    signal: AbortSignal.timeout(30_000),
-  };
-  const height = await withStage(directory, chain.genesis.genesisId, stage => fetchSnapshot({ ...ports, stage }));
-  return { height, failures, requests };
-}
-
-/**
- * Installs the snapshot and checks the state at `height`, all headers below and the blocks of the deduplication window.
- */
-async function expectInstalled(directory: string, height: Height): Promise<void> {
-  await installSnapshot(directory);
-  const level = await openLevel(`${directory}/level`);
-  const { header } = chain.block(height);
-  expect(readMeta(level, FINAL)).toEqual({ height, id: blockId(header), logged: 0 });
-  expect(readMeta(level, SNAPSHOT_BASE)).toEqual({ height, id: blockId(header) });
-  const entries: (readonly [string, Bytes])[] = [];
-  for await (const page of stateEntries(level)) entries.push(...page);
-  expect(treeRoot(treeFrom(entries))).toBe(header.stateRoot);
-  const blocks = openBlockStore(level, () => height + 1);
-  for (let at = 1; at <= height; at++) expect(blocks.header(at)!.header).toEqual(chain.block(at).header);
-  expect(blocks.header(0)!.header).toEqual(chain.block(1).parent);
-  for (let at = height - 3; at <= height; at++)
-    expect(blocks.block(at)!.transactions.map(each => each.id)).toEqual(
-      chain.block(at).transactions.map(each => each.id),
-    );
-  expect(blocks.block(height - 4)).toBeNull();
-  expect(blocks.certificate(height)).not.toBeNull();
-  expect(blocks.certificate(5)).not.toBeNull();
-  await level.close();
-}
-
-const requestedChunks = ({ requests }: Run): number[] =>
-  requests.flatMap(([, each]) => (each.type === 'chunk' ? [each.index] : []));
+import {
+  chain,
+  cutAt,
+  expectInstalled,
+  honest,
+  type Peer,
+  requestedChunks,
+  run,
+  type Tamper,
+} from './snapshot-peers.ts';
 
 test('downloads a complete snapshot', async () => {
   const directory = temporaryDirectory();
   expect(await run(directory, { peer: { source: honest(10) } })).toMatchObject({ height: 10, failures: [] });
   await expectInstalled(directory, 10);
+});
+
+test('requests many chunks at once, because each request takes round trips', async () => {
+  const { requests } = await run(temporaryDirectory(), { peer: { source: honest(10) } });
+  expect(cutAt(10, 500).chunks.length).toBeGreaterThan(2 * SNAPSHOT_FETCHES);
+  expect(requests.filter(([, { type }]) => type.startsWith('chunk'))).toHaveLength(SNAPSHOT_FETCHES);
+});
+
+test.each<[string, Peer['tamper'], number]>([
+  ['sends fewer chunks than it is asked for', undefined, 2],
+  ['knows only the request for a single chunk', ({ type }, frame) => (type === 'chunks' ? 'end' : frame), 1],
+])('downloads a snapshot from a peer that %s', async (_, tamper = (_, frame) => frame, countMax) => {
+  const directory = temporaryDirectory();
+  const source = honest(10);
+  const chunks: SnapshotSource['chunks'] = (of, index, count) => source.chunks(of, index, Math.min(count, countMax));
+  const peer = { source: { ...source, chunks }, tamper };
+  expect(await run(directory, { peer })).toMatchObject({ height: 10, failures: [] });
+  await expectInstalled(directory, 10);
+});
+
+test.each([
+  ['more chunks than it is asked for', 0, 1],
+  ['other chunks than it is asked for', 1, 0],
+])('excludes a peer that sends %s', async (_, skipped, added) => {
+  const source = honest(10);
+  const chunks: SnapshotSource['chunks'] = (of, index, count) => source.chunks(of, index + skipped, count + added);
+  const { height, failures } = await run(temporaryDirectory(), { liar: { source: { ...source, chunks } } });
+  expect([height, failures]).toEqual([null, [{ peer: 'liar', outcome: 'lied', what: 'chunks' }]]);
 });
 
 test.each([
@@ -256,7 +149,7 @@ const LIES: readonly (readonly [what: SyncQuestion['type'], lie: string, tamper:
     },
   ],
   [
-    'chunk',
+    'chunks',
     'with another value',
     (_, frame, index) => {
       const entries = decode(chunkEntries, frame);
@@ -268,11 +161,12 @@ const LIES: readonly (readonly [what: SyncQuestion['type'], lie: string, tamper:
     },
   ],
   [
-    'chunk',
+    'chunks',
     'with an extra entry',
     (_, frame, index) => (index > 0 ? frame : Buffer.concat([frame, encode(chunkEntries, [['more', utf8('x')]])])),
   ],
-  ['chunk', 'that does not decode', () => new Uint8Array([0xff])],
+  ['chunks', 'that do not decode', () => new Uint8Array([0xff])],
+  ['chunks', 'that end in the middle of one', (_, frame, index) => (index > 0 ? 'end' : frame)],
   [
     'headers',
     'of another chain',
@@ -317,7 +211,7 @@ describe('detects invalid data, excludes the peer, and downloads the rest from a
   });
 
   test('and fails if there is no other peer', async () => {
-    const tamper: Tamper = (question, frame) => (question.type === 'chunk' ? new Uint8Array([1]) : frame);
+    const tamper: Tamper = (question, frame) => (question.type === 'chunks' ? new Uint8Array([1]) : frame);
     expect((await run(temporaryDirectory(), { liar: { source: honest(10), tamper } })).height).toBeNull();
   });
 });
@@ -327,7 +221,7 @@ test.each(['chunk', 'headers', 'bodies'] as const)(
   async what => {
     let times = 0;
     const tamper: Tamper = (question, frame) => {
-      if (question.type !== what) return frame;
+      if (!question.type.startsWith(what)) return frame;
       if (++times > 2 * SNAPSHOT_FETCHES) throw new Error('asked again and again');
       return 'end';
     };
@@ -380,9 +274,9 @@ test.each([
       yield new Uint8Array(2 * count);
     }
   }
-  const { height, failures } = await run(temporaryDirectory(), { liar: { source: { ...source, chunk: flood } } });
+  const { height, failures } = await run(temporaryDirectory(), { liar: { source: { ...source, chunks: flood } } });
   expect(height).toBeNull();
-  expect(failures).toEqual([{ peer: 'liar', outcome: 'lied', what: 'chunk' }]);
+  expect(failures).toEqual([{ peer: 'liar', outcome: 'lied', what: 'chunks' }]);
   expect(sent).toBeLessThanOrEqual(SNAPSHOT_FETCHES * framesMax);
 });
 
@@ -406,24 +300,23 @@ test('installs the correct state, whatever byte of the data one peer changes', a
 });
 
 describe('data from an earlier attempt', () => {
-  /** Loses the connection after `after` chunks. */
-  const disconnecting = (after: number): Tamper => {
-    let chunks = 0;
-    return (question, frame, index) => (question.type === 'chunk' && index === 0 && ++chunks > after ? 'cut' : frame);
-  };
-
   test('is not downloaded again', async () => {
     const directory = temporaryDirectory();
-    const chunkCount = cutAt(10, 500).chunks.length;
-    expect(chunkCount).toBeGreaterThan(8);
-    const aborted = run(directory, {
-      disconnecting: { source: honest(10), tamper: disconnecting(6) },
-      silent: { source: nothing },
-    });
-    expect((await aborted).height).toBeNull();
+    const { chunks } = cutAt(10, 500);
+    const chunkOf = chunkFinder(chunks);
+    // Each response is cut after the message that shows that its second chunk is complete.
+    const cut = new Set<SyncQuestion>();
+    const tamper: Tamper = (question, frame) => {
+      if (question.type !== 'chunks') return frame;
+      if (cut.has(question)) return 'cut';
+      if (chunkOf(decodeTrusted(chunkEntries, frame)[0]![0]) === question.index + 2) cut.add(question);
+      return frame;
+    };
+    const aborted = await run(directory, { peer: { source: honest(10), tamper } }, () => (cut.size > 0 ? 11 : 2));
+    expect(aborted.height).toBeNull();
     const again = await run(directory, { peer: { source: honest(10) } });
     expect(again.height).toBe(10);
-    expect(requestedChunks(again).length).toBe(chunkCount - 6);
+    expect(requestedChunks(again).length).toBe(chunks.length - 2 * SNAPSHOT_FETCHES);
     await expectInstalled(directory, 10);
   });
 
@@ -468,6 +361,3 @@ describe('data from an earlier attempt', () => {
     await store.close();
   });
 });
-
-/** A peer whose manifest is invalid. */
-const nothing: SnapshotSource = { ...({} as SnapshotSource), manifest: () => new Uint8Array([0xff]) };

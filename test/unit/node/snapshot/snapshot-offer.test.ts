@@ -1,13 +1,19 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
 import type { Genesis } from '../../../../ledger/genesis.ts';
-import type { Tree } from '../../../../ledger/state/tree.ts';
+import { manifest } from '../../../../ledger/snapshot.ts';
+import { type ChunkEntries, verifiedChunks, verifyChunk } from '../../../../ledger/state/outline.ts';
+import { type Tree, treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
+import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
+import { decodeTrusted } from '../../../../ledger/types/codec.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
-import { SNAPSHOT_AGE_MS, SNAPSHOT_AGE_MS_MAX } from '../../../../node/limits.ts';
+import { SNAPSHOT_AGE_MS, SNAPSHOT_AGE_MS_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from '../../../../node/limits.ts';
+import { chunkEntries } from '../../../../node/network/sync-messages.ts';
 import { createSnapshotOffer, SNAPSHOT_IDLE_MS, SNAPSHOT_RETRY_MS } from '../../../../node/snapshot/snapshot-offer.ts';
 import type { StateVersions } from '../../../../node/state/state-versions.ts';
 import type { BlockRef } from '../../../../node/storage/recovery.ts';
@@ -32,21 +38,22 @@ const openFiles = (directory: string): string[] =>
 
 const LINUX = process.platform === 'linux';
 
-function setup() {
+/** `state` replaces that of the chain. */
+function setup(state?: ChunkEntries) {
   const directory = temporaryDirectory();
   const disk = { isBroken: false, isFull: false, written: async () => {} };
   let now = 0;
   const validators = setOf({ a: 1, b: 1, c: 1, d: 1 });
   const chain = makeChain({ length: HEIGHT, validators });
-  const { tree, header, ...of } = chain.block(HEIGHT);
-  const value = tree.get(stateKey(1))!;
+  const { header, ...of } = chain.block(HEIGHT);
+  const tree = state ? treeFrom(state) : of.tree;
   const final = { height: HEIGHT, id: blockId(header) };
   const store: { final: BlockRef } & Partial<Omit<Store, 'final'>> = {
     final,
     stateView: () => ({
       final,
       async *entries() {
-        yield [[stateKey(1), value]];
+        for (const entry of state ?? [[stateKey(1), tree.get(stateKey(1))!] as const]) yield [entry];
         if (disk.isBroken) throw new Error('no space left on device');
       },
       close: async () => {},
@@ -85,6 +92,28 @@ function setup() {
   };
   return { directory, disk, store, offer, failures, versions, advance };
 }
+
+it('sends as many whole chunks as fit into a response, each in one message even if it was written in pieces', async () => {
+  // More than is sorted in memory at once.
+  const state = Array.from({ length: 2_000 }, (_, i) => [stateKey(i), new Uint8Array(20_000).fill(i)] as const);
+  const { offer } = setup(state);
+  await waitUntil(() => offer.manifest() !== null);
+  const chunks = verifiedChunks(treeRoot(treeFrom(state)), decodeTrusted(manifest, offer.manifest()!).state)!;
+  const response = (index: number, count: number): Promise<Bytes[]> =>
+    Readable.from(offer.chunks(HEIGHT, index, count)).toArray();
+  const sizes: number[] = [];
+  for (let index = 0; index < chunks.length; ) {
+    const messages = await response(index, chunks.length);
+    sizes.push(messages.reduce((sum, each) => sum + each.length, 0));
+    expect(messages).not.toHaveLength(0);
+    for (const each of messages) expect(verifyChunk(chunks[index++]!, decodeTrusted(chunkEntries, each))).toBe(true);
+  }
+  expect(sizes).toHaveLength(5);
+  expect(Math.max(...sizes)).toBeLessThanOrEqual(SNAPSHOT_RESPONSE_BYTES_MAX);
+  expect(await response(1, 2)).toHaveLength(2);
+  expect(await response(chunks.length, 2)).toEqual([]);
+  await offer.close();
+});
 
 it.skipIf(!LINUX)('releases the disk space when a snapshot could not be written', async () => {
   const { directory, disk, offer, failures, advance } = setup();
@@ -147,7 +176,7 @@ it.skipIf(!LINUX)('frees the disk space of a snapshot that is not read any more'
   onTestFinished(() => void vi.useRealTimers());
   const { directory, offer, advance } = setup();
   while (offer.manifest() === null) await setImmediate();
-  for await (const _ of offer.chunk(HEIGHT, 0)) advance(SNAPSHOT_AGE_MS + 1);
+  for await (const _ of offer.chunks(HEIGHT, 0, 1)) advance(SNAPSHOT_AGE_MS + 1);
   vi.advanceTimersByTime(SNAPSHOT_IDLE_MS);
   expect(openFiles(directory)).toHaveLength(1);
   advance(SNAPSHOT_IDLE_MS + 1);
