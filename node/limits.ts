@@ -130,14 +130,15 @@ export const RESPONSE_BYTES_MAX = 2 * NETWORK_MESSAGE_BYTES_MAX;
 
 // Block sync
 
-/**
- * A response of blocks or headers ends when it has reached the first size and has taken the time, or at the second
- * size. A single block may exceed either. Each request costs two round trips in which nothing arrives, so responses on
- * a fast line must be long. On a slow one they must be short, or the peer takes them for stalled and asks others, too.
- */
+/** A response of blocks or headers ends when it has reached this size. A single block may exceed it. */
 export const SYNC_RANGE_BYTES = 2 * MIB;
-export const SYNC_RANGE_MS = 1_500;
+/**
+ * The size at which such a response ends instead, as long as handing it to the stream has taken less than this time.
+ * Each request costs two round trips in which nothing arrives, so responses on a fast line must be long. On a slow one
+ * they must be short, or the peer takes them for stalled and asks others, too.
+ */
 export const SYNC_RANGE_BYTES_MAX = 8 * MIB;
+export const SYNC_RANGE_MS = 1_500;
 /** Blocks in one range request. Without it, a response could consist of any number of small blocks. */
 export const SYNC_RANGE_BLOCKS_MAX = 512;
 /**

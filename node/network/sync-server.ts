@@ -37,7 +37,7 @@ type Question<Type extends SyncQuestion['type']> = Extract<SyncQuestion, { reado
 
 /**
  * The frames of the response to any question but those for chunks, which are read from a file. Yields null where there
- * is none yet, so that other work can run. The caller must end a response that gets too long.
+ * is none yet, so that other work can run. {@link answerSync} limits their total size.
  */
 export function* framesOf(source: BlockSource, question: SyncQuestion): Generator<Bytes | null, void> {
   const { snapshots } = source;

@@ -42,6 +42,11 @@ export const SNAPSHOT_PEER_TIMEOUT_MS = 15_000;
 const SNAPSHOT_BYTES_PER_MS = 512;
 /** How long a snapshot response may be silent. Generous, as several responses share a line. */
 const SNAPSHOT_READ_TIMEOUT_MS = 15_000;
+/**
+ * The number of chunks in a request doubles while responses take less than this, and halves otherwise. Each request
+ * costs two round trips. But on a slow line, a request would wait behind the long responses to others and time out.
+ */
+export const SNAPSHOT_RESPONSE_MS = 2_000;
 /** How often a peer may stall before it is not asked again. What was fetched until then is kept. */
 export const SNAPSHOT_STALLS_MAX = 16;
 
@@ -172,8 +177,8 @@ async function fetchFrom(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
 }
 
 /**
- * Sends a request and passes each decoded message of the response to `take`. Resolves to the number of messages. Throws
- * {@link PeerFailure} if the response is invalid or too slow.
+ * Sends a request and passes each decoded message of the response to `take`. Throws {@link PeerFailure} if the response
+ * is invalid or too slow. The time that `take` needs, for example for a slow disk, is not held against the peer.
  */
 async function ask<T>(
   { request, signal, checkSpace }: SnapshotFetchPorts,
@@ -181,10 +186,11 @@ async function ask<T>(
   question: SyncQuestion,
   codec: Codec<T>,
   take: (message: T) => Promise<void> | void,
-): Promise<number> {
+): Promise<void> {
   await checkSpace();
   const timedOut = new AbortController();
-  const idleTimer = setTimeout(() => timedOut.abort(), SNAPSHOT_READ_TIMEOUT_MS);
+  let isTaking = false;
+  const idleTimer = setTimeout(() => isTaking || timedOut.abort(), SNAPSHOT_READ_TIMEOUT_MS);
   const abortSignal = AbortSignal.any([signal, timedOut.signal]);
   peer.since = performance.now();
   const onBytes = (bytes: number): void => {
@@ -194,19 +200,20 @@ async function ask<T>(
     if (peer.leftMs < 0) timedOut.abort();
     else idleTimer.refresh();
   };
-  let messages = 0;
   try {
     for await (const frame of request(peer.key, encode(syncQuestion, question), abortSignal, onBytes)) {
       if (!frame.ok) throw new PeerFailure(frame.error === 'RESPONSE_TOO_LARGE' ? 'lied' : 'stalled', question.type);
       const message = decode(codec, frame.value);
       if (!message.ok) throw new PeerFailure('lied', question.type);
+      isTaking = true;
       await take(message.value);
-      messages++;
+      isTaking = false;
+      idleTimer.refresh();
+      peer.since = performance.now();
     }
   } finally {
     clearTimeout(idleTimer);
   }
-  return messages;
 }
 
 /** Requests and verifies the manifest. null: the peer is still creating its snapshot. */
@@ -239,20 +246,21 @@ async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: P
   const missing = [...chunks.keys()].filter(index => !stored.has(chunks[index]!.prefix));
   let done = stored.size;
   const onStored = (): void => ports.progress({ height: target.height, chunks: ++done, of: chunks.length });
-  /** Falls to 1 for a peer of an earlier release, which does not know `chunks` and answers it with nothing. */
-  let countMax = chunks.length;
   let failed = false;
 
   async function fetchShare(indexes: readonly number[]): Promise<void> {
-    for (let at = 0; at < indexes.length && !failed; ) {
+    /** Earlier builds answer `chunks` with nothing. So does a peer that has replaced this snapshot with a newer one. */
+    let answersChunks = true;
+    for (let at = 0, wanted = 1; at < indexes.length && !failed; ) {
       const index = indexes[at]!;
       let count = 1;
-      while (count < countMax && indexes[at + count] === index + count) count++;
+      while (answersChunks && count < wanted && indexes[at + count] === index + count) count++;
+      const since = performance.now();
       const received = await fetchConsecutive(ports, peer, plan, { index, count }, onStored);
-      // An empty response to `chunk` means that the peer has replaced this snapshot with a newer one.
       if (received === 0 && count === 1) throw new PeerFailure('stalled', 'chunk');
-      if (received === 0) countMax = 1;
+      if (received === 0) answersChunks = false;
       at += received;
+      wanted = performance.now() - since < SNAPSHOT_RESPONSE_MS ? 2 * received : received >> 1;
     }
   }
 
@@ -269,8 +277,8 @@ async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: P
 }
 
 /**
- * Requests `count` chunks from `index` on, and stores each as soon as it is complete and verified. Resolves to the
- * number that the response had.
+ * Requests `count` chunks from `index` on. Verifies and stores each when a message of the next one arrives, or the
+ * response ends. Resolves to the number that the response had.
  */
 async function fetchConsecutive(
   ports: SnapshotFetchPorts,
@@ -294,7 +302,7 @@ async function fetchConsecutive(
   }
 
   await ask(ports, peer, question, chunkEntries, async more => {
-    // A message is never empty. The chunk is complete when a message of another one arrives.
+    // A message is never empty.
     if (entries.length > 0 && chunkOf(more[0]![0]) !== index + received) await store();
     for (const entry of more) entries.push(entry);
     if (received === count || entries.length > SNAPSHOT_CHUNK_ENTRIES_MAX) throw new PeerFailure('lied', question.type);

@@ -57,16 +57,6 @@ const numberOf = ({ heights }: BlobSeries, height: Height): number => Math.floor
 
 const nameOf = ({ name }: BlobSeries, number: number): string => `${name}-${String(number).padStart(10, '0')}`;
 
-/** Returns each value with its pointer, if they follow each other in a file from `start` on. */
-function pointersFrom<T extends Blob>(start: number, blobs: readonly T[]): (readonly [T, BlobPointer])[] {
-  let end = start;
-  return blobs.map(blob => {
-    const [offset, { length }] = [end, blob.value];
-    end += length;
-    return [blob, { offset, length, checksum: crc32(blob.value) }];
-  });
-}
-
 /**
  * Opens the blob files of the database at `path`. Calls fail with STORE_DAMAGED if a value is not as it was written,
  * with DISK_FULL, or with STORE_FAILED.
@@ -88,19 +78,17 @@ export function openBlobs(path: string): Blobs {
   }
 
   /**
-   * Appends the values to one file and returns their pointers. Only what waits for the disk is asynchronous: each such
-   * call ends with a turn of the event loop, of which there are only a few while a block is executed.
+   * Appends the values to one file and returns the offset of the first. Opens and closes the file synchronously: each
+   * asynchronous call needs a turn of the event loop, of which there are only a few while a block is executed.
    */
-  async function appendTo<T extends Blob>(name: string, blobs: readonly T[]): Promise<(readonly [T, BlobPointer])[]> {
+  async function appendTo(name: string, blobs: readonly Blob[]): Promise<number> {
     const file = join(directory, name);
+    const values = blobs.map(each => each.value);
     const fd = openSync(file, 'a', 0o600);
     try {
       const { size } = fstatSync(fd);
       try {
-        await writeInBackground(
-          fd,
-          blobs.map(each => each.value),
-        );
+        await writeInBackground(fd, values);
         await syncData(fd);
       } catch (error) {
         // Otherwise each start on a full disk would leave part of a value behind.
@@ -111,7 +99,7 @@ export function openBlobs(path: string): Blobs {
         await syncDirectory(directory);
         newFiles.push(blobs[0]!);
       }
-      return pointersFrom(size, blobs);
+      return size;
     } finally {
       closeSync(fd);
     }
@@ -135,11 +123,17 @@ export function openBlobs(path: string): Blobs {
       await syncDirectory(directory);
     }
     hasDirectory = true;
+    const pointers: (readonly [T, BlobPointer])[] = [];
     const files = Map.groupBy(blobs, ({ series, height }) => nameOf(series, numberOf(series, height)));
-    const appends = [...files].map(([name, group]) => appendTo(name, group));
-    // If one fails, the next append still must not start before the others have ended.
-    await Promise.allSettled(appends);
-    return (await Promise.all(appends)).flat();
+    for (const [name, group] of files) {
+      let offset = await appendTo(name, group);
+      for (const blob of group) {
+        const { length } = blob.value;
+        pointers.push([blob, { offset, length, checksum: crc32(blob.value) }]);
+        offset += length;
+      }
+    }
+    return pointers;
   }
 
   async function removeBefore({ name: series }: BlobSeries, first: string): Promise<void> {

@@ -10,10 +10,14 @@ import { decode, decodeTrusted, encode } from '../../../../ledger/types/codec.ts
 import { SNAPSHOT_CHUNK_ENTRIES_MAX, SNAPSHOT_FETCHES } from '../../../../node/limits.ts';
 import { chunkEntries, headersBelow, type SyncQuestion } from '../../../../node/network/sync-messages.ts';
 import type { SnapshotSource } from '../../../../node/network/sync-server.ts';
-import { SNAPSHOT_PEER_TIMEOUT_MS, SNAPSHOT_STALLS_MAX } from '../../../../node/snapshot/snapshot-fetch.ts';
+import {
+  SNAPSHOT_PEER_TIMEOUT_MS,
+  SNAPSHOT_RESPONSE_MS,
+  SNAPSHOT_STALLS_MAX,
+} from '../../../../node/snapshot/snapshot-fetch.ts';
 import { openLevel } from '../../../../node/storage/level.ts';
 import { FINAL, putMeta, readMeta, SNAPSHOT_BASE } from '../../../../node/storage/metadata.ts';
-import { installSnapshot } from '../../../../node/storage/snapshot-stage.ts';
+import { installSnapshot, type SnapshotStage } from '../../../../node/storage/snapshot-stage.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { open } from '../storage/fixtures.ts';
 
@@ -34,10 +38,20 @@ test('downloads a complete snapshot', async () => {
   await expectInstalled(directory, 10);
 });
 
-test('requests many chunks at once, because each request takes round trips', async () => {
-  const { requests } = await run(temporaryDirectory(), { peer: { source: honest(10) } });
-  expect(cutAt(10, 500).chunks.length).toBeGreaterThan(2 * SNAPSHOT_FETCHES);
-  expect(requests.filter(([, { type }]) => type.startsWith('chunk'))).toHaveLength(SNAPSHOT_FETCHES);
+test.each([
+  ['more and more chunks at once on a fast line, because each request takes round trips', 0, 2],
+  ['single chunks on a slow line, where long responses would hold up the others', SNAPSHOT_RESPONSE_MS, 1],
+])('requests %s', async (_, responseMs, most) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const source = honest(10);
+  async function* chunks(...question: Parameters<SnapshotSource['chunks']>): AsyncGenerator<Bytes> {
+    yield* source.chunks(...question);
+    vi.advanceTimersByTime(responseMs);
+  }
+  const { height, requests } = await run(temporaryDirectory(), { peer: { source: { ...source, chunks } } });
+  expect(height).toBe(10);
+  expect(Math.max(...requests.map(([, each]) => (each.type === 'chunks' ? each.count : 1)))).toBe(most);
 });
 
 test.each<[string, Peer['tamper'], number]>([
@@ -59,7 +73,7 @@ test.each([
   const source = honest(10);
   const chunks: SnapshotSource['chunks'] = (of, index, count) => source.chunks(of, index + skipped, count + added);
   const { height, failures } = await run(temporaryDirectory(), { liar: { source: { ...source, chunks } } });
-  expect([height, failures]).toEqual([null, [{ peer: 'liar', outcome: 'lied', what: 'chunks' }]]);
+  expect([height, failures]).toEqual([null, [{ peer: 'liar', outcome: 'lied', what: 'chunk' }]]);
 });
 
 test.each([
@@ -94,7 +108,7 @@ test('refuses a snapshot of a chain without the succession block that genesis.js
   const successions = [{ height: 3, block: blockId(chain.block(2).header), validators: [] }];
   const genesis = { ...chain.genesis, successions };
   const lied = { peer: 'a', outcome: 'lied', what: 'manifest' };
-  expect(await run(temporaryDirectory(), { a: { source: honest(10) } }, () => 2, genesis)).toMatchObject({
+  expect(await run(temporaryDirectory(), { a: { source: honest(10) } }, () => ({ genesis }))).toMatchObject({
     height: null,
     failures: [lied],
   });
@@ -107,9 +121,9 @@ test('drops a snapshot that block sync has overtaken during the download', async
     if (question.type === 'bodies') fetched++;
     return frame;
   };
-  const { height, failures } = await run(directory, { peer: { source: honest(10), tamper } }, () =>
-    fetched > 0 ? 11 : 2,
-  );
+  const { height, failures } = await run(directory, { peer: { source: honest(10), tamper } }, () => ({
+    heightMin: () => (fetched > 0 ? 11 : 2),
+  }));
   expect([height, failures]).toEqual([null, []]);
   expect(readdirSync(directory)).not.toContain('level.ready');
 });
@@ -249,6 +263,22 @@ test('asks another member after a limited time if the nodes of one send slowly',
   expect([height, [...new Set(requests.map(([peer]) => peer))]]).toEqual([10, ['liar', 'other']]);
 });
 
+test('does not hold the time that its own disk takes against the peer', async () => {
+  vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const slowly = (stage: SnapshotStage): SnapshotStage => ({
+    ...stage,
+    putBody(block) {
+      vi.advanceTimersByTime(2 * SNAPSHOT_PEER_TIMEOUT_MS);
+      return stage.putBody(block);
+    },
+  });
+  const outcome = await run(temporaryDirectory(), { peer: { source: honest(10) } }, stage => ({
+    stage: slowly(stage),
+  }));
+  expect(outcome).toMatchObject({ height: 10, failures: [] });
+});
+
 test('continues the search while a peer creates its snapshot, although other peers abort every response', async () => {
   const source = honest(10);
   let isMade = false;
@@ -276,7 +306,7 @@ test.each([
   }
   const { height, failures } = await run(temporaryDirectory(), { liar: { source: { ...source, chunks: flood } } });
   expect(height).toBeNull();
-  expect(failures).toEqual([{ peer: 'liar', outcome: 'lied', what: 'chunks' }]);
+  expect(failures).toEqual([{ peer: 'liar', outcome: 'lied', what: 'chunk' }]);
   expect(sent).toBeLessThanOrEqual(SNAPSHOT_FETCHES * framesMax);
 });
 
@@ -304,19 +334,24 @@ describe('data from an earlier attempt', () => {
     const directory = temporaryDirectory();
     const { chunks } = cutAt(10, 500);
     const chunkOf = chunkFinder(chunks);
-    // Each response is cut after the message that shows that its second chunk is complete.
+    // Each response of two chunks is cut after the first message of the second.
     const cut = new Set<SyncQuestion>();
     const tamper: Tamper = (question, frame) => {
       if (question.type !== 'chunks') return frame;
       if (cut.has(question)) return 'cut';
-      if (chunkOf(decodeTrusted(chunkEntries, frame)[0]![0]) === question.index + 2) cut.add(question);
+      if (chunkOf(decodeTrusted(chunkEntries, frame)[0]![0]) > question.index) cut.add(question);
       return frame;
     };
-    const aborted = await run(directory, { peer: { source: honest(10), tamper } }, () => (cut.size > 0 ? 11 : 2));
+    let stored = 0;
+    const aborted = await run(directory, { peer: { source: honest(10), tamper } }, () => ({
+      heightMin: () => (cut.size > 0 ? 11 : 2),
+      progress: () => stored++,
+    }));
     expect(aborted.height).toBeNull();
+    expect(stored).toBeGreaterThan(SNAPSHOT_FETCHES);
     const again = await run(directory, { peer: { source: honest(10) } });
     expect(again.height).toBe(10);
-    expect(requestedChunks(again).length).toBe(chunks.length - 2 * SNAPSHOT_FETCHES);
+    expect(requestedChunks(again).length).toBe(chunks.length - stored);
     await expectInstalled(directory, 10);
   });
 

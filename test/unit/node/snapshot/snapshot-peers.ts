@@ -18,7 +18,7 @@ import { fetchSnapshot, type SnapshotFetchPorts } from '../../../../node/snapsho
 import { openBlockStore } from '../../../../node/storage/block-store.ts';
 import { openLevel } from '../../../../node/storage/level.ts';
 import { FINAL, readMeta, SNAPSHOT_BASE } from '../../../../node/storage/metadata.ts';
-import { installSnapshot, withStage } from '../../../../node/storage/snapshot-stage.ts';
+import { installSnapshot, type SnapshotStage, withStage } from '../../../../node/storage/snapshot-stage.ts';
 import { stateEntries } from '../../../../node/storage/state-store.ts';
 import { makeChain, setOf, stateKey } from '../../ledger/proof/proof-chain.ts';
 
@@ -81,8 +81,7 @@ interface Run {
 export async function run(
   directory: string,
   peers: Readonly<Record<string, Peer>>,
-  heightMin: () => Height = () => 2,
-  genesis = chain.genesis,
+  changed: (stage: SnapshotStage) => Partial<SnapshotFetchPorts> = () => ({}),
 ): Promise<Run> {
   const failures: Run['failures'] = [];
   const requests: [string, SyncQuestion][] = [];
@@ -109,10 +108,10 @@ export async function run(
     }
   }
   const ports: Omit<SnapshotFetchPorts, 'stage'> = {
-    genesis,
+    genesis: chain.genesis,
     rule: BYZANTINE_COMMIT,
     windowMs: WINDOW_MS,
-    heightMin,
+    heightMin: () => 2,
     async checkSpace() {},
     fetchStarted() {},
     fetchFailed() {},
@@ -123,7 +122,9 @@ export async function run(
     peerFailed: it => void failures.push(it),
     signal: AbortSignal.timeout(30_000),
   };
-  const height = await withStage(directory, chain.genesis.genesisId, stage => fetchSnapshot({ ...ports, stage }));
+  const height = await withStage(directory, chain.genesis.genesisId, stage =>
+    fetchSnapshot({ ...ports, stage, ...changed(stage) }),
+  );
   return { height, failures, requests };
 }
 
