@@ -60,7 +60,7 @@ export function registerBench(program: Command): void {
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
     .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
-    .option('--delay-ms <n>', 'time from one node to another, for tps, sync and snapshot', integer(1, 250))
+    .option('--delay-ms <n>', 'time from one node to another, for tps, latency, sync, snapshot', integer(1, 250))
     // The help lists the benchmarks, which must be loaded first. So the action handles --help itself.
     .helpOption(false)
     .option('-h, --help', 'display help for command')

@@ -1,7 +1,7 @@
 import { pause } from '../../client/rpc.ts';
 import { submitUntilFinal } from '../../client/submit.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
-import { type BenchNetwork, type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { fdatasyncLimit } from './disk.ts';
@@ -11,7 +11,7 @@ import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 
-export interface LatencyOptions {
+export interface LatencyOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   readonly transactions: number;
   readonly validators: number;
   /** Time from one submission to the next on the idle network. */
@@ -32,8 +32,8 @@ const WARM_UP_FACTOR = 5;
  * a time on an idle network, whose median is the result, then with samples while the network runs at half its capacity.
  */
 export async function benchLatency(options: LatencyOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { transactions: count, validators, intervalMs } = options;
-  const network = await startBenchNetwork({ validators, senders: 1_000 });
+  const { transactions: count, validators, intervalMs, delayMs } = options;
+  const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;
     const limit = await fdatasyncLimit();
@@ -50,7 +50,7 @@ export async function benchLatency(options: LatencyOptions, progress: BenchProgr
       ...{ name: 'latency', value: rounded(value, 2), unit: 'ms', ratio: rounded(limit.blockMs / value, 3) },
       limit: rounded(limit.blockMs, 2),
       figures: {
-        ...{ transactions: count, warmUpTransactions: warmUp, validators, intervalMs },
+        ...{ transactions: count, warmUpTransactions: warmUp, validators, intervalMs, delayMs },
         p90Ms: rounded(percentile(samples, 0.9), 2),
         p99Ms: rounded(percentile(samples, 0.99), 2),
         maxMs: rounded(Math.max(...samples), 2),

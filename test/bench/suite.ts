@@ -37,9 +37,9 @@ export const benches: Readonly<Record<string, Bench>> = {
   latency: {
     about: 'time from submission to finality, on an idle network and at half load',
     short: { transactions: 100, seconds: 6, floor: 0.022 },
-    run: ({ transactions = 300, validators = VALIDATORS, seconds = 20 }, progress) =>
+    run: ({ transactions = 300, validators = VALIDATORS, seconds = 20, delayMs }, progress) =>
       benchLatency(
-        { transactions, validators, intervalMs: 100, halfLoadSeconds: seconds, capacity: CAPACITY },
+        { transactions, validators, intervalMs: 100, halfLoadSeconds: seconds, capacity: CAPACITY, delayMs },
         progress,
       ),
   },
