@@ -256,16 +256,15 @@ function widenWindows(muxer: StreamMuxer): void {
 function throttleFrames(socket: Pick<Libp2pStream, 'readStatus' | 'pause' | 'resume'>): (frames: number) => void {
   const bucket = createTokenBucket(limits.FRAMES_PER_SECOND_MAX, limits.FRAMES_BURST_MAX, performance.now());
   const isOverdrawn = (): boolean => bucket.left(performance.now()) < 0;
+  const reading = pauseSafely(socket);
   let isWaiting = false;
 
   async function wait(): Promise<void> {
     isWaiting = true;
-    // The frames may come from `resume`, which would undo a pause before it returns.
-    await null;
-    if (socket.readStatus === 'readable') socket.pause();
+    reading.pause();
     while (isOverdrawn()) await sleep(bucket.nextTokenMs(), undefined, { ref: false });
     isWaiting = false;
-    if (socket.readStatus === 'paused') socket.resume();
+    reading.resume();
   }
 
   return frames => {
