@@ -107,6 +107,8 @@ interface CurrentPeer {
   /** The time that it has left, as of `since`. Received bytes extend it. */
   leftMs: Millis;
   since: Millis;
+  /** Number of its messages that this node is processing. Its time stands still meanwhile. */
+  processing: number;
 }
 
 /**
@@ -133,7 +135,7 @@ export async function fetchSnapshot(ports: SnapshotFetchPorts): Promise<Height |
     if (key === undefined) return null;
     lastTurns.set(key, turn).set(memberOf(key), turn);
     const since = performance.now();
-    const outcome = await fetchFrom(ports, { key, leftMs: SNAPSHOT_PEER_TIMEOUT_MS + wastedMs, since });
+    const outcome = await fetchFrom(ports, { key, leftMs: SNAPSHOT_PEER_TIMEOUT_MS + wastedMs, since, processing: 0 });
     if (signal.aborted) return null;
     if (typeof outcome === 'number') return outcome;
     if (outcome !== 'making') {
@@ -176,9 +178,20 @@ async function fetchFrom(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
   }
 }
 
+/** Does work of this node, such as a write to a slow disk, without holding its time against the peer. */
+async function offTheClock(peer: CurrentPeer, work: () => Promise<void> | void): Promise<void> {
+  peer.processing++;
+  try {
+    await work();
+  } finally {
+    peer.processing--;
+    peer.since = performance.now();
+  }
+}
+
 /**
- * Sends a request and passes each decoded message of the response to `take`. Throws {@link PeerFailure} if the response
- * is invalid or too slow. The time that `take` needs, for example for a slow disk, is not held against the peer.
+ * Sends a request and passes each decoded message of the response to `take`, {@link offTheClock}. Throws
+ * {@link PeerFailure} if the response is invalid or too slow.
  */
 async function ask<T>(
   { request, signal, checkSpace }: SnapshotFetchPorts,
@@ -195,7 +208,7 @@ async function ask<T>(
   peer.since = performance.now();
   const onBytes = (bytes: number): void => {
     const now = performance.now();
-    peer.leftMs += bytes / SNAPSHOT_BYTES_PER_MS - (now - peer.since);
+    peer.leftMs += bytes / SNAPSHOT_BYTES_PER_MS - (peer.processing > 0 ? 0 : now - peer.since);
     peer.since = now;
     if (peer.leftMs < 0) timedOut.abort();
     else idleTimer.refresh();
@@ -206,10 +219,9 @@ async function ask<T>(
       const message = decode(codec, frame.value);
       if (!message.ok) throw new PeerFailure('lied', question.type);
       isTaking = true;
-      await take(message.value);
+      await offTheClock(peer, () => take(message.value));
       isTaking = false;
       idleTimer.refresh();
-      peer.since = performance.now();
     }
   } finally {
     clearTimeout(idleTimer);
@@ -246,17 +258,18 @@ async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: P
   const missing = [...chunks.keys()].filter(index => !stored.has(chunks[index]!.prefix));
   let done = stored.size;
   const onStored = (): void => ports.progress({ height: target.height, chunks: ++done, of: chunks.length });
-  let failed = false;
+  const failed = new AbortController();
+  const untilFailure = { ...ports, signal: AbortSignal.any([ports.signal, failed.signal]) };
 
   async function fetchShare(indexes: readonly number[]): Promise<void> {
     /** Earlier builds answer `chunks` with nothing. So does a peer that has replaced this snapshot with a newer one. */
     let answersChunks = true;
-    for (let at = 0, wanted = 1; at < indexes.length && !failed; ) {
+    for (let at = 0, wanted = 1; at < indexes.length && !failed.signal.aborted; ) {
       const index = indexes[at]!;
       let count = 1;
       while (answersChunks && count < wanted && indexes[at + count] === index + count) count++;
       const since = performance.now();
-      const received = await fetchConsecutive(ports, peer, plan, { index, count }, onStored);
+      const received = await fetchConsecutive(untilFailure, peer, plan, { index, count }, onStored);
       if (received === 0 && count === 1) throw new PeerFailure('stalled', 'chunk');
       if (received === 0) answersChunks = false;
       at += received;
@@ -267,13 +280,15 @@ async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: P
   const shareLength = Math.ceil(missing.length / SNAPSHOT_FETCHES);
   const workers = Array.from({ length: SNAPSHOT_FETCHES }, (_, i) =>
     fetchShare(missing.slice(i * shareLength, (i + 1) * shareLength)).catch((error: unknown) => {
-      failed = true;
-      throw error;
+      failed.abort(error);
+      if (!(error instanceof PeerFailure)) throw error;
     }),
   );
   // Wait for all workers: none may still write to the stage when the next peer is asked.
   const results = await Promise.allSettled(workers);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
+  // The first failure is the peer's. The others result from the abort.
+  failed.signal.throwIfAborted();
 }
 
 /**
@@ -307,7 +322,7 @@ async function fetchConsecutive(
     for (const entry of more) entries.push(entry);
     if (received === count || entries.length > SNAPSHOT_CHUNK_ENTRIES_MAX) throw new PeerFailure('lied', question.type);
   });
-  if (entries.length > 0) await store();
+  if (entries.length > 0) await offTheClock(peer, store);
   return received;
 }
 

@@ -263,20 +263,37 @@ test('asks another member after a limited time if the nodes of one send slowly',
   expect([height, [...new Set(requests.map(([peer]) => peer))]]).toEqual([10, ['liar', 'other']]);
 });
 
-test('does not hold the time that its own disk takes against the peer', async () => {
-  vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout'] });
+test.each([
+  ['putBody', ['performance', 'setTimeout', 'clearTimeout']],
+  // The other requests for chunks go on receiving during the write, so their timers must not jump.
+  ['putChunk', ['performance']],
+] as const)('does not hold the time that its own disk takes against the peer: %s', async (write, faked) => {
+  vi.useFakeTimers({ toFake: [...faked] });
   onTestFinished(() => void vi.useRealTimers());
   const slowly = (stage: SnapshotStage): SnapshotStage => ({
     ...stage,
-    putBody(block) {
+    [write](...data: unknown[]) {
       vi.advanceTimersByTime(2 * SNAPSHOT_PEER_TIMEOUT_MS);
-      return stage.putBody(block);
+      return Reflect.apply(stage[write], stage, data);
     },
   });
   const outcome = await run(temporaryDirectory(), { peer: { source: honest(10) } }, stage => ({
     stage: slowly(stage),
   }));
   expect(outcome).toMatchObject({ height: 10, failures: [] });
+});
+
+test('does not wait for the other responses of a peer once one of them is a lie', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  let responses = 0;
+  const tamper: Tamper = ({ type }, frame) => {
+    if (type !== 'chunk') return frame;
+    return ++responses < SNAPSHOT_FETCHES ? 'silent' : Uint8Array.of(0xff);
+  };
+  const peers = { liar: { source: honest(10), tamper }, other: { source: honest(10) } };
+  const { height, failures } = await run(temporaryDirectory(), peers);
+  expect([height, failures]).toEqual([10, [{ peer: 'liar', outcome: 'lied', what: 'chunk' }]]);
 });
 
 test('continues the search while a peer creates its snapshot, although other peers abort every response', async () => {

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { expect } from 'vitest';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
 import { buildFinality } from '../../../../ledger/proof/build.ts';
@@ -63,8 +64,11 @@ export function honest(height: Height, chunkBytesMax = 500): SnapshotSource {
   };
 }
 
-/** Changes a frame of a response. `cut`: the connection is lost. `end`: the response ends before this frame. */
-export type Tamper = (question: SyncQuestion, frame: Bytes, index: number) => Bytes | 'cut' | 'end';
+/**
+ * Changes a frame of a response. `cut`: the connection is lost. `end`: the response ends before this frame. `silent`:
+ * nothing more arrives.
+ */
+export type Tamper = (question: SyncQuestion, frame: Bytes, index: number) => Bytes | 'cut' | 'end' | 'silent';
 
 export interface Peer {
   readonly source: SnapshotSource;
@@ -103,6 +107,8 @@ export async function run(
       const sent = tamper?.(question, frame, index++) ?? frame;
       if (sent === 'cut') return void (yield err('REQUEST_CUT'));
       if (sent === 'end') return;
+      if (sent === 'silent')
+        return void (yield await once(signal, 'abort').then(() => err('REQUEST_ABORTED' as const)));
       onBytes(sent.length);
       yield signal.aborted ? err('REQUEST_ABORTED') : ok(sent);
     }
