@@ -91,8 +91,8 @@ export function kvMethods(state: StateReader, chain: ChainReader): Method[] {
       params: { key: keyName, height: v.optional(heightNumber) },
       result: v.object({ ...keyValueObject.entries, height: heightNumber }),
       errors: ['NOT_FOUND', 'NOT_FINAL_YET', 'PRUNED'],
-      async handler({ key, height }) {
-        const at = await resolveVersion(state, height);
+      async handler({ key, height }, context) {
+        const at = await resolveVersion(state, height, context);
         if (!at.ok) return at;
         const found = keyValues.get(at.value.version, key);
         const time = height === undefined ? chain.status().now : chain.header(height)!.header.time;

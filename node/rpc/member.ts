@@ -47,8 +47,8 @@ function list(state: StateReader): Method {
       }),
     ),
     errors: ['PRUNED', 'NOT_FINAL_YET'],
-    async handler({ height, ...request }) {
-      const at = await resolveVersion(state, height);
+    async handler({ height, ...request }, context) {
+      const at = await resolveVersion(state, height, context);
       if (!at.ok) return at;
       const { version } = at.value;
       // Members are never removed, so the newest state has the ids of all members that ever existed.

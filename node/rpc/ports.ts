@@ -16,6 +16,7 @@ import type { SuccessionSummary } from '../../ledger/types/succession.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { FinalityWaiters, FinalReceipt } from '../finality-waiters.ts';
 import type { UnreadyReason } from '../readiness.ts';
+import type { Requester } from '../state/state-versions.ts';
 import type { AccountHistory } from '../storage/account-history.ts';
 import type { EventIndex } from '../storage/event-index.ts';
 import type { Awaitable } from './method.ts';
@@ -146,8 +147,8 @@ export type StateVersion = Pick<ModuleState, 'get'>;
 /** Reads the final state. Versions are kept for the heights `oldest` to `newest`. */
 export interface StateReader {
   range(): { readonly oldest: Height; readonly newest: Height };
-  /** The state after the block at `height`; null if it is not in range, or no longer. */
-  at(height: Height): Awaitable<StateVersion | null>;
+  /** The state after the block at `height`; null if it is not or no longer in range, or the request is cancelled. */
+  at(height: Height, requester: Requester): Awaitable<StateVersion | null>;
   newest(): StateVersion;
   /** The keys of the newest version that begin with `prefix` and come after the key `after`, in order. */
   keys(prefix: string, after: string | null, limit: number): Awaitable<readonly string[]>;

@@ -1,7 +1,8 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { fault } from './errors.ts';
+import type { Requester } from '../state/state-versions.ts';
+import { cancelled, fault } from './errors.ts';
 import { type Method, method } from './method.ts';
 import { entriesPage, pageObject, pageParams } from './pagination.ts';
 import type { Prover, StateReader, StateVersion } from './ports.ts';
@@ -25,29 +26,24 @@ export const notFinalYet = (height: Height, finalHeight: Height): Fault =>
     data: { finalHeight, retryAfterMs: RETRY_AFTER_MS },
   });
 
-/**
- * The height to read at: `height`, or the newest one by default. Returns NOT_FINAL_YET or PRUNED if this node does not
- * have the state of that height.
- */
-function resolveHeight(state: StateReader, height: Height | undefined): Result<Height, Fault> {
-  const { oldest, newest } = state.range();
-  if (height === undefined) return ok(newest);
-  if (height > newest) return err(notFinalYet(height, newest));
-  return height < oldest ? err(pruned(height, oldest)) : ok(height);
-}
-
 const pruned = (height: Height, oldestHeight: Height): Fault =>
   fault('PRUNED', `this node no longer has the state at height ${height}`, { data: { oldestHeight } });
 
-/** Reads the state at `height`, or the newest one by default. Fails like {@link resolveHeight}. */
+/**
+ * Reads the state at the height `wanted`, or the newest one by default. Returns NOT_FINAL_YET or PRUNED if this node does
+ * not have it.
+ */
 export async function resolveVersion(
   state: StateReader,
-  height: Height | undefined,
+  wanted: Height | undefined,
+  requester: Requester,
 ): Promise<Result<{ readonly height: Height; readonly version: StateVersion }, Fault>> {
-  const at = resolveHeight(state, height);
-  if (!at.ok) return at;
-  const version = await state.at(at.value);
-  return version === null ? err(pruned(at.value, state.range().oldest)) : ok({ height: at.value, version });
+  const { oldest, newest } = state.range();
+  const height = wanted ?? newest;
+  if (height > newest) return err(notFinalYet(height, newest));
+  const version = height < oldest ? null : await state.at(height, requester);
+  if (version !== null) return ok({ height, version });
+  return err(requester.isCancelled ? cancelled() : pruned(height, state.range().oldest));
 }
 
 const params = { key: stateKeyText, height: v.optional(heightNumber) };
@@ -60,8 +56,8 @@ export function stateMethods(state: StateReader, prover: Prover): Method[] {
       params,
       result: v.object({ key: stateKeyText, value: nullable(base64Text), height: heightNumber }),
       errors: ['PRUNED', 'NOT_FINAL_YET'],
-      async handler({ key, height }) {
-        const at = await resolveVersion(state, height);
+      async handler({ key, height }, context) {
+        const at = await resolveVersion(state, height, context);
         if (!at.ok) return at;
         const value = at.value.version.get(key);
         return ok({ key, value: value && toBase64(value), height: at.value.height });
@@ -95,13 +91,13 @@ export function stateMethods(state: StateReader, prover: Prover): Method[] {
       params,
       result: v.object({ bundle: base64Text, height: heightNumber }),
       errors: ['PRUNED', 'NOT_FINAL_YET', 'NOT_FOUND', 'RESPONSE_TOO_LARGE', 'BUSY', 'RATE_LIMITED'],
-      async handler({ key, height }, { charge }) {
-        const at = resolveHeight(state, height);
+      async handler({ key, height }, context) {
+        const at = await resolveVersion(state, height, context);
         if (!at.ok) return at;
-        const limited = charge(PROOF_COST - 1);
+        const limited = context.charge(PROOF_COST - 1);
         if (limited) return err(limited);
-        const bundle = await prover.state(key, at.value);
-        return bundle.ok ? ok({ bundle: toBase64(bundle.value), height: at.value }) : bundle;
+        const bundle = await prover.state(key, at.value.height);
+        return bundle.ok ? ok({ bundle: toBase64(bundle.value), height: at.value.height }) : bundle;
       },
     }),
   ];

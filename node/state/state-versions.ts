@@ -15,6 +15,16 @@ import type { Store } from '../storage/store.ts';
 /** Rebuilt states that are cached for further reads. */
 const REBUILT_MAX = 4;
 
+/** Who wants to read an earlier state. */
+export interface Requester {
+  /** Identifies it. Different callers take turns. */
+  readonly caller: unknown;
+  /** Whether it no longer waits for the state. */
+  readonly isCancelled: boolean;
+}
+
+const THIS_NODE: Requester = { caller: null, isCancelled: false };
+
 export interface StateVersions {
   readonly oldest: Height;
   readonly newest: Height;
@@ -22,9 +32,9 @@ export interface StateVersions {
   readonly final: Tree;
   /**
    * Resolves to the state after the block at `height`; null if it is older than {@link oldest} or not final yet. It may
-   * become too old while it is rebuilt.
+   * become too old while it is rebuilt. Also null if the request is cancelled before its turn.
    */
-  at(height: Height): Promise<Tree | null>;
+  at(height: Height, requester?: Requester): Promise<Tree | null>;
   /**
    * Must be called once for each final block. Releases states that are too old: a state keeps everything in memory that
    * was replaced in it since.
@@ -33,18 +43,19 @@ export interface StateVersions {
 }
 
 export function stateVersions(chain: Chain, store: Pick<Store, 'oldest' | 'undo'>): StateVersions {
-  const rebuilt = new Map<Height, Promise<Tree | null>>();
+  const rebuilt = new Map<Height, Tree>();
   /** Rebuilds one state after the other, because each takes a lot of memory. */
   const runExclusive = createFairMutex();
 
   /**
-   * Many blocks can have changed hundreds of thousands of keys, so this yields regularly. Starts with the lowest block,
-   * because its record is deleted first.
+   * Undoes the blocks up to the next later state that is in memory. They can have changed hundreds of thousands of
+   * keys, so this yields regularly. Starts with the lowest block, because its record is deleted first.
    */
   function* rebuild(height: Height): Coroutine<Tree | null> {
-    const { tree, header } = chain.final;
+    const above = Math.min(versions.newest, ...[...rebuilt.keys()].filter(each => each > height));
+    let result = rebuilt.get(above) ?? versions.final;
     const parts = Array.from({ length: PARTS }, () => new Map<string, Bytes | null>());
-    for (let at = height + 1; at <= header.height; at++) {
+    for (let at = height + 1; at <= above; at++) {
       const replaced = store.undo(at);
       if (replaced === null) return null;
       for (const [key, value] of replaced) {
@@ -53,11 +64,12 @@ export function stateVersions(chain: Chain, store: Pick<Store, 'oldest' | 'undo'
       }
       yield;
     }
-    let result = tree;
     for (const part of parts) {
       result = update(result, part);
       yield;
     }
+    rebuilt.set(height, result);
+    for (const first of rebuilt.keys()) if (rebuilt.size > REBUILT_MAX) rebuilt.delete(first);
     return result;
   }
 
@@ -71,15 +83,11 @@ export function stateVersions(chain: Chain, store: Pick<Store, 'oldest' | 'undo'
     get final() {
       return chain.final.tree;
     },
-    async at(height) {
+    async at(height, requester = THIS_NODE) {
       if (height === versions.newest) return chain.final.tree;
       if (height > versions.newest || height < versions.oldest) return null;
-      const cached = rebuilt.get(height);
-      if (cached) return cached;
-      const tree = runExclusive(null, () => runForClient(rebuild(height)));
-      rebuilt.set(height, tree);
-      for (const oldest of rebuilt.keys()) if (rebuilt.size > REBUILT_MAX) rebuilt.delete(oldest);
-      return tree;
+      const inTurn = async () => rebuilt.get(height) ?? (requester.isCancelled ? null : runForClient(rebuild(height)));
+      return rebuilt.get(height) ?? runExclusive(requester.caller, inTurn);
     },
     prune() {
       for (const height of rebuilt.keys()) if (height < versions.oldest) rebuilt.delete(height);

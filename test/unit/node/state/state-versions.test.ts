@@ -6,7 +6,7 @@ import { genesisBlock } from '../../../../ledger/genesis-block.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
-import type { Hash } from '../../../../ledger/types/ids.ts';
+import type { Hash, Height } from '../../../../ledger/types/ids.ts';
 import { clientScheduler } from '../../../../node/scheduler.ts';
 import { stateVersions } from '../../../../node/state/state-versions.ts';
 import { UNDO_BLOCKS } from '../../../../node/storage/level.ts';
@@ -43,7 +43,13 @@ async function scene() {
       roots.push(chain.final.header.stateRoot);
     }
   }
-  return { versions: stateVersions(chain, store), roots, grow };
+  /** The heights of the blocks that were undone, in order. */
+  const undone: Height[] = [];
+  const undoOf = (height: Height) => {
+    undone.push(height);
+    return store.undo(height);
+  };
+  return { versions: stateVersions(chain, { oldest: store.oldest, undo: undoOf }), roots, grow, undone };
 }
 
 describe('the state after an earlier block', () => {
@@ -73,6 +79,32 @@ describe('the state after an earlier block', () => {
     expect(treeRoot((await rebuilt)!)).toBe(treeRoot(before));
     clearInterval(turn);
     expect(turns).toBeGreaterThan(3);
+  });
+
+  it('is rebuilt from the next later one in memory', async () => {
+    const { versions, roots, grow, undone } = await scene();
+    await grow(9);
+    for (const height of [7, 4, 5, 3, 4]) expect(treeRoot((await versions.at(height))!)).toBe(roots[height]);
+    expect(undone).toEqual([...[8, 9], ...[5, 6, 7], ...[6, 7], 4]);
+  });
+
+  it('is rebuilt once for all who wait for it, and not for those who have left', async () => {
+    const { versions, grow, undone } = await scene();
+    await grow(3);
+    const read = (height: Height, caller: string) => versions.at(height, { caller, isCancelled: caller === 'gone' });
+    const [abandoned, ...trees] = await Promise.all([read(0, 'gone'), read(2, 'a'), read(2, 'b')]);
+    expect([abandoned, undone]).toEqual([null, [3]]);
+    expect(trees[1]).toBe(trees[0]);
+  });
+
+  it('is rebuilt for callers in turn, however many reads one of them has queued', async () => {
+    const { versions, grow } = await scene();
+    await grow(9);
+    const served: string[] = [];
+    const read = (height: Height, caller: string) =>
+      versions.at(height, { caller, isCancelled: false }).then(() => served.push(caller));
+    await Promise.all([read(1, 'greedy'), read(2, 'greedy'), read(3, 'greedy'), read(8, 'modest')]);
+    expect(served).toEqual(['greedy', 'modest', 'greedy', 'greedy']);
   });
 
   it('is released once it is too old', async () => {
