@@ -24,7 +24,7 @@ export interface BenchResult {
 /** Reports how far a step of a benchmark is. */
 export type BenchProgress = (what: string, done: number, total: number) => void;
 
-/** Sizes from the command line. Each benchmark has its own defaults for the others. */
+/** Sizes from the command line. */
 export interface BenchSizes {
   readonly transactions?: number;
   readonly validators?: number;
@@ -37,15 +37,17 @@ export interface BenchSizes {
   readonly delayMs?: number;
 }
 
-export interface Bench {
+export interface Bench<Size extends keyof BenchSizes = never> {
   /** What it measures, in one line. */
   readonly about: string;
+  /** The sizes that it takes, each with its default. */
+  readonly defaults: { readonly [Each in Size]: number };
   /**
    * Sizes for the short set, and the ratio below which something is wrong: half of the target. null: it takes too long
    * for that set.
    */
   readonly short: (BenchSizes & { readonly floor: number }) | null;
-  run(sizes: BenchSizes, progress: BenchProgress): Promise<BenchResult>;
+  run(sizes: { readonly [Each in Size]: number }, progress: BenchProgress): Promise<BenchResult>;
 }
 
 type Suite = Readonly<Record<string, Bench>>;
@@ -60,7 +62,7 @@ export function registerBench(program: Command): void {
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
     .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
-    .option('--delay-ms <n>', 'time from one node to another, for tps, latency, sync, snapshot', integer(1, 250))
+    .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))
     // The help lists the benchmarks, which must be loaded first. So the action handles --help itself.
     .helpOption(false)
     .option('-h, --help', 'display help for command')
@@ -72,17 +74,40 @@ export function registerBench(program: Command): void {
       }
       const { output } = contextOf(command);
       const suite = await loadSuite(BENCHES);
-      if (name === undefined) return runShort(suite, output);
-      const bench = suite[name];
+      if (name === undefined) {
+        refuseOtherSizes('the short set', sizes, {}, 'name a benchmark: quorate bench --help lists them');
+        return runShort(suite, output);
+      }
+      const bench = Object.hasOwn(suite, name) ? suite[name] : undefined;
       if (!bench)
         throw usageError(`there is no benchmark ${JSON.stringify(name)}`, `one of ${Object.keys(suite).join(', ')}`);
+      refuseOtherSizes(name, sizes, bench.defaults, `it takes ${optionsText(bench)}`);
       const result = await run(bench, sizes, output);
       output.answerLine(result, () => resultText(result));
     });
 }
 
+const flagOf = (size: string): string => `--${size.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`;
+
+/** The options of a benchmark with their defaults. */
+const optionsText = ({ defaults }: Bench): string =>
+  Object.entries(defaults)
+    .map(([size, value]) => `${flagOf(size)} ${value}`)
+    .join(' ');
+
+/** An option that was ignored would make the result look like that of another measurement. */
+function refuseOtherSizes(name: string, given: BenchSizes, taken: BenchSizes, hint: string): void {
+  const other = Object.keys(given).find(size => !(size in taken));
+  if (other !== undefined) throw usageError(`${name} has no option ${flagOf(other)}`, hint);
+}
+
 const listText = (suite: Suite): string =>
-  fieldTable(Object.entries(suite).map(([name, { about }]) => [`  ${name}`, about]));
+  fieldTable(
+    Object.entries(suite).flatMap(([name, bench]) => [
+      [`  ${name}`, bench.about],
+      ['', optionsText(bench)],
+    ]),
+  );
 
 async function loadSuite(url: URL): Promise<Suite> {
   if (existsSync(url)) return ((await import(url.href)) as { readonly benches: Suite }).benches;
@@ -112,7 +137,7 @@ async function runShort(suite: Suite, output: Output): Promise<void> {
 function run(bench: Bench, sizes: BenchSizes, output: Output): Promise<BenchResult> {
   let current = '';
   let showDone = (_done: number): void => {};
-  return bench.run(sizes, (step, done, total) => {
+  return bench.run({ ...bench.defaults, ...sizes }, (step, done, total) => {
     if (step !== current) [current, showDone] = [step, output.progress(step, total)];
     showDone(done);
   });

@@ -44,7 +44,7 @@ export interface BenchNetworkOptions {
   /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
   readonly uncheckedSignatures?: boolean;
   /** Time that data takes from one node to another, in addition. Clients are not delayed. */
-  readonly delayMs?: number | undefined;
+  readonly delayMs?: number;
 }
 
 /** Creates a network in a temporary directory, starts its nodes on this machine, and waits until they are ready. */
@@ -53,7 +53,7 @@ export async function startBenchNetwork({
   senders,
   engine = 'pbft',
   uncheckedSignatures = false,
-  delayMs,
+  delayMs = 0,
 }: BenchNetworkOptions): Promise<BenchNetwork> {
   const parent = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
   const directory = join(parent, 'net');
@@ -72,7 +72,7 @@ export async function startBenchNetwork({
   const homes = nodeHomes(directory).map(each => each.home);
   if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
   try {
-    if (delayMs !== undefined) proxy = await startPeerProxy(homes, link => forwardAfter(delayMs, link));
+    if (delayMs > 0) proxy = await startPeerProxy(homes, link => forwardAfter(delayMs, link));
     await networkUp(directory);
   } catch (error) {
     await close();

@@ -1,6 +1,6 @@
 import { runningPid, spawnNode } from '../../cli/network/process.ts';
 import { pause } from '../../client/rpc.ts';
-import { type BenchNetwork, type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { type FinalBlock, finalHeight, followBlocks, readBlocks } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { allMetrics } from './node-metrics.ts';
@@ -8,7 +8,7 @@ import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface FaultOptions {
+export interface FaultOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   readonly validators: number;
   /** Duration of the load. The proposer is killed after a third of it, and restarted after two thirds. */
   readonly seconds: number;
@@ -26,8 +26,8 @@ const SETTLE_POLL_MS = 250;
  * afterwards, or if the nodes do not reach the same height.
  */
 export async function benchFault(options: FaultOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { validators, seconds } = options;
-  const network = await startBenchNetwork({ validators, senders: 1_000 });
+  const { validators, seconds, delayMs = 0 } = options;
+  const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;
     const tps = await measureCapacity(network, options.capacity, progress);
@@ -61,7 +61,7 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
     return {
       ...{ name: 'fault', value: rounded(value), unit: 'ms', ratio: rounded(limit / value, 3), limit },
       figures: {
-        ...{ validators, seconds, capacityPerSecond: rounded(tps), offeredPerSecond: rounded(perSecond) },
+        ...{ validators, seconds, delayMs, capacityPerSecond: rounded(tps), offeredPerSecond: rounded(perSecond) },
         downMs: rounded(startedAt - killedAt),
         longestGapBeforeMs: rounded(
           Math.max(...survivors.map(each => longestGap(timesBefore(each.times, killedAt), 0))),

@@ -32,7 +32,7 @@ const WARM_UP_FACTOR = 5;
  * a time on an idle network, whose median is the result, then with samples while the network runs at half its capacity.
  */
 export async function benchLatency(options: LatencyOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { transactions: count, validators, intervalMs, delayMs } = options;
+  const { transactions: count, validators, intervalMs, delayMs = 0 } = options;
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;

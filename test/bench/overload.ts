@@ -1,4 +1,4 @@
-import { startBenchNetwork } from './bench-network.ts';
+import { type BenchNetworkOptions, startBenchNetwork } from './bench-network.ts';
 import { countTransactions, finalHeight } from './blocks.ts';
 import { verifyLimit } from './calibration.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
@@ -7,7 +7,7 @@ import { type LoadAnswers, type OpenLoopOutcome, offerLoad } from './open-loop-l
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface OverloadOptions {
+export interface OverloadOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   readonly validators: number;
   readonly seconds: number;
   readonly capacity: CapacityOptions;
@@ -28,9 +28,9 @@ const POOL_TRANSACTIONS = 100_000;
  * network.
  */
 export async function benchOverload(options: OverloadOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { validators, seconds } = options;
+  const { validators, seconds, delayMs = 0 } = options;
   const { cores, secondsPerVerify } = await verifyLimit();
-  const network = await startBenchNetwork({ validators, senders: 1_000 });
+  const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;
     const tps = await measureCapacity(network, options.capacity, progress);
@@ -51,7 +51,7 @@ export async function benchOverload(options: OverloadOptions, progress: BenchPro
       ...{ name: 'overload', value: rounded(value), unit: 'transactions/s', ratio: rounded(value / tps, 3) },
       limit: rounded(tps),
       figures: {
-        ...{ validators, cores, factor: FACTOR, seconds: rounded(load.seconds, 2) },
+        ...{ validators, cores, delayMs, factor: FACTOR, seconds: rounded(load.seconds, 2) },
         verifyLimit: rounded(cores / (validators * secondsPerVerify)),
         ...loadFigures(load, answers),
         blocks: height - above,

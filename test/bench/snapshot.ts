@@ -39,7 +39,10 @@ type Entries = ReadonlyMap<string, Bytes>;
  * Returns the seconds from the start of a node without data until it has the state. The limit is the time to hash the
  * state and write it to disk.
  */
-export async function benchSnapshot({ keys, delayMs }: SnapshotOptions, progress: BenchProgress): Promise<BenchResult> {
+export async function benchSnapshot(
+  { keys, delayMs = 0 }: SnapshotOptions,
+  progress: BenchProgress,
+): Promise<BenchResult> {
   const network = await startBenchNetwork({ validators: 2, senders: 1, delayMs });
   try {
     const [full, fresh] = network.nodes as [BenchNode, BenchNode];

@@ -12,7 +12,7 @@ import { benchMemory } from './memory.ts';
 import { benchOverload } from './overload.ts';
 import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
-import type { Bench } from './result.ts';
+import type { Bench, BenchSizes } from './result.ts';
 import { benchRpc } from './rpc.ts';
 import { benchSnapshot } from './snapshot.ts';
 import { benchSoak } from './soak.ts';
@@ -27,123 +27,140 @@ const VALIDATORS = 4;
 /** Transactions to estimate the capacity of a network, in benchmarks that load it relative to its capacity. */
 const CAPACITY = { warmUp: 12_000, transactions: 12_000 };
 
+/** Lets the compiler check that a benchmark uses only sizes for which it has defaults. */
+const bench = <Size extends keyof BenchSizes>(definition: Bench<Size>): Bench<Size> => definition;
+
 export const benches: Readonly<Record<string, Bench>> = {
-  tps: {
+  tps: bench({
     about: 'transfers committed on all validators per second',
+    defaults: { transactions: 60_000, validators: VALIDATORS, delayMs: 0 },
     short: { transactions: 20_000, floor: 0.25 },
-    run: ({ transactions = 60_000, validators = VALIDATORS, delayMs }, progress) =>
+    run: ({ transactions, validators, delayMs }, progress) =>
       benchTps({ transactions, validators, senders: 1_000, delayMs }, progress),
-  },
-  latency: {
+  }),
+  latency: bench({
     about: 'time from submission to finality, on an idle network and at half load',
+    defaults: { transactions: 300, validators: VALIDATORS, seconds: 20, delayMs: 0 },
     short: { transactions: 100, seconds: 6, floor: 0.022 },
-    run: ({ transactions = 300, validators = VALIDATORS, seconds = 20, delayMs }, progress) =>
+    run: ({ transactions, validators, seconds, delayMs }, progress) =>
       benchLatency(
         { transactions, validators, intervalMs: 100, halfLoadSeconds: seconds, capacity: CAPACITY, delayMs },
         progress,
       ),
-  },
-  overload: {
+  }),
+  overload: bench({
     about: 'transfers committed per second when three times as many are submitted',
+    defaults: { validators: VALIDATORS, seconds: 60, delayMs: 0 },
     short: null,
-    run: ({ validators = VALIDATORS, seconds = 60 }, progress) =>
-      benchOverload({ validators, seconds, capacity: CAPACITY }, progress),
-  },
-  fault: {
+    run: ({ validators, seconds, delayMs }, progress) =>
+      benchOverload({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
+  }),
+  fault: bench({
     about: 'longest time without a final block when the proposer is killed at half load',
+    defaults: { validators: VALIDATORS, seconds: 15, delayMs: 0 },
     short: null,
-    run: ({ validators = VALIDATORS, seconds = 15 }, progress) =>
-      benchFault({ validators, seconds, capacity: CAPACITY }, progress),
-  },
-  soak: {
+    run: ({ validators, seconds, delayMs }, progress) =>
+      benchFault({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
+  }),
+  soak: bench({
     about: 'memory growth, latency and disk usage over a long time at half load',
+    defaults: { validators: VALIDATORS, seconds: 600 },
     short: null,
-    run: ({ validators = VALIDATORS, seconds = 600 }, progress) =>
-      benchSoak({ validators, seconds, capacity: CAPACITY }, progress),
-  },
-  raft3: {
+    run: ({ validators, seconds }, progress) => benchSoak({ validators, seconds, capacity: CAPACITY }, progress),
+  }),
+  raft3: bench({
     about: 'writes of 256 bytes per second on three nodes under Raft, compared with etcd if it is installed',
+    defaults: { transactions: 60_000, seconds: 5 },
     short: null,
-    run: ({ transactions = 60_000, seconds = 5 }, progress) =>
-      benchRaft3({ transactions, secondsEach: seconds }, progress),
-  },
-  sync: {
+    run: ({ transactions, seconds }, progress) => benchRaft3({ transactions, secondsEach: seconds }, progress),
+  }),
+  sync: bench({
     about: 'transactions that a validator replays per second after it was offline',
+    defaults: { transactions: 200_000, validators: VALIDATORS, delayMs: 0 },
     short: { transactions: 40_000, floor: 0.19 },
-    run: ({ transactions = 200_000, validators = VALIDATORS, delayMs }, progress) =>
+    run: ({ transactions, validators, delayMs }, progress) =>
       benchSync({ transactions, validators, delayMs }, progress),
-  },
-  snapshot: {
+  }),
+  snapshot: bench({
     about: 'time in which a new node downloads a large state as a snapshot',
+    defaults: { keys: 1_000_000, delayMs: 0 },
     short: null,
-    run: ({ keys = 1_000_000, delayMs }, progress) => benchSnapshot({ keys, delayMs }, progress),
-  },
-  state: {
+    run: ({ keys, delayMs }, progress) => benchSnapshot({ keys, delayMs }, progress),
+  }),
+  state: bench({
     about: 'time to update the state tree, per key, in blocks of 1,000 updates',
+    defaults: { keys: 1_000_000, blocks: 300 },
     short: { keys: 1_000_000, blocks: 20, floor: 0.12 },
-    run: ({ keys = 1_000_000, blocks = 300 }, progress) => benchState({ keys, blocks }, progress),
-  },
-  'state-cache': {
+    run: ({ keys, blocks }, progress) => benchState({ keys, blocks }, progress),
+  }),
+  'state-cache': bench({
     about: 'time to read and update a state ten times larger than its cache, per key, in blocks of 1,000 updates',
+    defaults: { keys: 1_000_000, blocks: 100 },
     short: null,
-    run: ({ keys = 1_000_000, blocks = 100 }, progress) => benchStateCache({ keys, blocks }, progress),
-  },
-  rpc: {
+    run: ({ keys, blocks }, progress) => benchStateCache({ keys, blocks }, progress),
+  }),
+  rpc: bench({
     about: 'transactions that a node accepts per second in batches, and single calls per second',
+    defaults: { transactions: 60_000, seconds: 2 },
     short: { transactions: 40_000, seconds: 1, floor: 0.04 },
-    run: ({ transactions = 60_000, seconds = 2 }, progress) => benchRpc({ transactions, rounds: 5, seconds }, progress),
-  },
-  kv: {
+    run: ({ transactions, seconds }, progress) => benchRpc({ transactions, rounds: 5, seconds }, progress),
+  }),
+  kv: bench({
     about: 'transfers committed on all validators per second without client signatures',
+    defaults: { transactions: 60_000, validators: VALIDATORS },
     short: null,
-    run: ({ transactions = 60_000, validators = VALIDATORS }, progress) =>
-      benchKv({ transactions, validators, senders: 1_000 }, progress),
-  },
-  accounts: {
+    run: ({ transactions, validators }, progress) => benchKv({ transactions, validators, senders: 1_000 }, progress),
+  }),
+  accounts: bench({
     about: 'transfers committed on all validators per second when many accounts take turns',
+    defaults: { transactions: 60_000, validators: VALIDATORS, keys: 50_000 },
     short: null,
-    run: async ({ transactions = 60_000, validators = VALIDATORS, keys = 50_000 }, progress) => ({
+    run: async ({ transactions, validators, keys }, progress) => ({
       ...(await benchTps({ transactions, validators, senders: keys }, progress)),
       name: 'accounts',
     }),
-  },
-  history: {
+  }),
+  history: bench({
     about: 'time to read old transactions from full blocks, and to start again with them',
+    defaults: { transactions: 1_000_000, seconds: 3 },
     short: null,
-    run: ({ transactions = 1_000_000, seconds = 3 }, progress) => benchHistory({ transactions, seconds }, progress),
-  },
-  subscribers: {
+    run: ({ transactions, seconds }, progress) => benchHistory({ transactions, seconds }, progress),
+  }),
+  subscribers: bench({
     about: 'processor time of a node whose subscribers each wait for one account or item',
+    defaults: { keys: 400, seconds: 8 },
     short: null,
-    run: ({ keys = 400, seconds = 8 }, progress) => benchSubscribers({ subscribers: keys, seconds }, progress),
-  },
-  gateway: {
+    run: ({ keys, seconds }, progress) => benchSubscribers({ subscribers: keys, seconds }, progress),
+  }),
+  gateway: bench({
     about: 'EPCIS documents with one event that the capture interface records per second',
+    defaults: { transactions: 3_000, validators: VALIDATORS },
     short: null,
-    run: ({ transactions = 3_000, validators = VALIDATORS }, progress) =>
-      benchGateway({ documents: transactions, validators }, progress),
-  },
-  memory: {
+    run: ({ transactions, validators }, progress) => benchGateway({ documents: transactions, validators }, progress),
+  }),
+  memory: bench({
     about: 'peak memory of a validator over many transactions',
+    defaults: { transactions: 200_000, validators: VALIDATORS },
     short: null,
-    run: ({ transactions = 200_000, validators = VALIDATORS }, progress) =>
-      benchMemory({ transactions, validators }, progress),
-  },
-  profile: {
+    run: ({ transactions, validators }, progress) => benchMemory({ transactions, validators }, progress),
+  }),
+  profile: bench({
     about: 'processor time of a transaction by component',
+    defaults: { transactions: 20_000, validators: VALIDATORS },
     short: null,
-    run: ({ transactions = 20_000, validators = VALIDATORS }, progress) =>
-      benchProfile({ transactions, validators }, progress),
-  },
-  growth: {
+    run: ({ transactions, validators }, progress) => benchProfile({ transactions, validators }, progress),
+  }),
+  growth: bench({
     about: 'costs of a larger state, more validators and larger transactions',
+    defaults: { keys: 1_000_000, blocks: 100, validators: 16, transactions: 8_000 },
     short: null,
-    run: ({ keys = 1_000_000, blocks = 100, validators = 16, transactions = 8_000 }, progress) =>
+    run: ({ keys, blocks, validators, transactions }, progress) =>
       benchGrowth({ keys, blocks, validators, transactions }, progress),
-  },
-  'wide-area': {
+  }),
+  'wide-area': bench({
     about: 'block interval of validators on five continents, in virtual time',
+    defaults: { validators: 100, blocks: 20 },
     short: null,
-    run: async ({ validators = 100, blocks = 20 }, progress) => benchWideArea({ validators, blocks }, progress),
-  },
+    run: async ({ validators, blocks }, progress) => benchWideArea({ validators, blocks }, progress),
+  }),
 };

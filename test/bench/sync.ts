@@ -28,7 +28,7 @@ const POLL_MS = 50;
  * the head.
  */
 export async function benchSync(options: SyncOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { transactions: count, validators, delayMs } = options;
+  const { transactions: count, validators, delayMs = 0 } = options;
   const { cores, secondsPerVerify } = await verifyLimit();
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {

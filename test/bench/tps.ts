@@ -20,7 +20,7 @@ const TIMEOUT_MS = 180_000;
  * measurements before and after the run, because the load from other programs on the machine may change.
  */
 export async function benchTps(options: TpsOptions, progress: BenchProgress): Promise<BenchResult> {
-  const { transactions: count, validators, delayMs } = options;
+  const { transactions: count, validators, delayMs = 0 } = options;
   const before = await verifyLimit();
   const network = await startBenchNetwork({ validators, senders: options.senders, delayMs });
   try {

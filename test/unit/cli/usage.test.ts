@@ -118,7 +118,17 @@ describe('help', () => {
   });
 
   it('of bench lists the benchmarks', async () => {
-    expect((await spawnCli(['bench', '--help'])).stdout).toMatch(/\nBenchmarks:\n {2}tps +transfers /);
+    expect((await spawnCli(['bench', '--help'])).stdout).toMatch(
+      /\nBenchmarks:\n {2}tps +transfers .+\n +--transactions 60000 /,
+    );
+  });
+
+  it.each([
+    [['state', '--delay-ms', '50'], 'state has no option --delay-ms; it takes --keys 1000000 --blocks 300'],
+    [['--keys', '10000'], 'the short set has no option --keys; name a benchmark'],
+    [['constructor'], 'there is no benchmark "constructor"'],
+  ])('of bench is given for %j', async (args, text) => {
+    expect(await spawnCli(['bench', ...args])).toMatchObject({ code: 2, stderr: expect.stringContaining(text) });
   });
 });
 
