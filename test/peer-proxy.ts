@@ -15,6 +15,8 @@ export interface Link {
   readonly output: Socket;
   readonly from: number;
   readonly to: number;
+  /** The node whose data it carries: `from` or `to`. */
+  readonly sender: number;
 }
 
 export interface PeerProxy {
@@ -45,8 +47,8 @@ export async function startPeerProxy(homes: readonly string[], forward: (link: L
   async function listen(from: number, to: number): Promise<number> {
     const server = createServer({ noDelay: true }, incoming => {
       const outgoing = connect({ port: ports[to]!, host: HOST, noDelay: true });
-      add({ input: incoming, output: outgoing, from, to });
-      add({ input: outgoing, output: incoming, from, to });
+      add({ input: incoming, output: outgoing, from, to, sender: from });
+      add({ input: outgoing, output: incoming, from, to, sender: to });
     });
     servers.push(server);
     await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve));

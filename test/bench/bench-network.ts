@@ -11,7 +11,8 @@ import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc.ts';
 import type { Genesis } from '../../ledger/genesis.ts';
 import { createFundedNetwork, type Sender } from '../funded-network.ts';
-import { type Link, type PeerProxy, startPeerProxy } from '../peer-proxy.ts';
+import { type PeerProxy, startPeerProxy } from '../peer-proxy.ts';
+import { type Line, slowLines } from '../slow-lines.ts';
 
 const SENDER_BASE_UNITS = 1_000_000_000n;
 const UNCHECKED = '\n[bench]\nuncheckedSignatures = true\n';
@@ -36,15 +37,14 @@ export interface BenchNetwork {
   close(): Promise<void>;
 }
 
-export interface BenchNetworkOptions {
+/** The line is that between nodes. Clients are not slowed down. */
+export interface BenchNetworkOptions extends Line {
   readonly validators: number;
   /** Number of funded accounts. */
   readonly senders: number;
   readonly engine?: string;
   /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
   readonly uncheckedSignatures?: boolean;
-  /** Time that data takes from one node to another, in addition. Clients are not delayed. */
-  readonly delayMs?: number;
 }
 
 /** Creates a network in a temporary directory, starts its nodes on this machine, and waits until they are ready. */
@@ -53,7 +53,7 @@ export async function startBenchNetwork({
   senders,
   engine = 'pbft',
   uncheckedSignatures = false,
-  delayMs = 0,
+  ...line
 }: BenchNetworkOptions): Promise<BenchNetwork> {
   const parent = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
   const directory = join(parent, 'net');
@@ -72,7 +72,7 @@ export async function startBenchNetwork({
   const homes = nodeHomes(directory).map(each => each.home);
   if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
   try {
-    if (delayMs > 0) proxy = await startPeerProxy(homes, link => forwardAfter(delayMs, link));
+    if (line.delayMs || line.megabits) proxy = await startPeerProxy(homes, slowLines(line));
     await networkUp(directory);
   } catch (error) {
     await close();
@@ -83,11 +83,6 @@ export async function startBenchNetwork({
     rpc: rpcClient({ urls: [rpcUrl] }),
   }));
   return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), close };
-}
-
-/** Timers of the same duration fire in the order in which they were set. */
-function forwardAfter(delayMs: number, { input, output }: Link): void {
-  input.on('data', bytes => setTimeout(() => output.write(bytes), delayMs));
 }
 
 function memoryOf(nodes: readonly BenchNode[]): { residentMb: number[]; peakMb: number[] } {

@@ -79,3 +79,28 @@ export function followBlocks(
     },
   };
 }
+
+/** Interval at which nodes are polled for new blocks. The time of a block is accurate to this. */
+const POLL_MS = 20;
+
+/** Records the final blocks of a node above height `above`, and when each was first seen. */
+export function watchBlocks(node: BenchNode, above: number) {
+  const blocks: FinalBlock[] = [];
+  const times: number[] = [];
+  const following = followBlocks(node, above, POLL_MS, block => {
+    blocks.push(block);
+    times.push(performance.now());
+  });
+  return {
+    async stop() {
+      await following.stop();
+      return { blocks, times };
+    },
+  };
+}
+
+/** Returns the longest gap between consecutive times that ends after `from`. It may begin before `from`. */
+export function longestGap(times: readonly number[], from: number): number {
+  const gaps = times.slice(1).map((end, i) => ({ start: times[i]!, end }));
+  return Math.max(0, ...gaps.filter(({ end }) => end > from).map(({ start, end }) => end - start));
+}

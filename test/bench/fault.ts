@@ -1,7 +1,7 @@
 import { runningPid, spawnNode } from '../../cli/network/process.ts';
 import { pause } from '../../client/rpc.ts';
 import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
-import { type FinalBlock, finalHeight, followBlocks, readBlocks } from './blocks.ts';
+import { type FinalBlock, finalHeight, longestGap, readBlocks, watchBlocks } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { allMetrics } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
@@ -15,8 +15,6 @@ export interface FaultOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   readonly capacity: CapacityOptions;
 }
 
-/** Interval at which nodes are polled for new blocks. The time of a block is accurate to this. */
-const POLL_MS = 20;
 const SETTLE_TIMEOUT_MS = 60_000;
 const SETTLE_POLL_MS = 250;
 
@@ -84,22 +82,6 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
 
 const timesBefore = (times: readonly number[], end: number) => times.filter(at => at < end);
 
-/** Records the final blocks of a node above height `above`, and when each was first seen. */
-function watchBlocks(node: BenchNode, above: number) {
-  const blocks: FinalBlock[] = [];
-  const times: number[] = [];
-  const following = followBlocks(node, above, POLL_MS, block => {
-    blocks.push(block);
-    times.push(performance.now());
-  });
-  return {
-    async stop() {
-      await following.stop();
-      return { blocks, times };
-    },
-  };
-}
-
 /** Kills the node that is the proposer after a third of `seconds`, and restarts it after two thirds. */
 async function killProposer({ nodes }: BenchNetwork, seconds: number) {
   const keys = await Promise.all(nodes.map(each => infoOf(each).then(({ validatorKey }) => validatorKey)));
@@ -144,10 +126,4 @@ export function missingTransactions(
     blocks => new Map(blocks.flatMap(({ height, transactions }) => transactions.map(id => [id, height] as const))),
   );
   return [...acknowledged].flatMap(([id, height]) => (heights.every(each => each.get(id) === height) ? [] : [id]));
-}
-
-/** Returns the longest gap between consecutive times that ends after `from`. It may begin before `from`. */
-export function longestGap(times: readonly number[], from: number): number {
-  const gaps = times.slice(1).map((end, i) => ({ start: times[i]!, end }));
-  return Math.max(0, ...gaps.filter(({ end }) => end > from).map(({ start, end }) => end - start));
 }

@@ -21,10 +21,11 @@ import { openLevel } from '../../node/storage/level.ts';
 import { putMeta, SNAPSHOT_BASE } from '../../node/storage/metadata.ts';
 import type { BlockRef } from '../../node/storage/recovery.ts';
 import { openStore, type Store } from '../../node/storage/store.ts';
-import { type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
+import type { Line } from '../slow-lines.ts';
+import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface SnapshotOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
+export interface SnapshotOptions extends Line {
   readonly keys: number;
 }
 
@@ -39,11 +40,8 @@ type Entries = ReadonlyMap<string, Bytes>;
  * Returns the seconds from the start of a node without data until it has the state. The limit is the time to hash the
  * state and write it to disk.
  */
-export async function benchSnapshot(
-  { keys, delayMs = 0 }: SnapshotOptions,
-  progress: BenchProgress,
-): Promise<BenchResult> {
-  const network = await startBenchNetwork({ validators: 2, senders: 1, delayMs });
+export async function benchSnapshot({ keys, ...line }: SnapshotOptions, progress: BenchProgress): Promise<BenchResult> {
+  const network = await startBenchNetwork({ validators: 2, senders: 1, ...line });
   try {
     const [full, fresh] = network.nodes as [BenchNode, BenchNode];
     await Promise.all([stopNode(full.home), stopNode(fresh.home)]);
@@ -64,7 +62,7 @@ export async function benchSnapshot(
     return {
       ...{ name: 'snapshot', value: rounded(seconds, 2), unit: 's', ratio: rounded(limit / seconds, 3) },
       limit: rounded(limit, 2),
-      figures: { keys, delayMs, keysPerSecond: rounded(keys / seconds), ...network.memory() },
+      figures: { keys, ...line, keysPerSecond: rounded(keys / seconds), ...network.memory() },
     };
   } finally {
     await network.close();

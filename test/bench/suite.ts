@@ -21,6 +21,7 @@ import { benchStateCache } from './state-cache.ts';
 import { benchSubscribers } from './subscribers.ts';
 import { benchSync } from './sync.ts';
 import { benchTps } from './tps.ts';
+import { benchUplink } from './uplink.ts';
 import { benchWideArea } from './wide-area.ts';
 
 const VALIDATORS = 4;
@@ -55,6 +56,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     run: ({ validators, seconds, delayMs }, progress) =>
       benchOverload({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
   }),
+  uplink: bench({
+    about: 'writes of 4 KB committed per second when three times as many are submitted as the lines can carry',
+    defaults: { validators: VALIDATORS, seconds: 30, delayMs: 0, megabits: 10 },
+    short: null,
+    run: benchUplink,
+  }),
   fault: bench({
     about: 'longest time without a final block when the proposer is killed at half load',
     defaults: { validators: VALIDATORS, seconds: 15, delayMs: 0 },
@@ -83,9 +90,9 @@ export const benches: Readonly<Record<string, Bench>> = {
   }),
   snapshot: bench({
     about: 'time in which a new node downloads a large state as a snapshot',
-    defaults: { keys: 1_000_000, delayMs: 0 },
+    defaults: { keys: 1_000_000, delayMs: 0, megabits: 0 },
     short: null,
-    run: ({ keys, delayMs }, progress) => benchSnapshot({ keys, delayMs }, progress),
+    run: benchSnapshot,
   }),
   state: bench({
     about: 'time to update the state tree, per key, in blocks of 1,000 updates',

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { longestGap } from '../../bench/blocks.ts';
 import { putRequest } from '../../bench/etcd.ts';
-import { longestGap, missingTransactions } from '../../bench/fault.ts';
+import { missingTransactions } from '../../bench/fault.ts';
 import { parseMetrics } from '../../bench/node-metrics.ts';
 import { p99ByMinute } from '../../bench/soak.ts';
 import { slope } from '../../bench/statistics.ts';
