@@ -20,6 +20,7 @@ import { createFinalityWaiters } from './finality-waiters.ts';
 import { clearFault, genesisTimeFault, type Home, loadHome, saveFault } from './home.ts';
 import { verifyPooled } from './intake/client-signatures.ts';
 import { createIntake } from './intake/intake.ts';
+import { createPacer } from './intake/pacer.ts';
 import { createPeerIntake } from './intake/peer-intake.ts';
 import { startRebroadcast } from './intake/rebroadcast.ts';
 import { createThroughput } from './intake/throughput.ts';
@@ -224,6 +225,13 @@ async function compose(
     () => (pool.ready > BATCH_BACKLOG ? BATCH_BACKLOG_DELAY_MS : BATCH_DELAY_MS),
   );
   teardown.push(() => batches.stop());
+  const pacer = createPacer({
+    room() {
+      const { quorum, all } = agreement.room();
+      return { quorum: quorum - batches.bytes, all: all - batches.bytes };
+    },
+    flush: batches.flush,
+  });
   const throughput = createThroughput();
   const intakePorts = {
     ...{ rules: chain.rules, pool, verifier, now },
@@ -237,6 +245,7 @@ async function compose(
     isSyncing: () => reader.status().syncing,
     backlogMax: throughput.backlogMax,
     broadcast: bytes => batches.add(bytes),
+    pacer,
     rejected: metrics.rejected,
   });
   const peerIntake = createPeerIntake({
@@ -300,6 +309,7 @@ async function compose(
       now,
       verify: transactions => verifyPooled(pool, verifier, transactions, 'peer'),
       publish: batch => agreement.network.rebroadcast(batch),
+      pacer,
       fatal,
     }),
   );

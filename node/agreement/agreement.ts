@@ -18,9 +18,15 @@ import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { createMonotonicClock, type NetworkClock } from '../clock.ts';
 import type { FinalityWaiters } from '../finality-waiters.ts';
 import type { Home } from '../home.ts';
+import type { Room } from '../intake/pacer.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import type { Verifier } from '../intake/verifier.ts';
-import { SNAPSHOT_CLAIM_PAUSE_MS, SNAPSHOT_PAUSE_MS_MAX, STALL_HEARTBEATS } from '../limits.ts';
+import {
+  SNAPSHOT_CLAIM_PAUSE_MS,
+  SNAPSHOT_PAUSE_MS_MAX,
+  STALL_HEARTBEATS,
+  UNSOLICITED_HEIGHTS_MAX,
+} from '../limits.ts';
 import type { Log } from '../log.ts';
 import { createLogThrottle } from '../log-throttle.ts';
 import { openAddressBook } from '../network/address-book.ts';
@@ -36,6 +42,7 @@ import type { StateCache } from '../state/state-cache.ts';
 import type { StateVersions } from '../state/state-versions.ts';
 import { discardStage } from '../storage/snapshot-stage.ts';
 import type { Store } from '../storage/store.ts';
+import { createBlockCompletion } from './block-completion.ts';
 import { createBlockImport } from './block-import.ts';
 import { createCompactBlocks } from './compact-blocks.ts';
 import { createDriver, type Driver } from './driver.ts';
@@ -52,6 +59,7 @@ import { setUpNetwork } from './network-setup.ts';
 import { createPendingWork } from './pending-work.ts';
 import { configOf, createPerformer, otherValidators } from './perform.ts';
 import { snapshotFetcher, snapshotOffer } from './snapshots.ts';
+import { roomOfValidators } from './validator-room.ts';
 import { type WeakQuorumMax, weakQuorumMax } from './weak-quorum.ts';
 
 export interface BlockTimes {
@@ -115,6 +123,8 @@ export interface Agreement {
   forkReason(): string | null;
   /** Why the signer of this validator does not sign; null if it does, or if the key is here. */
   signerFault(): string | null;
+  /** See {@link roomOfValidators}. */
+  room(): Room;
   /** Starts the network, then the engine. */
   start(): Promise<void>;
   /**
@@ -284,6 +294,13 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       const proposed = typeof at === 'string' ? held.get(at) : null;
       return proposed ? encode(blockCodec, proposed) : store.blockBytes(at);
     },
+    recentBlock(id) {
+      const height = store.header(id)?.header.height ?? 0;
+      return (
+        held.get(id) ??
+        (height > Math.max(0, chain.final.header.height - UNSOLICITED_HEIGHTS_MAX) ? store.block(id) : null)
+      );
+    },
     offer,
     peersAnswer: () => peerExchange.answer(),
     binding: () => signer?.binding ?? null,
@@ -364,6 +381,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
         sync.syncTo(height, from);
       },
     },
+    completeBlock: createBlockCompletion({ request: network.request, held, compacts, incoming, fatal }),
     ...{ log, post, isStopped, fatal },
     now: ports.clock.now,
     signer,
@@ -415,6 +433,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     heightOf: networkHeight.heightOf,
     forkReason: forkDetector.reason,
     signerFault: () => signer?.fault ?? null,
+    room: () => roomOfValidators(chain.head.validators, rule, self, network.peers()),
     transactionsArrived(transactions) {
       incoming.transactionsArrived(transactions);
       pendingWork.arrived(transactions.length);

@@ -1,7 +1,7 @@
 /**
  * Reconstructs proposed blocks from their compact form, which lists transactions by hash. The transactions come from
  * the pool or are still being verified. Missing ones are usually on their way, and the block is complete when the last
- * one arrives. If they never arrive, the whole block must be fetched.
+ * one arrives. If they do not arrive in time, they must be requested.
  */
 import { hexDigests } from '#crypto';
 import { blockId } from '../../ledger/crypto/ids.ts';
@@ -32,8 +32,8 @@ export interface CompactBlocks {
     transactions: readonly IdentifiedTransaction[],
     take: (block: IdentifiedBlock, from: PublicKey) => void,
   ): void;
-  /** How many transactions of a block are missing; null if no peer has sent the block or if it is complete. */
-  missingCount(id: BlockId): number | null;
+  /** The missing transactions of a block, ascending; null if no peer has sent the block or if it is complete. */
+  missingIndexes(id: BlockId): readonly number[] | null;
   /**
    * Whether the pool has a missing transaction with other signatures. The version in the block will then not arrive by
    * itself, because pools do not exchange duplicates.
@@ -102,13 +102,12 @@ export function createCompactBlocks(
     return pooled?.signaturesHash === signaturesHash ? pooled : findUnverified(id + signaturesHash);
   }
 
-  /** Adds a missing transaction to the block if it is available now. Returns whether it was. */
-  function fillIn({ found, missing }: Incomplete, id: TransactionId): boolean {
-    const { index, signaturesHash } = missing.get(id)!;
-    const transaction = lookUp(id, signaturesHash);
-    if (transaction === null) return false;
+  /** Adds a transaction that the block is missing, unless it has other signatures. Returns whether it was added. */
+  function fillIn({ found, missing }: Incomplete, transaction: IdentifiedTransaction): boolean {
+    const { index, signaturesHash } = missing.get(transaction.id)!;
+    if (transaction.signaturesHash !== signaturesHash) return false;
     found[index] = transaction;
-    return missing.delete(id);
+    return missing.delete(transaction.id);
   }
 
   function assemble({ id, header, found }: Incomplete): IdentifiedBlock {
@@ -151,17 +150,20 @@ export function createCompactBlocks(
     },
     complete(transactions, take) {
       if (awaiting.size === 0) return;
-      for (const { id } of transactions) {
-        for (const block of awaiting.get(id) ?? []) {
-          if (!fillIn(block, id)) continue;
-          stopAwaiting(block, id);
+      for (const transaction of transactions) {
+        for (const block of awaiting.get(transaction.id) ?? []) {
+          if (!fillIn(block, transaction)) continue;
+          stopAwaiting(block, transaction.id);
           if (block.missing.size > 0) continue;
           blocks.delete(block.id);
           take(assemble(block), block.from);
         }
       }
     },
-    missingCount: id => blocks.get(id)?.missing.size ?? null,
+    missingIndexes(id) {
+      const block = blocks.get(id);
+      return block ? Array.from(block.missing.values(), each => each.index) : null;
+    },
     isStuck(id) {
       for (const each of blocks.get(id)?.missing.keys() ?? []) if (pool.get(each) !== null) return true;
       return false;

@@ -18,6 +18,9 @@ import type { CompactBlocks } from './compact-blocks.ts';
 import type { Envelopes } from './envelope.ts';
 import type { HeldBlocks } from './held-blocks.ts';
 
+/** How long the votes and transactions of a block may arrive after the next block, before block sync begins. */
+export const PARENT_WAIT_MS = 250;
+
 export interface IncomingPorts<M> {
   readonly envelopes: Envelopes<M>;
   readonly verifier: Verifier;
@@ -52,6 +55,16 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
     if (held.offer(block, from)) post({ type: 'block', id: block.id, header: block.header });
   }
 
+  /** If only the parent is missing and it is on its way, block sync would fetch a second copy. So that waits a little. */
+  function claimParent(peer: PublicKey, { height, parent }: Header): void {
+    const claim = (): void => {
+      if (height > chain.head.header.height + 1) ports.claimHeight(peer, height - 1);
+    };
+    const isOnItsWay = height === chain.head.header.height + 2 && (held.isWanted(parent) || held.get(parent) !== null);
+    if (isOnItsWay) setTimeout(claim, PARENT_WAIT_MS).unref();
+    else claim();
+  }
+
   return {
     async receiveVote(bytes, peer) {
       const opened = envelopes.open(bytes);
@@ -78,7 +91,7 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
       // A peer that relays a block has the decision on its parent, or will have it in a moment. This may be the only
       // sign that this node is behind, since it may not receive any votes.
       const head = chain.head.header.height;
-      if (header.height > head + 1) ports.claimHeight(from.key, header.height - 1);
+      if (header.height > head + 1) claimParent(from.key, header);
       if (header.chainId !== final.chainId) return 'reject';
       if (publisher === 'peer') ports.proposed(from.key, header);
       // A valid block has no more transactions than this. A larger one would only use memory and time.

@@ -31,6 +31,7 @@ export interface NetworkBindings {
   readonly receiveVote: Incoming['receiveVote'];
   readonly receiveBlock: Incoming['receiveBlock'];
   readonly blockBytes: BlockSource['blockBytes'];
+  readonly recentBlock: NonNullable<BlockSource['recentBlock']>;
   readonly offer: SnapshotOffer | null;
   readonly peersAnswer: () => Bytes;
   /** The validator's authorisation of this node; null for an observer, or while the signer has not given it. */
@@ -62,6 +63,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
   const { chainId } = genesis;
   const source: BlockSource = {
     blockBytes: bindings.blockBytes,
+    recentBlock: bindings.recentBlock,
     certificate: store.certificate,
     peersAnswer: bindings.peersAnswer,
     snapshots: bindings.offer,

@@ -20,10 +20,11 @@ import type { Verifier } from '../intake/verifier.ts';
 import { BODY_FETCHES_MAX, BODY_WAIT_MS, BODY_WAIT_MS_MAX, GOSSIP_MESH, VERDICT_RETRY_MS } from '../limits.ts';
 import type { Log } from '../log.ts';
 import { IDLE_TIMEOUT_MS_MAX } from '../network/idle-timeout.ts';
-import type { Network } from '../network/network.ts';
+import type { Network, Peer } from '../network/network.ts';
 import type { SyncClient } from '../network/sync-client.ts';
 import { runInSlices } from '../scheduler.ts';
 import type { Signer } from '../signer/signer.ts';
+import type { CompleteBlock } from './block-completion.ts';
 import { createBuilder } from './builder.ts';
 import type { CompactBlocks } from './compact-blocks.ts';
 import type { HostEffect } from './driver.ts';
@@ -41,6 +42,7 @@ export interface PerformPorts<M> {
   readonly pool: Mempool;
   readonly held: HeldBlocks;
   readonly compacts: CompactBlocks;
+  readonly completeBlock: CompleteBlock;
   readonly verifier: Verifier;
   readonly network: Network;
   readonly sync: Pick<SyncClient, 'syncTo' | 'setPeerHeight' | 'fetch'>;
@@ -93,6 +95,12 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
   /** The connected nodes of validators. */
   const peersOf = (validators: readonly NodeId[]): PublicKey[] =>
     validators.flatMap(each => network.peerOf(each)?.key ?? []);
+
+  /** The connected nodes of all validators, beginning with those of `holders`. */
+  const holdersFirst = (holders: readonly NodeId[]): Peer[] =>
+    [...new Set([...holders, ...chain.head.validators.map(each => each.key)])].flatMap(
+      each => network.peerOf(each) ?? [],
+    );
 
   /** Until this time votes are also gossiped, because a connection may be lost but not closed yet. */
   let relayUntil = 0;
@@ -194,7 +202,7 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
       if (compacts.isStuck(id)) break;
       await sleep(BODY_WAIT_MS, null, UNREF);
       if (!held.isWanted(id)) return false;
-      const missing = compacts.missingCount(id) ?? before;
+      const missing = compacts.missingIndexes(id)?.length ?? before;
       idle = missing === before ? idle + 1 : 0;
       // Missing transactions may be among those that are being verified, so wait one round longer if there are any.
       if (idle > 0 && (idle > 1 || verifier.waiting('peer') === 0)) break;
@@ -209,6 +217,8 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
       if (tries > 0) await sleep(BODY_WAIT_MS, null, UNREF);
       // If the block has arrived, the engine was informed. If its height is final, the engine does not need it.
       if (!(await mustRequest(id))) return;
+      if (tries === 0) await ports.completeBlock(id, holdersFirst(from));
+      if (!held.isWanted(id)) return;
       [block = null] = await sync.fetch(id, peersOf(from));
       if (!held.isWanted(id)) return;
     }

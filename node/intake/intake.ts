@@ -19,6 +19,7 @@ import { toBase64 } from '../rpc/presentation.ts';
 import { clientScheduler } from '../scheduler.ts';
 import { verifyTransactions } from './client-signatures.ts';
 import { createOutcomes, type OutcomePorts, type Outcomes } from './outcomes.ts';
+import { countWithin, type Pacer } from './pacer.ts';
 import type { Verifier } from './verifier.ts';
 
 /** When a client that was refused with BUSY should retry. */
@@ -32,6 +33,7 @@ export interface IntakePorts extends OutcomePorts {
   backlogMax(): number;
   /** Sends a transaction to the other nodes. */
   broadcast(bytes: Bytes): void;
+  readonly pacer: Pacer;
   /** Called with transactions that may now be in the pool. */
   arrived(transactions: readonly IdentifiedTransaction[]): void;
   rejected(code: string, transactions: number): void;
@@ -62,7 +64,7 @@ function packEach(encodings: readonly Bytes[]): readonly (IdentifiedTransaction 
 }
 
 export function createIntake(ports: IntakePorts): Intake {
-  const { rules, pool, verifier } = ports;
+  const { rules, pool, verifier, pacer } = ports;
   const { shares } = verifier;
   const { finalOf, refusalOf, explain, outcomeOf } = createOutcomes(ports);
 
@@ -138,7 +140,8 @@ export function createIntake(ports: IntakePorts): Intake {
     // they may turn out invalid, and may all come from one client or member, the others keep their share.
     const capacity = () =>
       shares.client.availableTo(caller, capacityFor(transactions, shares.peer.availableToNewcomer(backlogMax)));
-    const acceptedCount = pool.isFull(bytes) ? 0 : Math.min(capacity(), transactions.length);
+    const sendable = countWithin(transactions, each => each.length, pacer.capacity(caller));
+    const acceptedCount = pool.isFull(bytes) ? 0 : Math.min(capacity(), sendable);
     // One shared answer for all refused transactions: an overloaded node must not spend time on building each.
     const refusedCount = transactions.length - acceptedCount;
     const refusals = refusedCount === 0 ? [] : new Array<Admission>(refusedCount).fill(refused(busy(), refusedCount));
@@ -173,18 +176,31 @@ export function createIntake(ports: IntakePorts): Intake {
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     }
     const verdicts = await verifyTransactions(verifier, pending, 'client', undefined, caller);
-    const context = refreshContext(before, ports.admissionContext());
-    const now = ports.now();
+    let valid: IdentifiedTransaction[] = [];
     for (let at = 0, next = 0; at < answers.length; at++) {
       if (answers[at] !== undefined) continue;
       const candidate = pending[next]!;
-      if (verdicts === null) answers[at] = refused(busy());
-      else if (!verdicts[next]) answers[at] = refused(badSignature(candidate));
-      else answers[at] = admit(candidate, now, context, context === before);
+      if (verdicts?.[next]) valid.push(candidate);
+      else answers[at] = refused(verdicts === null ? busy() : badSignature(candidate));
       next++;
     }
-    if (pending.length > 0) ports.arrived(pending);
-    return answers as Admission[];
+    // The valid transactions belong to the missing answers, in order.
+    for (let at = 0, since = performance.now(); valid.length > 0; ) {
+      const count = pacer.fitting(valid) || (await pacer.waitForRoom(caller, valid, since));
+      if (count === 0) break;
+      const context = refreshContext(before, ports.admissionContext());
+      const now = ports.now();
+      const sent = valid.slice(0, count);
+      valid = valid.slice(count);
+      for (const candidate of sent) {
+        while (answers[at] !== undefined) at++;
+        answers[at] = admit(candidate, now, context, context === before);
+      }
+      ports.arrived(sent);
+    }
+    if (valid.length === 0) return answers as Admission[];
+    const late = refused(busy(), valid.length);
+    return Array.from(answers, each => each ?? late);
   }
 
   async function check(bytes: Bytes, caller?: unknown): Promise<Result<IdentifiedTransaction, Fault>> {

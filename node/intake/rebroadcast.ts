@@ -11,6 +11,7 @@ import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { BATCH_BYTES, BATCH_TRANSACTIONS_MAX } from '../limits.ts';
 import { transactionBatch } from '../network/transaction-batches.ts';
+import type { Pacer } from './pacer.ts';
 
 /**
  * How long a transaction waits before it is broadcast again. While any has waited that long, the time until the next
@@ -28,6 +29,7 @@ export interface RebroadcastPorts {
    */
   verify(transactions: readonly IdentifiedTransaction[]): Promise<ReadonlySet<TransactionId> | null>;
   publish(batch: Bytes): void;
+  readonly pacer: Pick<Pacer, 'lastFullAt'>;
   fatal(error: unknown): void;
 }
 
@@ -36,7 +38,7 @@ export interface RebroadcastPorts {
  * less often while there still is one. They are verified first, so that invalid ones do not circulate for ever. Returns a
  * function that ends this.
  */
-export function startRebroadcast(pool: Mempool, { now, verify, publish, fatal }: RebroadcastPorts): () => void {
+export function startRebroadcast(pool: Mempool, { now, verify, publish, pacer, fatal }: RebroadcastPorts): () => void {
   let stopped = false;
   /** Ticks until the next broadcast, and how many follow that one. */
   let ticksLeft = 1;
@@ -44,7 +46,9 @@ export function startRebroadcast(pool: Mempool, { now, verify, publish, fatal }:
 
   async function rebroadcast(): Promise<void> {
     const since = pool.oldestWaitingSince();
-    if (since === null || now() - since < REBROADCAST_MS) {
+    // On a full line transactions are late rather than lost.
+    const waitMs = performance.now() - pacer.lastFullAt < REBROADCAST_MS ? REBROADCAST_MS_MAX : REBROADCAST_MS;
+    if (since === null || now() - since < waitMs) {
       ticksLeft = 1;
       pauseTicks = 1;
       return;

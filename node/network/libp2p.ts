@@ -14,7 +14,6 @@ import type {
   Stream as Libp2pStream,
   MultiaddrConnection,
   PeerId,
-  StreamMessageEvent,
   StreamMuxer,
 } from '@libp2p/interface';
 import { noise } from '@libp2p/noise';
@@ -27,20 +26,17 @@ import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { publicKeyOf, sha256 } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
-import { type Bytes, concatBytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
+import { concatBytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
-import { createTokenBucket } from '../token-bucket.ts';
-import { createCork } from './cork.ts';
-import { frameCost } from './frame-cost.ts';
-import { sliceFrame } from './frame-slices.ts';
-import { PING_MS, startIdleTimeout } from './idle-timeout.ts';
+import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
+import { guardMuxer, toBytes } from './muxer-guard.ts';
+import type { SendWindow } from './send-window.ts';
 import { pauseSafely } from './stream-pause.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
 import { transportFault } from './transport-fault.ts';
-import { coalesceWindowUpdates } from './window-credit.ts';
 
 export interface Libp2pInit {
   readonly nodeKey: SecretKey;
@@ -71,14 +67,6 @@ X509CertificateGenerator.createSelfSigned = (certificate, ...provider) =>
 /** The node key of a peer id; null if the key is not ed25519. */
 function keyOf(peer: PeerId): PublicKey | null {
   return peer.type === 'Ed25519' ? (`01${toHex(peer.publicKey.raw)}` as PublicKey) : null;
-}
-
-/**
- * Converts to a contiguous, plain Uint8Array. Node's Buffer must not be passed on, because its `slice` does not copy.
- */
-function toBytes(data: StreamMessageEvent['data']): Bytes {
-  const bytes = data instanceof Uint8Array ? data : data.subarray();
-  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: TransportHandlers): Stream {
@@ -149,6 +137,7 @@ function adaptConnection(connection: Libp2pConnection, key: PublicKey, handlers:
     async open(protocol, signal) {
       return adaptStream(await connection.newStream(protocol, signal && { signal }), key, handlers);
     },
+    sendWindow: sendWindows.get((connection as unknown as { muxer: StreamMuxer }).muxer)!,
     isGossiping: () =>
       connection.streams.some(each => isGossip(each, 'inbound')) &&
       connection.streams.some(each => isGossip(each, 'outbound')),
@@ -242,83 +231,18 @@ function relayToValidators(gossip: GossipSub, { relayPeers }: TransportHandlers)
   };
 }
 
-/**
- * Grants the peer more than the 256 KiB of the yamux specification on each new stream, with its first window update.
- * The library's option for this would also make this node send more than the peer has granted.
- */
-function widenWindows(muxer: StreamMuxer): void {
-  const library = muxer as unknown as { _newStream(...init: unknown[]): { recvWindow: number } };
-  const create = library._newStream.bind(muxer);
-  library._newStream = (...init) => Object.assign(create(...init), { recvWindow: limits.STREAM_WINDOW_BYTES });
-}
+/** The send window of each connection, by its muxer. */
+const sendWindows = new WeakMap<StreamMuxer, SendWindow>();
 
-/** Returns a function that takes the number of frames received, and pauses the connection while there are too many. */
-function throttleFrames(socket: Pick<Libp2pStream, 'readStatus' | 'pause' | 'resume'>): (frames: number) => void {
-  const bucket = createTokenBucket(limits.FRAMES_PER_SECOND_MAX, limits.FRAMES_BURST_MAX, performance.now());
-  const isOverdrawn = (): boolean => bucket.left(performance.now()) < 0;
-  const reading = pauseSafely(socket);
-  let isWaiting = false;
-
-  async function wait(): Promise<void> {
-    isWaiting = true;
-    reading.pause();
-    while (isOverdrawn()) await sleep(bucket.nextTokenMs(), undefined, { ref: false });
-    isWaiting = false;
-    reading.resume();
-  }
-
-  return frames => {
-    bucket.take(frames);
-    if (!isWaiting && isOverdrawn()) void wait();
-  };
-}
-
-/**
- * Creates the yamux muxer with fixes for these problems of the library:
- * - It writes from detached microtasks. If the connection has closed in the meantime, the write throws an exception
- *   that no handler can catch (js-libp2p issues 3415, 3512), so any peer could end the process by disconnecting at the
- *   right moment. Here the exception is caught and the bytes are dropped.
- * - It sends a window update for every data frame, and each frame in a separate write.
- * - It sends frames as long as the stream's window, which take many seconds on a slow connection.
- * - It limits neither the length nor the number of the frames that it receives, nor the write buffer of a connection
- *   whose peer does not read.
- */
+/** Creates the yamux muxer with the changes of {@link guardMuxer}. */
 function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {
   return (...components) => {
     const factory = yamux(init)(...components);
     const create = factory.createStreamMuxer.bind(factory);
     factory.createStreamMuxer = socket => {
-      const send = socket.send.bind(socket);
-      const coalesce = coalesceWindowUpdates();
-      const costOf = frameCost(limits.STREAM_WINDOW_BYTES_MAX);
-      const throttle = throttleFrames(socket as Libp2pStream);
-      const cork = createCork(bytes => {
-        try {
-          return send(bytes);
-        } catch (error) {
-          socket.abort(error as Error);
-          return true;
-        }
-      });
-      socket.maxWriteBufferLength = limits.CONNECTION_WRITE_BYTES_MAX;
-      socket.addEventListener('drain', cork.drained);
-      const idleTimeout = startIdleTimeout(() => socket.abort(new Error('idle timeout: nothing received')));
-      socket.addEventListener('close', idleTimeout.stop);
-      // Registered before the muxer is created, so that this listener runs before the muxer's own.
-      socket.addEventListener('message', event => {
-        idleTimeout.refresh();
-        const frames = costOf(toBytes(event.data));
-        if (frames !== null) return throttle(frames);
-        event.stopImmediatePropagation();
-        socket.abort(new Error('received a frame longer than the stream window'));
-      });
-      socket.send = bytes => {
-        const frame = coalesce(toBytes(bytes));
-        return frame === null || cork.send(sliceFrame(frame));
-      };
-      const created = create(socket);
-      widenWindows(created);
-      return created;
+      const { muxer, sendWindow } = guardMuxer(socket as Libp2pStream, () => create(socket));
+      sendWindows.set(muxer, sendWindow);
+      return muxer;
     };
     return factory;
   };
@@ -349,6 +273,8 @@ function libp2pOptions({ nodeKey, listen, topics, handlers }: Libp2pInit): Libp2
     connectionEncrypters: [tls(), noise()],
     streamMuxers: [
       muxer({
+        // The send window needs the only ping that may be under way.
+        enableKeepAlive: false,
         maxInboundStreams: limits.STREAMS_INBOUND_MAX,
         maxOutboundStreams: limits.STREAMS_OUTBOUND_MAX,
         streamOptions: {

@@ -39,6 +39,8 @@ export interface Peer {
   readonly hello: Hello;
   /** When the hello was accepted, by the monotonic clock. */
   readonly since: Millis;
+  /** See {@link Session.room}. */
+  room(): number;
 }
 
 export interface NetworkHandlers {
@@ -138,6 +140,8 @@ interface Link {
   readonly handleGossip: GossipHandler;
   /** null until the node's hello was accepted. */
   peer: Peer | null;
+  /** Whether both gossip streams were seen open. */
+  hasGossiped: boolean;
   /** Requests of this node that the peer is answering. */
   requestsSent: number;
   /** Requests of the peer that this node is answering. */
@@ -147,6 +151,11 @@ interface Link {
 /** The reasons that this node sees when the other side closes the connection. */
 const CLOSED_BY_PEER: ReadonlySet<DisconnectReason> = new Set<DisconnectReason>(['CONNECTION_LOST', 'STREAM_LOST']);
 const GOSSIP_CHECK_MS = 2_000;
+/**
+ * How long the gossip streams may take to open. That needs several round trips, and a busy machine that is cut off too
+ * early only gets busier with new handshakes.
+ */
+const GOSSIP_OPEN_MS = 10_000;
 
 export function createNetwork(options: NetworkOptions): Network {
   const { handlers, log } = options;
@@ -222,6 +231,7 @@ export function createNetwork(options: NetworkOptions): Network {
           direction: connection.direction,
           hello: received,
           since: now(),
+          room: session.room,
         };
         dialer.peerUp(key);
         log.info({ node: key, address: connection.address, height: received.height }, 'peer connected');
@@ -237,7 +247,15 @@ export function createNetwork(options: NetworkOptions): Network {
       link.peer && !session.closed ? handlers.gossip(topic, bytes, link.peer) : 'ignore';
     const group = peerGroupOf(key).name;
     const handleGossip = gossip.peerHandler(group, session.ready, validate, session.close);
-    const link: Link = { session, group, handleGossip, peer: null, requestsSent: 0, requestsServed: 0 };
+    const link: Link = {
+      session,
+      group,
+      handleGossip,
+      peer: null,
+      hasGossiped: false,
+      requestsSent: 0,
+      requestsServed: 0,
+    };
     links.set(key, link);
   }
 
@@ -300,9 +318,10 @@ export function createNetwork(options: NetworkOptions): Network {
    * reconnects.
    */
   function checkGossip(): void {
-    for (const { session, peer } of links.values()) {
-      if (peer && now() - peer.since > GOSSIP_CHECK_MS && !session.connection.isGossiping())
-        session.close('STREAM_LOST');
+    for (const link of links.values()) {
+      const { session, peer } = link;
+      if (session.connection.isGossiping()) link.hasGossiped = true;
+      else if (link.hasGossiped || (peer && now() - peer.since > GOSSIP_OPEN_MS)) session.close('STREAM_LOST');
     }
   }
 

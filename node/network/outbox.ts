@@ -6,6 +6,7 @@
 import { type Bytes, EMPTY } from '../../ledger/types/bytes.ts';
 import { DIRECT_QUEUE_BYTES_MAX, DIRECT_QUEUE_MESSAGES_MAX } from '../limits.ts';
 import { encodeFrames } from './framing.ts';
+import type { SendWindow } from './send-window.ts';
 import type { Stream } from './transport.ts';
 
 /** Messages of one tick are written together, in writes of about this size. */
@@ -16,11 +17,16 @@ export interface Outbox {
   /** Discards all queued messages and sends nothing any more. */
   close(): void;
   readonly queueLength: number;
+  readonly queuedBytes: number;
 }
 
+const UNLIMITED: SendWindow = { room: Number.POSITIVE_INFINITY, async confirmed() {} };
+
+/** With a `window`, messages also stay in the queue while that is full. */
 export function createOutbox(
   stream: Pick<Stream, 'send' | 'writable' | 'drained'>,
   on: { sent(bytes: number): void; dropped(): void },
+  window = UNLIMITED,
 ): Outbox {
   let queue: Bytes[] = [];
   /** Index of the oldest message. `Array.shift` for each message would take time proportional to the queue. */
@@ -43,10 +49,10 @@ export function createOutbox(
   }
 
   function flush(): void {
-    while (!closed && queue.length > first && stream.writable) {
+    while (!closed && queue.length > first && stream.writable && window.room > 0) {
       const batch: Bytes[] = [];
       let bytes = 0;
-      while (queue.length > first && bytes < DIRECT_WRITE_BYTES) {
+      while (queue.length > first && bytes < Math.min(DIRECT_WRITE_BYTES, window.room)) {
         const message = shift();
         batch.push(message);
         bytes += message.length;
@@ -59,8 +65,9 @@ export function createOutbox(
 
   async function run(): Promise<void> {
     while (!closed && queue.length > first) {
-      if (stream.writable) flush();
-      else await stream.drained();
+      if (!stream.writable) await stream.drained();
+      else if (window.room <= 0) await window.confirmed();
+      else flush();
     }
     scheduled = false;
   }
@@ -88,6 +95,9 @@ export function createOutbox(
     },
     get queueLength() {
       return queue.length - first;
+    },
+    get queuedBytes() {
+      return queuedBytes;
     },
   };
 }

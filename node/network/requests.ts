@@ -147,7 +147,7 @@ export interface RequestServer {
 }
 
 /** Resolves to the result of `promise`, or to null after `ms`. */
-async function withTimeout<T>(promise: Promise<T>, ms: number): Promise<T | null> {
+export async function withTimeout<T>(promise: Promise<T>, ms: number): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<null>(resolve => {
     timer = setTimeout(() => resolve(null), ms);

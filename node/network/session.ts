@@ -29,7 +29,10 @@ export const DIRECT_BODY_BYTES_PER_TOKEN = 8 * 1024;
 
 export const HELLO_PROTOCOL = '/quorate/hello/1';
 
-/** The kinds of direct messages. Each has its own stream, so that a vote never waits behind a batch of transactions. */
+/**
+ * The kinds of direct messages. Each has its own stream, and transactions are sent only within the connection's send
+ * window, so that votes do not wait behind them.
+ */
 export type Channel = 'vote' | 'transactions' | 'blocks';
 export const CHANNELS: readonly Channel[] = ['vote', 'transactions', 'blocks'];
 export const channelProtocol = (channel: Channel): string => `/quorate/${channel}/1`;
@@ -91,6 +94,8 @@ export interface Session {
   acceptStream(protocol: string, stream: Stream): void;
   /** Queues a message. Returns false if the channel is not open. */
   send(channel: Channel, message: Bytes): boolean;
+  /** The bytes of transactions that would be sent at once. Negative if some are waiting. */
+  room(): number;
   close(reason: DisconnectReason): void;
   readonly closed: boolean;
 }
@@ -166,7 +171,8 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
       for (const channel of CHANNELS) {
         const stream = await connection.open(channelProtocol(channel));
         void stream.closed.then(() => close('STREAM_LOST'));
-        outboxes.set(channel, createOutbox(stream, events));
+        const window = channel === 'transactions' ? connection.sendWindow : undefined;
+        outboxes.set(channel, createOutbox(stream, events, window));
       }
       return true;
     } catch {
@@ -241,6 +247,7 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
       outbox.put(message);
       return true;
     },
+    room: () => connection.sendWindow.room - (outboxes.get('transactions')?.queuedBytes ?? 0),
     close,
     get closed() {
       return closed;

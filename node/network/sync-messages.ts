@@ -1,11 +1,12 @@
 /** Requests and responses of block sync and snapshot download (docs/protocol.md, "Block sync"). */
 import { CHUNKS_MAX, type ChunkEntries } from '../../ledger/state/outline.ts';
 import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
-import { type Block, block } from '../../ledger/types/block.ts';
+import { BLOCK_TRANSACTIONS_MAX, type Block, block } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
 import {
   bytes,
+  byteViews,
   type Codec,
   encode,
   list,
@@ -20,6 +21,7 @@ import {
 } from '../../ledger/types/codec.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
 import { hash, height } from '../../ledger/types/ids.ts';
+import { TRANSACTION_BYTES_MAX } from '../../ledger/types/transaction.ts';
 import {
   NETWORK_MESSAGE_BYTES_MAX,
   SNAPSHOT_CHUNK_ENTRIES_MAX,
@@ -53,6 +55,20 @@ const countTo = (max: number): Codec<number> =>
 const count = countTo(SYNC_RANGE_BLOCKS_MAX);
 const chunkIndex = uint(CHUNKS_MAX - 1);
 
+/** Ascending indexes in a block, as a bitmap: bit `i % 8` of byte `i / 8`, from the least significant. */
+const indexes: Codec<readonly number[]> = mapped(
+  bytes(BLOCK_TRANSACTIONS_MAX / 8),
+  (bitmap, reader) => {
+    if (!bitmap.at(-1)) reader.fail('the bitmap does not end with a set bit');
+    return [...Array(8 * bitmap.length).keys()].filter(index => bitmap[index >> 3]! & (1 << (index & 7)));
+  },
+  ascending => {
+    const bitmap = new Uint8Array((ascending.at(-1)! >> 3) + 1);
+    for (const index of ascending) bitmap[index >> 3]! |= 1 << (index & 7);
+    return bitmap;
+  },
+);
+
 export const syncQuestion = union({
   /** Up to `count` final blocks with their certificates, from height `from` upwards. */
   range: [1, struct({ from: height, count })],
@@ -74,9 +90,19 @@ export const syncQuestion = union({
   peers: [9, struct({})],
   /** Up to `count` chunks, from the given index upwards. No message has entries of two chunks. */
   chunks: [10, struct({ height, index: chunkIndex, count: countTo(CHUNKS_MAX) })],
+  /** A proposed block, or one that has just become final, in its compact form. */
+  compact: [11, struct({ id: hash })],
+  /** The transactions with these indexes in such a block. */
+  transactions: [12, struct({ id: hash, indexes })],
 });
 
 export type SyncQuestion = TypeOf<typeof syncQuestion>;
+
+/** The response to `transactions`: the encoding of each. */
+export const blockTransactions: Codec<readonly Bytes[]> = list(
+  byteViews(TRANSACTION_BYTES_MAX),
+  BLOCK_TRANSACTIONS_MAX,
+);
 
 const key = text(STATE_KEY_BYTES_MAX);
 const value = bytes(NETWORK_MESSAGE_BYTES_MAX);

@@ -1,18 +1,29 @@
 /** Answers the requests of other nodes. The work for a request is proportional to the size of its response. */
+import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode, decodeTrusted, encode } from '../../ledger/types/codec.ts';
+import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
 import { type BlockId, type Height, type Millis, millis } from '../../ledger/types/ids.ts';
+import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { SNAPSHOT_HEADERS_PER_FRAME, SYNC_RANGE_BYTES, SYNC_RANGE_BYTES_MAX, SYNC_RANGE_MS } from '../limits.ts';
 import { createScheduler, peerScheduler, type Scheduler } from '../scheduler.ts';
-import { certifiedBlockBytes, headersBelow, type SyncQuestion, syncQuestion } from './sync-messages.ts';
+import {
+  blockTransactions,
+  certifiedBlockBytes,
+  headersBelow,
+  type SyncQuestion,
+  syncQuestion,
+} from './sync-messages.ts';
 
 /** The data that this node can serve. Requests for what it lacks get an empty response. */
 export interface BlockSource {
   /** A final block by height, or a final or proposed block by id. null if this node does not have it. */
   blockBytes(at: Height | BlockId): Bytes | null;
   certificate(height: Height): Certificate | null;
+  /** A proposed block, or one that has just become final. null for others. */
+  recentBlock?(id: BlockId): IdentifiedBlock | null;
   /** The response to a `peers` request. */
   peersAnswer?(): Bytes;
   /** null if the engine makes no certificates, because a snapshot could not be verified then. */
@@ -54,6 +65,10 @@ export function* framesOf(source: BlockSource, question: SyncQuestion): Generato
     case 'branch':
       yield branchOf(source, question);
       break;
+    case 'compact':
+    case 'transactions':
+      yield partOf(source.recentBlock?.(question.id) ?? null, question);
+      break;
     case 'clock':
       yield encode(millis, Date.now());
       break;
@@ -69,6 +84,13 @@ export function* framesOf(source: BlockSource, question: SyncQuestion): Generato
     case 'bodies':
       if (snapshots) for (const [, bytes] of blocksInRange(snapshots, question)) yield bytes;
   }
+}
+
+function partOf(block: IdentifiedBlock | null, question: Question<'compact' | 'transactions'>): Bytes | null {
+  if (block === null) return null;
+  if (question.type === 'compact') return encode(compactBlock, compactOf(block));
+  const transactions = question.indexes.flatMap(index => block.transactions[index] ?? []);
+  return encode(blockTransactions, transactions.map(encodeTransaction));
 }
 
 /** A block and its ancestors, as many as this node has and as fit into one message. null if it does not have the block. */

@@ -25,6 +25,8 @@ export const transactionBatch: Codec<readonly Bytes[]> = mapped(
 
 export interface TransactionBatches {
   add(transaction: Bytes): void;
+  /** The size of the current batch. */
+  readonly bytes: number;
   /** Sends the current batch now. */
   flush(): void;
   /** Discards the current batch and sends nothing any more. */
@@ -78,6 +80,9 @@ export function createTransactionBatches(
 
   return {
     add,
+    get bytes() {
+      return batchBytes;
+    },
     flush,
     stop() {
       stopped = true;

@@ -61,7 +61,7 @@ describe('a compact block', () => {
     const complete = compacts.offer(compactOf(proposed), ANN) as IdentifiedBlock;
     expect(complete).toEqual(proposed);
     expect(complete.transactions.every((each, i) => each === proposed.transactions[i])).toBe(true);
-    expect(compacts.missingCount(proposed.id)).toBeNull();
+    expect(compacts.missingIndexes(proposed.id)).toBeNull();
   });
 
   it('is complete when the last missing transaction arrives, and is reported once', () => {
@@ -70,14 +70,14 @@ describe('a compact block', () => {
     const [first, second, third] = proposed.transactions as [IdentifiedTransaction, ...IdentifiedTransaction[]];
     admit(second!);
     expect(compacts.offer(compactOf(proposed), ANN)).toBe('incomplete');
-    expect([compacts.missingCount(proposed.id), compacts.isStuck(proposed.id)]).toEqual([2, false]);
+    expect([compacts.missingIndexes(proposed.id), compacts.isStuck(proposed.id)]).toEqual([[0, 2], false]);
     admit(first);
     complete(first, second!);
-    expect([completed, compacts.missingCount(proposed.id)]).toEqual([[], 1]);
+    expect([completed, compacts.missingIndexes(proposed.id)]).toEqual([[], [2]]);
     admit(third!);
     complete(third!);
     complete(first, third!);
-    expect([completed, compacts.missingCount(proposed.id)]).toEqual([[[proposed.id, ANN]], null]);
+    expect([completed, compacts.missingIndexes(proposed.id)]).toEqual([[[proposed.id, ANN]], null]);
   });
 
   it('is stored once if two peers send it, and reported with the first of them', () => {
@@ -126,7 +126,7 @@ describe('a compact block', () => {
     admit(other);
     expect(compacts.offer(compactOf(proposed), ANN)).toBe('incomplete');
     complete(other);
-    expect([completed, compacts.missingCount(proposed.id), compacts.isStuck(proposed.id)]).toEqual([[], 1, true]);
+    expect([completed, compacts.missingIndexes(proposed.id), compacts.isStuck(proposed.id)]).toEqual([[], [0], true]);
   });
 
   it('is refused if its leaves do not match its header', () => {
@@ -177,7 +177,7 @@ describe('a compact block', () => {
       compacts.offer(compactOf(each), ANN);
       compacts.prune(0);
     }
-    const dropped = [requested, other, ...proposed].filter(({ id }) => compacts.missingCount(id) === null);
+    const dropped = [requested, other, ...proposed].filter(({ id }) => compacts.missingIndexes(id) === null);
     expect(dropped).toEqual([proposed[0]]);
   });
 
@@ -187,8 +187,8 @@ describe('a compact block', () => {
     const { height } = proposed.header;
     expect(compacts.offer(compactOf(proposed), ANN)).toBe('incomplete');
     compacts.prune(height - 1);
-    expect(compacts.missingCount(proposed.id)).toBe(1);
+    expect(compacts.missingIndexes(proposed.id)).toEqual([0]);
     compacts.prune(height);
-    expect(compacts.missingCount(proposed.id)).toBeNull();
+    expect(compacts.missingIndexes(proposed.id)).toBeNull();
   });
 });

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sign } from '#crypto';
 import type { Message } from '../../../../consensus/bft/messages.ts';
 import type { Claim } from '../../../../consensus/certificate.ts';
@@ -17,7 +17,7 @@ import { LEAF_BYTES } from '../../../../ledger/types/transaction.ts';
 import { createCompactBlocks } from '../../../../node/agreement/compact-blocks.ts';
 import { createEnvelopes } from '../../../../node/agreement/envelope.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
-import { createIncoming, type IncomingPorts } from '../../../../node/agreement/incoming.ts';
+import { createIncoming, type IncomingPorts, PARENT_WAIT_MS } from '../../../../node/agreement/incoming.ts';
 import { createVerifier, type Priority } from '../../../../node/intake/verifier.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX, UNSOLICITED_HEIGHTS_MAX } from '../../../../node/limits.ts';
 import type { Peer } from '../../../../node/network/network.ts';
@@ -104,6 +104,17 @@ describe('a compact block from a peer', () => {
       [peer.key, UNSOLICITED_HEIGHTS_MAX - 1],
     ]);
     expect(posted).toEqual([]);
+  });
+
+  it('starts block sync for its parent only after a wait if that is on its way', () => {
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { incoming, bodies, claims, peer } = setup();
+    for (const body of bodies.slice(0, 2)) incoming.receiveBlock(body, peer, 'anyone');
+    vi.advanceTimersByTime(PARENT_WAIT_MS - 1);
+    expect(claims).toEqual([]);
+    vi.advanceTimersByTime(1);
+    expect(claims).toEqual([[peer.key, 1]]);
   });
 
   it('counts as a proposal of the peer only if the peer has published it', () => {

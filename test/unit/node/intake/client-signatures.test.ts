@@ -2,6 +2,7 @@
  * Verification of clients' signatures, under engines that tolerate Byzantine validators and under those that tolerate
  * only crashes.
  */
+
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, test, vi } from 'vitest';
 import { sign, verifyEach } from '#crypto';
@@ -55,6 +56,7 @@ import {
   type TestAccount,
   transaction,
 } from '../../ledger/fixtures.ts';
+import { unpaced } from './unpaced.ts';
 
 const CRASH = ['raft', 'paxos'];
 const BYZANTINE = ['pbft', 'pos'];
@@ -84,7 +86,7 @@ const NOW = createTestLedger().start.header.time + 1_000;
 const [NODE0, NODE1] = [key(200), key(201)] as const;
 
 /** A validator at genesis, without a network. */
-function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> = {}) {
+function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> = {}, pacer = unpaced()) {
   const module = engines.get(engine)!;
   const { chain, rules, start } = createTestLedger();
   const pool = createMempool(rules, { ...MEMPOOL_LIMITS, senderBacklogMax: BACKLOG_MAX / 4, ...limits });
@@ -106,6 +108,7 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
       ...{ ...sharedPorts, backlogMax: () => BACKLOG_MAX, isSyncing: () => false },
       ...{ finalReceipt: () => null, blockTimeRange: () => ({ from: 0, until: NOW }) },
       broadcast: bytes => broadcasts.push(bytes),
+      pacer,
       rejected() {},
     }),
     ...{ ...peers, takeBatch: (batch: Bytes, from = NODE0) => peers.takeBatch(batch, from) },
@@ -629,6 +632,23 @@ describe('a block of this node’s own under raft', () => {
   });
 });
 
+it('transactions enter the pool as the line takes them, and those that it does not take are refused', async () => {
+  const grants = [1, 1, 0];
+  const waitForRoom = async () => grants.shift()!;
+  const { intake, pool, spread } = node('pbft', false, {}, { ...unpaced(), fitting: () => 0, waitForRoom });
+  const transactions = [payment(alice), forgedPayment(), payment(clerk), payment(bob)];
+  const answers = await intake.submit(transactions.map(encodeTransaction));
+  const codes = answers.map(each => (each.type === 'refused' ? each.fault.code : each.type));
+  expect(codes).toEqual(['admitted', 'BAD_SIGNATURE', 'admitted', 'BUSY']);
+  expect([pool.transactions, spread]).toEqual([2, [transactions[0]!, transactions[2]!].map(encodeTransaction)]);
+});
+
+it('nothing is verified that an overloaded line has no capacity for', async () => {
+  const { intake, checked } = node('pbft', false, {}, { ...unpaced(), capacity: () => 1 });
+  const answers = await intake.submit([payment(alice), payment(clerk)].map(encodeTransaction));
+  expect([answers, checked.length]).toMatchObject([[{ type: 'admitted' }, { fault: { code: 'BUSY' } }], 1]);
+});
+
 describe('a transaction that has waited too long', () => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }));
   afterEach(() => void vi.useRealTimers());
@@ -639,6 +659,7 @@ describe('a transaction that has waited too long', () => {
     await intake.takeBatch(batchOf(sound, forged));
     const published: Bytes[] = [];
     const stop = startRebroadcast(pool, {
+      pacer: unpaced(),
       now: () => NOW + REBROADCAST_MS,
       verify: each => verifyPooled(pool, verifier, each, 'peer'),
       publish: batch => published.push(batch),
@@ -652,13 +673,17 @@ describe('a transaction that has waited too long', () => {
     stop();
   });
 
-  it('is broadcast less and less often while it keeps waiting', async () => {
+  it.each([
+    ['less and less often while it keeps waiting', Number.NEGATIVE_INFINITY, [1, 2, 4, 8, 16, 32, 48, 64]],
+    ['late while the line is full', Number.POSITIVE_INFINITY, [16, 17, 19, 23, 31, 47, 63]],
+  ])('is broadcast %s', async (_, lastFullAt, expected) => {
     const { pool } = node('pbft');
     const context = createAdmissionContext(createTestLedger().chain.final, NOW);
     expect(pool.admit(NOW, context, payment(clerk)).ok).toBe(true);
     let seconds = 0;
     const publishedAt: number[] = [];
     const stop = startRebroadcast(pool, {
+      pacer: { lastFullAt },
       now: () => NOW + seconds * REBROADCAST_MS,
       verify: async () => new Set(),
       publish: () => publishedAt.push(seconds),
@@ -669,7 +694,7 @@ describe('a transaction that has waited too long', () => {
       await vi.advanceTimersByTimeAsync(REBROADCAST_MS);
     }
     stop();
-    expect(publishedAt).toEqual([1, 2, 4, 8, 16, 32, 48, 64]);
+    expect(publishedAt).toEqual(expected);
   });
 
   it('is sent alone if it is longer than a batch', async () => {
@@ -680,6 +705,7 @@ describe('a transaction that has waited too long', () => {
     for (const each of [long, payment(clerk)]) expect(pool.admit(NOW, context, each).ok).toBe(true);
     const published: Bytes[] = [];
     const stop = startRebroadcast(pool, {
+      pacer: unpaced(),
       now: () => NOW + REBROADCAST_MS,
       verify: async () => new Set(),
       publish: batch => published.push(batch),

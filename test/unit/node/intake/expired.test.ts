@@ -15,6 +15,7 @@ import type { Admission } from '../../../../node/rpc/ports.ts';
 import { blockTimeRange, type SubmitterPorts, submitter } from '../../../../node/rpc-adapters.ts';
 import type { Store } from '../../../../node/storage/store.ts';
 import { alice, bob, createTestLedger, key, op, transaction } from '../../ledger/fixtures.ts';
+import { unpaced } from './unpaced.ts';
 
 /**
  * Creates a node, and a payment that it has never seen. The payment has expired by the node's clock, unless the clock
@@ -42,6 +43,7 @@ function node(ports: Partial<IntakePorts> = {}, at?: Millis) {
     },
     blockTimeRange: () => ({ from: 0, until: chain.final.header.time }),
     ...{ broadcast() {}, arrived() {}, rejected() {} },
+    pacer: unpaced(),
     ...ports,
   });
   const waiters = createFinalityWaiters(1);

@@ -1,4 +1,5 @@
 /** Which clients are refused when more transactions wait than the network will record soon. */
+
 import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
@@ -22,6 +23,7 @@ import {
   testAccount,
   transaction,
 } from '../../ledger/fixtures.ts';
+import { unpaced } from './unpaced.ts';
 
 const SENDER_CROWD_MAX = 10;
 const ALLOWANCE = 4 * SENDER_CROWD_MAX;
@@ -50,6 +52,7 @@ function node(waiting: readonly TestAccount[]) {
     ...{ now: () => context.time, backlogMax: () => ALLOWANCE, admissionContext: () => context },
     ...{ finalReceipt: () => null, blockTimeRange: () => ({ from: 0, until: context.time }), isSyncing: () => false },
     ...{ broadcast() {}, arrived() {}, rejected() {} },
+    pacer: unpaced(),
   });
   return async (...senders: TestAccount[]) => {
     const answers = await intake.submit(senders.map(sender => encodeTransaction(pay(sender))));

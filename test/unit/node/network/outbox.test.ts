@@ -3,11 +3,12 @@ import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { DIRECT_QUEUE_BYTES_MAX, DIRECT_QUEUE_MESSAGES_MAX } from '../../../../node/limits.ts';
 import { createFrameReader } from '../../../../node/network/framing.ts';
 import { createOutbox, DIRECT_WRITE_BYTES } from '../../../../node/network/outbox.ts';
+import type { SendWindow } from '../../../../node/network/send-window.ts';
 import { collectGarbage } from '../../../garbage-collection.ts';
 import { messagesOf, wait } from './nodes.ts';
 
 /** An outbox over a fake stream. `stall` makes its peer stop reading, `read` makes it continue. */
-function setup() {
+function setup(window?: SendWindow) {
   const reader = createFrameReader(DIRECT_QUEUE_BYTES_MAX);
   const writes: Bytes[] = [];
   const messages: Bytes[] = [];
@@ -28,6 +29,7 @@ function setup() {
       drained: () => drained,
     },
     { sent: () => {}, dropped: () => void dropped++ },
+    window,
   );
   return {
     outbox,
@@ -55,6 +57,25 @@ const numbered = (i: number, length = 8): Bytes => {
 const numberOf = (bytes: Bytes): number => new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
 
 describe('outbox', () => {
+  it('holds back what does not fit into the send window', async () => {
+    let confirmation = Promise.withResolvers<void>();
+    let size = 250;
+    const { outbox, messages } = setup({
+      get room(): number {
+        return size - 100 * messages.length;
+      },
+      confirmed: () => confirmation.promise,
+    });
+    for (let i = 0; i < 10; i++) outbox.put(numbered(i, 100));
+    await wait(1);
+    expect([messages.length, outbox.queuedBytes]).toEqual([3, 700]);
+    size = 500;
+    confirmation.resolve();
+    confirmation = Promise.withResolvers();
+    await wait(1);
+    expect(messages.map(numberOf)).toEqual([0, 1, 2, 3, 4]);
+  });
+
   it('sends the messages of one tick in one write', async () => {
     const { outbox, writes, messages } = setup();
     for (let i = 0; i < 100; i++) outbox.put(numbered(i));

@@ -1,0 +1,76 @@
+/**
+ * Requests what this node lacks of a proposed block: its compact form, and the transactions that have not arrived (like
+ * `getblocktxn` of BIP-152). They are usually late because a line is full, which copies of the whole block make worse.
+ */
+import { packTransactions } from '../../ledger/crypto/ids.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
+import { decode, encode } from '../../ledger/types/codec.ts';
+import type { BlockId } from '../../ledger/types/ids.ts';
+import type { Network, Peer } from '../network/network.ts';
+import { withTimeout } from '../network/requests.ts';
+import { FETCH_HEDGE_MS } from '../network/sync-fetch.ts';
+import { blockTransactions, type SyncQuestion, syncQuestion } from '../network/sync-messages.ts';
+import { SYNC_FRAME_TIMEOUT_MS } from '../network/sync-request.ts';
+import type { CompactBlocks } from './compact-blocks.ts';
+import type { HeldBlocks } from './held-blocks.ts';
+import type { Incoming } from './incoming.ts';
+
+/** Peers that are asked. The first may be a dishonest proposer. */
+const PEERS_MAX = 2;
+
+export interface CompletionPorts {
+  readonly request: Network['request'];
+  readonly held: Pick<HeldBlocks, 'isWanted'>;
+  readonly compacts: Pick<CompactBlocks, 'missingIndexes'>;
+  readonly incoming: Pick<Incoming, 'receiveBlock' | 'transactionsArrived'>;
+  fatal(error: unknown): void;
+}
+
+/**
+ * Asks the first of `peers` for the missing parts of a wanted block, and the next if that does not help in time.
+ * Resolves when the block is no longer wanted, or when it is time to request it whole.
+ */
+export type CompleteBlock = (id: BlockId, peers: readonly Peer[]) => Promise<void>;
+
+export function createBlockCompletion({ request, held, compacts, incoming, fatal }: CompletionPorts): CompleteBlock {
+  const running = new Map<BlockId, Promise<void>>();
+
+  /** Resolves to the only message of the response; null if there is none. Earlier builds answer with none. */
+  async function ask({ key }: Peer, question: SyncQuestion): Promise<Bytes | null> {
+    const signal = AbortSignal.timeout(SYNC_FRAME_TIMEOUT_MS);
+    for await (const frame of request(key, encode(syncQuestion, question), signal)) if (frame.ok) return frame.value;
+    return null;
+  }
+
+  async function completeFrom(id: BlockId, peer: Peer): Promise<void> {
+    if (compacts.missingIndexes(id) === null) {
+      const compact = await ask(peer, { type: 'compact', id });
+      if (compact !== null) incoming.receiveBlock(compact, peer, 'anyone');
+    }
+    const indexes = compacts.missingIndexes(id);
+    if (indexes === null || !held.isWanted(id)) return;
+    const response = await ask(peer, { type: 'transactions', id, indexes });
+    const encodings = response && decode(blockTransactions, response);
+    if (!encodings?.ok || encodings.value.length > indexes.length || !held.isWanted(id)) return;
+    const transactions = packTransactions(encodings.value);
+    if (transactions.ok) incoming.transactionsArrived(transactions.value);
+  }
+
+  async function complete(id: BlockId, peers: readonly Peer[]): Promise<void> {
+    for (const peer of peers.slice(0, PEERS_MAX)) {
+      if (!held.isWanted(id)) return;
+      // A late answer is still used.
+      const attempt = completeFrom(id, peer).catch(fatal);
+      await withTimeout(attempt, FETCH_HEDGE_MS);
+    }
+  }
+
+  return (id, peers) => {
+    if (!running.has(id))
+      running.set(
+        id,
+        complete(id, peers).finally(() => running.delete(id)),
+      );
+    return running.get(id)!;
+  };
+}

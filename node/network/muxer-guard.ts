@@ -1,0 +1,134 @@
+/**
+ * Sits between the yamux library and its socket, and fixes these problems of the library:
+ * - It writes from detached microtasks. If the connection has closed in the meantime, the write throws an exception
+ *   that no handler can catch (js-libp2p issues 3415, 3512), so any peer could end the process by disconnecting at the
+ *   right moment. Here the exception is caught and the bytes are dropped.
+ * - It sends a window update for every data frame, and each frame in a separate write.
+ * - It sends frames as long as the stream's window, which take many seconds on a slow connection.
+ * - It limits neither the length nor the number of the frames that it receives, nor the write buffer of a connection
+ *   whose peer does not read.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Bytes } from '../../ledger/types/bytes.ts';
+import * as limits from '../limits.ts';
+import { createTokenBucket } from '../token-bucket.ts';
+import { createCork } from './cork.ts';
+import { frameCost } from './frame-cost.ts';
+import { sliceFrame } from './frame-slices.ts';
+import { startIdleTimeout } from './idle-timeout.ts';
+import { createSendWindow, type SendWindow } from './send-window.ts';
+import { pauseSafely } from './stream-pause.ts';
+import { coalesceWindowUpdates } from './window-credit.ts';
+
+/** Bytes as the library passes them: an array, or a list of arrays. */
+type Data = Uint8Array | { subarray(): Uint8Array };
+
+/** The parts of the library's encrypted socket that are used here. */
+interface Socket {
+  readonly readStatus: string;
+  maxWriteBufferLength?: number;
+  send(data: Data): boolean;
+  pause(): void;
+  resume(): void;
+  abort(error: Error): void;
+  addEventListener(type: 'drain' | 'close', listener: () => void): void;
+  addEventListener(type: 'message', listener: (event: Event & { readonly data: Data }) => void): void;
+}
+
+interface Muxer {
+  ping(): Promise<number>;
+}
+
+/**
+ * Converts to a contiguous, plain Uint8Array. Node's Buffer must not be passed on, because its `slice` does not copy.
+ */
+export function toBytes(data: Data): Bytes {
+  const bytes = data instanceof Uint8Array ? data : data.subarray();
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/**
+ * Grants the peer more than the 256 KiB of the yamux specification on each new stream, with its first window update.
+ * The library's option for this would also make this node send more than the peer has granted.
+ */
+function widenWindows(muxer: Muxer): void {
+  const library = muxer as unknown as { _newStream(...init: unknown[]): { recvWindow: number } };
+  const create = library._newStream.bind(muxer);
+  library._newStream = (...init) => Object.assign(create(...init), { recvWindow: limits.STREAM_WINDOW_BYTES });
+}
+
+/** Returns a function that takes the number of frames received, and pauses the connection while there are too many. */
+function throttleFrames(socket: Socket): (frames: number) => void {
+  const bucket = createTokenBucket(limits.FRAMES_PER_SECOND_MAX, limits.FRAMES_BURST_MAX, performance.now());
+  const isOverdrawn = (): boolean => bucket.left(performance.now()) < 0;
+  const reading = pauseSafely(socket);
+  let isWaiting = false;
+
+  async function wait(): Promise<void> {
+    isWaiting = true;
+    reading.pause();
+    while (isOverdrawn()) await sleep(bucket.nextTokenMs(), undefined, { ref: false });
+    isWaiting = false;
+    reading.resume();
+  }
+
+  return frames => {
+    bucket.take(frames);
+    if (!isWaiting && isOverdrawn()) void wait();
+  };
+}
+
+/** Must be called before the muxer is created, so that its listener runs before the muxer's own. */
+function guardInput(socket: Socket): void {
+  const costOf = frameCost(limits.STREAM_WINDOW_BYTES_MAX);
+  const throttle = throttleFrames(socket);
+  const idleTimeout = startIdleTimeout(() => socket.abort(new Error('idle timeout: nothing received')));
+  socket.addEventListener('close', idleTimeout.stop);
+  socket.addEventListener('message', event => {
+    idleTimeout.refresh();
+    const frames = costOf(toBytes(event.data));
+    if (frames !== null) return throttle(frames);
+    event.stopImmediatePropagation();
+    socket.abort(new Error('received a frame longer than the stream window'));
+  });
+}
+
+function guardOutput(socket: Socket, sent: (bytes: number) => void): void {
+  const send = socket.send.bind(socket);
+  const coalesce = coalesceWindowUpdates();
+  const cork = createCork(bytes => {
+    try {
+      return send(bytes);
+    } catch (error) {
+      socket.abort(error as Error);
+      return true;
+    }
+  });
+  socket.maxWriteBufferLength = limits.CONNECTION_WRITE_BYTES_MAX;
+  socket.addEventListener('drain', cork.drained);
+  socket.send = data => {
+    const frame = coalesce(toBytes(data));
+    if (frame === null) return true;
+    const isWritable = cork.send(sliceFrame(frame));
+    sent(frame.length);
+    return isWritable;
+  };
+}
+
+/** `create` creates the library's muxer for `socket`. */
+export function guardMuxer<M extends Muxer>(socket: Socket, create: () => M): { muxer: M; sendWindow: SendWindow } {
+  // The library leaves a ping unanswered if its connection closes.
+  let abandonPing = (_reason: Error): void => {};
+  socket.addEventListener('close', () => abandonPing(new Error('connection closed')));
+  const ping = (): Promise<unknown> =>
+    new Promise((resolve, reject) => {
+      abandonPing = reject;
+      muxer.ping().then(resolve, reject);
+    });
+  const sendWindow = createSendWindow(ping, () => performance.now());
+  guardInput(socket);
+  guardOutput(socket, sendWindow.sent);
+  const muxer = create();
+  widenWindows(muxer);
+  return { muxer, sendWindow };
+}

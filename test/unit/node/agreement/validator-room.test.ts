@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { BYZANTINE_COMMIT, CRASH_ACK } from '../../../../ledger/types/certificate.ts';
+import { roomOfValidators } from '../../../../node/agreement/validator-room.ts';
+import type { Peer } from '../../../../node/network/network.ts';
+import { key } from '../../ledger/fixtures.ts';
+
+const validators = [0, 1, 2, 3].map(each => ({ key: key(each), power: 1 }));
+const UNLIMITED = Number.POSITIVE_INFINITY;
+
+/** Peers by the number of their validator, with their room. Number 9 is no validator. */
+const peers = (rooms: Readonly<Record<number, number>>) =>
+  Object.entries(rooms).map(
+    ([each, room]) => ({ hello: { validator: { key: key(+each) } }, room: () => room }) as Peer,
+  );
+
+it.each([
+  ['a validator needs two others', BYZANTINE_COMMIT, 0, { 1: 30, 2: 20, 3: -10 }, 20, -10],
+  ['an observer needs three', BYZANTINE_COMMIT, null, { 0: 40, 1: 30, 2: 20, 3: 10 }, 20, 10],
+  ['with one missing, the slowest is needed', BYZANTINE_COMMIT, 0, { 1: 30, 3: -10 }, -10, -10],
+  ['other nodes do not count', CRASH_ACK, 0, { 1: 30, 2: 20, 3: 10, 9: -50 }, 20, 10],
+  ['without a quorum the best connection counts', BYZANTINE_COMMIT, 0, { 1: 10, 9: 50 }, 50, 10],
+  ['as it does under proof of work', null, 0, { 1: 30, 2: 20, 3: 10 }, 30, 10],
+  ['a node without peers takes everything', BYZANTINE_COMMIT, 0, {}, UNLIMITED, UNLIMITED],
+])('%s', (_, rule, self, rooms, quorum, all) => {
+  expect(roomOfValidators(validators, rule, self === null ? null : key(self), peers(rooms))).toEqual({ quorum, all });
+});
