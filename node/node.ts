@@ -315,7 +315,8 @@ async function compose(
   );
   const reader = chainReader({ chain, store, agreement, spec, genesis, genesisId: networkId, waiters, now: clock.now });
   await agreement.start();
-  teardown.push(() => agreement.stop());
+  // The pacer stops first: without peers, all that waits would be admitted.
+  teardown.push(() => agreement.stop(), pacer.stop);
   const node = nodeReader({
     ...{ nodeKey: publicKeyOf(home.nodeKey), validator: home.validator, evidence: evidence.all },
     ...{ chain, spec, agreement, clock, overdueMs, uncheckedSignatures },

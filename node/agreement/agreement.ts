@@ -21,12 +21,7 @@ import type { Home } from '../home.ts';
 import type { Room } from '../intake/pacer.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import type { Verifier } from '../intake/verifier.ts';
-import {
-  SNAPSHOT_CLAIM_PAUSE_MS,
-  SNAPSHOT_PAUSE_MS_MAX,
-  STALL_HEARTBEATS,
-  UNSOLICITED_HEIGHTS_MAX,
-} from '../limits.ts';
+import { SNAPSHOT_CLAIM_PAUSE_MS, SNAPSHOT_PAUSE_MS_MAX, STALL_HEARTBEATS } from '../limits.ts';
 import type { Log } from '../log.ts';
 import { createLogThrottle } from '../log-throttle.ts';
 import { openAddressBook } from '../network/address-book.ts';
@@ -294,13 +289,8 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       const proposed = typeof at === 'string' ? held.get(at) : null;
       return proposed ? encode(blockCodec, proposed) : store.blockBytes(at);
     },
-    recentBlock(id) {
-      const height = store.header(id)?.header.height ?? 0;
-      return (
-        held.get(id) ??
-        (height > Math.max(0, chain.final.header.height - UNSOLICITED_HEIGHTS_MAX) ? store.block(id) : null)
-      );
-    },
+    // Older blocks may have to be decoded, which would cost this node far more than a request costs the peer.
+    recentBlock: id => (id === chain.final.id ? store.block(id) : held.get(id)),
     offer,
     peersAnswer: () => peerExchange.answer(),
     binding: () => signer?.binding ?? null,

@@ -9,14 +9,15 @@ import type { BlockId } from '../../ledger/types/ids.ts';
 import type { Network, Peer } from '../network/network.ts';
 import { withTimeout } from '../network/requests.ts';
 import { FETCH_HEDGE_MS } from '../network/sync-fetch.ts';
-import { blockTransactions, type SyncQuestion, syncQuestion } from '../network/sync-messages.ts';
+import { bitmapOf, blockTransactions, type SyncQuestion, syncQuestion } from '../network/sync-messages.ts';
 import { SYNC_FRAME_TIMEOUT_MS } from '../network/sync-request.ts';
 import type { CompactBlocks } from './compact-blocks.ts';
 import type { HeldBlocks } from './held-blocks.ts';
 import type { Incoming } from './incoming.ts';
 
-/** Peers that are asked. The first may be a dishonest proposer. */
-const PEERS_MAX = 2;
+/** Peers that are asked, and how many of them may be silent. The first may be a dishonest proposer. */
+const PEERS_MAX = 4;
+const SILENT_MAX = 2;
 
 export interface CompletionPorts {
   readonly request: Network['request'];
@@ -28,12 +29,12 @@ export interface CompletionPorts {
 
 /**
  * Asks the first of `peers` for the missing parts of a wanted block, and the next if that does not help in time.
- * Resolves when the block is no longer wanted, or when it is time to request it whole.
+ * Resolves when the block is no longer wanted, or when it is time to request it whole, to the peers that were silent.
  */
-export type CompleteBlock = (id: BlockId, peers: readonly Peer[]) => Promise<void>;
+export type CompleteBlock = (id: BlockId, peers: readonly Peer[]) => Promise<readonly Peer[]>;
 
 export function createBlockCompletion({ request, held, compacts, incoming, fatal }: CompletionPorts): CompleteBlock {
-  const running = new Map<BlockId, Promise<void>>();
+  const running = new Map<BlockId, ReturnType<CompleteBlock>>();
 
   /** Resolves to the only message of the response; null if there is none. Earlier builds answer with none. */
   async function ask({ key }: Peer, question: SyncQuestion): Promise<Bytes | null> {
@@ -49,20 +50,22 @@ export function createBlockCompletion({ request, held, compacts, incoming, fatal
     }
     const indexes = compacts.missingIndexes(id);
     if (indexes === null || !held.isWanted(id)) return;
-    const response = await ask(peer, { type: 'transactions', id, indexes });
+    const response = await ask(peer, { type: 'transactions', id, indexes: bitmapOf(indexes) });
     const encodings = response && decode(blockTransactions, response);
     if (!encodings?.ok || encodings.value.length > indexes.length || !held.isWanted(id)) return;
     const transactions = packTransactions(encodings.value);
     if (transactions.ok) incoming.transactionsArrived(transactions.value);
   }
 
-  async function complete(id: BlockId, peers: readonly Peer[]): Promise<void> {
+  async function complete(id: BlockId, peers: readonly Peer[]): Promise<readonly Peer[]> {
+    const silent: Peer[] = [];
     for (const peer of peers.slice(0, PEERS_MAX)) {
-      if (!held.isWanted(id)) return;
+      if (!held.isWanted(id) || silent.length === SILENT_MAX) break;
       // A late answer is still used.
       const attempt = completeFrom(id, peer).catch(fatal);
-      await withTimeout(attempt, FETCH_HEDGE_MS);
+      if ((await withTimeout(attempt, FETCH_HEDGE_MS)) === null) silent.push(peer);
     }
+    return silent;
   }
 
   return (id, peers) => {

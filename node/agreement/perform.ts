@@ -217,9 +217,12 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
       if (tries > 0) await sleep(BODY_WAIT_MS, null, UNREF);
       // If the block has arrived, the engine was informed. If its height is final, the engine does not need it.
       if (!(await mustRequest(id))) return;
-      if (tries === 0) await ports.completeBlock(id, holdersFirst(from));
+      const peers = holdersFirst(from);
+      const silent = tries === 0 ? await ports.completeBlock(id, peers) : [];
       if (!held.isWanted(id)) return;
-      [block = null] = await sync.fetch(id, peersOf(from));
+      // Others take the place of holders that have just been silent.
+      const preferred = peers.flatMap(each => (silent.includes(each) ? [] : each.key)).slice(0, from.length);
+      [block = null] = await sync.fetch(id, preferred);
       if (!held.isWanted(id)) return;
     }
     if (!block) return;

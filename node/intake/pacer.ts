@@ -1,25 +1,31 @@
 /**
  * Admits clients' transactions no faster than this node can send them to the others. Otherwise a node on a slow line
  * proposes transactions that the others will not have for a long time, and they request them again over the same line.
- * Transactions wait here briefly, and callers take turns. When that is not enough, further ones are refused.
+ * Transactions wait here briefly, and callers get equal shares. When that is not enough, further ones are refused.
  */
 import type { Millis } from '../../ledger/types/ids.ts';
 
-/** How long a request waits for room. The rest of it is refused then. */
-export const PACING_MS_MAX = 1_000;
-/** Once a request has waited this long, the line counts as overloaded. A fast line is never full for so long. */
-export const PACING_OVERLOAD_MS = 500;
-/** Bytes of new requests that all callers share while the line is overloaded. */
-export const OVERLOAD_BYTES = 64 * 1024;
-/** Room is polled for, as it depends on every connection and on the validator set. */
-const POLL_MS = 4;
-
 /**
- * The node waits for the slowest validators too, as they would otherwise request what they have missed. But only this
- * many times as long as it had to wait for a quorum, and at most for the given time in a row: they may be dishonest.
+ * How long a request waits for room. The rest of it is refused then. Time for the window of a new connection between
+ * continents to grow, and well below the timeout of clients.
+ */
+export const PACING_MS_MAX = 3_000;
+/** Once a request has waited this long, the line counts as overloaded. */
+export const PACING_OVERLOAD_MS = 1_000;
+/** Bytes of waiting transactions that all callers share while the line is overloaded. */
+export const OVERLOAD_BYTES = 64 * 1024;
+/**
+ * The node waits for the slowest validators too, as they would otherwise request what they have missed. But they may be
+ * dishonest. So it waits only this many times as long as it has just had to wait for a quorum, up to a limit.
  */
 export const PATIENCE_FACTOR = 2;
-const PATIENCE_MS_MAX = 2_000;
+export const PATIENCE_MS_MAX = 800;
+/** The line counts as full for this long after it was. */
+export const FULL_MS = 1_000;
+/** Room is polled for, as it depends on every connection and on the validator set. */
+const POLL_MS = 4;
+/** What a caller may send in one turn. A larger transaction takes several turns. */
+const QUANTUM_BYTES = 1024;
 
 /** The bytes of transactions that can be sent now: to enough validators for a quorum, and to all that are connected. */
 export interface Room {
@@ -38,8 +44,8 @@ interface Sized {
 }
 
 export interface Pacer {
-  /** When transactions last had to wait, by `performance.now()`. */
-  readonly lastFullAt: Millis;
+  /** Whether transactions have just had to wait for a quorum. */
+  isFull(): boolean;
   /** The bytes of new transactions that are worth verifying for a caller now. Infinite unless the line is overloaded. */
   capacity(caller: unknown): number;
   /** Returns how many of the transactions can be sent without waiting. They must be sent in the same tick. */
@@ -49,6 +55,8 @@ export interface Pacer {
    * request first had to wait, by `performance.now()`.
    */
   waitForRoom(caller: unknown, transactions: readonly Sized[], since: Millis): Promise<number>;
+  /** From now on there is no room, and nobody waits for it. */
+  stop(): void;
 }
 
 interface Waiter {
@@ -58,75 +66,114 @@ interface Waiter {
   resolve(granted: number): void;
 }
 
+/** The waiting requests of one caller, in order. */
+interface Queue {
+  waiters: Waiter[];
+  /** The first request that has not been granted in full. */
+  next: number;
+  bytes: number;
+  /** What the caller has not used of its turns. */
+  deficit: number;
+}
+
+const bytesOf = (transactions: readonly Sized[]): number => transactions.reduce((sum, each) => sum + each.size, 0);
+
+/** Gives a caller one turn. Returns the bytes that it is granted. */
+function takeTurn(queue: Queue): number {
+  const available = queue.deficit + QUANTUM_BYTES;
+  queue.deficit = available;
+  for (let waiter = queue.waiters[queue.next]; waiter; waiter = queue.waiters[queue.next]) {
+    const { size } = waiter.transactions[waiter.granted]!;
+    if (size > queue.deficit) break;
+    queue.deficit -= size;
+    if (++waiter.granted === waiter.transactions.length) queue.next++;
+  }
+  return available - queue.deficit;
+}
+
 export function createPacer(uplink: Uplink): Pacer {
-  /** The waiting requests of each caller. The caller whose turn is next comes first. */
-  const queues = new Map<unknown, Waiter[]>();
-  let isServing = false;
+  /** The caller whose turn is next comes first. */
+  const queues = new Map<unknown, Queue>();
+  let isPolling = false;
   let isOverloaded = false;
+  let isStopped = false;
   let patienceMs = 0;
-  let lastFullAt = Number.NEGATIVE_INFINITY;
+  let fullAt = Number.NEGATIVE_INFINITY;
 
-  const usable = ({ quorum, all }: Room): number => (patienceMs > 0 ? all : quorum);
+  const isFull = (): boolean => performance.now() - fullAt < FULL_MS;
+  const usable = ({ quorum, all }: Room): number => (patienceMs > 0 && isFull() ? all : quorum);
 
-  /** Grants `room` to the callers in turn, a transaction at a time. */
+  /** Deficit round robin (Shreedhar and Varghese, 1995). */
   function share(room: number): void {
     // Visits the entries again that are moved to the end.
     for (const [caller, queue] of queues) {
       if (room <= 0) return;
-      const waiter = queue.find(each => each.granted < each.transactions.length);
-      if (waiter === undefined) continue;
-      room -= waiter.transactions[waiter.granted++]!.size;
+      if (queue.next === queue.waiters.length) continue;
+      room -= takeTurn(queue);
       queues.delete(caller);
       queues.set(caller, queue);
     }
   }
 
-  function answerWaiters(): void {
-    const now = performance.now();
+  function answerWaiters(now: Millis): void {
     isOverloaded = false;
     for (const [caller, queue] of queues) {
       const rest: Waiter[] = [];
-      for (const waiter of queue) {
+      for (const waiter of queue.waiters) {
         isOverloaded ||= now - waiter.since >= PACING_OVERLOAD_MS;
-        if (waiter.granted > 0 || now - waiter.since >= PACING_MS_MAX) waiter.resolve(waiter.granted);
-        else rest.push(waiter);
+        if (waiter.granted === 0 && now - waiter.since < PACING_MS_MAX && !isStopped) {
+          rest.push(waiter);
+        } else {
+          queue.bytes -= bytesOf(waiter.transactions);
+          waiter.resolve(waiter.granted);
+        }
       }
-      if (rest.length > 0) queues.set(caller, rest);
-      else queues.delete(caller);
+      queue.waiters = rest;
+      queue.next = 0;
+      if (rest.length === 0) queues.delete(caller);
     }
   }
 
-  function serve(): void {
-    if (queues.size === 0) {
-      isServing = isOverloaded = false;
-      return;
-    }
-    lastFullAt = performance.now();
+  function poll(before: Millis): void {
+    isPolling = queues.size > 0;
+    isOverloaded &&= isPolling;
+    if (!isPolling) return;
+    const now = performance.now();
     uplink.flush();
     const room = uplink.room();
-    if (room.quorum <= 0) patienceMs = Math.min(patienceMs + PATIENCE_FACTOR * POLL_MS, PATIENCE_MS_MAX);
-    else if (room.all <= 0) patienceMs = Math.max(0, patienceMs - POLL_MS);
+    if (!isFull()) patienceMs = 0;
+    if (room.quorum <= 0) {
+      fullAt = now;
+      patienceMs = Math.min(patienceMs + PATIENCE_FACTOR * (now - before), PATIENCE_MS_MAX);
+    } else if (room.all <= 0) patienceMs = Math.max(0, patienceMs - (now - before));
     share(usable(room));
-    answerWaiters();
-    setTimeout(serve, POLL_MS);
+    answerWaiters(now);
+    setTimeout(poll, POLL_MS, now);
   }
 
   return {
-    get lastFullAt() {
-      return lastFullAt;
-    },
+    isFull,
     capacity(caller) {
       if (!isOverloaded) return Number.POSITIVE_INFINITY;
-      return queues.has(caller) ? 0 : OVERLOAD_BYTES / (queues.size + 1);
+      const queue = queues.get(caller);
+      return queue ? OVERLOAD_BYTES / queues.size - queue.bytes : OVERLOAD_BYTES / (queues.size + 1);
     },
     fitting: transactions =>
-      queues.size > 0 ? 0 : countWithin(transactions, each => each.size, usable(uplink.room())),
-    waitForRoom(caller, transactions, since) {
+      isStopped || queues.size > 0 ? 0 : countWithin(transactions, each => each.size, usable(uplink.room())),
+    async waitForRoom(caller, transactions, since) {
+      if (isStopped) return 0;
       const { promise, resolve } = Promise.withResolvers<number>();
-      queues.set(caller, [...(queues.get(caller) ?? []), { transactions, since, granted: 0, resolve }]);
-      if (!isServing) setTimeout(serve, POLL_MS);
-      isServing = true;
+      const queue = queues.get(caller) ?? { waiters: [], next: 0, bytes: 0, deficit: 0 };
+      queues.set(caller, queue);
+      queue.waiters.push({ transactions, since, granted: 0, resolve });
+      queue.bytes += bytesOf(transactions);
+      if (!isPolling) setTimeout(poll, POLL_MS, performance.now());
+      isPolling = true;
       return promise;
+    },
+    stop() {
+      isStopped = true;
+      answerWaiters(performance.now());
     },
   };
 }

@@ -31,7 +31,7 @@ import type { Verifier } from './verifier.ts';
 export const BATCH_SLICE = 256;
 /**
  * Signatures from other nodes waiting for verification. At this number batches of a member that has its share of them
- * are ignored. Their transactions are missing from the pool when a block names them, and are fetched with that block.
+ * are ignored. Their transactions are missing from the pool when a block names them, and are requested then.
  */
 export const PEER_SIGNATURES_WAITING_MAX = 20_000;
 

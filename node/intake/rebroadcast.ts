@@ -29,7 +29,7 @@ export interface RebroadcastPorts {
    */
   verify(transactions: readonly IdentifiedTransaction[]): Promise<ReadonlySet<TransactionId> | null>;
   publish(batch: Bytes): void;
-  readonly pacer: Pick<Pacer, 'lastFullAt'>;
+  readonly pacer: Pick<Pacer, 'isFull'>;
   fatal(error: unknown): void;
 }
 
@@ -47,7 +47,7 @@ export function startRebroadcast(pool: Mempool, { now, verify, publish, pacer, f
   async function rebroadcast(): Promise<void> {
     const since = pool.oldestWaitingSince();
     // On a full line transactions are late rather than lost.
-    const waitMs = performance.now() - pacer.lastFullAt < REBROADCAST_MS ? REBROADCAST_MS_MAX : REBROADCAST_MS;
+    const waitMs = pacer.isFull() ? REBROADCAST_MS_MAX : REBROADCAST_MS;
     if (since === null || now() - since < waitMs) {
       ticksLeft = 1;
       pauseTicks = 1;

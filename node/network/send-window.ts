@@ -20,7 +20,7 @@ const BASE_DELAY_MS_MAX = 600;
 export interface SendWindow {
   /** The bytes that may be sent now. Zero or less if the window is full. */
   readonly room: number;
-  /** Resolves when more bytes are confirmed, or the connection has ended. Only for a window that is full. */
+  /** Resolves when the ping under way is answered, or the connection has ended. A full window always has one. */
   confirmed(): Promise<void>;
 }
 
@@ -38,6 +38,7 @@ export function createSendWindow(
   /** A window that is not used up proves nothing about a larger one (RFC 7661). */
   let wasFull = false;
   let hasGrown = false;
+  let isSlowStart = true;
   let isPinging = false;
   let confirmation = Promise.resolve();
 
@@ -46,11 +47,12 @@ export function createSendWindow(
     const isDistance = size === WINDOW_BYTES_MIN && bytes <= 2 * size && delayMs > baseDelayMs + QUEUE_DELAY_TARGET_MS;
     baseDelayMs = Math.min(delayMs, isDistance ? BASE_DELAY_MS_MAX : baseDelayMs, BASE_DELAY_MS_MAX);
     // A change shows only in the answer after the next. Correcting all of the error at once would oscillate, and so
-    // would growing twice in a row.
+    // would growing twice in a row, which only a new connection risks.
     const isEmpty = delayMs < baseDelayMs + QUEUE_DELAY_TARGET_MS / 4;
     const correction = isEmpty ? 2 : Math.sqrt((baseDelayMs + QUEUE_DELAY_TARGET_MS) / delayMs);
     const factor = Math.max(1 / 2, Math.min(correction, wasFull && !hasGrown ? 2 : 1));
-    hasGrown = factor > 1;
+    isSlowStart &&= isEmpty;
+    hasGrown = factor > 1 && !isSlowStart;
     size = Math.max(WINDOW_BYTES_MIN, Math.min(size * factor, WINDOW_BYTES_MAX));
   }
 

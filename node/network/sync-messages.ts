@@ -55,19 +55,21 @@ const countTo = (max: number): Codec<number> =>
 const count = countTo(SYNC_RANGE_BLOCKS_MAX);
 const chunkIndex = uint(CHUNKS_MAX - 1);
 
-/** Ascending indexes in a block, as a bitmap: bit `i % 8` of byte `i / 8`, from the least significant. */
-const indexes: Codec<readonly number[]> = mapped(
+/** A set of indexes in a block: bit `i % 8` of byte `i / 8`, from the least significant. */
+const bitmap: Codec<Bytes> = mapped(
   bytes(BLOCK_TRANSACTIONS_MAX / 8),
-  (bitmap, reader) => {
-    if (!bitmap.at(-1)) reader.fail('the bitmap does not end with a set bit');
-    return [...Array(8 * bitmap.length).keys()].filter(index => bitmap[index >> 3]! & (1 << (index & 7)));
-  },
-  ascending => {
-    const bitmap = new Uint8Array((ascending.at(-1)! >> 3) + 1);
-    for (const index of ascending) bitmap[index >> 3]! |= 1 << (index & 7);
-    return bitmap;
-  },
+  (value, reader) => (value.at(-1) ? value : reader.fail('the last byte of a bitmap is missing or zero')),
+  value => value,
 );
+
+/** `indexes` must be ascending, and not empty. */
+export function bitmapOf(indexes: readonly number[]): Bytes {
+  const bits = new Uint8Array((indexes.at(-1)! >> 3) + 1);
+  for (const index of indexes) bits[index >> 3]! |= 1 << (index & 7);
+  return bits;
+}
+
+export const hasBit = (bits: Bytes, index: number): boolean => ((bits[index >> 3] ?? 0) & (1 << (index & 7))) !== 0;
 
 export const syncQuestion = union({
   /** Up to `count` final blocks with their certificates, from height `from` upwards. */
@@ -90,10 +92,10 @@ export const syncQuestion = union({
   peers: [9, struct({})],
   /** Up to `count` chunks, from the given index upwards. No message has entries of two chunks. */
   chunks: [10, struct({ height, index: chunkIndex, count: countTo(CHUNKS_MAX) })],
-  /** A proposed block, or one that has just become final, in its compact form. */
+  /** A proposed block, or the newest final one, in its compact form. */
   compact: [11, struct({ id: hash })],
   /** The transactions with these indexes in such a block. */
-  transactions: [12, struct({ id: hash, indexes })],
+  transactions: [12, struct({ id: hash, indexes: bitmap })],
 });
 
 export type SyncQuestion = TypeOf<typeof syncQuestion>;

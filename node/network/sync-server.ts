@@ -12,6 +12,7 @@ import { createScheduler, peerScheduler, type Scheduler } from '../scheduler.ts'
 import {
   blockTransactions,
   certifiedBlockBytes,
+  hasBit,
   headersBelow,
   type SyncQuestion,
   syncQuestion,
@@ -22,7 +23,7 @@ export interface BlockSource {
   /** A final block by height, or a final or proposed block by id. null if this node does not have it. */
   blockBytes(at: Height | BlockId): Bytes | null;
   certificate(height: Height): Certificate | null;
-  /** A proposed block, or one that has just become final. null for others. */
+  /** A proposed block, or the newest final one. null for others. */
   recentBlock?(id: BlockId): IdentifiedBlock | null;
   /** The response to a `peers` request. */
   peersAnswer?(): Bytes;
@@ -89,7 +90,7 @@ export function* framesOf(source: BlockSource, question: SyncQuestion): Generato
 function partOf(block: IdentifiedBlock | null, question: Question<'compact' | 'transactions'>): Bytes | null {
   if (block === null) return null;
   if (question.type === 'compact') return encode(compactBlock, compactOf(block));
-  const transactions = question.indexes.flatMap(index => block.transactions[index] ?? []);
+  const transactions = block.transactions.filter((_, index) => hasBit(question.indexes, index));
   return encode(blockTransactions, transactions.map(encodeTransaction));
 }
 

@@ -92,10 +92,10 @@ export function stateMethods(state: StateReader, prover: Prover): Method[] {
       result: v.object({ bundle: base64Text, height: heightNumber }),
       errors: ['PRUNED', 'NOT_FINAL_YET', 'NOT_FOUND', 'RESPONSE_TOO_LARGE', 'BUSY', 'RATE_LIMITED'],
       async handler({ key, height }, context) {
-        const at = await resolveVersion(state, height, context);
-        if (!at.ok) return at;
         const limited = context.charge(PROOF_COST - 1);
         if (limited) return err(limited);
+        const at = await resolveVersion(state, height, context);
+        if (!at.ok) return at;
         const bundle = await prover.state(key, at.value.height);
         return bundle.ok ? ok({ bundle: toBase64(bundle.value), height: at.value.height }) : bundle;
       },

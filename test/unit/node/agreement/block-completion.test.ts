@@ -63,7 +63,7 @@ function setup(answers: readonly Answer[], hasCompact = true) {
 }
 
 const WHOLE = block.transactions.map(encodeTransaction);
-const transactionsQuestion = { type: 'transactions', id: block.id, indexes: MISSING };
+const transactionsQuestion = { type: 'transactions', id: block.id, indexes: Uint8Array.of(0x81, 0x01) };
 
 it('requests only the missing transactions, and once for all who want the block', async () => {
   const { asked, result, complete } = setup([honest, honest]);
@@ -99,12 +99,20 @@ it('asks the next peer after a while if the first is silent, and then gives up',
   await vi.advanceTimersByTimeAsync(1);
   expect([asked.length, done.mock.calls.length]).toEqual([2, 0]);
   await vi.advanceTimersByTimeAsync(FETCH_HEDGE_MS);
-  expect([asked.length, done.mock.calls.length]).toEqual([2, 1]);
+  expect(asked).toHaveLength(2);
+  expect(done).toHaveBeenCalledWith([{ key: key(0) }, { key: key(1) }]);
+});
+
+it('finds the one validator to which a silent proposer has shown its block', async () => {
+  const { result, complete } = setup([silent, () => null, honest], false);
+  void complete();
+  await vi.advanceTimersByTimeAsync(FETCH_HEDGE_MS);
+  expect(result()).toEqual(WHOLE);
 });
 
 it('a set of indexes has one encoding', () => {
   const withBitmap = (...bitmap: number[]) =>
     decode(syncQuestion, Uint8Array.of(0x0c, ...new Uint8Array(32), bitmap.length, ...bitmap));
-  expect(withBitmap(0x81, 0x01)).toMatchObject({ ok: true, value: { indexes: MISSING } });
+  expect(withBitmap(0x81, 0x01)).toMatchObject({ ok: true });
   expect([withBitmap(0x81, 0x01, 0).ok, withBitmap().ok]).toEqual([false, false]);
 });

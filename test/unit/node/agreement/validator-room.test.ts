@@ -16,7 +16,7 @@ const peers = (rooms: Readonly<Record<number, number>>) =>
 it.each([
   ['a validator needs two others', BYZANTINE_COMMIT, 0, { 1: 30, 2: 20, 3: -10 }, 20, -10],
   ['an observer needs three', BYZANTINE_COMMIT, null, { 0: 40, 1: 30, 2: 20, 3: 10 }, 20, 10],
-  ['with one missing, the slowest is needed', BYZANTINE_COMMIT, 0, { 1: 30, 3: -10 }, -10, -10],
+  ['with one missing, another cannot block', BYZANTINE_COMMIT, 0, { 1: 30, 3: -10 }, 30, -10],
   ['other nodes do not count', CRASH_ACK, 0, { 1: 30, 2: 20, 3: 10, 9: -50 }, 20, 10],
   ['without a quorum the best connection counts', BYZANTINE_COMMIT, 0, { 1: 10, 9: 50 }, 50, 10],
   ['as it does under proof of work', null, 0, { 1: 30, 2: 20, 3: 10 }, 30, 10],

@@ -674,16 +674,16 @@ describe('a transaction that has waited too long', () => {
   });
 
   it.each([
-    ['less and less often while it keeps waiting', Number.NEGATIVE_INFINITY, [1, 2, 4, 8, 16, 32, 48, 64]],
-    ['late while the line is full', Number.POSITIVE_INFINITY, [16, 17, 19, 23, 31, 47, 63]],
-  ])('is broadcast %s', async (_, lastFullAt, expected) => {
+    ['less and less often while it keeps waiting', false, [1, 2, 4, 8, 16, 32, 48, 64]],
+    ['late while the line is full', true, [16, 17, 19, 23, 31, 47, 63]],
+  ])('is broadcast %s', async (_, isFull, expected) => {
     const { pool } = node('pbft');
     const context = createAdmissionContext(createTestLedger().chain.final, NOW);
     expect(pool.admit(NOW, context, payment(clerk)).ok).toBe(true);
     let seconds = 0;
     const publishedAt: number[] = [];
     const stop = startRebroadcast(pool, {
-      pacer: { lastFullAt },
+      pacer: { isFull: () => isFull },
       now: () => NOW + seconds * REBROADCAST_MS,
       verify: async () => new Set(),
       publish: () => publishedAt.push(seconds),

@@ -1,5 +1,6 @@
 /** Tests the send window against a model of a line, in virtual time. */
 import { expect, it } from 'vitest';
+import { PACING_MS_MAX } from '../../../../node/intake/pacer.ts';
 import { createSendWindow, QUEUE_DELAY_TARGET_MS, WINDOW_BYTES_INITIAL } from '../../../../node/network/send-window.ts';
 
 /** A line whose rate and round trip can be changed. */
@@ -61,6 +62,12 @@ it.each([2, 3, 10, 30])('follows a line that becomes %i times slower', async fac
   const { used, queueMs } = await run(10_000);
   expect(used).toBeGreaterThan(0.9);
   expect(queueMs).toBeLessThan(3 * QUEUE_DELAY_TARGET_MS);
+});
+
+it('carries a megabyte between continents within the time that a client waits for room', async () => {
+  const { run, line } = setup(100_000, 300);
+  await run(1_000, 0);
+  expect((await run(PACING_MS_MAX)).used * PACING_MS_MAX * line.bytesPerMs).toBeGreaterThan(1e6);
 });
 
 it('does not take a longer route for a queue', async () => {
