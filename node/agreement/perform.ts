@@ -17,9 +17,8 @@ import type { BlockId, Millis, NodeId, PublicKey } from '../../ledger/types/ids.
 import { canTrustMembers, verifyTransactions } from '../intake/client-signatures.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import type { Verifier } from '../intake/verifier.ts';
-import { BODY_FETCHES_MAX, BODY_WAIT_MS, BODY_WAIT_MS_MAX, GOSSIP_MESH, VERDICT_RETRY_MS } from '../limits.ts';
+import { BODY_FETCHES_MAX, BODY_WAIT_MS, BODY_WAIT_MS_MAX, VERDICT_RETRY_MS } from '../limits.ts';
 import type { Log } from '../log.ts';
-import { IDLE_TIMEOUT_MS_MAX } from '../network/idle-timeout.ts';
 import type { Network, Peer } from '../network/network.ts';
 import type { SyncClient } from '../network/sync-client.ts';
 import { runInSlices } from '../scheduler.ts';
@@ -32,6 +31,7 @@ import type { Envelopes } from './envelope.ts';
 import type { Finality } from './finality.ts';
 import type { HeldBlocks } from './held-blocks.ts';
 import type { Miner } from './miner.ts';
+import { createVoteRelay } from './vote-relay.ts';
 
 export interface PerformPorts<M> {
   readonly module: CoreModule<M>;
@@ -102,8 +102,7 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
       each => network.peerOf(each) ?? [],
     );
 
-  /** Until this time votes are also gossiped, because a connection may be lost but not closed yet. */
-  let relayUntil = 0;
+  const isGossiped = createVoteRelay(ports.now);
 
   type Send = Extract<HostEffect<M>, { readonly type: 'send' }>;
 
@@ -111,7 +110,7 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
     signer?.sign(envelopes.signed(effect.message), signature => sendSigned(effect, signer.self, signature));
   }
 
-  function sendSigned({ to, message, isRepeated }: Send, self: NodeId, signature: Bytes): void {
+  function sendSigned({ to, message, isRepeated = false }: Send, self: NodeId, signature: Bytes): void {
     // A signer may have answered late.
     if (ports.isStopped()) return;
     const bytes = envelopes.seal(message, self, signature);
@@ -119,12 +118,9 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
     const others = listed.filter(each => each !== self);
     const direct = to === 'all' ? network.peers().map(each => each.key) : peersOf(others);
     for (const peer of direct) network.sendTo(peer, 'vote', bytes);
-    // Larger sets still agree when they have lost a few connections, and gossip would multiply the votes of an
-    // overloaded network.
-    if (isRepeated && others.length <= GOSSIP_MESH) relayUntil = ports.now() + IDLE_TIMEOUT_MS_MAX;
-    const isRelayed = to === 'all' && ports.now() < relayUntil;
-    // Validators that this node is not connected to get the message by gossip.
-    if (isRelayed || others.some(each => network.peerOf(each) === null)) network.publish('votes', bytes);
+    const unconnected = others.length - peersOf(others).length;
+    if (isGossiped({ isForAll: to === 'all', isRepeated, recipients: others.length, unconnected }))
+      network.publish('votes', bytes);
     if (to === 'all' || to.includes(self)) post({ type: 'message', from: self, message, signature });
   }
 
