@@ -66,9 +66,9 @@ async function freeBase(nodes: number): Promise<number> {
 
 /**
  * Below the range that systems use for outgoing connections, so that none of these takes the port of a node while it
- * restarts.
+ * restarts. Above 10080, the highest of the ports to which browsers and `fetch` refuse to connect.
  */
-const FREE_PORT_MIN = 10_000;
+const FREE_PORT_MIN = 10_081;
 const FREE_PORT_MAX = 32_000;
 const ATTEMPTS_MAX = 5_000;
 

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { CHAPTERS, MISTAKE } from '../../../cli/demo/chapters.ts';
 import { checkDemoDirectory, removeEarlier, writeMarker } from '../../../cli/demo/directory.ts';
 import { ORGANISATIONS } from '../../../cli/demo/participants.ts';
+import { choosePorts } from '../../../cli/network/ports.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
 import { createSupplyLedger, split } from '../ledger/modules/supply/harness.ts';
 import { spawnCli } from './run.ts';
@@ -107,8 +108,9 @@ describe('the directory of the demo', () => {
 describe('the ports of the demo', () => {
   it('are checked before anything is written; the error names the first one in use', async () => {
     const server = createServer();
-    await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve));
-    const { port } = server.address() as AddressInfo;
+    // Not a port of the system's choice: outgoing connections often use those just below it.
+    const { metrics: port } = (await choosePorts(0, 1))[0]!;
+    await new Promise<void>(resolve => server.listen(port, '127.0.0.1', resolve));
     try {
       // The metrics port of node1.
       const cwd = join(root, 'ports');
