@@ -55,7 +55,7 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
     if (held.offer(block, from)) post({ type: 'block', id: block.id, header: block.header });
   }
 
-  /** If only the parent is missing and it is on its way, block sync would fetch a second copy. So that waits a little. */
+  /** If only the parent is missing and it is on its way, block sync waits a little: it would fetch a second copy. */
   function claimParent(peer: PublicKey, { height, parent }: Header): void {
     const claim = (): void => {
       if (height > chain.head.header.height + 1) ports.claimHeight(peer, height - 1);

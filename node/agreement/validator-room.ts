@@ -6,9 +6,9 @@ import type { Room } from '../intake/pacer.ts';
 import type { Peer } from '../network/network.ts';
 
 /**
- * Returns the room on the connections to the validators, of which this node may be one. A validator that is not connected
- * is reached by gossip, and has the room of the best connection. Otherwise a dishonest one could be needed for the
- * quorum. Without connections the room is infinite.
+ * Returns the room on the connections to the validators, of which this node may be one. A validator that is not
+ * connected is reached by gossip, and has the room of the best connection. Otherwise a dishonest one could be needed
+ * for the quorum. Without connections the room is infinite.
  */
 export function roomOfValidators(
   validators: ValidatorSet,

@@ -46,7 +46,7 @@ interface Sized {
 export interface Pacer {
   /** Whether transactions have just had to wait for a quorum. */
   isFull(): boolean;
-  /** The bytes of new transactions that are worth verifying for a caller now. Infinite unless the line is overloaded. */
+  /** The bytes of a caller's new transactions that are worth verifying. Infinite unless the line is overloaded. */
   capacity(caller: unknown): number;
   /** Returns how many of the transactions can be sent without waiting. They must be sent in the same tick. */
   fitting(transactions: readonly Sized[]): number;

@@ -3,8 +3,8 @@
  * and the system accepts megabytes for it: on a slow line a vote would wait behind them for seconds.
  *
  * The answer to a ping confirms everything that was sent before it. The window limits the bytes that are not confirmed
- * yet. It follows the delay of the answers, as in LEDBAT (RFC 6817): it grows while that is less than a target above the
- * shortest round trip, and shrinks otherwise. The window holds nothing back itself. Senders whose data can wait ask it.
+ * yet. It follows the delay of the answers, as in LEDBAT (RFC 6817): it grows while that is less than a target above
+ * the shortest round trip, and shrinks otherwise. It holds nothing back itself. Senders whose data can wait ask it.
  */
 import type { Millis } from '../../ledger/types/ids.ts';
 

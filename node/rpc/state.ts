@@ -30,8 +30,8 @@ const pruned = (height: Height, oldestHeight: Height): Fault =>
   fault('PRUNED', `this node no longer has the state at height ${height}`, { data: { oldestHeight } });
 
 /**
- * Reads the state at the height `wanted`, or the newest one by default. Returns NOT_FINAL_YET or PRUNED if this node does
- * not have it.
+ * Reads the state at the height `wanted`, or the newest one by default. Returns NOT_FINAL_YET or PRUNED if this node
+ * does not have it.
  */
 export async function resolveVersion(
   state: StateReader,

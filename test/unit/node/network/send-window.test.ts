@@ -20,7 +20,7 @@ function setup(bytesPerMs: number, roundTripMs: number) {
   );
   window.sent(0);
 
-  /** Sends as much of `offeredPerMs` as the window allows. Returns the share of the line used, and the longest queue. */
+  /** Sends what the window allows of `offeredPerMs`. Returns the share of the line used, and the longest queue. */
   async function run(ms: number, offeredPerMs = Number.POSITIVE_INFINITY) {
     let [bytes, queueMs] = [0, 0];
     for (const end = now + ms; now < end; now++) {
