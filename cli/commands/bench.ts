@@ -65,7 +65,7 @@ export function registerBench(program: Command): void {
     .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))
-    .option('--megabits <n>', 'what a node can send to the others in a second', integer(1, 1_000))
+    .option('--megabits <n>', 'what a node can send to the others in a second; 0 is unlimited', integer(0, 1_000))
     // The help lists the benchmarks, which must be loaded first. So the action handles --help itself.
     .helpOption(false)
     .option('-h, --help', 'display help for command')

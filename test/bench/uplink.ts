@@ -1,4 +1,5 @@
 /** Overloads validators whose limit is not their processors but what they can send to each other. */
+import { usageError } from '../../cli/fault.ts';
 import { LEAF_BYTES } from '../../ledger/types/transaction.ts';
 import { bytesPerSecond, type Line } from '../slow-lines.ts';
 import { startBenchNetwork } from './bench-network.ts';
@@ -25,6 +26,7 @@ const TRANSACTIONS_MAX = 200_000;
  */
 export async function benchUplink(options: UplinkOptions, progress: BenchProgress): Promise<BenchResult> {
   const { validators, seconds, ...line } = options;
+  if (line.megabits === 0) throw usageError('uplink needs lines with a limit', 'give --megabits 1 or more');
   const network = await startBenchNetwork({ validators, senders: 1_000, ...line });
   try {
     const { genesis, nodes, senders } = network;
