@@ -268,3 +268,7 @@ export function skipTransaction(reader: Reader): void {
   for (let left = 2 * reader.varint(); left > 0; left--) reader.skipSized(); // kind and payload of each operation
   for (let left = reader.varint(); left > 0; left--) reader.skip(nextKeyLength(reader) + SIGNATURE_BYTES);
 }
+
+/** The bytes of all the transactions together, as encoded. */
+export const totalSize = (transactions: readonly Pick<IdentifiedTransaction, 'size'>[]): number =>
+  transactions.reduce((sum, { size }) => sum + size, 0);

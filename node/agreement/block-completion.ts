@@ -29,7 +29,7 @@ export interface CompletionPorts {
 
 /**
  * Asks the first of `peers` for the missing parts of a wanted block, and the next if that does not help in time.
- * Resolves when the block is no longer wanted, or when it is time to request it whole, to the peers that were silent.
+ * Resolves to the peers that were silent, once the block is no longer wanted or it is time to request it whole.
  */
 export type CompleteBlock = (id: BlockId, peers: readonly Peer[]) => Promise<readonly Peer[]>;
 

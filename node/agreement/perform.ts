@@ -14,6 +14,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import type { BlockId, Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
+import { totalSize } from '../../ledger/types/transaction.ts';
 import { canTrustMembers, verifyTransactions } from '../intake/client-signatures.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import type { Verifier } from '../intake/verifier.ts';
@@ -82,8 +83,7 @@ export const otherValidators = (
 export const configOf = ({ validators }: { readonly validators: Config['validators'] }): Config => ({ validators });
 
 const isOversized = ({ transactions }: IdentifiedBlock, { blockTransactionsMax, blockBytesMax }: Limits): boolean =>
-  transactions.length > blockTransactionsMax ||
-  transactions.reduce((bytes, { size }) => bytes + size, 0) > blockBytesMax;
+  transactions.length > blockTransactionsMax || totalSize(transactions) > blockBytesMax;
 
 export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
   const { envelopes, signer, chain, held, compacts, verifier, network, sync, log, post, intake } = ports;

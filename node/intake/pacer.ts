@@ -4,6 +4,7 @@
  * Transactions wait here briefly, and callers get equal shares. When that is not enough, further ones are refused.
  */
 import type { Millis } from '../../ledger/types/ids.ts';
+import { totalSize } from '../../ledger/types/transaction.ts';
 
 /**
  * How long a request waits for room. The rest of it is refused then. Time for the window of a new connection between
@@ -76,8 +77,6 @@ interface Queue {
   deficit: number;
 }
 
-const bytesOf = (transactions: readonly Sized[]): number => transactions.reduce((sum, each) => sum + each.size, 0);
-
 /** Gives a caller one turn. Returns the bytes that it is granted. */
 function takeTurn(queue: Queue): number {
   const available = queue.deficit + QUANTUM_BYTES;
@@ -124,7 +123,7 @@ export function createPacer(uplink: Uplink): Pacer {
         if (waiter.granted === 0 && now - waiter.since < PACING_MS_MAX && !isStopped) {
           rest.push(waiter);
         } else {
-          queue.bytes -= bytesOf(waiter.transactions);
+          queue.bytes -= totalSize(waiter.transactions);
           waiter.resolve(waiter.granted);
         }
       }
@@ -166,7 +165,7 @@ export function createPacer(uplink: Uplink): Pacer {
       const queue = queues.get(caller) ?? { waiters: [], next: 0, bytes: 0, deficit: 0 };
       queues.set(caller, queue);
       queue.waiters.push({ transactions, since, granted: 0, resolve });
-      queue.bytes += bytesOf(transactions);
+      queue.bytes += totalSize(transactions);
       if (!isPolling) setTimeout(poll, POLL_MS, performance.now());
       isPolling = true;
       return promise;

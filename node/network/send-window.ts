@@ -47,7 +47,7 @@ export function createSendWindow(
     const isDistance = size === WINDOW_BYTES_MIN && bytes <= 2 * size && delayMs > baseDelayMs + QUEUE_DELAY_TARGET_MS;
     baseDelayMs = Math.min(delayMs, isDistance ? BASE_DELAY_MS_MAX : baseDelayMs, BASE_DELAY_MS_MAX);
     // A change shows only in the answer after the next. Correcting all of the error at once would oscillate, and so
-    // would growing twice in a row, which only a new connection risks.
+    // would growing twice in a row. A new connection does that anyway, until a queue shows.
     const isEmpty = delayMs < baseDelayMs + QUEUE_DELAY_TARGET_MS / 4;
     const correction = isEmpty ? 2 : Math.sqrt((baseDelayMs + QUEUE_DELAY_TARGET_MS) / delayMs);
     const factor = Math.max(1 / 2, Math.min(correction, wasFull && !hasGrown ? 2 : 1));

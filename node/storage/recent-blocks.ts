@@ -1,6 +1,7 @@
 /** Caches for what was read of stored blocks: decoding a block and computing its ids takes 5 µs for each transaction. */
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Height } from '../../ledger/types/ids.ts';
+import { totalSize } from '../../ledger/types/transaction.ts';
 
 /**
  * Limits of the block cache, above which the least recently used block is evicted. Without them, a client that reads
@@ -19,7 +20,7 @@ export interface RecentBlocks {
 /** Number of blocks whose receipts, or encoded transactions, are cached. Clients often ask for them one by one. */
 const LISTS_KEPT = 2;
 
-const blockBytes = (block: IdentifiedBlock): number => block.transactions.reduce((sum, { size }) => sum + size, 0);
+const blockBytes = (block: IdentifiedBlock): number => totalSize(block.transactions);
 
 /**
  * Wraps `read` in an LRU cache with a limit on the number and the total size of its values. Safe, because final data
