@@ -3,12 +3,6 @@ import type { Millis } from '../ledger/types/ids.ts';
 import type { Params } from './core.ts';
 
 /**
- * Minimum timeout for a leader that missed its last turn. Anything shorter would end views because of ordinary network
- * delay.
- */
-const SHORT_TIMEOUT_MS_MIN = 100;
-
-/**
  * Returns min(base · 2^view, cap). The timeout doubles so that it eventually exceeds any network delay. The cap keeps a
  * healed network from waiting long for its next leader.
  */
@@ -16,14 +10,6 @@ export function viewTimeout({ viewTimeoutMs, viewTimeoutMsMax }: Params, view: n
   let timeout = viewTimeoutMs;
   for (let i = 0; i < view && timeout < viewTimeoutMsMax; i++) timeout *= 2;
   return Math.min(timeout, viewTimeoutMsMax);
-}
-
-/**
- * Shorter timeout for view 0 if its leader missed its last turn and has not been heard since. It only affects progress,
- * never safety.
- */
-export function missedLeaderTimeout({ viewTimeoutMs }: Params): Millis {
-  return Math.min(viewTimeoutMs, Math.max(Math.ceil(viewTimeoutMs / 4), SHORT_TIMEOUT_MS_MIN));
 }
 
 /**

@@ -6,11 +6,11 @@
 import { assert } from '../../ledger/types/assert.ts';
 import { EMPTY } from '../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../ledger/types/certificate.ts';
-import type { BlockId, NodeId } from '../../ledger/types/ids.ts';
+import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { VIEW_MAX } from '../certificate.ts';
 import { adopt, armResend, cancelBuild, extendsHead, fetchBlock, markDecided, requestValidation } from '../instance.ts';
 import { send, setTimer } from '../state-machine.ts';
-import { missedLeaderTimeout, proposalDue, viewTimeout } from '../timers.ts';
+import { proposalDue, viewTimeout } from '../timers.ts';
 import { findQuorum, signersOf, votersPower } from '../votes.ts';
 import { provenFinal } from './catch-up.ts';
 import type { Message } from './messages.ts';
@@ -220,8 +220,8 @@ function decide(state: State): void {
 }
 
 /**
- * Sets the view timer, after which this validator leaves the view. In view 0 the time starts when there is
- * something to propose; on an idle network that is the next heartbeat.
+ * Sets the view timer, after which this validator leaves the view. A leader that missed its last turn and has been
+ * silent since gets no time: a live one would have voted in between. This affects only progress, never safety.
  */
 function armViewTimer(state: State): void {
   const { instance, params, record } = state;
@@ -229,14 +229,15 @@ function armViewTimer(state: State): void {
     setTimer(state, 'view', null);
     return;
   }
-  if (record.view > 0) {
-    setTimer(state, 'view', instance.begunAt + viewTimeout(params, record.view));
-    return;
-  }
-  const due = Math.max(proposalDue(params, state.lastBlockAt, state.work), instance.begunAt);
-  const since = Math.min(due, instance.proposedAt ?? due);
-  const hasMissedTurn = state.missedLeaders.has(leaderAt(state, 0)) && instance.proposal === null;
-  setTimer(state, 'view', since + (hasMissedTurn ? missedLeaderTimeout(params) : viewTimeout(params, 0)));
+  const isSkipped = instance.proposal === null && state.missedLeaders.has(leaderAt(state, record.view));
+  setTimer(state, 'view', viewStart(state) + (isSkipped ? 0 : viewTimeout(params, record.view)));
+}
+
+/** The time of view 0 starts when there is something to propose; on an idle network that is the next heartbeat. */
+function viewStart({ instance, params, record, lastBlockAt, work }: State): Millis {
+  if (record.view > 0) return instance.begunAt;
+  const due = Math.max(proposalDue(params, lastBlockAt, work), instance.begunAt);
+  return Math.min(due, instance.proposedAt ?? due);
 }
 
 /** Leaves the view when its timer fires. */

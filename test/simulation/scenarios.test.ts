@@ -84,19 +84,23 @@ describe('the normal case', () => {
 });
 
 describe('a dead leader', () => {
-  it('costs a full timeout the first time, and less than half of one at its later turns', () => {
-    const world = startWorld();
+  it.each([
+    [4, 1, 1000],
+    [7, 2, 3000],
+    [10, 3, 7000],
+  ])('costs a timeout only at its first turn: %i validators, of which %i in a row are dead', (count, dead, waitMs) => {
+    const world = startWorld({ powers: Array.from({ length: count }, () => 1) });
     measureBlockTime(world, 200);
-    crash(world, world.replicas.find(each => each.key === world.replicas[0]!.runtime!.core.status().leader)!);
-    const times = Array.from({ length: 10 }, () => {
+    const inOrder = world.replicas.toSorted((a, b) => (a.key! < b.key! ? -1 : 1));
+    for (const each of inOrder.slice(-dead)) crash(world, each);
+    const times = Array.from({ length: 3 * count }, () => {
       run(world, 50);
-      return measureBlockTime(world, 5000);
+      return measureBlockTime(world, 10_000);
     });
-    const slow = times.filter(each => each > 100);
-    expect(slow[0]).toBeGreaterThan(999);
-    expect(slow[0]).toBeLessThan(1200);
-    expect(slow.length).toBeGreaterThan(2);
-    for (const each of slow.slice(1)) expect(each).toBeLessThan(400);
+    const [first, ...later] = times.filter(each => each > 150);
+    expect(first).toBeGreaterThanOrEqual(waitMs);
+    expect(first).toBeLessThan(waitMs + 200);
+    expect(later).toEqual([]);
   });
 
   it('cannot censor transactions: waiting work triggers a view change before the next heartbeat', () => {

@@ -7,7 +7,7 @@ import { emptyRecord, recordIn, writeOf } from '../../../../consensus/bft/record
 import type { Phase, Prepared } from '../../../../consensus/bft/statement.ts';
 import { leaderOf } from '../../../../consensus/pbft/leader.ts';
 import { byzantineQuorum } from '../../../../consensus/quorum.ts';
-import { missedLeaderTimeout, proposalDue, viewTimeout } from '../../../../consensus/timers.ts';
+import { proposalDue, viewTimeout } from '../../../../consensus/timers.ts';
 import { evidenceOf, findQuorum, noveltyOf, withStatement } from '../../../../consensus/votes.ts';
 import { compareText, toHex } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
@@ -57,12 +57,6 @@ describe('timeouts', () => {
     [2 ** 32 - 1, 8000],
   ])('view %i times out after %i ms: a later view never has a shorter timeout (GoQuorum #1664)', (view, expected) => {
     expect(viewTimeout(PARAMS, view)).toBe(expected);
-  });
-
-  it('a leader that missed its turn gets a quarter of the timeout, but at least the minimum', () => {
-    expect([4000, 1000, 300, 50].map(viewTimeoutMs => missedLeaderTimeout({ ...PARAMS, viewTimeoutMs }))).toEqual([
-      1000, 250, 100, 50,
-    ]);
   });
 
   it('a block is due when a transaction waits and the minimum interval has passed, otherwise at the heartbeat', () => {

@@ -110,8 +110,8 @@ describe('PBFT 4.4, leaving a view', () => {
     deliver(node, C, roundChange(2));
     deliver(node, D, roundChange(2));
     expect(takeEffects(node, true)).toContain('timer view 4000');
-    deliver(node, C, roundChange(1_000_000));
-    deliver(node, D, roundChange(1_000_000));
+    deliver(node, C, roundChange(1_000_002));
+    deliver(node, D, roundChange(1_000_002));
     expect(takeEffects(node, true)).toContain('timer view 8000');
   });
 
@@ -337,16 +337,33 @@ describe('timers', () => {
     expect(viewTimer(node)).toBe('timer view 1000');
   });
 
-  it('a leader that missed its turn gets a quarter of the timeout until it is heard again', () => {
+  it('a leader that missed its turn is skipped when its block is due, until it is heard again', () => {
     const node = startCore();
     passTime(node, 11_000, 'view');
     const second = blockBy(D);
     apply(node, second);
     feed(node, { type: 'work', since: node.now });
     expect(node.core.status().leader).toBe(A);
-    expect(viewTimer(node)).toBe('timer view 270');
+    expect(viewTimer(node)).toBe('timer view 20');
     deliver(node, A, vote('prepare', blockBy(A, 0, second)));
     expect(viewTimer(node)).toBe('timer view 1020');
+  });
+
+  it('such a leader is also skipped in a later view, once a quorum is there', () => {
+    const node = startCore({ self: D });
+    const reachView = (view: number, height: number) => {
+      deliver(node, C, { type: 'round-change', height, view, prepared: null });
+      deliver(node, A, { type: 'round-change', height, view, prepared: null });
+    };
+    passTime(node, 11_000, 'view');
+    reachView(1, 1);
+    expect(viewTimer(node)).toBe('timer view 2000');
+    passTime(node, 2_000, 'view');
+    apply(node, blockBy(D));
+    passTime(node, 11_000, 'view');
+    expect(node.core.status()).toMatchObject({ view: 1, leader: B, phase: 'view-change' });
+    reachView(1, 2);
+    expect(viewTimer(node)).toBe('timer view 0');
   });
 
   it('replayed messages of a dead leader neither extend its timeout nor hide that it is missing', () => {
@@ -367,7 +384,7 @@ describe('timers', () => {
     apply(node, blockBy(D, 0, head));
     feed(node, { type: 'work', since: node.now });
     for (const message of old) deliver(node, A, message);
-    expect(viewTimer(node)).toBe('timer view 270');
+    expect(viewTimer(node)).toBe('timer view 20');
   });
 
   it('if nothing is decided, only answers to the latest status request count as signs of life', () => {
