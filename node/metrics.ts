@@ -173,6 +173,11 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     'Messages dropped because a peer read too slowly',
     ({ agreement }) => agreement.network.counters.directDropped,
   );
+  total(
+    'quorate_network_messages_gossiped_total',
+    'Messages published by gossip, because direct delivery may not reach every validator',
+    ({ agreement }) => agreement.network.counters.gossipPublished,
+  );
   gauge('quorate_ledger_oldest_height', 'Lowest height whose block this node has', ({ reader }) => reader.oldestHeight);
   gauge('quorate_ledger_state_keys', 'Keys in the final state', ({ chain }) => treeSize(chain.final.tree));
   gauge(

@@ -45,7 +45,11 @@ export async function startPeerProxy(homes: readonly string[], forward: (link: L
 
   /** Listens for connections from one node to another. Returns the port. */
   async function listen(from: number, to: number): Promise<number> {
+    let latest: Socket | null = null;
     const server = createServer({ noDelay: true }, incoming => {
+      // While `from` is connected, it tells other nodes this port. Their connections would count as its own.
+      if (latest?.readableFlowing && !latest.destroyed) return void incoming.destroy();
+      latest = incoming;
       const outgoing = connect({ port: ports[to]!, host: HOST, noDelay: true });
       add({ input: incoming, output: outgoing, from, to, sender: from });
       add({ input: outgoing, output: incoming, from, to, sender: to });

@@ -51,6 +51,7 @@ import { createIncoming } from './incoming.ts';
 import { createMiner } from './miner.ts';
 import { createNetworkHeight } from './network-height.ts';
 import { setUpNetwork } from './network-setup.ts';
+import { createOutages } from './outages.ts';
 import { createPendingWork } from './pending-work.ts';
 import { configOf, createPerformer, otherValidators } from './perform.ts';
 import { snapshotFetcher, snapshotOffer } from './snapshots.ts';
@@ -271,8 +272,13 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     succession: () => executeNextSuccession(chain, module.spec.certificate),
     certified: forgottenVotes.certified,
   });
+  const outages = createOutages({
+    ...{ rule, self, validators: () => chain.head.validators },
+    ...{ peers: () => network.peers(), now: () => performance.now() },
+  });
+  const { areUnconnectedDown, noteSignOfLife } = outages;
   const incoming = createIncoming({
-    ...{ envelopes, verifier, held, compacts, chain, post },
+    ...{ envelopes, verifier, held, compacts, chain, post, noteSignOfLife },
     claimHeight: (peer, height) => claimHeight(peer, height),
     proposed(peer, header) {
       networkHeight.noteClaim(peer, header.height - 1);
@@ -294,13 +300,16 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     offer,
     peersAnswer: () => peerExchange.answer(),
     binding: () => signer?.binding ?? null,
+    areUnconnectedDown,
     peerUp(peer) {
+      outages.peerUp(peer);
       claimHeight(peer.key, peer.hello.height);
       networkHeight.noteClaim(peer.key, peer.hello.height);
       void peerExchange.queryPeer(peer);
       if (peer.hello.validator) clockSync.syncNow();
     },
     peerDown(peer) {
+      if (outages.peerDown(peer)) peerExchange.discoverSoon();
       sync.peerDown(peer.key);
       networkHeight.peerDown(peer.key);
       forkDetector.peerDown(peer.key);
@@ -311,7 +320,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     validators: () => chain.final.validators,
   });
   const peerExchange = createPeerExchange({
-    ...{ network, self: publicKeyOf(home.nodeKey), noteClaim: networkHeight.noteClaim },
+    ...{ network, self: publicKeyOf(home.nodeKey), noteClaim: networkHeight.noteClaim, noteSignOfLife },
     addressBook: openAddressBook(home.dataDirectory, log),
     height: () => chain.final.header.height,
     isValidatorNode: key => nodes.get(chain.final.tree, key)?.role === 'validator',
@@ -363,7 +372,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   };
   const miner = createMiner();
   const performer = createPerformer({
-    ...{ module, envelopes, chain, pool, held, compacts, verifier, network, finality, miner },
+    ...{ module, envelopes, chain, pool, held, compacts, verifier, network, outages, finality, miner },
     sync: {
       ...{ fetch: sync.fetch, setPeerHeight: sync.setPeerHeight },
       syncTo(height, from) {

@@ -8,7 +8,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { compactBlock } from '../../ledger/types/compact-block.ts';
 import type { Header } from '../../ledger/types/header.ts';
-import type { Height, PublicKey } from '../../ledger/types/ids.ts';
+import type { Height, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, LEAF_BYTES } from '../../ledger/types/transaction.ts';
 import type { Verifier } from '../intake/verifier.ts';
 import { UNSOLICITED_HEIGHTS_MAX } from '../limits.ts';
@@ -32,18 +32,18 @@ export interface IncomingPorts<M> {
   claimHeight(peer: PublicKey, height: Height): void;
   /** A peer has sent a block that it proposes itself. */
   proposed(peer: PublicKey, header: Header): void;
+  /** A message of this validator has arrived by gossip. */
+  noteSignOfLife(validator: NodeId): void;
 }
 
+/** `peer` if the peer itself has published a message, `anyone` if it may have relayed it. */
+export type Publisher = 'peer' | 'anyone';
+
 export interface Incoming {
-  /**
-   * Handles a consensus message, direct or by gossip. All nodes of a member share one quota of signature verifications.
-   */
-  receiveVote(bytes: Bytes, peer: PublicKey): Promise<Verdict>;
-  /**
-   * Handles a compact block. `publisher`: `peer` if the peer itself has published it, `anyone` if it may have relayed
-   * it.
-   */
-  receiveBlock(bytes: Bytes, from: Peer, publisher: 'peer' | 'anyone'): Verdict;
+  /** Handles a consensus message. All nodes of a member share one quota of signature verifications. */
+  receiveVote(bytes: Bytes, peer: PublicKey, publisher: Publisher): Promise<Verdict>;
+  /** Handles a compact block. */
+  receiveBlock(bytes: Bytes, from: Peer, publisher: Publisher): Verdict;
   /** New transactions have arrived, which may complete blocks. */
   transactionsArrived(transactions: readonly IdentifiedTransaction[]): void;
 }
@@ -66,20 +66,22 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
   }
 
   return {
-    async receiveVote(bytes, peer) {
+    async receiveVote(bytes, peer, publisher) {
       const opened = envelopes.open(bytes);
       if (opened === 'malformed') return 'reject';
       if (opened === 'useless') return 'ignore';
       const { from, message, signature, claims } = opened;
+      const isFromValidator = isValidator(chain.head, from);
       const verdicts = await verifier.verify(
         claims.map(({ signer, signed, signature: by }) => ({ key: signer, message: signed, signature: by })),
         // Non-validators may send status requests. They can generate any number of keys, so their messages must not
         // delay votes.
-        isValidator(chain.head, from) ? 'vote' : 'peer',
+        isFromValidator ? 'vote' : 'peer',
         memberOfNode(chain.final.tree, peer),
       );
       if (verdicts === null) return 'ignore';
       if (!verdicts.every(Boolean)) return 'reject';
+      if (isFromValidator && publisher === 'anyone') ports.noteSignOfLife(from);
       post({ type: 'message', from, message, signature });
       return 'accept';
     },

@@ -19,7 +19,7 @@ import { createGroupScheduler, peerScheduler, type Scheduler } from '../schedule
 import type { SnapshotOffer } from '../snapshot/snapshot-offer.ts';
 import { isDamage } from '../storage/fault.ts';
 import type { AgreementPorts } from './agreement.ts';
-import type { Incoming } from './incoming.ts';
+import type { Incoming, Publisher } from './incoming.ts';
 import { otherValidators } from './perform.ts';
 
 type Ports = Pick<
@@ -36,6 +36,7 @@ export interface NetworkBindings {
   readonly peersAnswer: () => Bytes;
   /** The validator's authorisation of this node; null for an observer, or while the signer has not given it. */
   binding(): Hello['validator'];
+  areUnconnectedDown(): boolean;
   peerUp(peer: Peer): void;
   peerDown(peer: Peer): void;
 }
@@ -80,14 +81,9 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
     return scheduler;
   }
 
-  async function handleMessage(
-    kind: Channel,
-    bytes: Bytes,
-    from: Peer,
-    publisher: 'peer' | 'anyone',
-  ): Promise<Verdict> {
+  async function handleMessage(kind: Channel, bytes: Bytes, from: Peer, publisher: Publisher): Promise<Verdict> {
     try {
-      if (kind === 'vote') return await bindings.receiveVote(bytes, from.key);
+      if (kind === 'vote') return await bindings.receiveVote(bytes, from.key, publisher);
       return kind === 'transactions'
         ? await ports.intake.takeBatch(bytes, from.key)
         : bindings.receiveBlock(bytes, from, publisher);
@@ -111,6 +107,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
       validator: bindings.binding(),
     }),
     validators: () => otherValidators(chain.head, validator?.self),
+    areUnconnectedDown: bindings.areUnconnectedDown,
     peerGroupOf: key => peerGroupOf(chain.final.tree, key),
     isListed: key => nodes.get(chain.final.tree, key) !== null,
     isLedgerStale: () =>

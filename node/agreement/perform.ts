@@ -32,6 +32,7 @@ import type { Envelopes } from './envelope.ts';
 import type { Finality } from './finality.ts';
 import type { HeldBlocks } from './held-blocks.ts';
 import type { Miner } from './miner.ts';
+import type { Outages } from './outages.ts';
 import { createVoteRelay } from './vote-relay.ts';
 
 export interface PerformPorts<M> {
@@ -46,6 +47,7 @@ export interface PerformPorts<M> {
   readonly completeBlock: CompleteBlock;
   readonly verifier: Verifier;
   readonly network: Network;
+  readonly outages: Pick<Outages, 'areUnconnectedDown'>;
   readonly sync: Pick<SyncClient, 'syncTo' | 'setPeerHeight' | 'fetch'>;
   readonly finality: Finality;
   readonly miner: Miner;
@@ -104,6 +106,13 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
 
   const isGossiped = createVoteRelay(ports.now);
 
+  /** Nothing is known about the outages of a recipient that is no validator yet. */
+  function needsRelay(recipients: readonly NodeId[]): boolean {
+    const unconnected = recipients.filter(each => network.peerOf(each) === null);
+    if (unconnected.length === 0) return false;
+    return unconnected.some(each => !isValidator(chain.head, each)) || !ports.outages.areUnconnectedDown();
+  }
+
   type Send = Extract<HostEffect<M>, { readonly type: 'send' }>;
 
   function send(effect: Send): void {
@@ -118,8 +127,7 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
     const others = listed.filter(each => each !== self);
     const direct = to === 'all' ? network.peers().map(each => each.key) : peersOf(others);
     for (const peer of direct) network.sendTo(peer, 'vote', bytes);
-    const unconnected = others.length - peersOf(others).length;
-    if (isGossiped({ isForAll: to === 'all', isRepeated, recipients: others.length, unconnected }))
+    if (isGossiped({ isForAll: to === 'all', isRepeated, recipients: others.length, needsRelay: needsRelay(others) }))
       network.publish('votes', bytes);
     if (to === 'all' || to.includes(self)) post({ type: 'message', from: self, message, signature });
   }

@@ -8,25 +8,26 @@ export interface Delivery {
   readonly isForAll: boolean;
   /** Whether the engine has sent it before, without effect. */
   readonly isRepeated: boolean;
-  /** The other validators that it is for, and how many of them are not connected. */
+  /** The number of other validators that it is for. */
   readonly recipients: number;
-  readonly unconnected: number;
+  /** Whether one of them is neither connected nor down. */
+  readonly needsRelay: boolean;
 }
 
 /** Returns a function that is called for every message, and returns whether to gossip it. */
 export function createVoteRelay(now: () => Millis): (delivery: Delivery) => boolean {
   /** Until this time votes are gossiped because a connection may be lost but not closed yet. */
   let relayUntil = Number.NEGATIVE_INFINITY;
-  let unconnectedSince: Millis | null = null;
-  return ({ isForAll, isRepeated, recipients, unconnected }) => {
+  let neededSince: Millis | null = null;
+  return ({ isForAll, isRepeated, recipients, needsRelay }) => {
     if (recipients <= GOSSIP_MESH) {
       if (isRepeated) relayUntil = now() + IDLE_TIMEOUT_MS_MAX;
-      return unconnected > 0 || (isForAll && now() < relayUntil);
+      return needsRelay || (isForAll && now() < relayUntil);
     }
     // Larger sets still agree when they have lost a few connections, and each node gets a gossiped vote from up to all
     // of its peers. Nodes that start together would be too busy with the copies to connect. So gossip is only for
     // validators that stay away.
-    unconnectedSince = unconnected === 0 ? null : (unconnectedSince ?? now());
-    return unconnectedSince !== null && now() - unconnectedSince >= IDLE_TIMEOUT_MS_MAX;
+    neededSince = needsRelay ? (neededSince ?? now()) : null;
+    return neededSince !== null && now() - neededSince >= IDLE_TIMEOUT_MS_MAX;
   };
 }

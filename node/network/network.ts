@@ -1,6 +1,6 @@
 /**
  * The node's peer-to-peer network: connections, limits and message delivery. Messages are sent on direct streams as
- * long as this node is connected to all validators, and by gossip otherwise.
+ * long as this node is connected to all validators that are up, and by gossip otherwise.
  */
 import { publicKeyOf } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
@@ -71,6 +71,8 @@ export interface NetworkOptions {
   hello(): Hello;
   /** The current validators, without the one that this node acts for. */
   validators(): readonly NodeId[];
+  /** Whether the validators that are not connected are down, so that gossip would reach none of them. */
+  areUnconnectedDown(): boolean;
   /** Whether the ledger currently lists this node key. */
   isListed(key: PublicKey): boolean;
   /** The group that a node shares its connection quota with, according to the ledger. */
@@ -87,6 +89,8 @@ export interface NetworkCounters {
   bytesReceived: number;
   /** Direct messages that were dropped because the peer reads too slowly. */
   directDropped: number;
+  /** Messages that this node has published by gossip. */
+  gossipPublished: number;
   requestsServed: number;
 }
 
@@ -102,9 +106,9 @@ export interface Network {
   /** Sends a direct message. Returns false if the node is not connected. Delivery is not guaranteed. */
   sendTo(node: PublicKey, channel: Channel, bytes: Bytes): boolean;
   /**
-   * Sends to all connected nodes directly, or by gossip if a validator is not connected or the message is too large for
-   * a direct stream. Delivery is not guaranteed: if it is too large for gossip as well, nodes that need it have to
-   * request it.
+   * Sends to all connected nodes directly, or by gossip if a validator is neither connected nor down, or the message is
+   * too large for a direct stream. Delivery is not guaranteed: if it is too large for gossip as well, nodes that need
+   * it have to request it.
    */
   broadcast(topic: 'transactions' | 'blocks', bytes: Bytes): void;
   /** Sends transactions again: to all connected nodes directly, and by gossip too if a validator is not connected. */
@@ -168,6 +172,7 @@ export function createNetwork(options: NetworkOptions): Network {
     bytesSent: 0,
     bytesReceived: 0,
     directDropped: 0,
+    gossipPublished: 0,
     requestsServed: 0,
   };
   let stopping = false;
@@ -362,6 +367,7 @@ export function createNetwork(options: NetworkOptions): Network {
     const wrapped = gossip.wrap(topic, bytes);
     if (wrapped === null) return false;
     count('bytesSent', wrapped.message.length);
+    count('gossipPublished');
     transport.publish(wrapped.name, wrapped.message);
     return true;
   }
@@ -390,8 +396,9 @@ export function createNetwork(options: NetworkOptions): Network {
     peerOf,
     sendTo: (node, channel, bytes) => links.get(node)?.session.send(channel, bytes) ?? false,
     broadcast(topic, bytes) {
-      if (bytes.length > DIRECT_MESSAGE_BYTES_MAX || !areValidatorsConnected()) publish(topic, bytes);
-      else sendToAll(topic, bytes);
+      const isDirectEnough = areValidatorsConnected() || options.areUnconnectedDown();
+      if (isDirectEnough && bytes.length <= DIRECT_MESSAGE_BYTES_MAX) sendToAll(topic, bytes);
+      else publish(topic, bytes);
     },
     rebroadcast(bytes) {
       sendToAll('transactions', bytes);

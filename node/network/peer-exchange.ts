@@ -14,9 +14,9 @@ import type { Network, Peer } from './network.ts';
 import { syncQuestion } from './sync-messages.ts';
 
 const QUESTION = encode(syncQuestion, { type: 'peers' });
-const INTERVAL_MS = 30_000;
+export const DISCOVERY_INTERVAL_MS = 30_000;
 /** Leaves the configured peers time to connect, so that they are not dialled a second time. */
-const FIRST_MS = 3000;
+export const DISCOVERY_DELAY_MS = 3000;
 /** The maximum length of a host name. */
 const HOST_BYTES_MAX = 253;
 
@@ -51,6 +51,8 @@ export interface PeerExchangePorts {
   isValidatorNode(node: PublicKey): boolean;
   /** Records the final height that a peer claims. */
   noteClaim(peer: PublicKey, height: Height): void;
+  /** Records that a peer claims to be connected to this node of a validator. */
+  noteSignOfLife(node: PublicKey): void;
 }
 
 export interface PeerExchange {
@@ -63,6 +65,8 @@ export interface PeerExchange {
    * start, and every 30 seconds.
    */
   discoverPeers(): Promise<void>;
+  /** Runs {@link discoverPeers} after {@link DISCOVERY_DELAY_MS}. */
+  discoverSoon(): void;
   stop(): void;
 }
 
@@ -97,6 +101,7 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
       if (!answer.ok || !isConnected(peer.key)) break;
       listenPorts.set(peer.key, answer.value.port);
       ports.noteClaim(peer.key, answer.value.height);
+      for (const { node } of answer.value.peers) if (node !== self && isValidatorNode(node)) ports.noteSignOfLife(node);
       return answer.value.peers;
     }
     return [];
@@ -142,8 +147,8 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     isDiscovering = false;
   }
 
-  const first = setTimeout(discoverPeers, FIRST_MS).unref();
-  const timer = setInterval(discoverPeers, INTERVAL_MS).unref();
+  const soon = setTimeout(discoverPeers, DISCOVERY_DELAY_MS).unref();
+  const timer = setInterval(discoverPeers, DISCOVERY_INTERVAL_MS).unref();
   return {
     answer() {
       const listenPort = network.addresses().map(tcpEndpoint)[0]?.port ?? 0;
@@ -155,8 +160,9 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     },
     queryPeer: async peer => void (await query(peer)),
     discoverPeers,
+    discoverSoon: () => void soon.refresh(),
     stop() {
-      clearTimeout(first);
+      clearTimeout(soon);
       clearInterval(timer);
     },
   };

@@ -85,6 +85,12 @@ export async function startBenchNetwork({
   return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), close };
 }
 
+export async function nodeInfo({ rpc, name }: BenchNode) {
+  const info = await rpc.call('node_getInfo', {});
+  if (!info.ok) throw new Error(`${name}: ${info.error.code}: ${info.error.message}`);
+  return info.value;
+}
+
 function memoryOf(nodes: readonly BenchNode[]): { residentMb: number[]; peakMb: number[] } {
   const statuses = nodes.map(({ home }) => readFileSync(`/proc/${runningPid(home)}/status`, 'utf8'));
   const field = (status: string, name: string) => Number(new RegExp(`${name}:\\s+(\\d+) kB`).exec(status)?.[1]) / 1024;

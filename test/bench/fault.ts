@@ -1,6 +1,12 @@
 import { runningPid, spawnNode } from '../../cli/network/process.ts';
 import { pause } from '../../client/rpc.ts';
-import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
+import {
+  type BenchNetwork,
+  type BenchNetworkOptions,
+  type BenchNode,
+  nodeInfo,
+  startBenchNetwork,
+} from './bench-network.ts';
 import { type FinalBlock, finalHeight, longestGap, readBlocks, watchBlocks } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { allMetrics } from './node-metrics.ts';
@@ -84,9 +90,9 @@ const timesBefore = (times: readonly number[], end: number) => times.filter(at =
 
 /** Kills the node that is the proposer after a third of `seconds`, and restarts it after two thirds. */
 async function killProposer({ nodes }: BenchNetwork, seconds: number) {
-  const keys = await Promise.all(nodes.map(each => infoOf(each).then(({ validatorKey }) => validatorKey)));
+  const keys = await Promise.all(nodes.map(each => nodeInfo(each).then(({ validatorKey }) => validatorKey)));
   await pause((seconds * 1_000) / 3);
-  const { consensus } = await infoOf(nodes[0]!);
+  const { consensus } = await nodeInfo(nodes[0]!);
   const victim = keys.indexOf(consensus.leader);
   if (victim < 0) throw new Error('no node of the network is the proposer');
   const { home } = nodes[victim]!;
@@ -95,12 +101,6 @@ async function killProposer({ nodes }: BenchNetwork, seconds: number) {
   await pause((seconds * 1_000) / 3);
   spawnNode(home);
   return { victim, killedAt, startedAt: performance.now() };
-}
-
-async function infoOf({ rpc, name }: BenchNode) {
-  const info = await rpc.call('node_getInfo', {});
-  if (!info.ok) throw new Error(`${name}: ${info.error.code}: ${info.error.message}`);
-  return info.value;
 }
 
 /** Waits until all mempools are empty and all nodes have the same height. Returns that height. */

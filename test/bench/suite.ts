@@ -9,6 +9,7 @@ import { benchHistory } from './history.ts';
 import { benchKv } from './kv.ts';
 import { benchLatency } from './latency.ts';
 import { benchMemory } from './memory.ts';
+import { benchOutage } from './outage.ts';
 import { benchOverload } from './overload.ts';
 import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
@@ -68,6 +69,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: null,
     run: ({ validators, seconds, delayMs }, progress) =>
       benchFault({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
+  }),
+  outage: bench({
+    about: 'time from submission to finality while as many validators are down as the network can do without',
+    defaults: { transactions: 20_000, validators: VALIDATORS, delayMs: 0 },
+    short: null,
+    run: benchOutage,
   }),
   soak: bench({
     about: 'memory growth, latency and disk usage over a long time at half load',

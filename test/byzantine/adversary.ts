@@ -104,6 +104,7 @@ export async function startAdversary(cluster: Cluster, options: AdversaryOptions
       validator: binding,
     }),
     isLedgerStale: () => false,
+    areUnconnectedDown: () => false,
     validators: () => [],
     peerGroupOf: name => ({ name, reserved: 0 }),
     isListed: key => !options.only || (options.peers ?? nodes).some(each => each.nodeKey === key),

@@ -42,6 +42,7 @@ async function voteTwice({ home }: TestNode, height: number): Promise<() => Prom
       peers: config.network.peers,
       isListed: () => true,
       isLedgerStale: () => false,
+      areUnconnectedDown: () => false,
     },
     validators: () => [],
     peerGroupOf: name => ({ name, reserved: 0 }),

@@ -1,4 +1,7 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { UNCERTAIN_MS } from '../../node/agreement/outages.ts';
+import { allMetrics } from '../bench/node-metrics.ts';
 import { eventually } from '../wait-until.ts';
 import { makePayment } from './load.ts';
 import {
@@ -6,7 +9,9 @@ import {
   createTestNetwork,
   expectSameChain,
   finalHeight,
+  kill,
   startAll,
+  type TestNetwork,
   type TestNode,
   waitForSameHead,
 } from './network.ts';
@@ -49,3 +54,35 @@ it('validators agree before they notice that each of them has lost a connection'
   await makePayment(network, nodes[0]!.rpc);
   expect(await peerCounts(nodes)).toEqual([3, 3, 3, 3]);
 });
+
+/** Makes a payment through each of the nodes. Returns whether each has gossiped meanwhile. */
+async function gossipsDuringPayments(network: TestNetwork, nodes: readonly TestNode[]): Promise<boolean[]> {
+  const counts = async () =>
+    (await allMetrics(nodes)).map(each => each.total('quorate_network_messages_gossiped_total')!);
+  const before = await counts();
+  for (const { rpc } of nodes) await makePayment(network, rpc);
+  return (await counts()).map((count, i) => count > before[i]!);
+}
+
+it.for(['pbft', 'raft'])(
+  '%s: nodes gossip for a validator that others can reach, but not for one that is down',
+  async (engine, context) => {
+    const network = await createTestNetwork(context, { senders: 2, engine });
+    const proxy = await startPartitionProxy(context, network);
+    await startAll(network);
+    const { nodes } = network;
+    await eventually('all nodes are connected', async () => (await peerCounts(nodes)).every(peers => peers === 3));
+    proxy.disconnect(0, 1);
+    await sleep(UNCERTAIN_MS + 1_000);
+    expect(await gossipsDuringPayments(network, nodes.slice(0, 2))).toEqual([true, true]);
+
+    proxy.heal();
+    await eventually('they are connected again', async () => (await peerCounts(nodes)).every(peers => peers === 3));
+    await kill(nodes[1]!);
+    const survivors = nodes.toSpliced(1, 1);
+    await eventually(
+      'the others do without gossip',
+      async () => !(await gossipsDuringPayments(network, survivors)).includes(true),
+    );
+  },
+);

@@ -11,6 +11,8 @@ export interface PartitionProxy {
   partition(sides: readonly number[]): void;
   /** Blocks all traffic between the two nodes of each pair, in the same way. */
   silence(pairs: readonly (readonly [number, number])[]): void;
+  /** Closes the connection between two nodes, and blocks new ones. */
+  disconnect(a: number, b: number): void;
   /** Closes all connections, and blocks new ones, except between nodes that are next to each other in the order. */
   connectNeighbours(): void;
   /** Lets all traffic pass again, including the data held back. */
@@ -44,14 +46,17 @@ export async function startPartitionProxy(
     }
   }
 
+  /** Also closes the connections that are blocked. A node notices a silent one only after many seconds. */
+  function cut(next: typeof passes): void {
+    applyRule(next);
+    for (const { input, from, to } of links) if (!passes(from, to)) input.destroy();
+  }
+
   return {
     partition: sides => applyRule((from, to) => sides[from] === sides[to]),
     silence: pairs => applyRule((from, to) => !pairs.some(pair => pair.includes(from) && pair.includes(to))),
-    connectNeighbours() {
-      applyRule((from, to) => Math.abs(from - to) === 1);
-      // A node notices a silent connection only after many seconds.
-      for (const { input, from, to } of links) if (!passes(from, to)) input.destroy();
-    },
+    disconnect: (a, b) => cut((from, to) => ![from, to].every(each => each === a || each === b)),
+    connectNeighbours: () => cut((from, to) => Math.abs(from - to) === 1),
     heal: () => applyRule(ALL),
   };
 }

@@ -63,6 +63,7 @@ function setup() {
       chain: net.chain,
     },
     post: event => event.type === 'block' && posted.push(event.header.height),
+    noteSignOfLife() {},
     claimHeight: (peer, height) => claims.push([peer, height]),
     proposed: (peer, { height }) => proposed.push([peer, height]),
   });
@@ -179,20 +180,20 @@ describe('a consensus message', () => {
       ...{ envelopes: envelopeCodec, verifier, chain, post: (event: Event<Message>) => posted.push(event) },
     } as unknown as IncomingPorts<Message>);
 
-    expect([await incoming.receiveVote(EMPTY, key(200)), await incoming.receiveVote(seal(101), key(200))]).toEqual([
-      'reject',
-      'reject',
-    ]);
+    expect([
+      await incoming.receiveVote(EMPTY, key(200), 'peer'),
+      await incoming.receiveVote(seal(101), key(200), 'peer'),
+    ]).toEqual(['reject', 'reject']);
     claims = carried(102);
-    expect(await incoming.receiveVote(seal(100), key(200))).toBe('reject');
+    expect(await incoming.receiveVote(seal(100), key(200), 'peer')).toBe('reject');
     claims = null;
-    expect(await incoming.receiveVote(seal(100), key(200))).toBe('ignore');
+    expect(await incoming.receiveVote(seal(100), key(200), 'peer')).toBe('ignore');
     expect(posted).toEqual([]);
     claims = carried(101);
-    expect(await incoming.receiveVote(seal(100), key(200))).toBe('accept');
+    expect(await incoming.receiveVote(seal(100), key(200), 'peer')).toBe('accept');
     expect(posted).toMatchObject([{ type: 'message', from: key(100), message }]);
     verifier.stop();
-    expect(await incoming.receiveVote(seal(100), key(200))).toBe('ignore');
+    expect(await incoming.receiveVote(seal(100), key(200), 'peer')).toBe('ignore');
     expect(posted).toHaveLength(1);
   });
 
@@ -211,8 +212,27 @@ describe('a consensus message', () => {
       ...{ chain, post: () => {} },
     } as unknown as IncomingPorts<null>);
     expect(chain.head.validators.map(each => each.key)).toContain(key(100));
-    for (const sender of [100, 7]) expect(await incoming.receiveVote(Uint8Array.of(sender), key(200))).toBe('accept');
+    for (const sender of [100, 7])
+      expect(await incoming.receiveVote(Uint8Array.of(sender), key(200), 'peer')).toBe('accept');
     expect(priorities).toEqual(['vote', 'peer']);
+  });
+
+  it('shows that its sender is alive if that is a validator, the signature is valid and it has come by gossip', async () => {
+    const { chain } = createTestLedger();
+    const alive: PublicKey[] = [];
+    let isValid = false;
+    const incoming = createIncoming<null>({
+      envelopes: { open: ([seed]: Bytes) => ({ from: key(seed!), message: null, signature: EMPTY, claims: [] }) },
+      verifier: { verify: async () => [isValid] },
+      ...{ chain, post: () => {}, noteSignOfLife: (validator: PublicKey) => alive.push(validator) },
+    } as unknown as IncomingPorts<null>);
+    await incoming.receiveVote(Uint8Array.of(100), key(200), 'anyone');
+    isValid = true;
+    await incoming.receiveVote(Uint8Array.of(7), key(200), 'anyone');
+    await incoming.receiveVote(Uint8Array.of(100), key(200), 'peer');
+    expect(alive).toEqual([]);
+    await incoming.receiveVote(Uint8Array.of(100), key(200), 'anyone');
+    expect(alive).toEqual([key(100)]);
   });
 
   it('does not wait for messages from the nodes of another member, however many those are', async () => {
@@ -224,8 +244,10 @@ describe('a consensus message', () => {
       verifier: createVerifier({ verifyEach: claims => claims.map(() => true) }),
       ...{ chain, post: ({ message }: { message: unknown }) => posted.push(message) },
     } as unknown as IncomingPorts<string>);
-    const pending = Array.from({ length: 20 }, (_, i) => incoming.receiveVote(Uint8Array.of(1), key(202 + (i % 2))));
-    await Promise.all([...pending, incoming.receiveVote(Uint8Array.of(2), key(200))]);
+    const pending = Array.from({ length: 20 }, (_, i) =>
+      incoming.receiveVote(Uint8Array.of(1), key(202 + (i % 2)), 'peer'),
+    );
+    await Promise.all([...pending, incoming.receiveVote(Uint8Array.of(2), key(200), 'peer')]);
     expect(posted.indexOf(2)).toBeLessThan(3);
   });
 });

@@ -6,11 +6,11 @@ type Step = readonly [atMs: number, delivery: Partial<Delivery>, isGossiped: boo
 
 it.each<[string, number, Step[]]>([
   [
-    'a small set gossips while a validator is not connected',
+    'a small set gossips while a validator is neither connected nor down',
     3,
     [
       [0, {}, false],
-      [1, { unconnected: 1 }, true],
+      [1, { needsRelay: true }, true],
       [2, {}, false],
     ],
   ],
@@ -28,19 +28,21 @@ it.each<[string, number, Step[]]>([
     'a large set gossips only for validators that stay away',
     15,
     [
-      [0, { unconnected: 15 }, false],
-      [WAIT - 1, { unconnected: 1, isRepeated: true }, false],
-      [WAIT, { unconnected: 1 }, true],
+      [0, { needsRelay: true }, false],
+      [WAIT - 1, { needsRelay: true, isRepeated: true }, false],
+      [WAIT, { needsRelay: true }, true],
       [WAIT + 1, {}, false],
-      [WAIT + 2, { unconnected: 1 }, false],
+      [WAIT + 2, { needsRelay: true }, false],
     ],
   ],
-  ['or for single ones that it answers', 15, [[0, { isForAll: false, recipients: 1, unconnected: 1 }, true]]],
+  ['or for single ones that it answers', 15, [[0, { isForAll: false, recipients: 1, needsRelay: true }, true]]],
 ])('%s', (_, recipients, steps) => {
   let now = 0;
   const isGossiped = createVoteRelay(() => now);
   for (const [atMs, delivery, expected] of steps) {
     now = atMs;
-    expect(isGossiped({ isForAll: true, isRepeated: false, recipients, unconnected: 0, ...delivery })).toBe(expected);
+    expect(isGossiped({ isForAll: true, isRepeated: false, recipients, needsRelay: false, ...delivery })).toBe(
+      expected,
+    );
   }
 });

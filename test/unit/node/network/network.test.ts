@@ -290,6 +290,17 @@ describe('direct messages', () => {
     expect(b.direct).toHaveLength(2);
   });
 
+  it('are not replaced by gossip for validators that are down', async () => {
+    const a = await startNode('a', {
+      network: { validators: () => [keyOf('nobody')], areUnconnectedDown: () => true },
+    });
+    const b = await startNode('b', { peers: [a.address] });
+    await eventually('a and b are connected', () => connected(a, b));
+    a.network.broadcast('transactions', utf8('batch'));
+    await eventually('the batch has arrived', () => b.direct.length === 1);
+    expect(a.network.counters.gossipPublished).toBe(0);
+  });
+
   it('carry rebroadcast transactions that were published while no peer was connected', async () => {
     const a = await startNode('a', { network: { validators: () => [keyOf('b validator'), keyOf('nobody')] } });
     const b = await startNode('b', { peers: [a.address] });

@@ -75,6 +75,7 @@ export async function startNode(name: string, options: TestNodeOptions = {}): Pr
     hello: () => hello,
     isListed: options.admit ?? (() => true),
     validators: () => [],
+    areUnconnectedDown: () => false,
     peerGroupOf: name => ({ name, reserved: 0 }),
     isLedgerStale: options.isLedgerStale ?? (() => false),
     handlers: {

@@ -20,6 +20,8 @@ interface ExchangingNode extends TestNode {
   readonly exchange: PeerExchange;
   /** The heights that other nodes have claimed. */
   readonly heights: Map<PublicKey, number>;
+  /** The nodes of validators that others claim to be connected to. */
+  readonly alive: PublicKey[];
   readonly addressBook: AddressBook;
 }
 
@@ -42,12 +44,14 @@ async function start(
   };
   const node = await startNode(name, { peers, handlers });
   const heights = new Map<PublicKey, number>();
+  const alive: PublicKey[] = [];
   exchange = createPeerExchange({
     ...{ network: node.network, self: node.key, addressBook, height: () => name.length, isValidatorNode },
     noteClaim: (peer, height) => void heights.set(peer, height),
+    noteSignOfLife: key => void alive.push(key),
   });
   exchange.stop();
-  return { ...node, exchange, heights, addressBook };
+  return { ...node, exchange, heights, alive, addressBook };
 }
 
 test('two nodes that know only a third one find each other through it', async () => {
@@ -60,6 +64,7 @@ test('two nodes that know only a third one find each other through it', async ()
   await Promise.all(middle.network.peers().map(middle.exchange.queryPeer));
   expect([...middle.heights]).toEqual(expect.arrayContaining([a, b].map(({ key }) => [key, 1])));
   await a.exchange.discoverPeers();
+  expect(a.alive).toEqual([b.key]);
   await eventually('they are connected', () => connected(a, b));
 });
 
@@ -120,7 +125,7 @@ test('writes addresses to the disk now and then, whatever ports a peer names, an
       },
     },
     addressBook: { addresses: [], replace: () => void writes++ },
-    ...{ self: keyOf('self'), height: () => 1, isValidatorNode: () => true, noteClaim() {} },
+    ...{ self: keyOf('self'), height: () => 1, isValidatorNode: () => true, noteClaim() {}, noteSignOfLife() {} },
   });
   stop();
   for (let i = 0; i < 10; i++) await queryPeer(peer);
@@ -152,6 +157,7 @@ test('dials one address per node, and no loopback address from a peer on another
         height: () => 1,
         isValidatorNode: () => true,
         noteClaim() {},
+        noteSignOfLife() {},
       },
     });
     stop();
@@ -176,6 +182,7 @@ test('ignores unlisted nodes, invalid addresses and nodes that cannot prove thei
   await strict.exchange.discoverPeers();
   await wait(100);
   expect(strict.network.peers().map(each => each.key)).toEqual([liar.key]);
+  expect(strict.alive).not.toContain(b.key);
   expect(strict.heights.get(liar.key)).toBe(9);
   const easy = await start('easy', [peerAddress(liar.key, host, Number(/tcp\/(\d+)/.exec(liar.address)![1]))]);
   await eventually('connected to the dishonest node', () => connected(easy, liar));

@@ -1,0 +1,70 @@
+/**
+ * Tells a validator that is down from one that only this node cannot connect to. Gossip reaches the second kind. For
+ * the first it is wasted, and costs each node a copy of every message from up to all of its peers.
+ *
+ * No live validator stays unnoticed (docs/decisions/0033-outages.md). If it is connected to a quorum, like this node,
+ * the two have an honest peer in common, which names it. If it is not, it gossips its own messages.
+ */
+import { isValidator } from '../../consensus/catch-up.ts';
+import { powerOf } from '../../consensus/quorum.ts';
+import type { CertificateRule } from '../../ledger/types/certificate.ts';
+import type { Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
+import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
+import type { Peer } from '../network/network.ts';
+import { DISCOVERY_DELAY_MS, DISCOVERY_INTERVAL_MS } from '../network/peer-exchange.ts';
+
+/** After the start and after a lost connection, this is the time in which the peers are asked whom they can reach. */
+export const UNCERTAIN_MS = DISCOVERY_DELAY_MS + 2_000;
+/** How long a sign of life counts. One discovery may fail in that time. */
+export const SIGN_OF_LIFE_MS = 2.5 * DISCOVERY_INTERVAL_MS;
+
+export interface OutagePorts {
+  /** null if the engine has no quorums. No validator counts as down then. */
+  readonly rule: CertificateRule | null;
+  readonly self: NodeId | null;
+  validators(): ValidatorSet;
+  peers(): readonly Pick<Peer, 'key' | 'hello'>[];
+  now(): Millis;
+}
+
+export interface Outages {
+  /** Whether all validators that are not connected seem to be down, so that gossip would reach none of them. */
+  areUnconnectedDown(): boolean;
+  /** A validator's message has arrived by gossip, or a peer is connected to the validator's node with this key. */
+  noteSignOfLife(key: NodeId | PublicKey): void;
+  peerUp(peer: Pick<Peer, 'key' | 'hello'>): void;
+  /** Returns whether the peer acted for a validator. The other peers must then be asked whom they can reach. */
+  peerDown(peer: Pick<Peer, 'hello'>): boolean;
+}
+
+export function createOutages({ rule, self, validators, peers, now }: OutagePorts): Outages {
+  /** Validators and their nodes that are not connected but alive, with the time until which that is believed. */
+  const aliveUntil = new Map<NodeId | PublicKey, Millis>();
+  let uncertainUntil = now() + UNCERTAIN_MS;
+
+  function isAnyAlive(): boolean {
+    for (const [key, until] of aliveUntil) if (until <= now()) aliveUntil.delete(key);
+    return aliveUntil.size > 0;
+  }
+
+  return {
+    areUnconnectedDown() {
+      if (rule === null || now() < uncertainUntil || isAnyAlive()) return false;
+      const connected = new Set([self, ...peers().map(each => each.hello.validator?.key)]);
+      return powerOf(validators(), key => connected.has(key)) >= rule.quorum(totalPower(validators()));
+    },
+    noteSignOfLife(key) {
+      const isConnected = key === self || peers().some(each => each.key === key || each.hello.validator?.key === key);
+      if (!isConnected) aliveUntil.set(key, now() + SIGN_OF_LIFE_MS);
+    },
+    peerUp({ key, hello }) {
+      aliveUntil.delete(key);
+      if (hello.validator) aliveUntil.delete(hello.validator.key);
+    },
+    peerDown({ hello }) {
+      if (!hello.validator || !isValidator({ validators: validators() }, hello.validator.key)) return false;
+      uncertainUntil = now() + UNCERTAIN_MS;
+      return true;
+    },
+  };
+}

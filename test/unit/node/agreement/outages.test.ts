@@ -1,0 +1,61 @@
+import { expect, it } from 'vitest';
+import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
+import { createOutages, type OutagePorts, SIGN_OF_LIFE_MS, UNCERTAIN_MS } from '../../../../node/agreement/outages.ts';
+import type { Peer } from '../../../../node/network/network.ts';
+import { key } from '../../ledger/fixtures.ts';
+
+const validators = [1, 2, 3, 4].map(seed => ({ key: key(seed), power: 1 }));
+const peerOf = (seed: number) => ({ key: key(100 + seed), hello: { validator: { key: key(seed) } } }) as Peer;
+
+/** Validator 1, which is connected to 2 and 3 but not to 4, and has run for long enough to ask them. */
+function setup(ports: Partial<OutagePorts> = {}) {
+  const world = { now: 0, peers: [peerOf(2), peerOf(3)] };
+  const outages = createOutages({
+    ...{ rule: BYZANTINE_COMMIT, self: key(1), validators: () => validators },
+    ...{ peers: () => world.peers, now: () => world.now, ...ports },
+  });
+  expect(outages.areUnconnectedDown()).toBe(false);
+  world.now = UNCERTAIN_MS;
+  return { world, outages };
+}
+
+it('a validator is down only in the eyes of a node that is connected to a quorum', () => {
+  const { world, outages } = setup();
+  expect(outages.areUnconnectedDown()).toBe(true);
+  world.peers = [peerOf(2), peerOf(2), peerOf(9)];
+  expect(outages.areUnconnectedDown()).toBe(false);
+  expect(setup({ self: null }).outages.areUnconnectedDown()).toBe(false);
+  expect(setup({ rule: null }).outages.areUnconnectedDown()).toBe(false);
+});
+
+it('nothing is known right after the connection with a validator is lost', () => {
+  const { world, outages } = setup();
+  expect(outages.peerDown(peerOf(9))).toBe(false);
+  expect(outages.areUnconnectedDown()).toBe(true);
+  expect(outages.peerDown(peerOf(4))).toBe(true);
+  world.now += UNCERTAIN_MS - 1;
+  expect(outages.areUnconnectedDown()).toBe(false);
+  world.now += 1;
+  expect(outages.areUnconnectedDown()).toBe(true);
+});
+
+it.each([
+  ['the validator', key(4)],
+  ['its node', peerOf(4).key],
+])('a sign of life of %s counts for a while, or until it connects', (_, alive) => {
+  const { world, outages } = setup();
+  outages.noteSignOfLife(alive);
+  world.now += SIGN_OF_LIFE_MS - 1;
+  expect(outages.areUnconnectedDown()).toBe(false);
+  world.now += 1;
+  expect(outages.areUnconnectedDown()).toBe(true);
+  outages.noteSignOfLife(alive);
+  outages.peerUp(peerOf(4));
+  expect(outages.areUnconnectedDown()).toBe(true);
+});
+
+it('signs of life of connected validators and of this one say nothing about the others', () => {
+  const { outages } = setup();
+  for (const each of [key(1), key(2), peerOf(3).key]) outages.noteSignOfLife(each);
+  expect(outages.areUnconnectedDown()).toBe(true);
+});
