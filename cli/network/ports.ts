@@ -70,15 +70,16 @@ async function freeBase(nodes: number): Promise<number> {
  */
 const FREE_PORT_MIN = 10_081;
 const FREE_PORT_MAX = 32_000;
-const ATTEMPTS_MAX = 5_000;
+const ATTEMPTS_MAX = 2_000;
 
 async function freePorts(nodes: number): Promise<NodePorts[]> {
   const servers = new Map<number, Server>();
+  // Ports that are chosen but not in use yet look free to others who choose. Two runs of adjacent ports overlap far less
+  // often than two sets of random ones.
+  const first = randomInt(FREE_PORT_MIN, FREE_PORT_MAX - ATTEMPTS_MAX);
   try {
-    // Keep all ports open until the end, so that none is picked twice.
-    for (let i = 0; servers.size < nodes * PORTS_PER_NODE && i < ATTEMPTS_MAX; i++) {
-      const port = randomInt(FREE_PORT_MIN, FREE_PORT_MAX);
-      const server = servers.has(port) ? null : await listenIfFree(port);
+    for (let port = first; servers.size < nodes * PORTS_PER_NODE && port < first + ATTEMPTS_MAX; port++) {
+      const server = await listenIfFree(port);
       if (server !== null) servers.set(port, server);
     }
   } finally {
@@ -88,7 +89,7 @@ async function freePorts(nodes: number): Promise<NodePorts[]> {
   if (ports.length < nodes * PORTS_PER_NODE)
     throw new FaultError({
       code: 'NO_FREE_PORTS',
-      message: `there are fewer than ${nodes * PORTS_PER_NODE} free ports from ${FREE_PORT_MIN} to ${FREE_PORT_MAX}`,
+      message: `there are fewer than ${nodes * PORTS_PER_NODE} free ports from ${first} to ${first + ATTEMPTS_MAX}`,
       hint: 'stop what listens there, or choose a --base-port',
     });
   return Array.from({ length: nodes }, (_, i) => {
