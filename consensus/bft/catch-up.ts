@@ -3,11 +3,16 @@
  * be honest.
  */
 
-import type { Height } from '../../ledger/types/ids.ts';
+import type { Height, NodeId } from '../../ledger/types/ids.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
-import { syncIfBehind, syncTo } from '../catch-up.ts';
+import { isValidator, syncIfBehind, syncTo } from '../catch-up.ts';
 import { highestReachedBy, weakQuorum } from '../quorum.ts';
+import { requestStatus, type StatusRequest } from '../status.ts';
 import type { State } from './state.ts';
+
+/** How far behind a validator is close to the head: by the age of its last block, and in the eyes of the others. */
+const CLOSE_TIMEOUTS = 2;
+export const CLOSE_HEIGHTS = 64;
 
 /** The highest height that at least one honest validator certainly has final. */
 export function provenFinal(state: State): Height {
@@ -23,4 +28,19 @@ export function catchUp(state: State): void {
   syncIfBehind(state, isAnyoneAhead ? provenFinal(state) - height : 0, () => requestSync(state));
 }
 
-export const requestSync = (state: State): void => syncTo(state, provenFinal(state));
+/**
+ * A distant validator never reaches the head of a busy network by block sync, as the others decide further blocks in
+ * the round trip. It cannot vote then, and would be skipped as a leader for ever. So it reports its height when it is
+ * close, and the others wait at its next turn.
+ */
+export function requestSync(state: State): void {
+  const { head, now, params } = state;
+  const height = provenFinal(state);
+  syncTo(state, height);
+  const isClose = now - head.header.time < CLOSE_TIMEOUTS * params.viewTimeoutMs;
+  if (height > head.header.height + 1 && isClose && isValidator(state, state.self)) requestStatus(state, 'all');
+}
+
+/** Whether a validator reports a new height that is close to the head. Old reports can be replayed by anyone. */
+export const isClosingIn = ({ finalHeights, head }: State, from: NodeId, { height }: StatusRequest): boolean =>
+  height > (finalHeights.get(from) ?? -1) && height + CLOSE_HEIGHTS >= head.header.height;

@@ -48,7 +48,7 @@ import {
   STATUS_TIMER_HANDLERS,
 } from '../status.ts';
 import { proposalDue } from '../timers.ts';
-import { catchUp, requestSync } from './catch-up.ts';
+import { catchUp, isClosingIn, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
 import { onViewMessage, replayEarly } from './message-handlers.ts';
 import { claimsOf, type Message, signed } from './messages.ts';
@@ -151,6 +151,7 @@ const MESSAGE_ORDER = ['round-change', 'proposal', 'prepare', 'commit'];
 
 function provesLiveness(state: State, from: NodeId, message: Message): boolean {
   if (message.type === 'status') return observeStatus(state, from, message);
+  if (message.type === 'status-request') return isClosingIn(state, from, message);
   const step = MESSAGE_ORDER.indexOf(message.type);
   return (
     'view' in message &&

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { CLOSE_HEIGHTS } from '../../../../consensus/bft/catch-up.ts';
 import { VIEW_MAX } from '../../../../consensus/certificate.ts';
 import {
   A,
@@ -347,6 +348,24 @@ describe('timers', () => {
     expect(viewTimer(node)).toBe('timer view 20');
     deliver(node, A, vote('prepare', blockBy(A, 0, second)));
     expect(viewTimer(node)).toBe('timer view 1020');
+  });
+
+  it('such a leader is waited for when it reports a new height close to the head', () => {
+    const node = startCore();
+    passTime(node, 11_000, 'view');
+    let head = blockBy(D);
+    while (head.header.height <= CLOSE_HEIGHTS + 1) head = blockBy(D, 0, head);
+    apply(node, head);
+    feed(node, { type: 'work', since: node.now });
+    const report = (height: number) => deliver(node, A, { type: 'status-request', height, nonce: 1, time: node.now });
+    report(1);
+    expect(viewTimer(node)).toBe('timer view 20');
+    report(head.header.height - 1);
+    expect(viewTimer(node)).toBe('timer view 1020');
+    passTime(node, 1_020, 'view');
+    apply(node, blockBy(D, 0, head));
+    report(head.header.height - 1);
+    expect(viewTimer(node)).toBe('timer view 20');
   });
 
   it('such a leader is also skipped in a later view, once a quorum is there', () => {
