@@ -203,6 +203,8 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const isStopped = () => stopped;
   /** When the first message or pending transaction of the current height arrived. */
   let activeSince: number | null = null;
+  /** The validators that did not take part in the last blocks. */
+  let missing: readonly NodeId[] = [];
   const executionMs = new Map<BlockId, number>();
 
   const pendingWork = createPendingWork(pool.oldestWaitingSince, since => post({ type: 'work', since }));
@@ -216,6 +218,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     for (const each of executionMs.keys()) if (!chain.candidate(each)) executionMs.delete(each);
     activeSince = null;
     post({ type: 'applied', head: id, header, config: configOf(chain.head) });
+    if (isEngineStarted) missing = core.status().missing;
     performer.retryOrphans();
     pendingWork.report();
   }
@@ -272,8 +275,11 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     succession: () => executeNextSuccession(chain, module.spec.certificate),
     certified: forgottenVotes.certified,
   });
+  const nodeKey = publicKeyOf(home.nodeKey);
+  const isValidatorNode = (key: PublicKey): boolean => nodes.get(chain.final.tree, key)?.role === 'validator';
   const outages = createOutages({
     ...{ rule, self, validators: () => chain.head.validators },
+    isNamed: () => self === null || isValidatorNode(nodeKey),
     ...{ peers: () => network.peers(), now: () => performance.now() },
   });
   const { areUnconnectedDown, noteSignOfLife } = outages;
@@ -320,10 +326,10 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     validators: () => chain.final.validators,
   });
   const peerExchange = createPeerExchange({
-    ...{ network, self: publicKeyOf(home.nodeKey), noteClaim: networkHeight.noteClaim, noteSignOfLife },
+    ...{ network, self: nodeKey, noteClaim: networkHeight.noteClaim, noteSignOfLife },
     addressBook: openAddressBook(home.dataDirectory, log),
     height: () => chain.final.header.height,
-    isValidatorNode: key => nodes.get(chain.final.tree, key)?.role === 'validator',
+    isValidatorNode,
   });
   const importBlock = createBlockImport({
     ...{ chain, rule, finality, isStopped, fatal },
@@ -432,7 +438,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     heightOf: networkHeight.heightOf,
     forkReason: forkDetector.reason,
     signerFault: () => signer?.fault ?? null,
-    room: () => roomOfValidators(chain.head.validators, rule, self, network.peers()),
+    room: () => roomOfValidators(chain.head.validators, missing, rule, self, network.peers()),
     transactionsArrived(transactions) {
       incoming.transactionsArrived(transactions);
       pendingWork.arrived(transactions.length);

@@ -13,7 +13,7 @@ import type { PeerGroup } from '../network/admission.ts';
 import { type Hello, PROTOCOL_VERSION } from '../network/hello.ts';
 import { createNetwork, type Network, type Peer } from '../network/network.ts';
 import type { Channel } from '../network/session.ts';
-import { answerSync, type BlockSource } from '../network/sync-server.ts';
+import { answerSync, type BlockSource, isBulk } from '../network/sync-server.ts';
 import type { Verdict } from '../network/transport.ts';
 import { createGroupScheduler, peerScheduler, type Scheduler } from '../scheduler.ts';
 import type { SnapshotOffer } from '../snapshot/snapshot-offer.ts';
@@ -120,6 +120,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
         });
       },
       request: (question, from, signal) => answerSync(source, question, signal, schedulerOf(from)),
+      isBulk,
       requestFailed(error) {
         if (isDamage(error)) ports.reportDamage(error);
         else fatal(error);

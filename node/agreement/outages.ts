@@ -22,6 +22,8 @@ export interface OutagePorts {
   /** null if the engine has no quorums. No validator counts as down then. */
   readonly rule: CertificateRule | null;
   readonly self: NodeId | null;
+  /** False if this node votes, but the ledger lists it as an observer. Others overlook it in the peer exchange then. */
+  isNamed(): boolean;
   validators(): ValidatorSet;
   peers(): readonly Pick<Peer, 'key' | 'hello'>[];
   now(): Millis;
@@ -37,7 +39,7 @@ export interface Outages {
   peerDown(peer: Pick<Peer, 'hello'>): boolean;
 }
 
-export function createOutages({ rule, self, validators, peers, now }: OutagePorts): Outages {
+export function createOutages({ rule, self, isNamed, validators, peers, now }: OutagePorts): Outages {
   /** Validators and their nodes that are not connected but alive, with the time until which that is believed. */
   const aliveUntil = new Map<NodeId | PublicKey, Millis>();
   let uncertainUntil = now() + UNCERTAIN_MS;
@@ -49,7 +51,7 @@ export function createOutages({ rule, self, validators, peers, now }: OutagePort
 
   return {
     areUnconnectedDown() {
-      if (rule === null || now() < uncertainUntil || isAnyAlive()) return false;
+      if (rule === null || now() < uncertainUntil || isAnyAlive() || !isNamed()) return false;
       const connected = new Set([self, ...peers().map(each => each.hello.validator?.key)]);
       return powerOf(validators(), key => connected.has(key)) >= rule.quorum(totalPower(validators()));
     },

@@ -53,6 +53,8 @@ export interface NetworkHandlers {
    * disconnected.
    */
   request(question: Bytes, from: Peer, signal: AbortSignal): AsyncIterable<Bytes>;
+  /** Whether the response is large and can wait. It is then sent no faster than the line carries it. */
+  isBulk?(question: Bytes): boolean;
   /** {@link request} has thrown, because this node's own storage cannot be read. */
   requestFailed(error: unknown): void;
   peerUp(peer: Peer): void;
@@ -293,7 +295,8 @@ export function createNetwork(options: NetworkOptions): Network {
       link.requestsServed += 1;
       const answer: Answerer = (question, signal) => {
         count('bytesReceived', question.length);
-        return handlers.request(question, peer, signal);
+        const window = handlers.isBulk?.(question) ? connection.sendWindow : null;
+        return { frames: handlers.request(question, peer, signal), window };
       };
       const excess = (): void => link.session.close('MESSAGE_TOO_LARGE');
       const served = server.serve(opened, link.group, link.requestsServed === 1, answer, excess);

@@ -75,6 +75,8 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
   /** The port that each peer listens on. The address of an inbound connection has an ephemeral port instead. */
   const listenPorts = new Map<PublicKey, number>();
   let isDiscovering = false;
+  /** Whether a discovery was due during the current one, whose answers may be older than the reason for it. */
+  let isOverdue = false;
 
   const hostOf = (peer: Peer): string => tcpEndpoint(peer.address)?.host ?? '';
   const isConnected = (node: PublicKey): boolean => network.peers().some(each => each.key === node);
@@ -131,6 +133,7 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
   }
 
   async function discoverPeers(): Promise<void> {
+    isOverdue = isDiscovering;
     if (isDiscovering) return;
     isDiscovering = true;
     for (const key of listenPorts.keys()) if (!isConnected(key)) listenPorts.delete(key);
@@ -145,6 +148,7 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     // the network has stopped, it has no peers, and the ledger may be closed.
     if (network.peers().length > 0) updateAddressBook();
     isDiscovering = false;
+    if (isOverdue && network.peers().length > 0) await discoverPeers();
   }
 
   const soon = setTimeout(discoverPeers, DISCOVERY_DELAY_MS).unref();

@@ -7,6 +7,7 @@ import { err, ok, type Result } from '../../ledger/types/errors.ts';
 import { createFairShare } from '../fair-share.ts';
 import { NETWORK_MESSAGE_BYTES_MAX, REQUESTS_MAX, RESPONSE_BYTES_MAX, STREAM_TIMEOUT_MS } from '../limits.ts';
 import { createFrameReader, encodeFrames } from './framing.ts';
+import type { SendWindow } from './send-window.ts';
 import type { Connection, Stream } from './transport.ts';
 
 /** Without it, a peer could make this node buffer a request of any length before it answers. */
@@ -16,6 +17,9 @@ export const REQUEST_BYTES_MAX = 4 * 1024;
  * On a line of 256 kbit/s an honest reader can be this late, as a window of every other stream goes first.
  */
 const RESPONSE_READ_TIMEOUT_MS = 60_000;
+
+/** What a paced response sends in a round trip even without room, so that other senders cannot starve it. */
+const PACED_BYTES_MIN = 32 * 1024;
 
 export const REQUEST_PROTOCOL = '/quorate/request/1';
 
@@ -133,8 +137,14 @@ export async function* sendRequest(
   }
 }
 
-/** Yields the frames of the response to a request. `signal` aborts when the requesting peer has disconnected. */
-export type Answerer = (question: Bytes, signal: AbortSignal) => AsyncIterable<Bytes>;
+export interface Response {
+  readonly frames: AsyncIterable<Bytes>;
+  /** The send window of the connection, if the response can wait for it. */
+  readonly window: SendWindow | null;
+}
+
+/** Answers a request. `signal` aborts when the requesting peer has disconnected. */
+export type Answerer = (question: Bytes, signal: AbortSignal) => Response;
 
 export interface RequestServer {
   /**
@@ -179,19 +189,29 @@ function readQuestion(stream: Stream, excess: () => void): Promise<Bytes | null>
   });
 }
 
+/** Sends `bytes`, in pieces that fit into `window`, and waits until the stream takes more. False if it does not. */
+async function write(stream: Stream, bytes: Bytes, window: SendWindow | null, signal: AbortSignal): Promise<boolean> {
+  const isInTime = async (event: Promise<void>): Promise<boolean> =>
+    (await withTimeout(event, RESPONSE_READ_TIMEOUT_MS)) !== null;
+  for (let sent = 0; sent < bytes.length && !signal.aborted; ) {
+    if (window && window.room <= 0 && !(await isInTime(window.confirmed()))) return false;
+    const piece = window ? bytes.subarray(sent, sent + Math.max(window.room, PACED_BYTES_MIN)) : bytes;
+    stream.send(piece);
+    sent += piece.length;
+    while (!stream.writable && !signal.aborted) if (!(await isInTime(stream.drained()))) return false;
+  }
+  return true;
+}
+
 export function createRequestServer(on: { sent(bytes: number): void }): RequestServer {
   /** The requests that are being served. */
   const shares = createFairShare();
 
-  async function reply(stream: Stream, question: Bytes, answer: Answerer, signal: AbortSignal): Promise<void> {
-    for await (const frame of answer(question, signal)) {
+  async function reply(stream: Stream, { frames, window }: Response, signal: AbortSignal): Promise<void> {
+    for await (const frame of frames) {
       if (signal.aborted || frame.length === 0) break;
-      stream.send(encodeFrames([frame]));
+      if (!(await write(stream, encodeFrames([frame]), window, signal))) return stream.abort('peer does not read');
       on.sent(frame.length);
-      while (!stream.writable && !signal.aborted) {
-        const read = stream.drained().then(() => true);
-        if ((await withTimeout(read, RESPONSE_READ_TIMEOUT_MS)) === null) return stream.abort('peer does not read');
-      }
     }
     stream.send(encodeFrames([END]));
     stream.close();
@@ -209,7 +229,7 @@ export function createRequestServer(on: { sent(bytes: number): void }): RequestS
     try {
       const question = await withTimeout(readQuestion(stream, excess), STREAM_TIMEOUT_MS);
       if (question === null) return;
-      await reply(stream, question, answer, disconnected.signal);
+      await reply(stream, answer(question, disconnected.signal), disconnected.signal);
       // The peer closes the stream when it has read the response. If it never does, the timeout frees the slot.
       await withTimeout(
         stream.closed.then(() => true),

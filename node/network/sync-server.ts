@@ -151,6 +151,14 @@ function* headersOf(source: SnapshotSource, below: Height): Generator<Bytes | nu
 const singleMessageScheduler = createScheduler();
 const LONG_RESPONSES: readonly SyncQuestion['type'][] = ['range', 'headers', 'bodies'];
 
+const BULK_RESPONSES: readonly SyncQuestion['type'][] = [...LONG_RESPONSES, 'chunk', 'chunks'];
+
+/** Whether a request comes from a node that catches up. No vote waits for the response. */
+export function isBulk(request: Bytes): boolean {
+  const question = decode(syncQuestion, request);
+  return question.ok && BULK_RESPONSES.includes(question.value.type);
+}
+
 const isLongEnough = (bytes: number, elapsedMs: Millis): boolean =>
   bytes >= (elapsedMs < SYNC_RANGE_MS ? SYNC_RANGE_BYTES_MAX : SYNC_RANGE_BYTES);
 

@@ -11,7 +11,7 @@ const peerOf = (seed: number) => ({ key: key(100 + seed), hello: { validator: { 
 function setup(ports: Partial<OutagePorts> = {}) {
   const world = { now: 0, peers: [peerOf(2), peerOf(3)] };
   const outages = createOutages({
-    ...{ rule: BYZANTINE_COMMIT, self: key(1), validators: () => validators },
+    ...{ rule: BYZANTINE_COMMIT, self: key(1), isNamed: () => true, validators: () => validators },
     ...{ peers: () => world.peers, now: () => world.now, ...ports },
   });
   expect(outages.areUnconnectedDown()).toBe(false);
@@ -26,6 +26,10 @@ it('a validator is down only in the eyes of a node that is connected to a quorum
   expect(outages.areUnconnectedDown()).toBe(false);
   expect(setup({ self: null }).outages.areUnconnectedDown()).toBe(false);
   expect(setup({ rule: null }).outages.areUnconnectedDown()).toBe(false);
+});
+
+it('a validator whose node is listed as an observer keeps gossiping, so that the others notice it', () => {
+  expect(setup({ isNamed: () => false }).outages.areUnconnectedDown()).toBe(false);
 });
 
 it('nothing is known right after the connection with a validator is lost', () => {

@@ -22,5 +22,17 @@ it.each([
   ['as it does under proof of work', null, 0, { 1: 30, 2: 20, 3: 10 }, 30, 10],
   ['a node without peers takes everything', BYZANTINE_COMMIT, 0, {}, UNLIMITED, UNLIMITED],
 ])('%s', (_, rule, self, rooms, quorum, all) => {
-  expect(roomOfValidators(validators, rule, self === null ? null : key(self), peers(rooms))).toEqual({ quorum, all });
+  expect(roomOfValidators(validators, [], rule, self === null ? null : key(self), peers(rooms))).toEqual({
+    quorum,
+    all,
+  });
+});
+
+it.each([
+  ['a validator that catches up does not stand in for one that votes', [1], 10, 10],
+  ['nobody waits for it', [3], 20, 20],
+  ['without a quorum the rest count', [1, 3], 20, 20],
+])('%s', (_, missing, quorum, all) => {
+  const room = roomOfValidators(validators, missing.map(key), BYZANTINE_COMMIT, key(0), peers({ 1: 30, 2: 20, 3: 10 }));
+  expect(room).toEqual({ quorum, all });
 });

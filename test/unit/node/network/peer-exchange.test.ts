@@ -68,6 +68,15 @@ test('two nodes that know only a third one find each other through it', async ()
   await eventually('they are connected', () => connected(a, b));
 });
 
+test('a discovery that is due during another one follows that one', async () => {
+  const b = await start('b', []);
+  const a = await start('a', [b.address]);
+  await eventually('they are connected', () => connected(a, b));
+  const request = vi.spyOn(a.network, 'request');
+  await Promise.all([a.exchange.discoverPeers(), a.exchange.discoverPeers(), a.exchange.discoverPeers()]);
+  expect(request).toHaveBeenCalledTimes(2);
+});
+
 test('a missing node is not dialled at the address of a connected one', async () => {
   const b = await start('b', []);
   const a = await start('a', [b.address]);

@@ -71,6 +71,29 @@ describe('requests', () => {
     expect(server.network.counters.requestsServed).toBe(2);
   });
 
+  it.each([
+    ['a bulk response waits for a line that carries nothing', true],
+    ['other responses fill the window of their stream', false],
+  ])('%s', async (_, isBulk) => {
+    const sent = Array.from({ length: 30 }, (_, i) => new Uint8Array(100_000).fill(i));
+    let taken = 0;
+    async function* request(): AsyncGenerator<Bytes> {
+      proxy.stop();
+      for (; taken < sent.length; taken++) yield sent[taken]!;
+    }
+    const server = await startNode('server', { handlers: { request, isBulk: () => isBulk } });
+    const proxy = await startProxy(server);
+    const client = await startNode('client', { peers: [proxy.address] });
+    await eventually('connected', () => connected(server, client));
+    const response = collect(client, server, Uint8Array.of(1));
+    await eventually('the response has begun', () => server.network.counters.requestsServed === 1);
+    await wait(300);
+    if (isBulk) expect(taken).toBe(0);
+    else await eventually('it has sent several frames', () => taken > 1);
+    proxy.go();
+    expect(await response).toEqual({ frames: sent, failure: null });
+  });
+
   it('can return the largest block', async () => {
     const { server, client } = await startPair(async function* () {
       yield new Uint8Array(NETWORK_MESSAGE_BYTES_MAX).fill(9);
