@@ -31,8 +31,8 @@ export interface BenchNetwork {
   readonly genesis: Genesis;
   readonly nodes: readonly BenchNode[];
   readonly senders: readonly Sender[];
-  /** Resident memory of each node in MB: current and peak. */
-  memory(): { readonly residentMb: number[]; readonly peakMb: number[] };
+  /** Resident memory of each node in MB: current, without the pages of files, and peak. */
+  memory(): { readonly residentMb: number[]; readonly anonymousMb: number[]; readonly peakMb: number[] };
   /** Stops the nodes and removes their files. */
   close(): Promise<void>;
 }
@@ -91,11 +91,12 @@ export async function nodeInfo({ rpc, name }: BenchNode) {
   return info.value;
 }
 
-function memoryOf(nodes: readonly BenchNode[]): { residentMb: number[]; peakMb: number[] } {
+function memoryOf(nodes: readonly BenchNode[]): ReturnType<BenchNetwork['memory']> {
   const statuses = nodes.map(({ home }) => readFileSync(`/proc/${runningPid(home)}/status`, 'utf8'));
   const field = (status: string, name: string) => Number(new RegExp(`${name}:\\s+(\\d+) kB`).exec(status)?.[1]) / 1024;
   return {
     residentMb: statuses.map(status => Math.round(field(status, 'VmRSS'))),
+    anonymousMb: statuses.map(status => Math.round(field(status, 'RssAnon'))),
     peakMb: statuses.map(status => Math.round(field(status, 'VmHWM'))),
   };
 }

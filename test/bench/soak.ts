@@ -57,7 +57,7 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
     const disk = diskOf(network);
     const height = await finalHeight(nodes[0]!);
     const recorded = await countTransactions(nodes[0]!, above, height);
-    const growth = growthOf(history, seconds * 1_000);
+    const growth = growthOf(history, 'residentMb', seconds * 1_000);
     const value = Math.max(...growth);
     const minutes = minuteSamples(history);
     const p99s = p99ByMinute(samples, seconds * 1_000);
@@ -72,6 +72,8 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
           offeredPerSecond: rounded(load.offered / load.seconds),
         },
         residentMbPerMinute: growth.map(each => rounded(each, 2)),
+        // Pages of files come and go: the database maps its tables to merge them, and the system drops unused code.
+        anonymousMbPerMinute: growthOf(history, 'anonymousMb', seconds * 1_000).map(each => rounded(each, 2)),
         residentMbCourse: minutes.map(each => each.residentMb),
         ...finalMemory,
         ...finalityPercentiles(samples),
@@ -95,6 +97,7 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
 interface MachineSample {
   readonly atMs: number;
   readonly residentMb: readonly number[];
+  readonly anonymousMb: readonly number[];
   readonly stolenSeconds: number;
 }
 
@@ -104,7 +107,7 @@ function watchMachine(network: BenchNetwork) {
   const sample = () =>
     history.push({
       atMs: performance.now() - start,
-      residentMb: network.memory().residentMb,
+      ...network.memory(),
       stolenSeconds: stolenSeconds(),
     });
   sample();
@@ -119,10 +122,14 @@ function watchMachine(network: BenchNetwork) {
 }
 
 /** Returns the memory growth of each node in MB per minute, without the time until memory settles. */
-function growthOf(history: readonly MachineSample[], durationMs: number): readonly number[] {
+function growthOf(
+  history: readonly MachineSample[],
+  kind: 'residentMb' | 'anonymousMb',
+  durationMs: number,
+): readonly number[] {
   const settled = history.filter(({ atMs }) => atMs >= Math.min(SETTLING_MS, durationMs / 3));
   return history[0]!.residentMb.map((_, node) =>
-    slope(settled.map(({ atMs, residentMb }) => [atMs / MINUTE_MS, residentMb[node]!])),
+    slope(settled.map(each => [each.atMs / MINUTE_MS, each[kind][node]!])),
   );
 }
 
