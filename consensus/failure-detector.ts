@@ -1,6 +1,6 @@
 /**
- * Detects validators that have been silent for too long. The operator sees the result, and it may shorten a wait. No
- * safety rule depends on it.
+ * Detects validators that have been silent for too long. The operator sees the result, and it decides who is waited
+ * for. No safety rule depends on it.
  */
 import type { Height, Millis, NodeId } from '../ledger/types/ids.ts';
 import type { Params } from './core.ts';

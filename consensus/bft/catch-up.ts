@@ -3,16 +3,15 @@
  * be honest.
  */
 
-import type { Height, NodeId } from '../../ledger/types/ids.ts';
+import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import { isValidator, syncIfBehind, syncTo } from '../catch-up.ts';
 import { highestReachedBy, weakQuorum } from '../quorum.ts';
 import { requestStatus, type StatusRequest } from '../status.ts';
 import type { State } from './state.ts';
 
-/** How far behind a validator is close to the head: by the age of its last block, and in the eyes of the others. */
-const CLOSE_TIMEOUTS = 2;
-export const CLOSE_HEIGHTS = 64;
+/** A validator is close to the head if it lacks no more than the blocks of this time. */
+const closeMs = ({ params }: State): Millis => 2 * params.viewTimeoutMs;
 
 /** The highest height that at least one honest validator certainly has final. */
 export function provenFinal(state: State): Height {
@@ -34,13 +33,16 @@ export function catchUp(state: State): void {
  * close, and the others wait at its next turn.
  */
 export function requestSync(state: State): void {
-  const { head, now, params } = state;
+  const { head, now } = state;
   const height = provenFinal(state);
   syncTo(state, height);
-  const isClose = now - head.header.time < CLOSE_TIMEOUTS * params.viewTimeoutMs;
+  const isClose = now - head.header.time < closeMs(state);
   if (height > head.header.height + 1 && isClose && isValidator(state, state.self)) requestStatus(state, 'all');
 }
 
 /** Whether a validator reports a new height that is close to the head. Old reports can be replayed by anyone. */
-export const isClosingIn = ({ finalHeights, head }: State, from: NodeId, { height }: StatusRequest): boolean =>
-  height > (finalHeights.get(from) ?? -1) && height + CLOSE_HEIGHTS >= head.header.height;
+export function isClosingIn(state: State, from: NodeId, { height }: StatusRequest): boolean {
+  const { finalHeights, head, params } = state;
+  const leastMs = (head.header.height - height) * Math.max(1, params.blockIntervalMinMs);
+  return height > (finalHeights.get(from) ?? -1) && leastMs <= closeMs(state);
+}

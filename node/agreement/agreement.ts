@@ -55,7 +55,7 @@ import { createOutages } from './outages.ts';
 import { createPendingWork } from './pending-work.ts';
 import { configOf, createPerformer, otherValidators } from './perform.ts';
 import { snapshotFetcher, snapshotOffer } from './snapshots.ts';
-import { roomOfValidators } from './validator-room.ts';
+import { roomOfValidators, trackAbsent } from './validator-room.ts';
 import { type WeakQuorumMax, weakQuorumMax } from './weak-quorum.ts';
 
 export interface BlockTimes {
@@ -203,8 +203,6 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const isStopped = () => stopped;
   /** When the first message or pending transaction of the current height arrived. */
   let activeSince: number | null = null;
-  /** The validators that did not take part in the last blocks. */
-  let missing: readonly NodeId[] = [];
   const executionMs = new Map<BlockId, number>();
 
   const pendingWork = createPendingWork(pool.oldestWaitingSince, since => post({ type: 'work', since }));
@@ -218,7 +216,6 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     for (const each of executionMs.keys()) if (!chain.candidate(each)) executionMs.delete(each);
     activeSince = null;
     post({ type: 'applied', head: id, header, config: configOf(chain.head) });
-    if (isEngineStarted) missing = core.status().missing;
     performer.retryOrphans();
     pendingWork.report();
   }
@@ -410,6 +407,9 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     fatal,
   });
 
+  const missing = () => (isEngineStarted ? core.status().missing : []);
+  const absent = trackAbsent(missing, params.viewTimeoutMs, () => performance.now());
+
   function startEngine(): void {
     const { id, header } = chain.head;
     // A new validator has no votes that it may have forgotten. This node trusts an unused home directory only if it is
@@ -438,7 +438,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     heightOf: networkHeight.heightOf,
     forkReason: forkDetector.reason,
     signerFault: () => signer?.fault ?? null,
-    room: () => roomOfValidators(chain.head.validators, missing, rule, self, network.peers()),
+    room: () => roomOfValidators(chain.head.validators, absent(), rule, self, network.peers()),
     transactionsArrived(transactions) {
       incoming.transactionsArrived(transactions);
       pendingWork.arrived(transactions.length);

@@ -1,19 +1,39 @@
 import { highestReachedBy } from '../../consensus/quorum.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
-import type { NodeId } from '../../ledger/types/ids.ts';
+import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import type { Room } from '../intake/pacer.ts';
 import type { Peer } from '../network/network.ts';
 
+/** The engine's status takes too long to read it for every transaction. */
+const STATUS_REUSE_MS = 20;
+
 /**
- * Returns the room on the connections to the validators, of which this node may be one. A validator that is not
- * connected is reached by gossip, and has the room of the best connection. Otherwise a dishonest one could be needed
- * for the quorum. Without connections the room is infinite. `missing`: validators that do not vote at present. They are
- * left out, because transactions that only they and a minority have are not committed.
+ * Returns a function that lists the validators that have been `missing` for `afterMs`. A distant one is missing for
+ * moments, and a dishonest one that reads slowly must not become necessary for a quorum because of that.
+ */
+export function trackAbsent(missing: () => readonly NodeId[], afterMs: Millis, now: () => Millis): () => NodeId[] {
+  let since = new Map<NodeId, Millis>();
+  let readAt = Number.NEGATIVE_INFINITY;
+  let absent: NodeId[] = [];
+  return () => {
+    if (now() - readAt < STATUS_REUSE_MS) return absent;
+    readAt = now();
+    since = new Map(missing().map(key => [key, since.get(key) ?? readAt]));
+    absent = [...since].flatMap(([key, at]) => (readAt - at >= afterMs ? key : []));
+    return absent;
+  };
+}
+
+/**
+ * Returns the room on the connections to the validators, of which this node may be one. Those that are `absent` are
+ * left out: transactions that only they and a minority have are not committed. One that votes but is not connected is
+ * reached by gossip, and has the room of the best connection. Otherwise a dishonest one could be needed for the quorum.
+ * Without connections the room is infinite.
  */
 export function roomOfValidators(
   validators: ValidatorSet,
-  missing: readonly NodeId[],
+  absent: readonly NodeId[],
   rule: CertificateRule | null,
   self: NodeId | null,
   peers: readonly Pick<Peer, 'hello' | 'room'>[],
@@ -21,7 +41,7 @@ export function roomOfValidators(
   const rooms = new Map<NodeId | undefined, number>(peers.map(({ hello, room }) => [hello.validator?.key, room()]));
   const best = peers.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...peers.map(each => each.room()));
   const roomOf = (key: NodeId): number => (key === self ? Number.POSITIVE_INFINITY : (rooms.get(key) ?? best));
-  const voters = validators.filter(({ key }) => !missing.includes(key));
+  const voters = validators.filter(({ key }) => !absent.includes(key));
   const power = Math.min(rule?.quorum(totalPower(validators)) ?? 0, totalPower(voters));
   const quorum = power > 0 ? highestReachedBy(voters, power, roomOf)! : best;
   return { quorum, all: Math.min(quorum, ...voters.map(({ key }) => roomOf(key))) };

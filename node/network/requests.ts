@@ -19,7 +19,7 @@ export const REQUEST_BYTES_MAX = 4 * 1024;
 const RESPONSE_READ_TIMEOUT_MS = 60_000;
 
 /** What a paced response sends in a round trip even without room, so that other senders cannot starve it. */
-const PACED_BYTES_MIN = 32 * 1024;
+export const PACED_BYTES_MIN = 32 * 1024;
 
 export const REQUEST_PROTOCOL = '/quorate/request/1';
 
@@ -189,18 +189,34 @@ function readQuestion(stream: Stream, excess: () => void): Promise<Bytes | null>
   });
 }
 
-/** Sends `bytes`, in pieces that fit into `window`, and waits until the stream takes more. False if it does not. */
-async function write(stream: Stream, bytes: Bytes, window: SendWindow | null, signal: AbortSignal): Promise<boolean> {
+/**
+ * Returns a function that sends bytes, in pieces that fit into `window`, and waits until the stream takes more. It
+ * resolves to false if the peer does not read.
+ */
+function createWriter(
+  stream: Stream,
+  window: SendWindow | null,
+  signal: AbortSignal,
+): (bytes: Bytes) => Promise<boolean> {
+  /** What is left of {@link PACED_BYTES_MIN} in this round trip. */
+  let credit = PACED_BYTES_MIN;
+  const allowed = (): number => Math.max(credit, window?.room ?? Number.POSITIVE_INFINITY);
   const isInTime = async (event: Promise<void>): Promise<boolean> =>
     (await withTimeout(event, RESPONSE_READ_TIMEOUT_MS)) !== null;
-  for (let sent = 0; sent < bytes.length && !signal.aborted; ) {
-    if (window && window.room <= 0 && !(await isInTime(window.confirmed()))) return false;
-    const piece = window ? bytes.subarray(sent, sent + Math.max(window.room, PACED_BYTES_MIN)) : bytes;
-    stream.send(piece);
-    sent += piece.length;
-    while (!stream.writable && !signal.aborted) if (!(await isInTime(stream.drained()))) return false;
-  }
-  return true;
+  return async bytes => {
+    for (let sent = 0; sent < bytes.length && !signal.aborted; ) {
+      if (window && allowed() <= 0) {
+        if (!(await isInTime(window.confirmed()))) return false;
+        credit = PACED_BYTES_MIN;
+      }
+      const piece = bytes.subarray(sent, sent + Math.ceil(allowed()));
+      stream.send(piece);
+      sent += piece.length;
+      credit -= piece.length;
+      while (!stream.writable && !signal.aborted) if (!(await isInTime(stream.drained()))) return false;
+    }
+    return true;
+  };
 }
 
 export function createRequestServer(on: { sent(bytes: number): void }): RequestServer {
@@ -208,9 +224,10 @@ export function createRequestServer(on: { sent(bytes: number): void }): RequestS
   const shares = createFairShare();
 
   async function reply(stream: Stream, { frames, window }: Response, signal: AbortSignal): Promise<void> {
+    const write = createWriter(stream, window, signal);
     for await (const frame of frames) {
       if (signal.aborted || frame.length === 0) break;
-      if (!(await write(stream, encodeFrames([frame]), window, signal))) return stream.abort('peer does not read');
+      if (!(await write(encodeFrames([frame])))) return stream.abort('peer does not read');
       on.sent(frame.length);
     }
     stream.send(encodeFrames([END]));

@@ -104,26 +104,33 @@ describe('a dead leader', () => {
   });
 
   it.each([
-    ['pbft', 4, 120],
-    ['pos', 4, 80],
-    ['pbft', 7, 80],
-  ])('leads again when it is back, even far from a busy network: %s, %i validators, %i ms', (engine, count, farMs) => {
-    const world = startWorld({ engine, powers: Array.from({ length: count }, () => 1) });
-    const far = world.replicas.at(-1)!;
-    world.network.latencyMs = (from, to) => (from === far.slot || to === far.slot ? farMs : 2);
-    const proposersDuring = (ms: number) => {
-      const from = tip(world.replicas[0]!).height;
-      for (const end = world.now + ms; world.now < end; run(world, 20)) submitTo(world);
-      return world.replicas[0]!.disk.blocks.slice(from).map(each => each.block.header.proposer);
-    };
-    proposersDuring(1_000);
-    crash(world, far);
-    proposersDuring(5_000);
-    start(world, far);
-    proposersDuring(4_000);
-    const proposers = proposersDuring(3_000);
-    expect(proposers.filter(each => each === far.key).length).toBeGreaterThan(proposers.length / count - 2);
-  });
+    ['pos', 4, 80, 20],
+    ['pbft', 7, 80, 20],
+    ['pbft', 4, 250, 5],
+  ])(
+    'leads again when it is back, even far from a busy network: %s, %i validators, %i ms',
+    (engine, count, farMs, blockIntervalMinMs) => {
+      const world = startWorld({
+        engine,
+        powers: Array.from({ length: count }, () => 1),
+        params: { blockIntervalMinMs },
+      });
+      const far = world.replicas.at(-1)!;
+      world.network.latencyMs = (from, to) => (from === far.slot || to === far.slot ? farMs : 2);
+      const proposersDuring = (ms: number) => {
+        const from = tip(world.replicas[0]!).height;
+        for (const end = world.now + ms; world.now < end; run(world, blockIntervalMinMs)) submitTo(world);
+        return world.replicas[0]!.disk.blocks.slice(from).map(each => each.block.header.proposer);
+      };
+      proposersDuring(1_000);
+      crash(world, far);
+      proposersDuring(5_000);
+      start(world, far);
+      proposersDuring(4_000);
+      const proposers = proposersDuring(3_000);
+      expect(proposers.filter(each => each === far.key).length).toBeGreaterThan(proposers.length / count - 2);
+    },
+  );
 
   it('cannot censor transactions: waiting work triggers a view change before the next heartbeat', () => {
     const world = startWorld();

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { CLOSE_HEIGHTS } from '../../../../consensus/bft/catch-up.ts';
 import { VIEW_MAX } from '../../../../consensus/certificate.ts';
 import {
   A,
@@ -354,14 +353,16 @@ describe('timers', () => {
     const node = startCore();
     passTime(node, 11_000, 'view');
     let head = blockBy(D);
-    while (head.header.height <= CLOSE_HEIGHTS + 1) head = blockBy(D, 0, head);
+    // Two timeouts are a hundred block intervals.
+    while (head.header.height < 102) head = blockBy(D, 0, head);
     apply(node, head);
     feed(node, { type: 'work', since: node.now });
     const report = (height: number) => deliver(node, A, { type: 'status-request', height, nonce: 1, time: node.now });
     report(1);
     expect(viewTimer(node)).toBe('timer view 20');
-    report(head.header.height - 1);
+    report(2);
     expect(viewTimer(node)).toBe('timer view 1020');
+    report(head.header.height - 1);
     passTime(node, 1_020, 'view');
     apply(node, blockBy(D, 0, head));
     report(head.header.height - 1);

@@ -9,8 +9,10 @@ import {
   RESPONSE_BYTES_MAX,
   SNAPSHOT_FETCHES,
 } from '../../../../node/limits.ts';
+import { encodeFrames } from '../../../../node/network/framing.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
-import { REQUEST_BYTES_MAX } from '../../../../node/network/requests.ts';
+import { createRequestServer, PACED_BYTES_MIN, REQUEST_BYTES_MAX } from '../../../../node/network/requests.ts';
+import type { Stream } from '../../../../node/network/transport.ts';
 import { eventually } from '../../../wait-until.ts';
 import { connected, keyOf, startNode, stopAll, stopNode, type TestNode, wait } from './nodes.ts';
 
@@ -93,6 +95,26 @@ describe('requests', () => {
     proxy.go();
     expect(await response).toEqual({ frames: sent, failure: null });
   });
+
+  it.each([600, 100_000])(
+    'a bulk response in frames of %i bytes goes on while others keep the window full',
+    async size => {
+      const bytesByRoundTrip = [0];
+      const { promise: closed, resolve: close } = Promise.withResolvers<void>();
+      const stream = {
+        ...{ closed, close, writable: true, abort() {} },
+        read: ({ bytes }) => bytes(encodeFrames([Uint8Array.of(1)])),
+        send: ({ length }) => bytesByRoundTrip.push(bytesByRoundTrip.pop()! + length) > 0,
+      } as Partial<Stream> as Stream;
+      const window = { room: 0, confirmed: async () => void bytesByRoundTrip.push(0) };
+      async function* frames(): AsyncGenerator<Bytes> {
+        for (let sent = 0; sent < 4 * PACED_BYTES_MIN; sent += size) yield new Uint8Array(size);
+      }
+      const answer = () => ({ frames: frames(), window });
+      await createRequestServer({ sent() {} }).serve(stream, 'member', true, answer, () => {});
+      expect(bytesByRoundTrip.slice(0, 4)).toEqual([1, 1, 1, 1].fill(PACED_BYTES_MIN));
+    },
+  );
 
   it('can return the largest block', async () => {
     const { server, client } = await startPair(async function* () {
