@@ -74,8 +74,8 @@ const ATTEMPTS_MAX = 2_000;
 
 async function freePorts(nodes: number): Promise<NodePorts[]> {
   const servers = new Map<number, Server>();
-  // Ports that are chosen but not in use yet look free to others who choose. Two runs of adjacent ports overlap far less
-  // often than two sets of random ones.
+  // Ports that are chosen but not in use yet look free to others who choose. Two runs of adjacent ports overlap far
+  // less often than two sets of random ones.
   const first = randomInt(FREE_PORT_MIN, FREE_PORT_MAX - ATTEMPTS_MAX);
   try {
     for (let port = first; servers.size < nodes * PORTS_PER_NODE && port < first + ATTEMPTS_MAX; port++) {

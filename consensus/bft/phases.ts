@@ -221,8 +221,8 @@ function decide(state: State): void {
 
 /**
  * Sets the view timer, after which this validator leaves the view. A leader that missed its last turn and has been
- * silent since gets no time: one that could propose would have voted in between, or reported that it is about
- * to catch up. This affects only progress, never safety.
+ * silent since gets no time: one that could propose would have voted in between, or reported that it is about to catch
+ * up. This affects only progress, never safety.
  */
 function armViewTimer(state: State): void {
   const { instance, params, record } = state;
