@@ -1,4 +1,5 @@
 import { runningPid } from '../../cli/network/process.ts';
+import { compareText } from '../../ledger/types/bytes.ts';
 import { byzantineQuorum } from '../../ledger/types/validator.ts';
 import { type BenchNetwork, type BenchNetworkOptions, nodeInfo, startBenchNetwork } from './bench-network.ts';
 import { measureCapacity } from './capacity.ts';
@@ -28,7 +29,7 @@ export async function benchOutage(options: OutageOptions, progress: BenchProgres
     const keyed = await Promise.all(
       network.nodes.map(async node => ({ node, key: (await nodeInfo(node)).validatorKey! })),
     );
-    const nodes = keyed.toSorted((a, b) => (a.key < b.key ? -1 : 1)).map(each => each.node);
+    const nodes = keyed.toSorted((a, b) => compareText(a.key, b.key)).map(each => each.node);
     const killed = nodes.splice(byzantineQuorum(validators));
     for (const { home } of killed) process.kill(runningPid(home)!, 'SIGKILL');
     const after = await measure({ ...network, nodes }, transactions, progress);

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../consensus/bft/messages.ts';
 import { emptyRecord, recordIn, writeOf } from '../../consensus/bft/record.ts';
+import { compareText } from '../../ledger/types/bytes.ts';
 import { certifyingEngines } from './engine-profiles.ts';
 import { operatorOf } from './ledger-model.ts';
 import { crash, start, tip, wipe } from './replica.ts';
@@ -91,7 +92,7 @@ describe('a dead leader', () => {
   ])('costs a timeout only at its first turn: %i validators, of which %i in a row are dead', (count, dead, waitMs) => {
     const world = startWorld({ powers: Array.from({ length: count }, () => 1) });
     measureBlockTime(world, 200);
-    const inOrder = world.replicas.toSorted((a, b) => (a.key! < b.key! ? -1 : 1));
+    const inOrder = world.replicas.toSorted((a, b) => compareText(a.key!, b.key!));
     for (const each of inOrder.slice(-dead)) crash(world, each);
     const times = Array.from({ length: 3 * count }, () => {
       run(world, 50);
