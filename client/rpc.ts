@@ -5,14 +5,22 @@
  * stale, the call goes to the next one. A client that has once seen that something is final therefore finds it again,
  * whichever node answers.
  */
-import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
+import { err, type Fault, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
-import type { ErrorObject, MethodName, Methods } from './api.ts';
-import { accessFault, badAnswerFault, faultOf, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
-import { type NodeUrl, parseNodeUrls } from './node-url.ts';
-import { isResultOf } from './result-check.ts';
+import type { MethodName, Methods } from './api.ts';
+import { accessFault, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
+import { parseNodeUrls } from './node-url.ts';
+import {
+  BRIEF_POLL_MS,
+  batchCall,
+  forEachLane,
+  type Lane,
+  type Message,
+  type Node,
+  nodeAt,
+  singleCall,
+} from './rpc-messages.ts';
 import { createSemaphore } from './semaphore.ts';
-import { objectOf, tryParseJson } from './untrusted-json.ts';
 
 export interface RpcOptions {
   /**
@@ -60,6 +68,7 @@ export interface Rpc {
   /**
    * Calls a method. Returns its result, or a fault: the node's error, with its word in `code` and its JSON-RPC number
    * in `data.number`, or UNREACHABLE if no node answers. It only rejects if `signal` is aborted.
+   * Simultaneous submissions, and simultaneous reads of accounts, keys and the status, share HTTP requests.
    */
   call<M extends MethodName>(
     method: M,
@@ -89,9 +98,9 @@ export const BATCH_CALLS_MAX = 1_000;
  */
 const CALLS_MAX = 64;
 const BRIEF_POLLS_MAX = 128;
-const LONG_POLLS_MAX = 256;
-/** The longest wait of a brief poll. */
-export const BRIEF_POLL_MS = 1_000;
+const LONG_POLLS_MAX = 192;
+/** The same for each kind of calls that share requests. Their batcher limits the connections. */
+const SHARING_CALLS_MAX = 1_024;
 
 /** Defaults of {@link RpcOptions}. */
 const TIMEOUT_MS = 10_000;
@@ -108,8 +117,6 @@ const RETRY_AFTER_MS_MAX = 10_000;
 const STALE_PAUSE_MS = 100;
 /** How long to look for a current answer once a node has given a stale one. */
 const STALE_RETRY_MS_MAX = 2_000;
-/** Without this bound, a faulty server could fill the client's memory. Nodes send at most 16 MiB. */
-const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Errors that concern only this node or this moment: the same call may succeed on another node, or later. */
 const TRANSIENT_CODES: readonly string[] = ['BUSY', 'SYNCING', 'RATE_LIMITED', 'UNREACHABLE', 'BAD_ANSWER'];
@@ -130,35 +137,32 @@ const CONNECT_ERRORS = [
 /** Creates a client. Throws a `FaultError` with the code BAD_URL if a URL is invalid. */
 export function rpcClient(options: RpcOptions): Rpc {
   const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS } = options;
-  const nodes = parseNodeUrls(options.urls);
-  const fetch = options.fetch ?? globalThis.fetch;
+  const nodes = parseNodeUrls(options.urls).map(each => nodeAt(each, options.fetch ?? globalThis.fetch));
+  const sharingCalls = forEachLane(() => createSemaphore(SHARING_CALLS_MAX));
   const calls = createSemaphore(CALLS_MAX);
   const briefPolls = createSemaphore(BRIEF_POLLS_MAX);
   const longPolls = createSemaphore(LONG_POLLS_MAX);
-  const semaphoreFor = (waitMs: number) => (waitMs > BRIEF_POLL_MS ? longPolls : waitMs > 0 ? briefPolls : calls);
+  const semaphoreFor = (lane: Lane | null, waitMs: number) =>
+    lane !== null ? sharingCalls[lane] : waitMs > BRIEF_POLL_MS ? longPolls : waitMs > 0 ? briefPolls : calls;
   let preferred = 0;
+  let answeredCalls = 0;
 
   /** The highest final height that any node has reported. */
   let highestSeen: Height = 0;
 
   /** Sends a call to one node. `cancelled` is aborted once another node has answered. */
-  async function send<T>(node: NodeUrl, call: Call<T>, cancelled: AbortSignal): Promise<Result<T, Fault>> {
-    const { url, headers } = node;
+  async function send<T>(node: Node, call: Call<T>, cancelled: AbortSignal): Promise<Result<T, Fault>> {
+    const { url } = node;
     const leftMs = Math.max(0, call.endsAt - performance.now());
     const timeout = AbortSignal.timeout(Math.ceil(Math.min(timeoutMs + (call.longPollMs ?? 0), leftMs)));
     const signal = AbortSignal.any([timeout, cancelled, ...(call.signal === undefined ? [] : [call.signal])]);
     try {
-      const response = await fetch(url, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json', ...headers },
-        body: call.message.text,
-        redirect: 'error',
-        signal,
-      });
-      const answer = call.message.parse(url, await readText(response));
+      const reply = await call.message.send(node, signal);
+      const answer = call.message.parse(url, reply.json);
       if (!answer.ok && FAILURE_CODES.includes(answer.error.code)) call.onResponseLost?.();
-      if (answer.ok || answer.error.code !== 'BAD_ANSWER') return acceptIfCurrent(answer, node, response.headers, call);
-      const refusal = accessFault(url, response.status);
+      if (answer.ok || answer.error.code !== 'BAD_ANSWER')
+        return acceptIfCurrent(answer, node, reply.finalHeight, call);
+      const refusal = accessFault(url, reply.status);
       if (refusal !== null) return err(refusal);
       // This may be a proxy's error page, and the node behind it may have executed the call.
       call.onResponseLost?.();
@@ -178,11 +182,11 @@ export function rpcClient(options: RpcOptions): Rpc {
    */
   function acceptIfCurrent<T>(
     answer: Result<T, Fault>,
-    node: NodeUrl,
-    headers: Headers,
+    node: Node,
+    finalHeight: string | null,
     call: Call<T>,
   ): Result<T, Fault> {
-    const { received, answered, isReady } = parseFinalHeight(headers);
+    const { received, answered, isReady } = parseFinalHeight(finalHeight);
     // NOT_FINAL_YET after a wait is an answer, even from a node that is stale. Whether to wait on another node is for
     // the caller to decide.
     if (!isAnswer(answer) || (!answer.ok && answer.error.code === 'NOT_FINAL_YET')) return answer;
@@ -233,19 +237,25 @@ export function rpcClient(options: RpcOptions): Rpc {
     const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
     const minHeight = Math.max(highestSeen, callOptions.minHeight ?? 0);
     const call: Call<T> = { ...callOptions, message, endsAt, minHeight, stale: new Map() };
-    const semaphore = semaphoreFor(callOptions.longPollMs ?? 0);
+    const semaphore = semaphoreFor(message.lane, callOptions.longPollMs ?? 0);
     let answer: Result<T, Fault> = err(NOT_SENT);
-    for (;;) {
+    for (let answeredBefore = answeredCalls; ; ) {
       const release = await semaphore.acquire(endsAt - performance.now(), callOptions.signal);
       const began = performance.now();
       // Without another permit, the last fault of a node still tells the most.
       if (release !== null) answer = await tryNodes(call).finally(release);
-      if (answer.ok || isAnswer(answer)) return answer;
+      if (answer.ok || isAnswer(answer)) {
+        answeredCalls++;
+        return answer;
+      }
       const pauseMs = retryDelayOf(answer.error);
       if (call.stale.size > 0) leftMs = Math.min(leftMs, STALE_RETRY_MS_MAX);
+      // If this client's other calls use up its rate limit, the call only waits for its turn.
+      const isQueued = answer.error.code === 'RATE_LIMITED' && answeredCalls > answeredBefore && leftMs > 0;
+      answeredBefore = answeredCalls;
       // A node that accepts connections and never answers uses up most of the time by itself. The time that it was
       // asked to wait does not count.
-      leftMs -= Math.max(0, performance.now() - began - (callOptions.longPollMs ?? 0)) + pauseMs;
+      if (!isQueued) leftMs -= Math.max(0, performance.now() - began - (callOptions.longPollMs ?? 0)) + pauseMs;
       if (!isTransient(answer.error) || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
         const [newest] = [...call.stale.values()].sort((one, other) => other.height - one.height);
         if (newest === undefined) return answer;
@@ -266,6 +276,7 @@ export function rpcClient(options: RpcOptions): Rpc {
       params: readonly Methods[M]['params'][],
       callOptions: CallOptions = {},
     ) {
+      if (params.length === 1) return [await callWithRetries(singleCall(method, params[0]), callOptions)];
       const results: Result<Methods[M]['result'], Fault>[] = [];
       for (let from = 0; from < params.length; from += BATCH_CALLS_MAX) {
         const batch = params.slice(from, from + BATCH_CALLS_MAX);
@@ -301,38 +312,7 @@ interface Call<T> extends CallOptions {
    */
   readonly minHeight: Height;
   /** Answers of nodes that are stale or not ready. */
-  readonly stale: Map<NodeUrl, { readonly answer: Result<T, Fault>; readonly height: Height }>;
-}
-
-/** The body of a request, and how to read the body of its response. */
-interface Message<T> {
-  readonly text: string;
-  parse(url: string, text: string): Result<T, Fault>;
-}
-
-function singleCall<M extends MethodName>(method: M, params: unknown): Message<Methods[M]['result']> {
-  return {
-    text: JSON.stringify({ jsonrpc: '2.0', method, params, id: 0 }),
-    parse: (url, text) => resultOf(url, method, tryParseJson(text), 0),
-  };
-}
-
-function batchCall<M extends MethodName>(
-  method: M,
-  params: readonly unknown[],
-): Message<Result<Methods[M]['result'], Fault>[]> {
-  return {
-    text: JSON.stringify(params.map((each, id) => ({ jsonrpc: '2.0', method, params: each, id }))),
-    parse(url, text) {
-      const answers = tryParseJson(text);
-      if (!Array.isArray(answers)) {
-        const refused = resultOf(url, method, answers, null);
-        return refused.ok ? err(badAnswerFault(url)) : refused;
-      }
-      const byId = new Map(answers.map(each => [objectOf(each).id, each]));
-      return ok(params.map((_, id) => resultOf(url, method, byId.get(id), id)));
-    },
-  };
+  readonly stale: Map<Node, { readonly answer: Result<T, Fault>; readonly height: Height }>;
 }
 
 /** The time limit of a call has passed before its turn. */
@@ -350,13 +330,12 @@ const NOT_READY: Fault = { code: 'NOT_READY', message: '', hint: '' };
  * Parses the header `Quorate-Final-Height` (docs/rpc.md): the final heights when the call was received and when it was
  * answered. Without the header, the answer counts as current.
  */
-function parseFinalHeight(headers: Headers): {
+function parseFinalHeight(header: string | null): {
   readonly received: Height;
   readonly answered: Height;
   readonly isReady: boolean;
 } {
-  const [, received, answered, notReady] =
-    /^(\d{1,15}) (\d{1,15})( not-ready)?$/.exec(headers.get('quorate-final-height') ?? '') ?? [];
+  const [, received, answered, notReady] = /^(\d{1,15}) (\d{1,15})( not-ready)?$/.exec(header ?? '') ?? [];
   return {
     received: Number(received ?? Number.POSITIVE_INFINITY),
     answered: Number(answered ?? 0),
@@ -442,38 +421,6 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
     }, ms);
     signal?.addEventListener('abort', stop, { once: true });
   });
-}
-
-/** Reads the body as text. Throws if it exceeds {@link RESPONSE_BYTES_MAX}. */
-async function readText(response: Response): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = '';
-  let bytes = 0;
-  // Some browsers cannot iterate over streams.
-  const reader = response.body?.getReader();
-  for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
-    bytes += part.value.length;
-    if (bytes > RESPONSE_BYTES_MAX) {
-      await reader?.cancel();
-      throw new Error(`an answer of more than ${RESPONSE_BYTES_MAX} bytes`);
-    }
-    text += decoder.decode(part.value, { stream: true });
-  }
-  return text + decoder.decode();
-}
-
-/** The result in a JSON-RPC response. Its id must be `id`; that of an error can also be null. */
-function resultOf<M extends MethodName>(
-  url: string,
-  method: M,
-  answer: unknown,
-  id: number | null,
-): Result<Methods[M]['result'], Fault> {
-  const { jsonrpc, id: responseId, error, result } = objectOf(answer);
-  if (jsonrpc !== '2.0') return err(badAnswerFault(url));
-  if (typeof error === 'object' && error !== null && (responseId === id || responseId === null))
-    return err(faultOf(error as ErrorObject));
-  return responseId === id && isResultOf(method, result) ? ok(result) : err(badAnswerFault(url));
 }
 
 /**

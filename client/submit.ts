@@ -8,7 +8,8 @@ import type { Millis } from '../ledger/types/ids.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../ledger/types/transaction.ts';
 import type { FinalReceipt, Inclusion } from './api.ts';
 import { isResultOf } from './result-check.ts';
-import { BRIEF_POLL_MS, isTransient, pause, type Rpc } from './rpc.ts';
+import { isTransient, pause, type Rpc } from './rpc.ts';
+import { BRIEF_POLL_MS } from './rpc-messages.ts';
 import { toBase64 } from './transaction-file.ts';
 
 export interface SubmitOptions {

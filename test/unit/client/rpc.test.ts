@@ -342,7 +342,7 @@ describe('a stale node', () => {
     const cut = Object.assign(await startNode(() => missing), { finalHeight: '7 7 not-ready' });
     const good = await startNode(() => ({ result: 'yes' }));
     await rpcClient({ urls: [cut.url, good.url], timeoutMs: 30_000 }).call('token_get', token);
-    expect(timeouts.mock.calls).toEqual([[30_000], [30_000]]);
+    expect(timeouts.mock.calls.filter(([ms]) => ms === 30_000)).toHaveLength(2);
   });
 
   it('does not become the preferred node', async () => {
