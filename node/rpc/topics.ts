@@ -4,6 +4,7 @@ import type { Topics } from '../../client/api.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { summaryOf } from '../../ledger/types/transaction.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';
+import { transactionsWithText } from './event-texts.ts';
 import type { JsonOf } from './method.ts';
 import type { ChainReader } from './ports.ts';
 import { formatTimestamp, presentHeader } from './presentation.ts';
@@ -117,9 +118,12 @@ const events: Topic<ItemOf<'events'>> = {
     const receipts = chain.receipts(height) ?? [];
     const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
     if (matches?.events.size === 0) return;
+    const text = prefix ?? kind;
+    const candidates = matches?.indexes ?? (text === undefined ? null : yield* transactionsWithText(receipts, text));
+    if (candidates?.size === 0) return;
     const time = formatTimestamp(chain.header(height)!.header.time);
     for (let at = 0, first = 0; at < receipts.length; first += receipts[at++]!.events.length) {
-      if (matches?.indexes.has(at) === false) continue;
+      if (candidates?.has(at) === false) continue;
       yield undefined;
       const { transaction, events } = receipts[at]!;
       for (const [offset, event] of events.entries()) {

@@ -1,4 +1,4 @@
-/** Measures what hundreds of subscribers cost a node, each of whom waits for one account or one item. */
+/** Measures what hundreds of subscribers cost a node, each of whom waits for one account, item or key. */
 import { pause } from '../../client/rpc.ts';
 import { subscribe } from '../../client/subscribe.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
@@ -8,6 +8,7 @@ import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
+import { keyOf, packPuts } from './puts.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 export interface SubscribersOptions {
@@ -26,25 +27,34 @@ const POLL_MS = 20;
 interface Workload {
   readonly perSecond: number;
   pack(network: BenchNetwork, count: number): PackedTransactions;
-  /** What a subscriber waits for: something that the transaction at `index` concerns. */
-  concernOf(network: BenchNetwork, transactions: PackedTransactions, index: number): string;
+  /** A filter that the transaction at `index` matches. Those with `prefix` are for events, the others for transactions. */
+  filterFor(network: BenchNetwork, transactions: PackedTransactions, index: number): Filter;
 }
+
+type Filter = { readonly concerns: string } | { readonly prefix: string };
 
 const TRANSFERS: Workload = {
   perSecond: 1_000,
   pack: ({ genesis, senders }, count) => packTransfers(genesis.chainId, senders, { count }),
-  concernOf: ({ senders }, _, index) => senders[index % SENDERS]!.address,
+  filterFor: ({ senders }, _, index) => ({ concerns: senders[index % SENDERS]!.address }),
 };
 
 const EVENTS: Workload = {
   perSecond: 200,
   pack: ({ genesis, senders }, count) => packCaptures(EVENT_BYTES)(genesis.chainId, senders, { count }, () => {}),
-  concernOf: (_, transactions, index) => itemIn(transactions.bytes(index)),
+  filterFor: (_, transactions, index) => ({ concerns: itemIn(transactions.bytes(index)) }),
+};
+
+/** Locks and watches of keys subscribe by prefix. */
+const KEYS: Workload = {
+  perSecond: 1_000,
+  pack: ({ genesis, senders }, count) => packPuts(genesis.chainId, senders, { count, valueBytes: 32, prefix: 'k' }),
+  filterFor: (_network, _transactions, index) => ({ prefix: keyOf('k', index) }),
 };
 
 /**
  * Returns the share of a core that one validator uses for a constant load of transfers with subscribers. The limit is
- * its share without them. The figures have the same for supply events.
+ * its share without them. The figures have the same for supply events and for writes of keys.
  */
 export async function benchSubscribers(options: SubscribersOptions, progress: BenchProgress): Promise<BenchResult> {
   const { subscribers, seconds } = options;
@@ -61,10 +71,11 @@ export async function benchSubscribers(options: SubscribersOptions, progress: Be
     };
     const transfers = await compare('Transfers', TRANSFERS);
     const events = await compare('Supply events', EVENTS);
+    const keys = await compare('Keys', KEYS);
     const [value, limit] = [transfers.with.processorShare, transfers.without.processorShare];
     return {
       ...{ name: 'subscribers', value, unit: 'cores', ratio: rounded(limit / value, 3), limit },
-      figures: { subscribers, seconds, transfers, events, ...network.memory() },
+      figures: { subscribers, seconds, transfers, events, keys, ...network.memory() },
     };
   } finally {
     await network.close();
@@ -73,17 +84,17 @@ export async function benchSubscribers(options: SubscribersOptions, progress: Be
 
 async function measure(
   network: BenchNetwork,
-  { perSecond, pack, concernOf }: Workload,
+  { perSecond, pack, filterFor }: Workload,
   { subscribers, seconds }: SubscribersOptions,
   onProgress: (doneSeconds: number) => void,
 ) {
   const { nodes } = network;
   const transactions = pack(network, perSecond * seconds);
   // From the last transactions, so that a subscriber to an item is served only once it has read the blocks before.
-  const concerns = Array.from({ length: subscribers }, (_, i) =>
-    concernOf(network, transactions, transactions.count - 1 - (i % transactions.count)),
+  const filters = Array.from({ length: subscribers }, (_, i) =>
+    filterFor(network, transactions, transactions.count - 1 - (i % transactions.count)),
   );
-  const listening = listen(nodes[0]!.url, concerns, `${(await finalHeight(nodes[0]!)) + 1}:0`);
+  const listening = listen(nodes[0]!.url, filters, `${(await finalHeight(nodes[0]!)) + 1}:0`);
   try {
     await pause(CONNECT_MS);
     const before = await allMetrics(nodes);
@@ -99,20 +110,20 @@ async function measure(
   }
 }
 
-/** Subscribes to the transactions of each concern, each on a connection of its own. */
-function listen(url: string, concerns: readonly string[], from: string) {
+/** Subscribes with each filter, on a connection of its own. */
+function listen(url: string, filters: readonly Filter[], from: string) {
   const served = new Set<number>();
-  const listeners = concerns.map((each, i) => {
+  const listeners = filters.map((filter, i) => {
     const controller = new AbortController();
     const { signal } = controller;
     const receive = async () => {
-      for await (const _ of subscribe([url], 'transactions', { filter: { concerns: each }, from, signal }))
+      for await (const _ of subscribe([url], 'prefix' in filter ? 'events' : 'transactions', { filter, from, signal }))
         served.add(i);
     };
     return { controller, ended: receive().catch((error: unknown) => (signal.aborted ? null : error)) };
   });
   return {
-    unserved: () => concerns.length - served.size,
+    unserved: () => filters.length - served.size,
     /** Throws if a subscription has failed. */
     async stop(): Promise<void> {
       for (const { controller } of listeners) controller.abort();

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { registerPrefix } from '../../../../ledger/modules/members/prefixes.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { concernsFilter } from '../../../../node/rpc/concerns-filter.ts';
-import { type Item, TOPICS } from '../../../../node/rpc/topics.ts';
+import { type Filter, type Item, TOPICS } from '../../../../node/rpc/topics.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { alice, bob, member } from '../../ledger/fixtures.ts';
 import { declared, inspect, pack, receive, sell, ship } from '../../ledger/modules/supply/event-builders.ts';
@@ -113,4 +113,20 @@ test('a cursor within a block counts all its items, not only those that match', 
   const expected = [1, 4].map(at => all.indexOf(receipts[at]!.events.find(({ kind }) => kind === 'supply.recorded')!));
   expect(indexesIn(read(FOREIGN(1), 0, 'events'))).toEqual(expected);
   expect(indexesIn(read(FOREIGN(1), expected[0]! + 1, 'events'))).toEqual(expected.slice(1));
+});
+
+test('subscribers by prefix or kind share the reading of a block, and get the events that match', async () => {
+  const { ledger } = await inspections();
+  const read = (filter: Filter, from = 0) => TOPICS.events.read(ledger.reader, 1, from, filter, null);
+  const all = ledger.reader.receipts(1)!.flatMap(each => each.events);
+  const recorded = all.flatMap(({ kind }, index) => (kind === 'supply.recorded' ? index : []));
+  const prefix = all[recorded[4]!]!.attributes.hash!.slice(0, 20);
+  const paused = Iterator.from(read({ prefix }));
+  expect([paused.next().value, paused.next().value]).toEqual([undefined, undefined]);
+  expect(readsIn(read({ prefix: 'nothing' }))).toBe(6 - 2);
+  expect([...read({ kind: 'kv.changed' })]).toEqual([]);
+  expect(indexesIn(paused)).toEqual([recorded[4]]);
+  expect(readsIn(read({ prefix }))).toBe(1);
+  expect(indexesIn(read({ kind: 'supply.recorded' }, recorded[1]))).toEqual(recorded.slice(1));
+  expect(indexesIn(read({ prefix: 'supply.recorded' }))).toEqual([]);
 });
