@@ -19,6 +19,15 @@ export interface BlockStreamOptions extends Pick<CallOptions, 'retryTimeoutMs' |
 
 /** How long a node may wait for the next block before it answers that there is none. Then the call is repeated. */
 const WAIT_MS = 10_000;
+/**
+ * Blocks that are fetched at the same time if they are known to be final. A network can make more blocks than one for
+ * each round trip to a node.
+ */
+const BLOCKS_AHEAD = 16;
+/** Fewer are fetched if the last ones were large, so that they have about this many transactions together. */
+const TRANSACTIONS_AHEAD = 2_000;
+/** How often the stream asks whether it has fallen behind. */
+const STATUS_INTERVAL_MS = 1_000;
 
 /**
  * Yields every final block from height `from` on, in order and without gaps, each as soon as it is final. It never ends
@@ -34,28 +43,56 @@ export async function* blocksFrom(
   from: Height,
   { genesisId, ...options }: BlockStreamOptions = {},
 ): AsyncGenerator<FullBlock, never> {
-  const expectedId = await checkGenesis(rpc, genesisId, options);
+  let status = await statusOf(rpc, genesisId, options);
+  /** The most transactions in any of the last blocks. */
+  let largest = TRANSACTIONS_AHEAD;
   for (let height = from; ; ) {
-    const params = { height, full: true, timeoutMs: WAIT_MS };
-    const whole = await rpc.call('chain_getBlock', params, { ...options, longPollMs: WAIT_MS });
-    const isLarge = !whole.ok && whole.error.code === 'RESPONSE_TOO_LARGE';
-    const block = isLarge ? await fetchByTransaction(rpc, height, options) : whole;
-    if (block.ok) {
-      yield block.value as FullBlock;
+    if (height > status.finalHeight && performance.now() - status.at > STATUS_INTERVAL_MS)
+      status = await statusOf(rpc, status.genesisId, options);
+    const count = Math.min(status.finalHeight - height + 1, BLOCKS_AHEAD, TRANSACTIONS_AHEAD / largest);
+    const ahead = Array.from({ length: count - 1 }, (_, i) => peekBlock(rpc, height + 1 + i, options));
+    const block = await waitForBlock(rpc, height, options);
+    if (!block.ok) {
+      if (block.error.code !== 'NOT_FOUND') throw new FaultError(block.error);
+      // No new block for a while. The network may have been created again, or this node may be cut off from it.
+      status = await statusOf(rpc, status.genesisId, { ...options, shouldSwitchNode: true });
+      continue;
+    }
+    largest = 1;
+    for (const each of [block.value, ...ahead]) {
+      const next = (await each) as FullBlock | null;
+      options.signal?.throwIfAborted();
+      if (next === null) {
+        largest = TRANSACTIONS_AHEAD;
+        break;
+      }
+      largest = Math.max(largest, next.transactions.length);
+      yield next;
       height++;
-    } else if (block.error.code !== 'NOT_FOUND') throw new FaultError(block.error);
-    // No new block for a while. The network may have been created again, or this node may be cut off from it.
-    else await checkGenesis(rpc, expectedId, { ...options, shouldSwitchNode: true });
+    }
   }
 }
 
-/** Returns the genesis id of the node that answers. Throws OTHER_NETWORK if it differs from `expectedId`. */
-async function checkGenesis(rpc: Rpc, expectedId: string | undefined, options: CallOptions): Promise<string> {
-  const { genesisId } = unwrap(await rpc.call('chain_getStatus', {}, options));
+/** Asks for the status, and notes when. Throws OTHER_NETWORK if its genesis id differs from `expectedId`. */
+async function statusOf(rpc: Rpc, expectedId: string | undefined, options: CallOptions) {
+  const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));
   if (expectedId !== undefined && genesisId !== expectedId)
     throw new FaultError(otherNetworkFault('the node that answers', expectedId, genesisId));
-  return genesisId;
+  return { genesisId, finalHeight, at: performance.now() };
 }
+
+async function waitForBlock(rpc: Rpc, height: Height, options: CallOptions): Promise<Result<Block, Fault>> {
+  const params = { height, full: true, timeoutMs: WAIT_MS };
+  const whole = await rpc.call('chain_getBlock', params, { ...options, longPollMs: WAIT_MS });
+  return !whole.ok && whole.error.code === 'RESPONSE_TOO_LARGE' ? fetchByTransaction(rpc, height, options) : whole;
+}
+
+/** Returns a block if a node has it at once, and null otherwise. Never rejects, as nobody may wait for it. */
+const peekBlock = (rpc: Rpc, height: Height, options: CallOptions): Promise<Block | null> =>
+  rpc.call('chain_getBlock', { height, full: true }, { ...options, retryTimeoutMs: 0 }).then(
+    block => (block.ok ? block.value : null),
+    () => null,
+  );
 
 /**
  * Fetches a block one transaction at a time. A block of many small operations is several times larger in JSON, and can

@@ -3,6 +3,7 @@ import { changesOf, isKeyChange } from '../ledger/modules/kv/changes.ts';
 import { unwrap } from '../ledger/types/errors.ts';
 import type { KeyValue, KnownTransaction, Topics } from './api.ts';
 import { everyItem } from './pages.ts';
+import { readAhead } from './read-ahead.ts';
 import { pause, RETRY_INTERVAL_MS, type Rpc, rpcClient } from './rpc.ts';
 import { type SubscribeOptions, subscribe } from './subscribe.ts';
 
@@ -38,22 +39,31 @@ export async function* followKeys(
     }
   }
   const valueIn = createValueReader([rpc, ...urls.map(url => rpcClient({ urls: [url], retryTimeoutMs: 0 }))]);
-  for await (const { item } of subscribe(urls, 'events', { ...start, filter })) {
-    const { kind, attributes, time, height, transaction } = item;
-    const key = attributes.key!;
-    const revision = Number(attributes.revision);
-    if (!isKeyChange(kind) || !key.startsWith(prefix) || revision <= (known.get(key) ?? 0)) continue;
-    yield {
-      key,
-      value: kind === 'kv.deleted' ? null : await valueIn(item),
-      revision,
+
+  async function* changes(signal: AbortSignal): AsyncGenerator<Topics['events'], void> {
+    for await (const { item } of subscribe(urls, 'events', { ...start, filter, signal })) {
+      const { key, revision } = item.attributes;
+      if (isKeyChange(item.kind) && key!.startsWith(prefix) && Number(revision) > (known.get(key!) ?? 0)) yield item;
+    }
+  }
+
+  async function withValue(event: Topics['events'], signal: AbortSignal): Promise<FollowedValue> {
+    const { kind, attributes, time, height, transaction } = event;
+    return {
+      key: attributes.key!,
+      value: kind === 'kv.deleted' ? null : await valueIn(event, signal),
+      revision: Number(attributes.revision),
       createRevision: Number(attributes.created),
       until: attributes.until ? new Date(Number(attributes.until)).toISOString() : null,
       change: { time, height, transaction },
     };
   }
+
+  yield* readAhead(changes, withValue, CHANGES_AHEAD, options.signal);
 }
 
+/** Changes whose values are fetched at the same time. */
+const CHANGES_AHEAD = 32;
 /** How many times to ask all nodes for a transaction that one of them has reported. */
 const ROUNDS = 40;
 
@@ -62,21 +72,24 @@ const ROUNDS = 40;
  * transaction can change a hundred keys, so the last one is kept instead of being fetched for each key. One of `nodes`
  * has reported the transaction; the others may be behind or down.
  */
-export function createValueReader(nodes: readonly Rpc[]): (event: Topics['events']) => Promise<string> {
-  let last: KnownTransaction | null = null;
+export function createValueReader(
+  nodes: readonly Rpc[],
+): (event: Topics['events'], signal: AbortSignal) => Promise<string> {
+  let last: { readonly id: string; readonly known: Promise<KnownTransaction> } | null = null;
 
-  async function read(id: string): Promise<KnownTransaction> {
+  async function read(id: string, signal: AbortSignal): Promise<KnownTransaction> {
     for (let i = 1; ; i++) {
-      const known = await nodes[(i - 1) % nodes.length]!.call('tx_get', { id });
+      const known = await nodes[(i - 1) % nodes.length]!.call('tx_get', { id }, { signal });
       if (known.ok && known.value.status === 'final') return known.value;
       if (i >= ROUNDS * nodes.length) return unwrap(known);
-      if (i % nodes.length === 0) await pause(RETRY_INTERVAL_MS);
+      if (i % nodes.length === 0) await pause(RETRY_INTERVAL_MS, signal);
     }
   }
 
-  return async ({ transaction, attributes }) => {
-    if (last?.transaction.id !== transaction) last = await read(transaction);
-    const changes = changesOf(last.transaction.operations, last.receipt!.events);
+  return async ({ transaction: id, attributes }, signal) => {
+    if (last?.id !== id) last = { id, known: read(id, signal) };
+    const { transaction, receipt } = await last.known;
+    const changes = changesOf(transaction.operations, receipt!.events);
     const change = changes.find(([, event]) => event.attributes.revision === attributes.revision);
     return (change![0].payload as { readonly value: string }).value;
   };

@@ -43,6 +43,7 @@ const CHECKS: Partial<Record<MethodName, Check>> = {
     finalHeight: number,
     successions,
   }),
+  chain_getBlock: object({ transactions: Array.isArray }),
   tx_submitBatch: list(each => object({ id: text })(each) || object({ error: object({ message: text }) })(each)),
   tx_wait: object({
     ...{ transaction: text, succeeded: boolean, operation: number, code: text, concerns: text },

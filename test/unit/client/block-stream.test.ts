@@ -1,6 +1,8 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { blocksFrom } from '../../../client/block-stream.ts';
-import { rpcClient } from '../../../client/rpc.ts';
+import { type Rpc, rpcClient } from '../../../client/rpc.ts';
+import { err, ok } from '../../../ledger/types/errors.ts';
 import { failure, startStubServer } from './stub-server.ts';
 
 const network = { result: { genesisId: 'a1' } };
@@ -71,4 +73,61 @@ it('fetches the transactions of a block one by one if the block is too large for
     { id: 'b', receipt: { succeeded: false } },
   ]);
   await expect(blocks.next()).rejects.toMatchObject({ code: 'PRUNED' });
+});
+
+/** Follows a node with the final height `finalHeight()`. `rounds` has the blocks that were asked for at the same time. */
+function follow(finalHeight: () => number, transactionsAt: (height: number, attempt: number) => number | null) {
+  const rounds: number[][] = [];
+  let isRoundOpen = false;
+  async function call(method: string, { height }: { readonly height: number }) {
+    if (method === 'chain_getStatus') return ok({ genesisId: 'a1', finalHeight: finalHeight() });
+    if (!isRoundOpen) rounds.push([]);
+    isRoundOpen = true;
+    rounds.at(-1)!.push(height);
+    const length = transactionsAt(height, rounds.flat().filter(each => each === height).length);
+    await setImmediate();
+    isRoundOpen = false;
+    return length === null ? err({ code: 'BUSY' }) : ok({ header: { height }, transactions: { length } });
+  }
+  const blocks = blocksFrom({ call } as unknown as Rpc, 1);
+  let height = 0;
+  return {
+    sizes: () => rounds.map(each => each.length),
+    async readUpTo(last: number) {
+      while (height < last) expect((await blocks.next()).value.header.height).toBe(++height);
+    },
+  };
+}
+
+it('fetches many small blocks at a time, and few large ones, but none that may not be final', async () => {
+  const { sizes, readUpTo } = follow(
+    () => 44,
+    height => (height <= 17 ? 1 : 500),
+  );
+  await readUpTo(46);
+  expect(sizes()).toEqual([1, 16, 16, 4, 4, 3, 1, 1]);
+});
+
+it('notices that it has fallen behind', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  let finalHeight = 0;
+  const { sizes, readUpTo } = follow(
+    () => finalHeight,
+    () => 1,
+  );
+  await readUpTo(2);
+  finalHeight = 10;
+  vi.advanceTimersByTime(1_001);
+  await readUpTo(10);
+  expect(sizes()).toEqual([1, 1, 8]);
+});
+
+it('asks again for a block that it could not fetch in advance', async () => {
+  const { sizes, readUpTo } = follow(
+    () => 6,
+    (height, attempt) => (height === 4 && attempt === 1 ? null : 1),
+  );
+  await readUpTo(6);
+  expect(sizes()).toEqual([1, 5, 1, 2]);
 });

@@ -13,9 +13,11 @@ test('fetches a transaction that changed many keys only once', async () => {
     calls++;
     return ok({ status: 'final', transaction: { id, operations }, receipt: { events } });
   };
+  const { signal } = new AbortController();
   const valueIn = createValueReader([{ call } as unknown as Rpc]);
   for (const transaction of ['one', 'other'])
-    for (const event of events)
-      expect(await valueIn({ transaction, ...event } as unknown as Topics['events'])).toBe(event.attributes.revision);
+    expect(
+      await Promise.all(events.map(event => valueIn({ transaction, ...event } as unknown as Topics['events'], signal))),
+    ).toEqual(revisions);
   expect(calls).toBe(2);
 });

@@ -30,6 +30,7 @@ const RESULT_DEFAULTS: Readonly<Record<string, object>> = {
     ...{ chainId: 'test', genesisId: '0e'.repeat(32), finalHeight: 1, successions: [] },
     now: '2026-12-21T00:00:00.000Z',
   },
+  chain_getBlock: { transactions: [] },
   tx_get: { raw: '' },
   account_get: { member: 'org', roles: [], threshold: 1, keys: [], balances: [], next: null },
   deal_get: { open: null, ended: null, setAside: [] },
