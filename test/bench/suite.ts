@@ -8,6 +8,7 @@ import { benchGrowth } from './growth.ts';
 import { benchHistory } from './history.ts';
 import { benchKv } from './kv.ts';
 import { benchLatency } from './latency.ts';
+import { benchLibrary } from './library.ts';
 import { benchMemory } from './memory.ts';
 import { benchOutage } from './outage.ts';
 import { benchOverload } from './overload.ts';
@@ -141,10 +142,16 @@ export const benches: Readonly<Record<string, Bench>> = {
     run: ({ transactions, seconds }, progress) => benchHistory({ transactions, seconds }, progress),
   }),
   subscribers: bench({
-    about: 'processor time of a node whose subscribers each wait for one account or item',
+    about: 'processor time of a node whose subscribers each wait for one account, item or key',
     defaults: { keys: 400, seconds: 8 },
     short: null,
     run: ({ keys, seconds }, progress) => benchSubscribers({ subscribers: keys, seconds }, progress),
+  }),
+  library: bench({
+    about: 'writes per second of one application that uses the client library; the delay is that to its node',
+    defaults: { transactions: 20_000, validators: VALIDATORS, delayMs: 0 },
+    short: null,
+    run: benchLibrary,
   }),
   gateway: bench({
     about: 'EPCIS documents with one event that the capture interface records per second',
