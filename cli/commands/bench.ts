@@ -33,6 +33,8 @@ export interface BenchSizes {
   /** Number of entries in the state. */
   readonly keys?: number;
   readonly blocks?: number;
+  /** Measurements whose median is reported. */
+  readonly rounds?: number;
   /** Time that data takes from one node to another. */
   readonly delayMs?: number;
   /** What a node can send to the others in a second. */
@@ -64,6 +66,7 @@ export function registerBench(program: Command): void {
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
     .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
+    .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))
     .option('--megabits <n>', 'what a node can send to the others in a second; 0 is unlimited', integer(0, 1_000))
     // The help lists the benchmarks, which must be loaded first. So the action handles --help itself.

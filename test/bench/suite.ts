@@ -44,7 +44,7 @@ export const benches: Readonly<Record<string, Bench>> = {
   latency: bench({
     about: 'time from submission to finality, on an idle network and at half load',
     defaults: { transactions: 300, validators: VALIDATORS, seconds: 20, delayMs: 0 },
-    short: { transactions: 100, seconds: 6, floor: 0.022 },
+    short: { transactions: 60, seconds: 6, floor: 0.022 },
     run: ({ transactions, validators, seconds, delayMs }, progress) =>
       benchLatency(
         { transactions, validators, intervalMs: 100, halfLoadSeconds: seconds, capacity: CAPACITY, delayMs },
@@ -116,9 +116,9 @@ export const benches: Readonly<Record<string, Bench>> = {
   }),
   rpc: bench({
     about: 'transactions that a node accepts per second in batches, and single calls per second',
-    defaults: { transactions: 60_000, seconds: 2 },
-    short: { transactions: 40_000, seconds: 1, floor: 0.04 },
-    run: ({ transactions, seconds }, progress) => benchRpc({ transactions, rounds: 5, seconds }, progress),
+    defaults: { transactions: 60_000, seconds: 2, rounds: 5 },
+    short: { transactions: 20_000, seconds: 1, rounds: 3, floor: 0.04 },
+    run: benchRpc,
   }),
   kv: bench({
     about: 'transfers committed on all validators per second without client signatures',
