@@ -1,8 +1,10 @@
 /** Streams final blocks to applications that need complete transactions. */
+import { InvariantError } from '../ledger/types/assert.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
 import type { Block, RecordedTransaction } from './api.ts';
 import { otherNetworkFault } from './node-faults.ts';
+import { readAhead } from './read-ahead.ts';
 import type { CallOptions, Rpc } from './rpc.ts';
 
 export interface FullBlock extends Block {
@@ -24,7 +26,7 @@ const WAIT_MS = 10_000;
  * each round trip to a node.
  */
 const BLOCKS_AHEAD = 16;
-/** Fewer are fetched if the last ones were large, so that they have about this many transactions together. */
+/** Fewer are fetched after a large one, so that they have about this many transactions together. */
 const TRANSACTIONS_AHEAD = 2_000;
 /** How often the stream asks whether it has fallen behind. */
 const STATUS_INTERVAL_MS = 1_000;
@@ -44,33 +46,27 @@ export async function* blocksFrom(
   { genesisId, ...options }: BlockStreamOptions = {},
 ): AsyncGenerator<FullBlock, never> {
   let status = await statusOf(rpc, genesisId, options);
-  /** The most transactions in any of the last blocks. */
-  let largest = TRANSACTIONS_AHEAD;
-  for (let height = from; ; ) {
+  let height = from;
+  let blocksAhead = 1;
+
+  async function* heights(): AsyncGenerator<Height, void> {
+    for (let next = from; ; next++) yield next;
+  }
+
+  const blocks = readAhead(
+    heights,
+    (each, signal) => waitForBlock(rpc, each, status.genesisId, { ...options, signal }),
+    () => Math.max(1, Math.min(blocksAhead, status.finalHeight - height + 1)),
+    options.signal,
+  );
+  for await (const block of blocks) {
+    yield block;
+    height++;
+    blocksAhead = Math.min(blocksAhead + 1, BLOCKS_AHEAD, Math.floor(TRANSACTIONS_AHEAD / block.transactions.length));
     if (height > status.finalHeight && performance.now() - status.at > STATUS_INTERVAL_MS)
       status = await statusOf(rpc, status.genesisId, options);
-    const count = Math.min(status.finalHeight - height + 1, BLOCKS_AHEAD, TRANSACTIONS_AHEAD / largest);
-    const ahead = Array.from({ length: count - 1 }, (_, i) => peekBlock(rpc, height + 1 + i, options));
-    const block = await waitForBlock(rpc, height, options);
-    if (!block.ok) {
-      if (block.error.code !== 'NOT_FOUND') throw new FaultError(block.error);
-      // No new block for a while. The network may have been created again, or this node may be cut off from it.
-      status = await statusOf(rpc, status.genesisId, { ...options, shouldSwitchNode: true });
-      continue;
-    }
-    largest = 1;
-    for (const each of [block.value, ...ahead]) {
-      const next = (await each) as FullBlock | null;
-      options.signal?.throwIfAborted();
-      if (next === null) {
-        largest = TRANSACTIONS_AHEAD;
-        break;
-      }
-      largest = Math.max(largest, next.transactions.length);
-      yield next;
-      height++;
-    }
   }
+  throw new InvariantError('heights do not end');
 }
 
 /** Asks for the status, and notes when. Throws OTHER_NETWORK if its genesis id differs from `expectedId`. */
@@ -81,18 +77,18 @@ async function statusOf(rpc: Rpc, expectedId: string | undefined, options: CallO
   return { genesisId, finalHeight, at: performance.now() };
 }
 
-async function waitForBlock(rpc: Rpc, height: Height, options: CallOptions): Promise<Result<Block, Fault>> {
-  const params = { height, full: true, timeoutMs: WAIT_MS };
-  const whole = await rpc.call('chain_getBlock', params, { ...options, longPollMs: WAIT_MS });
-  return !whole.ok && whole.error.code === 'RESPONSE_TOO_LARGE' ? fetchByTransaction(rpc, height, options) : whole;
+async function waitForBlock(rpc: Rpc, height: Height, genesisId: string, options: CallOptions): Promise<FullBlock> {
+  for (;;) {
+    const params = { height, full: true, timeoutMs: WAIT_MS };
+    const whole = await rpc.call('chain_getBlock', params, { ...options, longPollMs: WAIT_MS });
+    const isLarge = !whole.ok && whole.error.code === 'RESPONSE_TOO_LARGE';
+    const block = isLarge ? await fetchByTransaction(rpc, height, options) : whole;
+    if (block.ok) return block.value as FullBlock;
+    if (block.error.code !== 'NOT_FOUND') throw new FaultError(block.error);
+    // No new block for a while. The network may have been created again, or this node may be cut off from it.
+    await statusOf(rpc, genesisId, { ...options, shouldSwitchNode: true });
+  }
 }
-
-/** Returns a block if a node has it at once, and null otherwise. Never rejects, as nobody may wait for it. */
-const peekBlock = (rpc: Rpc, height: Height, options: CallOptions): Promise<Block | null> =>
-  rpc.call('chain_getBlock', { height, full: true }, { ...options, retryTimeoutMs: 0 }).then(
-    block => (block.ok ? block.value : null),
-    () => null,
-  );
 
 /**
  * Fetches a block one transaction at a time. A block of many small operations is several times larger in JSON, and can

@@ -10,20 +10,21 @@ export const BATCHED_CALLS_MAX = 128;
 /** Characters of the calls of a batch. Whatever one of them contains, it cannot exceed a node's limits for the others. */
 const BATCH_LENGTH_MAX = 48_000;
 /** Requests under way. Each takes a connection. */
-export const BATCH_REQUESTS_MAX = 32;
-/**
- * How long calls are gathered, for each request that is under way. If an answer takes t ms, this settles at √t requests
- * and a delay of √t ms.
- */
-const GATHER_MS = 1;
+export const BATCH_REQUESTS_MAX = 16;
 
-/** A call without its id: the members of its JSON object, without the braces. */
+/**
+ * How long calls are gathered, by the number of requests under way. It settles at 4 requests and 4 ms if an answer takes
+ * 16 ms, and at the maximum and 64 ms if it takes a second.
+ */
+const gatherMs = (requests: number): number => requests ** 2 / 4;
+
+/** The JSON of a call without its id. */
 export type UnnumberedCall = string;
 
 export const unnumberedCall = (method: string, params: unknown): UnnumberedCall =>
-  JSON.stringify({ jsonrpc: '2.0', method, params }).slice(1, -1);
+  JSON.stringify({ jsonrpc: '2.0', method, params });
 
-export const callText = (call: UnnumberedCall, id: number): string => `{${call},"id":${id}}`;
+export const callText = (call: UnnumberedCall, id: number): string => `${call.slice(0, -1)},"id":${id}}`;
 export const batchText = (calls: readonly UnnumberedCall[]): string => `[${calls.map(callText).join(',')}]`;
 
 /**
@@ -36,12 +37,10 @@ export function responsesIn(json: unknown): (id: number) => unknown {
   return id => byId.get(id);
 }
 
-interface Waiter {
+interface Waiter extends PromiseWithResolvers<Reply> {
   readonly call: UnnumberedCall;
-  resolve(reply: Reply): void;
-  reject(reason: unknown): void;
-  /** Tells the queue or the request that has this call that nobody waits for it any more. */
-  leave(): void;
+  /** null while the call is in the queue. */
+  request: { wanted: number; readonly controller: AbortController } | null;
 }
 
 /** Like {@link Post}, for one call. A call whose `signal` is aborted before its batch leaves is not sent. */
@@ -72,12 +71,12 @@ export function createBatcher(post: Post): Batcher {
   async function send(batch: ReadonlyMap<UnnumberedCall, readonly Waiter[]>): Promise<void> {
     const [calls, groups] = [[...batch.keys()], [...batch.values()]];
     const waiters = groups.flat();
-    const unwanted = new AbortController();
-    let wanted = waiters.length;
-    for (const each of waiters) each.leave = () => --wanted === 0 && unwanted.abort();
+    const request = { wanted: waiters.length, controller: new AbortController() };
+    for (const each of waiters) each.request = request;
     requests++;
     try {
-      const reply = await post(calls.length === 1 ? callText(calls[0]!, 0) : batchText(calls), unwanted.signal);
+      const text = calls.length === 1 ? callText(calls[0]!, 0) : batchText(calls);
+      const reply = await post(text, request.controller.signal);
       const responseTo = calls.length === 1 ? () => reply.json : responsesIn(reply.json);
       // Callers may change their results.
       for (const [id, group] of groups.entries())
@@ -100,30 +99,22 @@ export function createBatcher(post: Post): Batcher {
   function gather(): void {
     isGathering = true;
     if (requests === 0) queueMicrotask(flush);
-    else timer = setTimeout(flush, requests * GATHER_MS);
+    else timer = setTimeout(flush, gatherMs(requests));
   }
 
-  return (call, signal) =>
-    new Promise<Reply>((resolve, reject) => {
-      signal.throwIfAborted();
-      const abort = (): void => {
-        waiter.leave();
-        reject(signal.reason);
-      };
-      const settling =
-        <T>(settle: (value: T) => void) =>
-        (value: T) => {
-          signal.removeEventListener('abort', abort);
-          settle(value);
-        };
-      const waiter: Waiter = {
-        call,
-        resolve: settling(resolve),
-        reject: settling(reject),
-        leave: () => queue.delete(waiter),
-      };
-      signal.addEventListener('abort', abort);
-      queue.add(waiter);
-      if (!isGathering) gather();
-    });
+  function cancel(waiter: Waiter, reason: unknown): void {
+    waiter.reject(reason);
+    if (waiter.request === null) queue.delete(waiter);
+    else if (--waiter.request.wanted === 0) waiter.request.controller.abort();
+  }
+
+  return async (call, signal) => {
+    signal.throwIfAborted();
+    const waiter: Waiter = { call, request: null, ...Promise.withResolvers<Reply>() };
+    const onAbort = () => cancel(waiter, signal.reason);
+    signal.addEventListener('abort', onAbort);
+    queue.add(waiter);
+    if (!isGathering) gather();
+    return waiter.promise.finally(() => signal.removeEventListener('abort', onAbort));
+  };
 }

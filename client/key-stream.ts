@@ -59,7 +59,7 @@ export async function* followKeys(
     };
   }
 
-  yield* readAhead(changes, withValue, CHANGES_AHEAD, options.signal);
+  yield* readAhead(changes, withValue, () => CHANGES_AHEAD, options.signal);
 }
 
 /** Changes whose values are fetched at the same time. */

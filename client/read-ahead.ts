@@ -1,5 +1,5 @@
 /**
- * Yields what `read` returns for each item of a stream, in order. Up to `max` items are read at the same time, so that
+ * Yields what `read` returns for each item of a stream, in order. Up to `max()` items are read at the same time, so that
  * the rate is not one item for each round trip to a node. An error is thrown after the results of all earlier items.
  *
  * `open` and `read` get a signal that is aborted with `signal`, or when the caller stops iterating.
@@ -7,7 +7,7 @@
 export async function* readAhead<Item, T>(
   open: (signal: AbortSignal) => AsyncGenerator<Item, void>,
   read: (item: Item, signal: AbortSignal) => Promise<T>,
-  max: number,
+  max: () => number,
   signal?: AbortSignal,
 ): AsyncGenerator<T, void> {
   const stopped = new AbortController();
@@ -23,7 +23,7 @@ export async function* readAhead<Item, T>(
   const pending: ReturnType<typeof readNext>[] = [];
   try {
     for (;;) {
-      while (pending.length < max) {
+      while (pending.length < max()) {
         pending.push(readNext());
         // It may fail before its turn.
         pending.at(-1)!.catch(() => {});

@@ -27,10 +27,10 @@ export function nodeAt(address: NodeUrl, fetch: typeof globalThis.fetch): Node {
 /** The calls of one lane share requests. They take about equally long, and their answers are small. */
 export type Lane = 'read' | 'submit' | 'submitAndWait';
 
-export const forEachLane = <T>(create: () => T): Record<Lane, T> => ({
-  read: create(),
-  submit: create(),
-  submitAndWait: create(),
+export const forEachLane = <T>(create: (lane: Lane) => T): Record<Lane, T> => ({
+  read: create('read'),
+  submit: create('submit'),
+  submitAndWait: create('submitAndWait'),
 });
 
 function laneOf(method: MethodName, params: unknown): Lane | null {
@@ -53,18 +53,18 @@ function laneOf(method: MethodName, params: unknown): Lane | null {
 
 /** What is sent to a node, and how to read the JSON of its response. */
 export interface Message<T> {
-  /** null: it has a request of its own. */
+  /** null: it cannot share a request. */
   readonly lane: Lane | null;
-  send(node: Node, signal: AbortSignal): Promise<Reply>;
+  /** `lane` is that of the message, or null to give it a request of its own. */
+  send(node: Node, signal: AbortSignal, lane: Lane | null): Promise<Reply>;
   parse(url: string, json: unknown): Result<T, Fault>;
 }
 
 export function singleCall<M extends MethodName>(method: M, params: unknown): Message<Methods[M]['result']> {
   const call = unnumberedCall(method, params);
-  const lane = call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null;
   return {
-    lane,
-    send: ({ post, batchers }, signal) => (lane ? batchers[lane](call, signal) : post(callText(call, 0), signal)),
+    lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null,
+    send: ({ post, batchers }, signal, lane) => (lane ? batchers[lane](call, signal) : post(callText(call, 0), signal)),
     parse: (url, json) => resultOf(url, method, json),
   };
 }
@@ -80,7 +80,9 @@ export function batchCall<M extends MethodName>(
     parse(url, json) {
       const responseTo = responsesIn(json);
       const results = params.map((_, id) => resultOf(url, method, responseTo(id)));
-      return Array.isArray(json) || results[0]!.ok ? ok(results) : results[0]!;
+      const [first] = results;
+      const isRefused = !Array.isArray(json) && first?.ok === false;
+      return isRefused ? first : ok(results);
     },
   };
 }

@@ -35,6 +35,8 @@ export interface RpcOptions {
    * asked once.
    */
   readonly retryTimeoutMs?: number;
+  /** Whether simultaneous calls may share a request; true by default. Some proxies refuse JSON-RPC batches. */
+  readonly shouldBatch?: boolean;
   /** Replaces `globalThis.fetch`. */
   readonly fetch?: typeof globalThis.fetch;
 }
@@ -98,9 +100,18 @@ export const BATCH_CALLS_MAX = 1_000;
  */
 const CALLS_MAX = 64;
 const BRIEF_POLLS_MAX = 128;
-const LONG_POLLS_MAX = 192;
-/** The same for each kind of calls that share requests. Their batcher limits the connections. */
-const SHARING_CALLS_MAX = 1_024;
+const LONG_POLLS_MAX = 256;
+/**
+ * The calls of a lane share connections, so up to this many can be under way. That is allowed only while answers take
+ * less than {@link PROMPT_MS}: on a slow line, so many would all time out together.
+ */
+const LANE_CALLS_MAX = 1_024;
+const PROMPT_MS = 1_000;
+/**
+ * How long calls are sent one by one after the rate limit was exceeded. A batch overdraws that limit, so that other
+ * callers with the same address would hardly get a turn, such as one that has to renew a lock.
+ */
+const UNBATCHED_MS = 10_000;
 
 /** Defaults of {@link RpcOptions}. */
 const TIMEOUT_MS = 10_000;
@@ -121,8 +132,9 @@ const STALE_RETRY_MS_MAX = 2_000;
 /** Errors that concern only this node or this moment: the same call may succeed on another node, or later. */
 const TRANSIENT_CODES: readonly string[] = ['BUSY', 'SYNCING', 'RATE_LIMITED', 'UNREACHABLE', 'BAD_ANSWER'];
 
-/** Errors of a node that may have executed the call before it failed. */
-const FAILURE_CODES: readonly string[] = ['INTERNAL_ERROR', 'STORE_DAMAGED', 'STORE_FAILED'];
+/** Whether a node may have executed the call before it failed, or had no room for the result. */
+const mayHaveExecuted = ({ code, data }: Fault): boolean =>
+  ['INTERNAL_ERROR', 'STORE_DAMAGED', 'STORE_FAILED'].includes(code) || data?.executed === true;
 
 /** Errors that occur before a connection exists. After any other error, the node may have received the call. */
 const CONNECT_ERRORS = [
@@ -136,16 +148,18 @@ const CONNECT_ERRORS = [
 
 /** Creates a client. Throws a `FaultError` with the code BAD_URL if a URL is invalid. */
 export function rpcClient(options: RpcOptions): Rpc {
-  const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS } = options;
+  const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true } = options;
   const nodes = parseNodeUrls(options.urls).map(each => nodeAt(each, options.fetch ?? globalThis.fetch));
-  const sharingCalls = forEachLane(() => createSemaphore(SHARING_CALLS_MAX));
+  const lanes = forEachLane(lane =>
+    createSemaphore(lane === 'submitAndWait' ? BRIEF_POLLS_MAX : CALLS_MAX, LANE_CALLS_MAX),
+  );
   const calls = createSemaphore(CALLS_MAX);
   const briefPolls = createSemaphore(BRIEF_POLLS_MAX);
   const longPolls = createSemaphore(LONG_POLLS_MAX);
   const semaphoreFor = (lane: Lane | null, waitMs: number) =>
-    lane !== null ? sharingCalls[lane] : waitMs > BRIEF_POLL_MS ? longPolls : waitMs > 0 ? briefPolls : calls;
+    lane !== null ? lanes[lane] : waitMs > BRIEF_POLL_MS ? longPolls : waitMs > 0 ? briefPolls : calls;
   let preferred = 0;
-  let answeredCalls = 0;
+  let unbatchedUntil = shouldBatch ? 0 : Number.POSITIVE_INFINITY;
 
   /** The highest final height that any node has reported. */
   let highestSeen: Height = 0;
@@ -157,9 +171,9 @@ export function rpcClient(options: RpcOptions): Rpc {
     const timeout = AbortSignal.timeout(Math.ceil(Math.min(timeoutMs + (call.longPollMs ?? 0), leftMs)));
     const signal = AbortSignal.any([timeout, cancelled, ...(call.signal === undefined ? [] : [call.signal])]);
     try {
-      const reply = await call.message.send(node, signal);
+      const reply = await call.message.send(node, signal, call.lane);
       const answer = call.message.parse(url, reply.json);
-      if (!answer.ok && FAILURE_CODES.includes(answer.error.code)) call.onResponseLost?.();
+      if (!answer.ok && mayHaveExecuted(answer.error)) call.onResponseLost?.();
       if (answer.ok || answer.error.code !== 'BAD_ANSWER')
         return acceptIfCurrent(answer, node, reply.finalHeight, call);
       const refusal = accessFault(url, reply.status);
@@ -231,31 +245,47 @@ export function rpcClient(options: RpcOptions): Rpc {
     }
   }
 
+  /** Waits for a permit, then tries the nodes. Returns null if the time was up before. `ms` is without the wait. */
+  async function tryInTurn<T>(
+    call: Call<T>,
+  ): Promise<{ readonly answer: Result<T, Fault>; readonly ms: number } | null> {
+    const lane = performance.now() < unbatchedUntil ? null : call.message.lane;
+    const release = await semaphoreFor(lane, call.longPollMs ?? 0).acquire(
+      call.endsAt - performance.now(),
+      call.signal,
+    );
+    if (release === null) return null;
+    const began = performance.now();
+    let wasPrompt = false;
+    try {
+      const answer = await tryNodes({ ...call, lane });
+      const now = performance.now();
+      if (!answer.ok && answer.error.code === 'RATE_LIMITED')
+        unbatchedUntil = Math.max(unbatchedUntil, now + UNBATCHED_MS);
+      wasPrompt = isAnswer(answer) && now - began < Math.min(PROMPT_MS, timeoutMs / 4);
+      return { answer, ms: now - began };
+    } finally {
+      release(wasPrompt);
+    }
+  }
+
   /** Tries the nodes again until one answers or the time is up. */
   async function callWithRetries<T>(message: Message<T>, callOptions: CallOptions): Promise<Result<T, Fault>> {
     let leftMs = callOptions.retryTimeoutMs ?? retryTimeoutMs;
     const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
     const minHeight = Math.max(highestSeen, callOptions.minHeight ?? 0);
-    const call: Call<T> = { ...callOptions, message, endsAt, minHeight, stale: new Map() };
-    const semaphore = semaphoreFor(message.lane, callOptions.longPollMs ?? 0);
+    const call: Call<T> = { ...callOptions, message, lane: null, endsAt, minHeight, stale: new Map() };
     let answer: Result<T, Fault> = err(NOT_SENT);
-    for (let answeredBefore = answeredCalls; ; ) {
-      const release = await semaphore.acquire(endsAt - performance.now(), callOptions.signal);
-      const began = performance.now();
+    for (;;) {
+      const attempt = await tryInTurn(call);
       // Without another permit, the last fault of a node still tells the most.
-      if (release !== null) answer = await tryNodes(call).finally(release);
-      if (answer.ok || isAnswer(answer)) {
-        answeredCalls++;
-        return answer;
-      }
+      if (attempt !== null) answer = attempt.answer;
+      if (answer.ok || isAnswer(answer)) return answer;
       const pauseMs = retryDelayOf(answer.error);
       if (call.stale.size > 0) leftMs = Math.min(leftMs, STALE_RETRY_MS_MAX);
-      // If this client's other calls use up its rate limit, the call only waits for its turn.
-      const isQueued = answer.error.code === 'RATE_LIMITED' && answeredCalls > answeredBefore && leftMs > 0;
-      answeredBefore = answeredCalls;
       // A node that accepts connections and never answers uses up most of the time by itself. The time that it was
       // asked to wait does not count.
-      if (!isQueued) leftMs -= Math.max(0, performance.now() - began - (callOptions.longPollMs ?? 0)) + pauseMs;
+      leftMs -= Math.max(0, (attempt?.ms ?? 0) - (callOptions.longPollMs ?? 0)) + pauseMs;
       if (!isTransient(answer.error) || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
         const [newest] = [...call.stale.values()].sort((one, other) => other.height - one.height);
         if (newest === undefined) return answer;
@@ -304,6 +334,8 @@ export function withTimeLimit(rpc: Rpc, leftMs: () => number, signal?: AbortSign
 /** A call while it is tried on one node after another. */
 interface Call<T> extends CallOptions {
   readonly message: Message<T>;
+  /** The lane of the present attempt; null if the message has a request of its own. */
+  readonly lane: Lane | null;
   /** When the time limit of the call ends, in ms of `performance.now()`. */
   readonly endsAt: number;
   /**

@@ -1,26 +1,38 @@
 import { startTimer } from './timer.ts';
 
+/** Returns a permit. `wasPrompt`: what was done with it took so little time that more could be done at once. */
+export type Release = (wasPrompt: boolean) => void;
+
 export interface Semaphore {
   /**
    * Waits for a permit. Returns a function that releases it, or null if there was none within `timeoutMs`, which can be
    * `Infinity`. Rejects with the reason of `signal` when that is aborted.
    */
-  acquire(timeoutMs: number, signal?: AbortSignal): Promise<(() => void) | null>;
+  acquire(timeoutMs: number, signal?: AbortSignal): Promise<Release | null>;
 }
 
-/** Gives out up to `max` permits at a time, in the order in which callers ask. */
-export function createSemaphore(max: number): Semaphore {
+/**
+ * Gives out permits in the order in which callers ask, at first `min` at a time. Like a congestion window, the number
+ * grows up to `max` while permits are wanted and come back promptly, and shrinks if they do not come back promptly.
+ */
+export function createSemaphore(min: number, max = min): Semaphore {
+  let permits = min;
   let taken = 0;
   const waiting = new Set<() => void>();
 
-  function release(): void {
-    const [next] = waiting;
-    if (next === undefined) taken--;
-    else next();
-  }
+  const release: Release = wasPrompt => {
+    taken--;
+    if (!wasPrompt) permits = Math.max(permits - 1, min);
+    else if (waiting.size > 0) permits = Math.min(permits + 1, max);
+    for (const begin of waiting) {
+      if (taken >= permits) break;
+      taken++;
+      begin();
+    }
+  };
 
   const waitForPermit = (timeoutMs: number, signal?: AbortSignal) =>
-    new Promise<(() => void) | null>((resolve, reject) => {
+    new Promise<Release | null>((resolve, reject) => {
       const stopWaiting = (settle: () => void) => () => {
         waiting.delete(begin);
         clearTimeout(timer);
@@ -40,7 +52,7 @@ export function createSemaphore(max: number): Semaphore {
   return {
     async acquire(timeoutMs, signal) {
       signal?.throwIfAborted();
-      if (taken === max) return waitForPermit(timeoutMs, signal);
+      if (taken >= permits) return waitForPermit(timeoutMs, signal);
       taken++;
       return release;
     },

@@ -73,7 +73,10 @@ export async function respond(text: string, dispatcher: Dispatcher, context: Cal
     if (limited) return refuse(limited, readId(request));
     const text = await respondToCall(request, dispatcher, context);
     const hasNoRoom = text !== null && text.length >= LARGE_BYTES && !context.tryReserve(text.length);
-    return { text: hasNoRoom ? errorText(readId(request), responseBacklogFull()) : text, refused: null };
+    return {
+      text: hasNoRoom ? errorText(readId(request), afterExecution(responseBacklogFull())) : text,
+      refused: null,
+    };
   }
   if (request.length === 0) return refuseAsCall(fault('INVALID_REQUEST', 'Invalid Request: an empty batch'));
   if (request.length > BATCH_CALLS_MAX)
@@ -189,6 +192,9 @@ function tooLarge(): Fault {
 export const responseBacklogFull = (): Fault =>
   fault('BUSY', 'too many large responses are waiting to be read by their callers');
 
+/** Tells the caller that only the result is missing: a transaction may have been accepted. */
+const afterExecution = (reason: Fault): Fault => ({ ...reason, data: { ...reason.data, executed: true } });
+
 function methodNotFound(name: string, dispatcher: Dispatcher): Fault {
   const shown = name.slice(0, METHOD_LENGTH_SHOWN);
   const hint = didYouMean(shown, dispatcher.methods.keys(), ERRORS.METHOD_NOT_FOUND.hint);
@@ -216,7 +222,11 @@ async function answerBatch(
   const worker = async () => {
     while (next < requests.length && !context.isCancelled) {
       const i = next++;
-      const text = full ? omittedResponse(requests[i], full) : await respondToCall(requests[i], dispatcher, context);
+      if (full) {
+        answers[i] = omittedResponse(requests[i], full);
+        continue;
+      }
+      const text = await respondToCall(requests[i], dispatcher, context);
       if (text === null) continue;
       bytes += Buffer.byteLength(text);
       if (bytes >= RESPONSE_BYTES_MAX) full ??= tooLarge();
@@ -225,7 +235,7 @@ async function answerBatch(
         if (context.tryReserve(bytes - reservedBytes)) reservedBytes = bytes;
         else full = responseBacklogFull();
       }
-      answers[i] = full ? omittedResponse(requests[i], full) : text;
+      answers[i] = full ? omittedResponse(requests[i], afterExecution(full)) : text;
     }
   };
   await Promise.all(Array.from({ length: Math.min(BATCH_CONCURRENCY, requests.length) }, worker));

@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { blocksFrom } from '../../../client/block-stream.ts';
-import { type Rpc, rpcClient } from '../../../client/rpc.ts';
-import { err, ok } from '../../../ledger/types/errors.ts';
+import { type CallOptions, type Rpc, rpcClient } from '../../../client/rpc.ts';
+import { ok } from '../../../ledger/types/errors.ts';
 import { failure, startStubServer } from './stub-server.ts';
 
 const network = { result: { genesisId: 'a1' } };
@@ -75,59 +75,49 @@ it('fetches the transactions of a block one by one if the block is too large for
   await expect(blocks.next()).rejects.toMatchObject({ code: 'PRUNED' });
 });
 
-/** Follows a node with the final height `finalHeight()`. `rounds` has the blocks that were asked for at the same time. */
-function follow(finalHeight: () => number, transactionsAt: (height: number, attempt: number) => number | null) {
-  const rounds: number[][] = [];
-  let isRoundOpen = false;
-  async function call(method: string, { height }: { readonly height: number }) {
+/** Follows a node with the final height `finalHeight()`, whose blocks have `transactionsAt(height)` transactions. */
+function follow(finalHeight: () => number, transactionsAt = (_height: number) => 1) {
+  const signals: AbortSignal[] = [];
+  async function call(method: string, { height }: { readonly height: number }, { signal }: CallOptions) {
     if (method === 'chain_getStatus') return ok({ genesisId: 'a1', finalHeight: finalHeight() });
-    if (!isRoundOpen) rounds.push([]);
-    isRoundOpen = true;
-    rounds.at(-1)!.push(height);
-    const length = transactionsAt(height, rounds.flat().filter(each => each === height).length);
-    await setImmediate();
-    isRoundOpen = false;
-    return length === null ? err({ code: 'BUSY' }) : ok({ header: { height }, transactions: { length } });
+    signals.push(signal!);
+    return ok({ header: { height }, transactions: { length: transactionsAt(height) } });
   }
   const blocks = blocksFrom({ call } as unknown as Rpc, 1);
   let height = 0;
-  return {
-    sizes: () => rounds.map(each => each.length),
-    async readUpTo(last: number) {
-      while (height < last) expect((await blocks.next()).value.header.height).toBe(++height);
-    },
-  };
+  /** Returns how many blocks after `last` have been asked for by then. */
+  async function aheadAt(last: number): Promise<number> {
+    while (height < last) expect((await blocks.next()).value.header.height).toBe(++height);
+    await setImmediate();
+    return signals.length - last;
+  }
+  return { blocks, signals, aheadAt };
 }
 
 it('fetches many small blocks at a time, and few large ones, but none that may not be final', async () => {
-  const { sizes, readUpTo } = follow(
-    () => 44,
-    height => (height <= 17 ? 1 : 500),
+  const { aheadAt } = follow(
+    () => 100,
+    height => (height <= 50 ? 0 : 500),
   );
-  await readUpTo(46);
-  expect(sizes()).toEqual([1, 16, 16, 4, 4, 3, 1, 1]);
+  expect([await aheadAt(1), await aheadAt(2), await aheadAt(30), await aheadAt(80)]).toEqual([0, 1, 15, 3]);
+  expect([await aheadAt(99), await aheadAt(100), await aheadAt(101)]).toEqual([1, 0, 0]);
 });
 
 it('notices that it has fallen behind', async () => {
   vi.useFakeTimers({ toFake: ['performance'] });
   onTestFinished(() => void vi.useRealTimers());
   let finalHeight = 0;
-  const { sizes, readUpTo } = follow(
-    () => finalHeight,
-    () => 1,
-  );
-  await readUpTo(2);
-  finalHeight = 10;
+  const { aheadAt } = follow(() => finalHeight);
+  await aheadAt(20);
+  finalHeight = 30;
+  expect(await aheadAt(21)).toBe(0);
   vi.advanceTimersByTime(1_001);
-  await readUpTo(10);
-  expect(sizes()).toEqual([1, 1, 8]);
+  expect(await aheadAt(22)).toBe(8);
 });
 
-it('asks again for a block that it could not fetch in advance', async () => {
-  const { sizes, readUpTo } = follow(
-    () => 6,
-    (height, attempt) => (height === 4 && attempt === 1 ? null : 1),
-  );
-  await readUpTo(6);
-  expect(sizes()).toEqual([1, 5, 1, 2]);
+it('cancels its calls when the caller stops, so that the process can end', async () => {
+  const { blocks, signals, aheadAt } = follow(() => 100);
+  await aheadAt(20);
+  await blocks.return(undefined as never);
+  expect(signals.at(-1)!.aborted).toBe(true);
 });

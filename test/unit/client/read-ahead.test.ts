@@ -19,7 +19,7 @@ function numbers(count: number, signal?: AbortSignal) {
     reads[i] = { ...Promise.withResolvers<string>(), signal: ended };
     return reads[i].promise;
   }
-  return { reads, state, results: readAhead(open, read, 3, signal) };
+  return { reads, state, results: readAhead(open, read, () => 3, signal) };
 }
 
 it('reads a bounded number of items at a time, and yields them in order', async () => {
@@ -48,7 +48,11 @@ it('throws the error of a read, or of the stream, after the earlier results', as
     yield 'item';
     throw new Error('broken');
   }
-  const items = readAhead(broken, item => setImmediate(item), 3);
+  const items = readAhead(
+    broken,
+    item => setImmediate(item),
+    () => 3,
+  );
   expect((await items.next()).value).toBe('item');
   await expect(items.next()).rejects.toThrow('broken');
 });

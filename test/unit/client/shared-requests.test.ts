@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BATCH_REQUESTS_MAX, BATCHED_CALLS_MAX } from '../../../client/call-batcher.ts';
-import { type CallOptions, rpcClient } from '../../../client/rpc.ts';
+import { type CallOptions, type RpcOptions, rpcClient } from '../../../client/rpc.ts';
 import { settings } from '../../../node/settings.ts';
 import { waitUntil } from '../../wait-until.ts';
 import { rpcServer } from '../node/rpc/harness.ts';
@@ -14,7 +14,7 @@ interface SentCall {
 }
 
 /** A client whose requests stay open until the test answers them. The result of each call is its parameters. */
-function heldClient() {
+function heldClient(options: Partial<RpcOptions> = {}) {
   const requests: { readonly body: SentCall | SentCall[]; readonly signal: AbortSignal; answer(): void }[] = [];
   const responseTo = ({ id, params }: SentCall) => ({ jsonrpc: '2.0', id, result: params });
   const fetch: typeof globalThis.fetch = (_, init) =>
@@ -24,7 +24,7 @@ function heldClient() {
       signal.addEventListener('abort', () => reject(signal.reason));
       requests.push({ body, signal, answer });
     });
-  const rpc = rpcClient({ urls: ['http://node.example'], fetch, timeoutMs: 600_000, retryTimeoutMs: 0 });
+  const rpc = rpcClient({ urls: ['http://node.example'], fetch, timeoutMs: 600_000, retryTimeoutMs: 0, ...options });
   const keysSent = () => requests.map(({ body }) => [body].flat().map(each => each.params.key));
   const read = (key: string, options?: CallOptions) => rpc.call('kv_get', { key }, options);
   /** Answers all requests until `calls` have their results. */
@@ -131,10 +131,30 @@ describe('simultaneous calls', () => {
     expect((await answerAll(calls)).every(each => each.ok)).toBe(true);
   });
 
-  it('are no more in a request than a node executes in parallel', async () => {
-    const { keysSent, read, answerAll } = heldClient();
-    await answerAll(Array.from({ length: BATCHED_CALLS_MAX + 2 }, (_, i) => read(`${i}`)));
-    expect(keysSent().map(each => each.length)).toEqual([BATCHED_CALLS_MAX, 2]);
+  it('become more only while they are answered promptly, and fit what a node executes in parallel', async () => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { requests, keysSent, read, answerAll } = heldClient();
+    const calls = Array.from({ length: 5_000 }, (_, i) => read(`${i}`));
+    const underWay: number[] = [];
+    let answered = 0;
+    for (const ms of [10, 10, 10, 10, 10, 1_500, 0]) {
+      await sleep(100);
+      const open = requests.slice(answered);
+      underWay.push(keysSent().slice(answered).flat().length);
+      answered = requests.length;
+      vi.advanceTimersByTime(ms);
+      for (const each of open) each.answer();
+    }
+    await answerAll(calls);
+    expect(underWay).toEqual([64, 128, 256, 512, 1_024, 1_024, 64]);
+    expect(Math.max(...keysSent().map(each => each.length))).toBe(BATCHED_CALLS_MAX);
+  });
+
+  it('have a request each if batches are turned off', async () => {
+    const { keysSent, read, answerAll } = heldClient({ shouldBatch: false });
+    await answerAll([read('a'), read('b')]);
+    expect(keysSent()).toEqual([['a'], ['b']]);
   });
 
   it('each go to the next node only if they have no answer', async () => {
@@ -157,6 +177,7 @@ describe('simultaneous calls', () => {
     ['the connection breaks', 'drop'],
     ['the batch gets the result of one call', { raw: '{"jsonrpc":"2.0","id":0,"result":"id"}' }],
     ['the batch gets no results', { raw: '[]' }],
+    ['the node has no room for their results', failure('BUSY', -32006, { executed: true })],
   ])('all count as possibly executed if %s', async (_, answer) => {
     const rpc = rpcClient({ urls: [(await startNode(() => answer)).url], retryTimeoutMs: 0 });
     const onResponseLost = vi.fn();
@@ -174,16 +195,23 @@ describe('simultaneous calls to a real server', () => {
     for (const each of await Promise.all(invalid)) expect(each).toMatchObject({ error: { code: 'INVALID_PARAMS' } });
   });
 
-  it('all get their turn if they exceed the rate limit for longer than a call is retried', async () => {
-    const { url } = await rpcServer({ limitLoopback: true, callsPerSecond: 500 });
-    const rpc = rpcClient({ urls: [url], retryTimeoutMs: 1_000 });
-    const answers = await Promise.all(Array.from({ length: 2_000 }, (_, i) => rpc.call('kv_get', { key: `k${i}` })));
-    expect(new Set(answers.map(each => !each.ok && each.error.code))).toEqual(new Set(['NOT_FOUND']));
+  it('are sent one by one for a while once they have exceeded the rate limit', async () => {
+    const { url } = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
+    const sizes: number[] = [];
+    const counting: typeof fetch = (input, init) => {
+      sizes.push([JSON.parse(String(init!.body))].flat().length);
+      return fetch(input, init);
+    };
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const rpc = rpcClient({ urls: [url], fetch: counting, retryTimeoutMs: 0 });
+    const read = (length: number) =>
+      Promise.all(Array.from({ length }, (_, i) => rpc.call('kv_get', { key: `k${i}` })));
+    await read(20);
+    expect(await read(2)).toMatchObject(Array(2).fill({ error: { code: 'RATE_LIMITED' } }));
+    await read(2);
+    vi.advanceTimersByTime(10_000);
+    await read(2);
+    expect(sizes).toEqual([20, 2, 1, 1, 2]);
   });
-});
-
-it('a call gives up if other clients use up the rate limit', async () => {
-  const { url } = await startNode(() => failure('RATE_LIMITED', -32006, { retryAfterMs: 20 }));
-  const answer = await rpcClient({ urls: [url], retryTimeoutMs: 100 }).call('kv_get', { key: 'a' });
-  expect(answer).toMatchObject({ error: { code: 'RATE_LIMITED' } });
 });

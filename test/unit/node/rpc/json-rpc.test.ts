@@ -293,13 +293,14 @@ describe('batches', () => {
     expect(answers.filter(each => each.result !== undefined).length).toBe(15);
     expect(answers.slice(15).every(each => each.error?.code === -32005)).toBe(true);
     expect(executed.length).toBeLessThan(200);
+    expect(text.match(/"executed":true/g)).toHaveLength(large.length - 15 + executed.length);
   });
 
   test('are answered as far as the quota for unread responses allows', async () => {
     const context = { ...unlimited, tryReserve: (bytes: number) => bytes <= MEGABYTE };
     const calls = Array.from({ length: 5 }, (_, id) => call('test_megabyte', [id === 2 ? 'xy' : ''], id));
     const answers = JSON.parse((await raw(JSON.stringify(calls), context))!) as { error?: unknown }[];
-    const busy = { data: { code: 'BUSY', retryAfterMs: expect.any(Number) } };
+    const busy = { data: { code: 'BUSY', retryAfterMs: expect.any(Number), executed: true } };
     expect(answers.slice(0, 2).map(each => each.error)).toEqual([undefined, undefined]);
     expect(answers.slice(2)).toMatchObject([2, 3, 4].map(id => ({ id, error: busy })));
     const single = JSON.parse((await raw(JSON.stringify(call('test_megabyte', ['xy'], 7)), context))!);
