@@ -28,7 +28,9 @@ const WAIT_MS = 10_000;
 const BLOCKS_AHEAD = 16;
 /** Fewer are fetched after a large one, so that they have about this many transactions together. */
 const TRANSACTIONS_AHEAD = 2_000;
-/** How often the stream asks whether it has fallen behind. */
+/** How long nothing is fetched ahead after a retry. Nodes that are busy or limit the rate would only refuse more calls. */
+const ONE_BY_ONE_MS = 2_000;
+/** How often the stream asks how far it is behind. */
 const STATUS_INTERVAL_MS = 1_000;
 
 /**
@@ -48,23 +50,28 @@ export async function* blocksFrom(
   let status = await statusOf(rpc, genesisId, options);
   let height = from;
   let blocksAhead = 1;
+  let oneByOneUntil = 0;
 
   async function* heights(): AsyncGenerator<Height, void> {
     for (let next = from; ; next++) yield next;
   }
 
+  function onRetry(): void {
+    oneByOneUntil = performance.now() + ONE_BY_ONE_MS;
+  }
+
   const blocks = readAhead(
     heights,
-    (each, signal) => waitForBlock(rpc, each, status.genesisId, { ...options, signal }),
+    (each, signal) => waitForBlock(rpc, each, status.genesisId, { ...options, signal, onRetry }),
     () => Math.max(1, Math.min(blocksAhead, status.finalHeight - height + 1)),
     options.signal,
   );
   for await (const block of blocks) {
     yield block;
     height++;
-    blocksAhead = Math.min(blocksAhead + 1, BLOCKS_AHEAD, Math.floor(TRANSACTIONS_AHEAD / block.transactions.length));
-    if (height > status.finalHeight && performance.now() - status.at > STATUS_INTERVAL_MS)
-      status = await statusOf(rpc, status.genesisId, options);
+    const fitting = Math.floor(TRANSACTIONS_AHEAD / Math.max(1, block.transactions.length));
+    blocksAhead = performance.now() < oneByOneUntil ? 1 : Math.min(blocksAhead + 1, BLOCKS_AHEAD, fitting);
+    if (performance.now() - status.at > STATUS_INTERVAL_MS) status = await statusOf(rpc, status.genesisId, options);
   }
   throw new InvariantError('heights do not end');
 }

@@ -1,12 +1,13 @@
 /**
  * Sends simultaneous calls to one node as a JSON-RPC batch, because an HTTP request costs both sides several times as
- * much as a small call (docs/decisions/0034-batch-simultaneous-calls.md). A call on its own is sent at once.
+ * much as a small call (docs/decisions/0034-batch-simultaneous-calls.md). While no request is under way,
+ * calls are sent at once.
  */
 import type { Post, Reply } from './http-post.ts';
 import { objectOf } from './untrusted-json.ts';
 
 /** As many as a node executes in parallel, so that calls which wait for a block do not wait one after the other. */
-export const BATCHED_CALLS_MAX = 128;
+export const JOINED_CALLS_MAX = 128;
 /** Characters of the calls of a batch. Whatever one of them contains, it cannot exceed a node's limits for the others. */
 const BATCH_LENGTH_MAX = 48_000;
 /** Requests under way. Each takes a connection. */
@@ -60,7 +61,7 @@ export function createBatcher(post: Post): Batcher {
     for (const waiter of queue) {
       const equal = batch.get(waiter.call);
       if (equal === undefined) length += callText(waiter.call, batch.size).length;
-      if (batch.size === BATCHED_CALLS_MAX || (batch.size > 0 && length > BATCH_LENGTH_MAX)) break;
+      if (batch.size === JOINED_CALLS_MAX || (batch.size > 0 && length > BATCH_LENGTH_MAX)) break;
       if (equal === undefined) batch.set(waiter.call, [waiter]);
       else equal.push(waiter);
       queue.delete(waiter);

@@ -88,7 +88,11 @@ export function createValueReader(
 
   return async ({ transaction: id, attributes }, signal) => {
     if (last?.id !== id) last = { id, known: read(id, signal) };
-    const { transaction, receipt } = await last.known;
+    const { transaction, receipt } = await last.known.catch(error => {
+      // The caller may try again.
+      last = null;
+      throw error;
+    });
     const changes = changesOf(transaction.operations, receipt!.events);
     const change = changes.find(([, event]) => event.attributes.revision === attributes.revision);
     return (change![0].payload as { readonly value: string }).value;

@@ -64,6 +64,8 @@ export interface CallOptions {
   readonly minHeight?: Height;
   /** Called each time a node may have executed the call although its answer was lost or rejected. */
   readonly onResponseLost?: () => void;
+  /** Called each time no node could serve the call, and it will be tried again. */
+  readonly onRetry?: () => void;
 }
 
 export interface Rpc {
@@ -96,19 +98,19 @@ export const BATCH_CALLS_MAX = 1_000;
  * How many calls a client makes at a time; the others wait. Each of them takes a connection, and a node accepts about
  * 500 from one address. Calls that ask the node to wait have a limit of their own, so that they do not hold up the
  * others. So have those that wait only briefly, such as the one that submits a transaction: it must not expire while
- * many others wait to become final.
+ * many others wait to become final. The batches of the lanes need up to 48 connections more.
  */
 const CALLS_MAX = 64;
 const BRIEF_POLLS_MAX = 128;
 const LONG_POLLS_MAX = 256;
 /**
  * The calls of a lane share connections, so up to this many can be under way. That is allowed only while answers take
- * less than {@link PROMPT_MS}: on a slow line, so many would all time out together.
+ * less than {@link PROMPT_MS}, and a quarter of the timeout: on a slow line, so many would all time out together.
  */
 const LANE_CALLS_MAX = 1_024;
 const PROMPT_MS = 1_000;
 /**
- * How long calls are sent one by one after the rate limit was exceeded. A batch overdraws that limit, so that other
+ * How long calls are sent one by one after the rate limit of all nodes was exceeded. A batch overdraws it, so that other
  * callers with the same address would hardly get a turn, such as one that has to renew a lock.
  */
 const UNBATCHED_MS = 10_000;
@@ -132,7 +134,7 @@ const STALE_RETRY_MS_MAX = 2_000;
 /** Errors that concern only this node or this moment: the same call may succeed on another node, or later. */
 const TRANSIENT_CODES: readonly string[] = ['BUSY', 'SYNCING', 'RATE_LIMITED', 'UNREACHABLE', 'BAD_ANSWER'];
 
-/** Whether a node may have executed the call before it failed, or had no room for the result. */
+/** Whether a node may have executed the call, and then failed or found no room for the result. */
 const mayHaveExecuted = ({ code, data }: Fault): boolean =>
   ['INTERNAL_ERROR', 'STORE_DAMAGED', 'STORE_FAILED'].includes(code) || data?.executed === true;
 
@@ -159,19 +161,25 @@ export function rpcClient(options: RpcOptions): Rpc {
   const semaphoreFor = (lane: Lane | null, waitMs: number) =>
     lane !== null ? lanes[lane] : waitMs > BRIEF_POLL_MS ? longPolls : waitMs > 0 ? briefPolls : calls;
   let preferred = 0;
-  let unbatchedUntil = shouldBatch ? 0 : Number.POSITIVE_INFINITY;
+  let unbatchedUntil = 0;
+  const laneOf = ({ lane }: Message<unknown>) => (shouldBatch && performance.now() >= unbatchedUntil ? lane : null);
 
   /** The highest final height that any node has reported. */
   let highestSeen: Height = 0;
 
   /** Sends a call to one node. `cancelled` is aborted once another node has answered. */
-  async function send<T>(node: Node, call: Call<T>, cancelled: AbortSignal): Promise<Result<T, Fault>> {
+  async function send<T>(
+    node: Node,
+    call: Call<T>,
+    lane: Lane | null,
+    cancelled: AbortSignal,
+  ): Promise<Result<T, Fault>> {
     const { url } = node;
     const leftMs = Math.max(0, call.endsAt - performance.now());
     const timeout = AbortSignal.timeout(Math.ceil(Math.min(timeoutMs + (call.longPollMs ?? 0), leftMs)));
     const signal = AbortSignal.any([timeout, cancelled, ...(call.signal === undefined ? [] : [call.signal])]);
     try {
-      const reply = await call.message.send(node, signal, call.lane);
+      const reply = await call.message.send(node, signal, lane);
       const answer = call.message.parse(url, reply.json);
       if (!answer.ok && mayHaveExecuted(answer.error)) call.onResponseLost?.();
       if (answer.ok || answer.error.code !== 'BAD_ANSWER')
@@ -218,13 +226,13 @@ export function rpcClient(options: RpcOptions): Rpc {
    * and asks the next one in parallel if one is silent. The first answer counts, and a refusal by the node is an
    * answer.
    */
-  async function tryNodes<T>(call: Call<T>): Promise<Result<T, Fault>> {
+  async function tryNodes<T>(call: Call<T>, lane: Lane | null): Promise<Result<T, Fault>> {
     const first = preferred + (call.shouldSwitchNode ? 1 : 0);
     const done = new AbortController();
 
     async function tryFrom(i: number): Promise<Result<T, Fault>> {
       const index = (first + i) % nodes.length;
-      const answer = send(nodes[index]!, call, done.signal).then(result => {
+      const answer = send(nodes[index]!, call, lane, done.signal).then(result => {
         if (isAnswer(result) && !done.signal.aborted) preferred = index;
         return result;
       });
@@ -249,19 +257,23 @@ export function rpcClient(options: RpcOptions): Rpc {
   async function tryInTurn<T>(
     call: Call<T>,
   ): Promise<{ readonly answer: Result<T, Fault>; readonly ms: number } | null> {
-    const lane = performance.now() < unbatchedUntil ? null : call.message.lane;
+    const lane = laneOf(call.message);
     const release = await semaphoreFor(lane, call.longPollMs ?? 0).acquire(
       call.endsAt - performance.now(),
       call.signal,
     );
     if (release === null) return null;
+    // The rate limit was exceeded during the wait.
+    if (lane !== null && laneOf(call.message) === null) {
+      release(false);
+      return tryInTurn(call);
+    }
     const began = performance.now();
     let wasPrompt = false;
     try {
-      const answer = await tryNodes({ ...call, lane });
+      const answer = await tryNodes(call, lane);
       const now = performance.now();
-      if (!answer.ok && answer.error.code === 'RATE_LIMITED')
-        unbatchedUntil = Math.max(unbatchedUntil, now + UNBATCHED_MS);
+      if (!answer.ok && answer.error.code === 'RATE_LIMITED') unbatchedUntil = now + UNBATCHED_MS;
       wasPrompt = isAnswer(answer) && now - began < Math.min(PROMPT_MS, timeoutMs / 4);
       return { answer, ms: now - began };
     } finally {
@@ -274,7 +286,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     let leftMs = callOptions.retryTimeoutMs ?? retryTimeoutMs;
     const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
     const minHeight = Math.max(highestSeen, callOptions.minHeight ?? 0);
-    const call: Call<T> = { ...callOptions, message, lane: null, endsAt, minHeight, stale: new Map() };
+    const call: Call<T> = { ...callOptions, message, endsAt, minHeight, stale: new Map() };
     let answer: Result<T, Fault> = err(NOT_SENT);
     for (;;) {
       const attempt = await tryInTurn(call);
@@ -294,6 +306,7 @@ export function rpcClient(options: RpcOptions): Rpc {
         highestSeen = newest.height;
         return newest.answer;
       }
+      callOptions.onRetry?.();
       await pause(pauseMs, callOptions.signal);
     }
   }
@@ -334,8 +347,6 @@ export function withTimeLimit(rpc: Rpc, leftMs: () => number, signal?: AbortSign
 /** A call while it is tried on one node after another. */
 interface Call<T> extends CallOptions {
   readonly message: Message<T>;
-  /** The lane of the present attempt; null if the message has a request of its own. */
-  readonly lane: Lane | null;
   /** When the time limit of the call ends, in ms of `performance.now()`. */
   readonly endsAt: number;
   /**

@@ -11,16 +11,22 @@ export interface Semaphore {
   acquire(timeoutMs: number, signal?: AbortSignal): Promise<Release | null>;
 }
 
+/** How long more than half of the permits may stay unused. */
+const UNUSED_MS_MAX = 2_000;
+
 /**
  * Gives out permits in the order in which callers ask, at first `min` at a time. Like a congestion window, the number
  * grows up to `max` while permits are wanted and come back promptly, and shrinks if they do not come back promptly.
+ * It starts again from `min` if it has not been needed for a while (RFC 7661).
  */
 export function createSemaphore(min: number, max = min): Semaphore {
   let permits = min;
   let taken = 0;
+  let neededAt = 0;
   const waiting = new Set<() => void>();
 
   const release: Release = wasPrompt => {
+    if (2 * taken >= permits) neededAt = performance.now();
     taken--;
     if (!wasPrompt) permits = Math.max(permits - 1, min);
     else if (waiting.size > 0) permits = Math.min(permits + 1, max);
@@ -52,6 +58,8 @@ export function createSemaphore(min: number, max = min): Semaphore {
   return {
     async acquire(timeoutMs, signal) {
       signal?.throwIfAborted();
+      if (2 * taken >= permits) neededAt = performance.now();
+      else if (performance.now() - neededAt > UNUSED_MS_MAX) permits = min;
       if (taken >= permits) return waitForPermit(timeoutMs, signal);
       taken++;
       return release;

@@ -182,7 +182,7 @@ const resultText = (id: Id, json: string): string => `{"jsonrpc":"2.0","result":
 
 function serialize(value: unknown): Result<string, Fault> {
   const json = JSON.stringify(value);
-  return Buffer.byteLength(json) > RESPONSE_BYTES_MAX ? err(tooLarge()) : ok(json);
+  return Buffer.byteLength(json) > RESPONSE_BYTES_MAX ? err(afterExecution(tooLarge())) : ok(json);
 }
 
 function tooLarge(): Fault {

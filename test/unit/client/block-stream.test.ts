@@ -76,11 +76,16 @@ it('fetches the transactions of a block one by one if the block is too large for
 });
 
 /** Follows a node with the final height `finalHeight()`, whose blocks have `transactionsAt(height)` transactions. */
-function follow(finalHeight: () => number, transactionsAt = (_height: number) => 1) {
+function follow(
+  finalHeight: () => number,
+  transactionsAt = (_height: number) => 1,
+  limitedAbove = Number.POSITIVE_INFINITY,
+) {
   const signals: AbortSignal[] = [];
-  async function call(method: string, { height }: { readonly height: number }, { signal }: CallOptions) {
+  async function call(method: string, { height }: { readonly height: number }, { signal, onRetry }: CallOptions) {
     if (method === 'chain_getStatus') return ok({ genesisId: 'a1', finalHeight: finalHeight() });
     signals.push(signal!);
+    if (height > limitedAbove) onRetry!();
     return ok({ header: { height }, transactions: { length: transactionsAt(height) } });
   }
   const blocks = blocksFrom({ call } as unknown as Rpc, 1);
@@ -113,6 +118,12 @@ it('notices that it has fallen behind', async () => {
   expect(await aheadAt(21)).toBe(0);
   vi.advanceTimersByTime(1_001);
   expect(await aheadAt(22)).toBe(8);
+});
+
+it('fetches one block at a time while its calls have to be repeated', async () => {
+  const { aheadAt } = follow(() => 100, undefined, 40);
+  expect(await aheadAt(20)).toBe(15);
+  expect(await aheadAt(60)).toBe(0);
 });
 
 it('cancels its calls when the caller stops, so that the process can end', async () => {

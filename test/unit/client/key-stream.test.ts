@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Topics } from '../../../client/api.ts';
 import { createValueReader } from '../../../client/key-stream.ts';
 import type { Rpc } from '../../../client/rpc.ts';
@@ -20,4 +20,15 @@ test('fetches a transaction that changed many keys only once', async () => {
       await Promise.all(events.map(event => valueIn({ transaction, ...event } as unknown as Topics['events'], signal))),
     ).toEqual(revisions);
   expect(calls).toBe(2);
+});
+
+test('fetches a transaction again after a failure', async () => {
+  const known = { transaction: { operations: [{ kind: 'kv.put', payload: { value: 'v' } }] }, status: 'final' };
+  const event = { transaction: 'one', kind: 'kv.changed', attributes: { revision: '1' } };
+  const call = vi.fn().mockRejectedValueOnce(new Error('failed'));
+  call.mockResolvedValue(ok({ ...known, receipt: { events: [event] } }));
+  const valueIn = createValueReader([{ call } as unknown as Rpc]);
+  const read = () => valueIn(event as unknown as Topics['events'], new AbortController().signal);
+  await expect(read()).rejects.toThrow('failed');
+  expect(await read()).toBe('v');
 });

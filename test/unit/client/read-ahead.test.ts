@@ -33,7 +33,7 @@ it('reads a bounded number of items at a time, and yields them in order', async 
   expect(reads).toHaveLength(4);
 });
 
-it('throws the error of a read, or of the stream, after the earlier results', async () => {
+it('throws the error of a read that fails in its turn too, or of the stream, after the earlier results', async () => {
   const { reads, results, state } = numbers(10);
   const first = results.next();
   await setImmediate();
@@ -41,7 +41,10 @@ it('throws the error of a read, or of the stream, after the earlier results', as
   await setImmediate();
   reads[0]!.resolve('result');
   expect((await first).value).toBe('result');
-  await expect(results.next()).rejects.toThrow('unreadable');
+  const second = results.next();
+  await setImmediate();
+  reads[1]!.reject(new Error('still unreadable'));
+  await expect(second).rejects.toThrow('still unreadable');
   expect(state.isOpen).toBe(false);
 
   async function* broken() {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { BATCH_REQUESTS_MAX, BATCHED_CALLS_MAX } from '../../../client/call-batcher.ts';
+import { BATCH_REQUESTS_MAX, JOINED_CALLS_MAX } from '../../../client/call-batcher.ts';
 import { type CallOptions, type RpcOptions, rpcClient } from '../../../client/rpc.ts';
 import { settings } from '../../../node/settings.ts';
 import { waitUntil } from '../../wait-until.ts';
@@ -148,7 +148,24 @@ describe('simultaneous calls', () => {
     }
     await answerAll(calls);
     expect(underWay).toEqual([64, 128, 256, 512, 1_024, 1_024, 64]);
-    expect(Math.max(...keysSent().map(each => each.length))).toBe(BATCHED_CALLS_MAX);
+    expect(Math.max(...keysSent().map(each => each.length))).toBe(JOINED_CALLS_MAX);
+  });
+
+  it('are few again after a while with few', async () => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { requests, keysSent, read, answerAll } = heldClient();
+    const burst = () => Array.from({ length: 1_000 }, (_, i) => read(`${i}`));
+    await answerAll(burst());
+    for (let i = 0; i < 3; i++) {
+      vi.advanceTimersByTime(1_000);
+      await answerAll([read('one')]);
+    }
+    const answered = requests.length;
+    const calls = burst();
+    await sleep(100);
+    expect(keysSent().slice(answered).flat()).toHaveLength(64);
+    await answerAll(calls);
   });
 
   it('have a request each if batches are turned off', async () => {
@@ -208,10 +225,10 @@ describe('simultaneous calls to a real server', () => {
     const read = (length: number) =>
       Promise.all(Array.from({ length }, (_, i) => rpc.call('kv_get', { key: `k${i}` })));
     await read(20);
-    expect(await read(2)).toMatchObject(Array(2).fill({ error: { code: 'RATE_LIMITED' } }));
-    await read(2);
+    // The last two wait for their turn when the others are refused.
+    expect(await read(66)).toMatchObject(Array(66).fill({ error: { code: 'RATE_LIMITED' } }));
     vi.advanceTimersByTime(10_000);
     await read(2);
-    expect(sizes).toEqual([20, 2, 1, 1, 2]);
+    expect(sizes).toEqual([20, 64, 1, 1, 2]);
   });
 });
