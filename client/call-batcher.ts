@@ -1,7 +1,7 @@
 /**
  * Sends simultaneous calls to one node as a JSON-RPC batch, because an HTTP request costs both sides several times as
- * much as a small call (docs/decisions/0034-batch-simultaneous-calls.md). While no request is under way,
- * calls are sent at once.
+ * much as a small call (docs/decisions/0034-batch-simultaneous-calls.md). While no request is under way, calls are sent
+ * at once.
  */
 import type { Post, Reply } from './http-post.ts';
 import { objectOf } from './untrusted-json.ts';

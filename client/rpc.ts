@@ -162,7 +162,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     lane !== null ? lanes[lane] : waitMs > BRIEF_POLL_MS ? longPolls : waitMs > 0 ? briefPolls : calls;
   let preferred = 0;
   let unbatchedUntil = 0;
-  const laneOf = ({ lane }: Message<unknown>) => (shouldBatch && performance.now() >= unbatchedUntil ? lane : null);
+  const laneNow = ({ lane }: Message<unknown>) => (shouldBatch && performance.now() >= unbatchedUntil ? lane : null);
 
   /** The highest final height that any node has reported. */
   let highestSeen: Height = 0;
@@ -257,14 +257,14 @@ export function rpcClient(options: RpcOptions): Rpc {
   async function tryInTurn<T>(
     call: Call<T>,
   ): Promise<{ readonly answer: Result<T, Fault>; readonly ms: number } | null> {
-    const lane = laneOf(call.message);
+    const lane = laneNow(call.message);
     const release = await semaphoreFor(lane, call.longPollMs ?? 0).acquire(
       call.endsAt - performance.now(),
       call.signal,
     );
     if (release === null) return null;
     // The rate limit was exceeded during the wait.
-    if (lane !== null && laneOf(call.message) === null) {
+    if (lane !== null && laneNow(call.message) === null) {
       release(false);
       return tryInTurn(call);
     }
