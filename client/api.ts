@@ -454,8 +454,8 @@ export interface Filter {
    * Something that an event names, such as an account, a token or a member. The sender of a transaction matches too.
    */
   readonly concerns?: string;
-  /** The beginning of something that an event names, such as a key. */
-  readonly prefix?: string;
+  /** The beginning of something that an event names, such as a key; or any of up to four beginnings. */
+  readonly prefix?: string | readonly string[];
   /** The kind of the event, or of one of the transaction's operations. */
   readonly kind?: string;
   readonly succeeded?: boolean;

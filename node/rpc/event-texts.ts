@@ -22,9 +22,12 @@ const lists = new WeakMap<readonly Receipt[], EventTexts>();
 
 /**
  * Returns the indexes of the transactions that have an event whose kind, or one of whose attributes, begins with
- * `prefix`. Yields after each transaction that no subscription has read yet, and after each step of the search.
+ * any of `prefixes`. Yields after each transaction that no subscription has read yet, and after each step of the search.
  */
-export function* transactionsWithText(receipts: readonly Receipt[], prefix: string): Coroutine<ReadonlySet<number>> {
+export function* transactionsWithText(
+  receipts: readonly Receipt[],
+  prefixes: readonly string[],
+): Coroutine<ReadonlySet<number>> {
   const list = lists.get(receipts) ?? { texts: [], indexes: [], read: 0 };
   lists.set(receipts, list);
   const { texts, indexes } = list;
@@ -36,9 +39,10 @@ export function* transactionsWithText(receipts: readonly Receipt[], prefix: stri
     yield;
   }
   const found = new Set<number>();
-  for (let at = 0; at < texts.length; at++) {
-    if (texts[at]!.startsWith(prefix)) found.add(indexes[at]!);
-    if (at % TEXTS_PER_STEP === TEXTS_PER_STEP - 1) yield;
-  }
+  for (const prefix of prefixes)
+    for (let at = 0; at < texts.length; at++) {
+      if (texts[at]!.startsWith(prefix)) found.add(indexes[at]!);
+      if (at % TEXTS_PER_STEP === TEXTS_PER_STEP - 1) yield;
+    }
   return found;
 }

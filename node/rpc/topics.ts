@@ -10,6 +10,9 @@ import type { ChainReader } from './ports.ts';
 import { formatTimestamp, presentHeader } from './presentation.ts';
 import { addressText, countNumber, hashText, headerObject, heightNumber, timeText } from './schemas.ts';
 
+/** Each of them is compared with every text of a block. */
+const PREFIXES_MAX = 4;
+
 export const filterObject = v.strictObject({
   /** The sender of the transaction. */
   sender: v.optional(addressText),
@@ -18,8 +21,8 @@ export const filterObject = v.strictObject({
    * sender matches too.
    */
   concerns: v.optional(v.string()),
-  /** The beginning of something that an event names, such as a key. */
-  prefix: v.optional(v.string()),
+  /** The beginning of something that an event names, such as a key; or any of several beginnings. */
+  prefix: v.optional(v.union([v.string(), v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(PREFIXES_MAX))])),
   /** The kind of the event, or of one of the transaction's operations. */
   kind: v.optional(v.string()),
   succeeded: v.optional(v.boolean()),
@@ -118,9 +121,11 @@ const events: Topic<ItemOf<'events'>> = {
     const receipts = chain.receipts(height) ?? [];
     const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
     if (matches?.events.size === 0) return;
-    const text = prefix ?? kind;
-    const candidates = matches?.indexes ?? (text === undefined ? null : yield* transactionsWithText(receipts, text));
+    const prefixes = [prefix ?? kind ?? []].flat();
+    const candidates =
+      matches?.indexes ?? (prefixes.length === 0 ? null : yield* transactionsWithText(receipts, prefixes));
     if (candidates?.size === 0) return;
+    const hasPrefix = (text: string) => prefixes.some(each => text.startsWith(each));
     const time = formatTimestamp(chain.header(height)!.header.time);
     for (let at = 0, first = 0; at < receipts.length; first += receipts[at++]!.events.length) {
       if (candidates?.has(at) === false) continue;
@@ -130,7 +135,7 @@ const events: Topic<ItemOf<'events'>> = {
         const index = first + offset;
         if (index < from || matches?.events.has(event) === false) continue;
         if (kind !== undefined && kind !== event.kind) continue;
-        if (prefix !== undefined && !Object.values(event.attributes).some(each => each.startsWith(prefix))) continue;
+        if (prefix !== undefined && !Object.values(event.attributes).some(hasPrefix)) continue;
         yield { index, result: { height, index, time, transaction, ...event } };
       }
     }

@@ -129,4 +129,6 @@ test('subscribers by prefix or kind share the reading of a block, and get the ev
   expect(readsIn(read({ prefix }))).toBe(1);
   expect(indexesIn(read({ kind: 'supply.recorded' }, recorded[1]))).toEqual(recorded.slice(1));
   expect(indexesIn(read({ prefix: 'supply.recorded' }))).toEqual([]);
+  const other = all[recorded[1]!]!.attributes.hash!;
+  expect(indexesIn(read({ prefix: [prefix, 'nothing', other, prefix] }))).toEqual([recorded[1], recorded[4]]);
 });
