@@ -3,21 +3,20 @@
  * Works in Node and in browsers.
  */
 import type { SecretKey } from '../ledger/crypto/port.ts';
-import { isKeyChange } from '../ledger/modules/kv/changes.ts';
 import { check } from '../ledger/modules/kv/check.ts';
 import { remove } from '../ledger/modules/kv/delete.ts';
 import { ABSENT, type Condition, type Revision } from '../ledger/modules/kv/key-value.ts';
 import { put } from '../ledger/modules/kv/put.ts';
 import type { Address } from '../ledger/types/address.ts';
 import { type Bytes, EMPTY } from '../ledger/types/bytes.ts';
-import { err, type Fault, FaultError, ok, type Result } from '../ledger/types/errors.ts';
-import type { Height, Millis } from '../ledger/types/ids.ts';
+import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
+import type { Height } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { FinalReceipt, KeyValue } from './api.ts';
+import { createWaiter, isUncontended, type Waiter } from './lock-queue.ts';
 import { refusalFault } from './refusals.ts';
 import { isTransient, pause, type Rpc, rpcClient } from './rpc.ts';
 import { submitUntilFinal } from './submit.ts';
-import { subscribe } from './subscribe.ts';
 import { startTimer, TIMER_MS_MAX } from './timer.ts';
 import { operationOf, signOperations, VALID_MS } from './transaction.ts';
 
@@ -38,7 +37,7 @@ export interface LockOptions {
    * already under way, the lock is released as soon as the outcome is known, and the process keeps running until then.
    */
   readonly signal?: AbortSignal;
-  /** Called each time the caller finds that another holder has the lock. */
+  /** Called when the caller has got in line behind a holder, and within a minute when that has changed. */
   readonly onWaiting?: (held: KeyValue) => void;
 }
 
@@ -73,53 +72,66 @@ export interface Lock {
 
 /** Shortest `ttlMs` of a lock. */
 export const LOCK_TTL_MS_MIN = 5_000;
-/** Backoff before a node is asked whether the lock is free: initial and maximum delay. */
+/** Backoff after an attempt to take the lock has failed: initial and maximum delay. */
 const BACKOFF_MS = 250;
 const BACKOFF_MS_MAX = 10_000;
 /** Timeout of a release. The lock expires by itself, so waiting longer gains nothing. */
 const RELEASE_MS = 3_000;
 /** How many times {@link acquireLock} may take a lock too late to use it before it gives up. */
 const LATE_ATTEMPTS_MAX = 3;
-/**
- * The lock is read again at least this often, whatever the subscription reports. If the clock of the node is behind, a
- * lock that has expired still seems to be held.
- */
-const RECHECK_MS = 60 * 1_000;
 
 /**
- * Waits until the lock is free, then takes it. While it waits, it keeps trying even if no node answers.
+ * Waits until the lock is free, then takes it. Waiters get it in the order of their arrival, unless they are too slow to
+ * take it. While it waits, it keeps trying even if no node answers.
  *
  * Returns the fault with which a node or the ledger refused the lock, or LOCK_TOO_SHORT if `ttlMs` is too short for
- * this network. Throws a {@link FaultError} with the code BAD_URL if a URL is invalid, and the reason of `signal` when
- * that is aborted.
+ * this network. Throws a `FaultError` with the code BAD_URL if a URL is invalid, and the reason of `signal` when that is
+ * aborted.
  */
 export async function acquireLock(key: string, options: LockOptions): Promise<Result<Lock, Fault>> {
+  if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
   const rpc = rpcClient(options);
-  let backoffMs = BACKOFF_MS;
+  const isFree = await isUncontended(rpc, key, options.signal);
+  if (!isFree.ok) return isFree;
+  const taken = isFree.value ? await takeNow(rpc, key, options) : null;
+  if (taken !== null && (taken.ok || taken.error.code !== 'CONDITION_FAILED')) return taken;
+  const waiter = createWaiter(rpc, key, options);
+  let inTurn: Result<Lock, Fault> | undefined;
+  try {
+    inTurn = await takeInTurn(rpc, key, options, waiter);
+    return inTurn;
+  } finally {
+    if (!inTurn?.ok) void waiter.leave();
+  }
+}
+
+async function takeInTurn(rpc: Rpc, key: string, options: LockOptions, waiter: Waiter): Promise<Result<Lock, Fault>> {
   let lateAttempts = 0;
-  for (let hasWaited = false; ; hasWaited = true) {
-    const taken = await takeNow(rpc, key, options);
+  for (let backoffMs = 0; ; ) {
+    const turn = await unlessAborted(waiter.waitForTurn(), options.signal);
+    const taken = turn.ok ? await takeNow(rpc, key, options, turn.value.operations) : turn;
     if (taken.ok) return taken;
-    const { error } = taken;
-    // After a wait, this can be temporary: the node may only just have started. If a node's clock is wrong, every
-    // attempt is late, which is why they are counted.
-    if (hasWaited && error.code === 'LOCK_TOO_SHORT' && ++lateAttempts < LATE_ATTEMPTS_MAX) continue;
-    if (error.code !== 'CONDITION_FAILED' && !(hasWaited && isRetryable(error))) return taken;
-    const wasHeld = await waitUntilFree(rpc, key, options, backoffMs);
+    // After a wait, LOCK_TOO_SHORT can be temporary: the node may only just have started. If a node's clock is wrong,
+    // every attempt is late, which is why they are counted.
+    const isLate = taken.error.code === 'LOCK_TOO_SHORT';
+    if (isLate ? ++lateAttempts === LATE_ATTEMPTS_MAX : !isRetryable(taken.error)) return taken;
     // A node that is behind, or dishonest, may keep saying that the lock is free. Each wrong answer costs a
     // transaction, so back off.
-    backoffMs = wasHeld ? BACKOFF_MS : Math.min(2 * backoffMs, BACKOFF_MS_MAX);
+    backoffMs = turn.ok && turn.value.wasHeld ? BACKOFF_MS : Math.min(2 * backoffMs || BACKOFF_MS, BACKOFF_MS_MAX);
+    await pause(backoffMs, options.signal);
   }
 }
 
 /**
  * Takes the lock if it is free, and returns null without waiting if it is not. Use it to go on with other work
- * meanwhile. Faults and errors are those of {@link acquireLock}.
+ * meanwhile. It does not get in line, and can take a free lock before those who wait for it. Faults and errors are those
+ * of {@link acquireLock}.
  */
 export async function tryAcquireLock(
   key: string,
   options: Omit<LockOptions, 'onWaiting'>,
 ): Promise<Result<Lock | null, Fault>> {
+  if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
   const rpc = rpcClient(options);
   // Reading first is free, whereas a refused transaction stays on the ledger.
   const held = await rpc.call('kv_get', { key }, options.signal && { signal: options.signal });
@@ -128,18 +140,17 @@ export async function tryAcquireLock(
   return taken.ok || taken.error.code !== 'CONDITION_FAILED' ? taken : ok(null);
 }
 
-/** Tries once to take the lock. Returns CONDITION_FAILED if another holder has it. */
-async function takeNow(rpc: Rpc, key: string, options: LockOptions): Promise<Result<Lock, Fault>> {
-  const { ttlMs, signal } = options;
-  if (!(ttlMs >= LOCK_TTL_MS_MIN))
-    return err({
-      code: 'LOCK_TOO_SHORT',
-      message: `${ttlMs} ms is too short for a lock`,
-      hint: `use a ttlMs of at least ${LOCK_TTL_MS_MIN} ms`,
-    });
+/** Tries once to take the lock, together with `operations`. Returns CONDITION_FAILED if another holder has it. */
+async function takeNow(
+  rpc: Rpc,
+  key: string,
+  options: LockOptions,
+  operations: readonly Operation[] = [],
+): Promise<Result<Lock, Fault>> {
+  const { signal } = options;
   signal?.throwIfAborted();
   // Not aborted by the signal: the transaction may still take the lock, which then has to be released.
-  const taking = putLease(rpc, key, options, ABSENT);
+  const taking = putLease(rpc, key, options, ABSENT, operations);
   const lease = await unlessAborted(taking, signal).catch(reason => {
     taking.then(taken => (taken.ok ? deleteLease(rpc, key, options, taken.value) : taken)).catch(() => {});
     throw reason;
@@ -162,9 +173,9 @@ async function unlessAborted<T>(result: Promise<T>, signal: AbortSignal | undefi
   }
 }
 
-/** Whether the same attempt may succeed later. */
+/** Whether a later attempt may succeed. UNKNOWN_KEY is about a ticket that somebody has just deleted. */
 const isRetryable = (fault: Fault): boolean =>
-  isTransient(fault) || fault.code === 'EXPIRED' || fault.code === 'OUTCOME_UNKNOWN';
+  isTransient(fault) || ['CONDITION_FAILED', 'UNKNOWN_KEY', 'EXPIRED', 'OUTCOME_UNKNOWN'].includes(fault.code);
 
 interface Lease {
   readonly revision: Revision;
@@ -173,18 +184,19 @@ interface Lease {
   readonly endsAt: number;
 }
 
-/** Writes the key with a time to live of `ttlMs`, if `condition` holds. */
+/** Writes the key with a time to live of `ttlMs` if `condition` holds, in one transaction with `more`. */
 async function putLease(
   rpc: Rpc,
   key: string,
   options: LockOptions,
   condition: Condition,
+  more: readonly Operation[],
   signal?: AbortSignal,
 ): Promise<Result<Lease, Fault>> {
   const { value = EMPTY, ttlMs } = options;
   // Give up after `ttlMs`: the lease would have expired by then, and the next transaction shows whether this one was
   // recorded.
-  const sent = await send(rpc, options, operationOf(put, { key, value, ttlMs, condition }), ttlMs, signal);
+  const sent = await send(rpc, options, [operationOf(put, { key, value, ttlMs, condition }), ...more], ttlMs, signal);
   if (!sent.ok) return sent;
   const { receipt, startedAt, aheadMs, driftMs } = sent.value;
   const { created, until } = receipt.events[0]!.attributes;
@@ -195,7 +207,7 @@ async function putLease(
 }
 
 const deleteLease = (rpc: Rpc, key: string, options: LockOptions, { revision }: Pick<Lease, 'revision'>) =>
-  send(rpc, options, operationOf(remove, { key, condition: { type: 'created', revision } }), RELEASE_MS);
+  send(rpc, options, [operationOf(remove, { key, condition: { type: 'created', revision } })], RELEASE_MS);
 
 interface Sent {
   readonly receipt: FinalReceipt;
@@ -211,13 +223,13 @@ interface Sent {
 }
 
 /**
- * Signs and submits one operation, and waits until it is final. A refusal by the ledger is returned as a fault with its
+ * Signs and submits operations, and waits until they are final. A refusal by the ledger is returned as a fault with its
  * code. The transaction is valid for the `ttlMs` of the lock at most, so that one that arrives late is never recorded.
  */
 async function send(
   rpc: Rpc,
   { holder, ttlMs }: LockOptions,
-  operation: Operation,
+  operations: readonly Operation[],
   timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<Result<Sent, Fault>> {
@@ -228,12 +240,12 @@ async function send(
   const startedAt = performance.now();
   const status = await rpc.call('chain_getStatus', {}, { ...waiting, totalTimeoutMs: timeoutMs });
   if (!status.ok) return status;
-  const receipt = await submitUntilFinal(rpc, signOperations(status.value, holder, [operation], validMs), options);
+  const receipt = await submitUntilFinal(rpc, signOperations(status.value, holder, operations, validMs), options);
   if (!receipt.ok) return receipt;
   const { now, driftMs } = status.value;
   return receipt.value.succeeded
     ? ok({ receipt: receipt.value, startedAt, aheadMs: Date.parse(now) - startedAt, driftMs })
-    : err(refusalFault(receipt.value, [operation], holder.address));
+    : err(refusalFault(receipt.value, operations, holder.address));
 }
 
 /** Renews the lease until the lock is released or lost. */
@@ -258,7 +270,7 @@ function holdLease(
       // If a node has taken long to answer, less than a third of the time may be left.
       const leftMs = Math.max(0, endsAt - performance.now());
       await pause(Math.min(options.ttlMs / 3, leftMs / 2, TIMER_MS_MAX), endSignal);
-      const lease = await putLease(rpc, key, options, condition, endSignal);
+      const lease = await putLease(rpc, key, options, condition, [], endSignal);
       endSignal.throwIfAborted();
       if (lease.ok) {
         clearTimeout(expiry);
@@ -281,6 +293,12 @@ function holdLease(
   };
 }
 
+const belowMinimumFault = (ttlMs: number): Fault => ({
+  code: 'LOCK_TOO_SHORT',
+  message: `${ttlMs} ms is too short for a lock`,
+  hint: `use a ttlMs of at least ${LOCK_TTL_MS_MIN} ms`,
+});
+
 const tooShortFault = (key: string): Fault => ({
   code: 'LOCK_TOO_SHORT',
   message: `the lock ${key} had almost expired before a node confirmed it`,
@@ -292,67 +310,3 @@ const lostFault = (key: string): Fault => ({
   message: `the lock ${key} could not be renewed in time: another holder may have it now`,
   hint: 'stop the work that it protects, then acquire it again',
 });
-
-/**
- * Waits for `backoffMs`, then until the lock is free as far as a node knows, or until no node can tell. Returns whether
- * the lock was held meanwhile.
- */
-async function waitUntilFree(
-  rpc: Rpc,
-  key: string,
-  { urls, signal, onWaiting }: LockOptions,
-  backoffMs: number,
-): Promise<boolean> {
-  const waiting = signal === undefined ? {} : { signal };
-  /** The revision of the last holder that was seen; revisions begin at 1. */
-  let holder = 0;
-  /** The block that released the lock. A node that has it can be asked at once, while expiry is only an estimate. */
-  let deletedAt: Height | null = null;
-  for (let ms = backoffMs; ; ms = deletedAt === null ? BACKOFF_MS : 0) {
-    await pause(ms, signal);
-    const held = await rpc.call('kv_get', { key }, { ...waiting, minHeight: deletedAt ?? 0 });
-    const status = await rpc.call('chain_getStatus', {}, waiting);
-    if (!held.ok || !status.ok) return holder > 0;
-    if (held.value.createRevision !== holder) onWaiting?.(held.value);
-    holder = held.value.createRevision;
-    deletedAt = await waitUntilGone(urls, held.value, Date.parse(status.value.now), signal);
-  }
-}
-
-/**
- * Resolves when the key is deleted or should have expired, after {@link RECHECK_MS} at the latest, or when no node can
- * tell. Returns the block that deleted it, or null. `now` is the time of the network: the local clock may be wrong.
- */
-async function waitUntilGone(
-  urls: readonly string[],
-  { key, until, height }: KeyValue & { readonly height: number },
-  now: Millis,
-  signal?: AbortSignal,
-): Promise<Height | null> {
-  const ended = new AbortController();
-  const endSignal = AbortSignal.any([ended.signal, ...(signal === undefined ? [] : [signal])]);
-  const endIn = (ms: number) => startTimer(() => ended.abort(), Math.min(ms, RECHECK_MS));
-  let expiry = endIn(until === null ? RECHECK_MS : Date.parse(until) - now);
-  try {
-    const options = {
-      // `prefix` rather than `concerns`: there, a node would refuse a key that begins like an address as an invalid
-      // address.
-      filter: { prefix: key },
-      from: `${height + 1}:0`,
-      signal: endSignal,
-      retryTimeoutMs: Number.POSITIVE_INFINITY,
-    };
-    for await (const { item } of subscribe(urls, 'events', options)) {
-      const { kind, attributes } = item;
-      if (!isKeyChange(kind) || attributes.key !== key) continue;
-      if (kind === 'kv.deleted') return item.height;
-      clearTimeout(expiry);
-      expiry = endIn((Number(attributes.until) || Number.POSITIVE_INFINITY) - Date.parse(item.time));
-    }
-  } catch (error) {
-    if (!ended.signal.aborted && !(error instanceof FaultError)) throw error;
-  } finally {
-    clearTimeout(expiry);
-  }
-  return null;
-}

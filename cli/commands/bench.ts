@@ -32,6 +32,8 @@ export interface BenchSizes {
   readonly seconds?: number;
   /** Number of entries in the state. */
   readonly keys?: number;
+  /** Subscribers, or clients that want a lock. */
+  readonly clients?: number;
   readonly blocks?: number;
   /** Measurements whose median is reported. */
   readonly rounds?: number;
@@ -65,6 +67,7 @@ export function registerBench(program: Command): void {
     .option('--validators <n>', 'number of validators; for growth, of the largest network', integer(1, VALIDATORS_MAX))
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
     .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
+    .option('--clients <n>', 'number of subscribers, or of clients that want a lock', integer(1, 400))
     .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
     .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))

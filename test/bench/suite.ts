@@ -9,6 +9,7 @@ import { benchHistory } from './history.ts';
 import { benchKv } from './kv.ts';
 import { benchLatency } from './latency.ts';
 import { benchLibrary } from './library.ts';
+import { benchLock } from './lock.ts';
 import { benchMemory } from './memory.ts';
 import { benchOutage } from './outage.ts';
 import { benchOverload } from './overload.ts';
@@ -143,15 +144,21 @@ export const benches: Readonly<Record<string, Bench>> = {
   }),
   subscribers: bench({
     about: 'processor time of a node whose subscribers each wait for one account, item or key',
-    defaults: { keys: 400, seconds: 8 },
+    defaults: { clients: 400, seconds: 8 },
     short: null,
-    run: ({ keys, seconds }, progress) => benchSubscribers({ subscribers: keys, seconds }, progress),
+    run: ({ clients, seconds }, progress) => benchSubscribers({ subscribers: clients, seconds }, progress),
   }),
   library: bench({
     about: 'writes per second of one application that uses the client library; the delay is that to its node',
     defaults: { transactions: 20_000, validators: VALIDATORS, delayMs: 0 },
     short: null,
     run: benchLibrary,
+  }),
+  lock: bench({
+    about: 'how often a lock changes hands in a second while many clients wait for it',
+    defaults: { clients: 100, validators: VALIDATORS, seconds: 20 },
+    short: null,
+    run: benchLock,
   }),
   gateway: bench({
     about: 'EPCIS documents with one event that the capture interface records per second',

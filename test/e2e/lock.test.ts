@@ -162,7 +162,7 @@ it('wrong clocks and false responses never yield a lock that the caller does not
   hidden = true;
   submitted = 0;
   await expect(take('long', { signal: AbortSignal.timeout(4_000) })).rejects.toThrow('timeout');
-  expect(submitted).toBeLessThanOrEqual(5);
+  expect(submitted).toBeLessThanOrEqual(6);
   expect(long.lost.aborted).toBe(false);
 
   clockOffsetMs = -60_000;

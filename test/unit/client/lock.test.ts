@@ -6,7 +6,7 @@ import { parseTransactionFile } from '../../../client/transaction-file.ts';
 import { accountAddress } from '../../../ledger/crypto/keys.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { waitUntil } from '../../wait-until.ts';
-import { type StubAnswer, startStubServer } from './stub-server.ts';
+import { failure, type StubAnswer, startStubServer } from './stub-server.ts';
 
 const key = { type: 'ed25519', secret: new Uint8Array(32).fill(7) } as const;
 const holder = { address: accountAddress(1, [publicKeyOf(key)]), key };
@@ -20,6 +20,8 @@ it('renews a lock in time that a slow node has granted late', async () => {
       if (count === 1) await pause(slowMs);
       return { result: { now: new Date().toISOString(), driftMs: 0 } };
     }
+    if (method === 'kv_get') return failure('NOT_FOUND', -32004);
+    if (method === 'kv_list') return { result: { items: [], next: null } };
     if (method === 'tx_submit') id = unwrap(parseTransactionFile(String(tx))).id;
     const events = [{ kind: 'kv.changed', attributes: { created: '1', until: String(now + ttlMs) } }];
     const receipt = { transaction: id, height: 1, index: 0, succeeded: true, operation: null, code: null };
@@ -39,9 +41,10 @@ it('does not take a held lock for expired if the local clock is ahead, and so do
     if (method === 'chain_getStatus') return { result: { chainId: 'test', now: new Date(now).toISOString() } };
     if (method === 'kv_get')
       return { result: { key: 'job', createRevision: 1, until: new Date(now + 60_000).toISOString(), height: 1 } };
+    if (method === 'kv_list') return { result: { items: [], next: null } };
     if (method === 'tx_submit') id = unwrap(parseTransactionFile(String(tx))).id;
-    const refused = { succeeded: false, operation: 0, code: 'CONDITION_FAILED', concerns: '1', events: [] };
-    return { result: method === 'tx_submit' ? id : { transaction: id, height: 1, index: 0, ...refused } };
+    const receipt = { succeeded: true, operation: null, code: null, concerns: null, events: [] };
+    return { result: method === 'tx_submit' ? id : { transaction: id, height: 1, index: 0, ...receipt } };
   });
   const clock = vi.spyOn(Date, 'now').mockReturnValue(now + 3_600_000);
   onTestFinished(() => {
@@ -49,11 +52,13 @@ it('does not take a held lock for expired if the local clock is ahead, and so do
     return node.close();
   });
   const controller = new AbortController();
-  const taken = acquireLock('job', { urls: [node.url], holder, ttlMs: 30_000, signal: controller.signal });
+  const onWaiting = vi.fn();
+  const taken = acquireLock('job', { urls: [node.url], holder, ttlMs: 30_000, signal: controller.signal, onWaiting });
   const reads = () => node.calls.filter(each => each.method === 'kv_get').length;
-  await waitUntil(() => reads() > 0);
+  await waitUntil(() => onWaiting.mock.calls.length > 0);
+  const before = reads();
   await pause(1_500);
-  expect(reads()).toBe(1);
+  expect(reads()).toBe(before);
   controller.abort(new Error('enough'));
   await expect(taken).rejects.toThrow('enough');
 });

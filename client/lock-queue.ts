@@ -1,0 +1,187 @@
+/**
+ * The queue of those who wait for a lock, so that they get it in the order of their arrival and a release causes one
+ * transaction, not one of each: Hunt et al., ZooKeeper (USENIX ATC 2010), §2.4, "Simple Locks without Herd Effect".
+ *
+ * Each waiter writes a ticket, a key that expires at once. So it need not be renewed, and whoever takes the lock can
+ * delete the tickets of waiters that have died. The queue only decides who tries when. That a lock has one holder must
+ * never depend on it: anyone can delete a ticket.
+ */
+import type { SecretKey } from '../ledger/crypto/port.ts';
+import { remove } from '../ledger/modules/kv/delete.ts';
+import { put } from '../ledger/modules/kv/put.ts';
+import type { Address } from '../ledger/types/address.ts';
+import { utf8 } from '../ledger/types/bytes.ts';
+import { type Fault, FaultError, ok, type Result } from '../ledger/types/errors.ts';
+import type { Height } from '../ledger/types/ids.ts';
+import type { Operation } from '../ledger/types/transaction.ts';
+import type { KeyValue } from './api.ts';
+import { newTicket, type Place, placeIn, type Queue, TICKETS_MAX, ticketPrefix } from './lock-place.ts';
+import { firstItems } from './pages.ts';
+import { pause, type Rpc } from './rpc.ts';
+import { sendOperations } from './send.ts';
+import { subscribe } from './subscribe.ts';
+import { startTimer } from './timer.ts';
+import { operationOf } from './transaction.ts';
+
+export interface WaiterOptions {
+  readonly urls: readonly string[];
+  readonly holder: { readonly address: Address; readonly key: SecretKey };
+  readonly ttlMs: number;
+  readonly signal?: AbortSignal;
+  readonly onWaiting?: (held: KeyValue) => void;
+}
+
+export interface Turn {
+  /** Delete the caller's ticket and those before it. Put them into the transaction that takes the lock. */
+  readonly operations: readonly Operation[];
+  /** Whether the lock was held while the caller waited. */
+  readonly wasHeld: boolean;
+}
+
+export interface Waiter {
+  /**
+   * Waits until the caller should try to take the lock, as far as a node knows. If that fails, call it again: the caller
+   * keeps its place. Returns the fault of a call or of the ticket's transaction. Throws the reason of `signal`.
+   */
+  waitForTurn(): Promise<Result<Turn, Fault>>;
+  /** Deletes the ticket of a caller that gives up, if it can within a few seconds. Never rejects. */
+  leave(): Promise<void>;
+}
+
+/** The least time that the first waiter has to take a free lock, before the next one takes it for dead. */
+const GRACE_MS_MIN = 500;
+/** On a slow network it has as long as this many transactions take. */
+const GRACE_TRANSACTIONS = 3;
+/** How often a waiter writes its ticket. Without this bound, whoever deletes tickets could make it write for ever. */
+const TICKET_WRITES_MAX = 3;
+/** Pause before the queue is read again. */
+const REREAD_MS = 250;
+/**
+ * The queue is read again at least this often, whatever the subscription reports. If the clock of the node is behind, a
+ * lock that has expired still seems to be held.
+ */
+const RECHECK_MS = 60 * 1_000;
+const LEAVE_MS = 3_000;
+
+/** Returns whether a lock is free and nobody waits for it, as far as a node knows. */
+export async function isUncontended(rpc: Rpc, key: string, signal?: AbortSignal): Promise<Result<boolean, Fault>> {
+  const [held, tickets] = await Promise.all([
+    rpc.call('kv_get', { key }, signal && { signal }),
+    rpc.call('kv_list', { prefix: ticketPrefix(key), expired: true, limit: 1 }, signal && { signal }),
+  ]);
+  if (!held.ok && held.error.code !== 'NOT_FOUND') return held;
+  return tickets.ok ? ok(!held.ok && tickets.value.items.length === 0) : tickets;
+}
+
+export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Waiter {
+  const { urls, holder, ttlMs, signal, onWaiting } = options;
+  let ticket: string | undefined;
+  let writes = 0;
+  let writing: Promise<Result<unknown, Fault>> | undefined;
+  let graceMs = GRACE_MS_MIN;
+  /** The revision of the last holder that was reported; revisions begin at 1. */
+  let reported = 0;
+
+  async function writeTicket(name: string): Promise<Result<unknown, Fault>> {
+    const startedAt = performance.now();
+    // Not aborted by the signal: the transaction may still write the ticket, which then has to be deleted.
+    const operation = operationOf(put, { key: name, value: utf8(key), ttlMs: 0, condition: null });
+    const written = await sendOperations(rpc, holder, [operation]);
+    if (written.ok) writes++;
+    graceMs = Math.max(GRACE_MS_MIN, Math.min(GRACE_TRANSACTIONS * (performance.now() - startedAt), ttlMs / 2));
+    return written;
+  }
+
+  /**
+   * Follows the events after the block `height`. Returns true when it is the caller's turn, and false when the queue has
+   * to be read again.
+   */
+  async function follow(place: Place, height: Height): Promise<boolean> {
+    const due = new AbortController();
+    const recheckAt = performance.now() + RECHECK_MS;
+    const leftMs = () =>
+      Math.min(place.dueAt(graceMs), place.isLockFree ? Number.POSITIVE_INFINITY : recheckAt) - performance.now();
+    let timer = startTimer(() => due.abort(), leftMs());
+    const events = subscribe(urls, 'events', {
+      // `prefix` rather than `concerns`: there, a node would refuse a key that begins like an address as an invalid
+      // address.
+      filter: { prefix: [key, ticketPrefix(key)] },
+      from: `${height + 1}:0`,
+      signal: AbortSignal.any([due.signal, ...(signal === undefined ? [] : [signal])]),
+      retryTimeoutMs: Number.POSITIVE_INFINITY,
+    });
+    try {
+      for await (const { item } of events) {
+        place.apply(item, performance.now());
+        if (needsTicket(place)) return false;
+        clearTimeout(timer);
+        timer = startTimer(() => due.abort(), leftMs());
+      }
+    } catch (error) {
+      if (!due.signal.aborted && !(error instanceof FaultError)) throw error;
+      if (!due.signal.aborted && place.isLockFree) await pause(leftMs(), signal);
+    } finally {
+      clearTimeout(timer);
+    }
+    return place.isLockFree;
+  }
+
+  const needsTicket = (place: Place): boolean => !place.hasTicket && !isFirst(place) && writes < TICKET_WRITES_MAX;
+
+  return {
+    async waitForTurn() {
+      for (let wasHeld = false; ; ) {
+        const queue = await readQueue(rpc, key, signal);
+        if (!queue.ok) return queue;
+        const { lock, height } = queue.value;
+        ticket ??= newTicket(key, height);
+        const place = placeIn(queue.value, key, ticket, performance.now());
+        if (needsTicket(place)) {
+          signal?.throwIfAborted();
+          writing = writeTicket(ticket);
+          const written = await writing;
+          if (!written.ok) return written;
+          continue;
+        }
+        if (lock !== null) {
+          if (lock.createRevision !== reported) onWaiting?.(lock);
+          reported = lock.createRevision;
+          wasHeld = true;
+        }
+        if (isFirst(place) || (await follow(place, height)))
+          return ok({ operations: place.served().map(removalOf), wasHeld });
+        await pause(REREAD_MS, signal);
+      }
+    },
+    async leave() {
+      await writing?.catch(() => {});
+      if (writes === 0) return;
+      await sendOperations(rpc, holder, [removalOf(ticket!)], { timeoutMs: LEAVE_MS }).catch(() => {});
+    },
+  };
+}
+
+const isFirst = ({ isLockFree, ahead }: Place): boolean => isLockFree && ahead === 0;
+
+const removalOf = (ticket: string): Operation => operationOf(remove, { key: ticket, condition: null });
+
+/** Reads a queue as it is at the block `height` or later. */
+async function readQueue(
+  rpc: Rpc,
+  key: string,
+  signal?: AbortSignal,
+): Promise<Result<Queue & { readonly height: Height; readonly lock: KeyValue | null }, Fault>> {
+  const status = await rpc.call('chain_getStatus', {}, signal && { signal });
+  if (!status.ok) return status;
+  const listed = await firstItems(rpc, 'kv_list', { prefix: ticketPrefix(key), expired: true }, TICKETS_MAX);
+  if (!listed.ok) return listed;
+  // The lock is read last. Otherwise it could seem free although the ticket that has just taken it is gone.
+  const held = await rpc.call('kv_get', { key }, signal && { signal });
+  if (!held.ok && held.error.code !== 'NOT_FOUND') return held;
+  const { finalHeight: height, now } = status.value;
+  return ok({
+    ...{ height, now: Date.parse(now), tickets: listed.value.items.map(each => each.key) },
+    lock: held.ok ? held.value : null,
+    lockHeight: held.ok ? held.value.height : Number(held.error.data?.height ?? height),
+  });
+}

@@ -1,0 +1,89 @@
+import { expect, it, type TestContext } from 'vitest';
+import { acquireLock, type Lock } from '../../client/lock.ts';
+import { newTicket, ticketPrefix } from '../../client/lock-place.ts';
+import { everyItem } from '../../client/pages.ts';
+import { pause } from '../../client/rpc.ts';
+import { sendOperations } from '../../client/send.ts';
+import { operationOf } from '../../client/transaction.ts';
+import { remove } from '../../ledger/modules/kv/delete.ts';
+import { put } from '../../ledger/modules/kv/put.ts';
+import { EMPTY } from '../../ledger/types/bytes.ts';
+import { unwrap } from '../../ledger/types/errors.ts';
+import type { Operation } from '../../ledger/types/transaction.ts';
+import { eventually } from '../wait-until.ts';
+import { startTestNetwork } from './network.ts';
+
+const KEY = 'org0/job';
+
+async function startLock(context: TestContext) {
+  const { nodes, senders } = await startTestNetwork(context, { senders: 2, validators: 1 });
+  const { rpc, url } = nodes[0]!;
+  const [holder, other] = [senders[0]!, senders[1]!];
+  const options = { urls: [url], holder, ttlMs: 600_000 };
+  const take = async () => unwrap(await acquireLock(KEY, options));
+  return {
+    take,
+    /** Resolves once the caller is in line. */
+    async getInLine(signal = context.signal): Promise<{ readonly lock: Promise<Lock> }> {
+      const { promise: isWaiting, resolve: onWaiting } = Promise.withResolvers<unknown>();
+      const lock = acquireLock(KEY, { ...options, signal, onWaiting }).then(unwrap);
+      await Promise.race([isWaiting, lock]);
+      return { lock };
+    },
+    tickets: async () =>
+      unwrap(await everyItem(rpc, 'kv_list', { prefix: ticketPrefix(KEY), expired: true })).map(({ key }) => key),
+    send: async (operations: readonly Operation[]) => unwrap(await sendOperations(rpc, other, operations)),
+    countTransactions: async () =>
+      unwrap(await everyItem(rpc, 'account_getHistory', { address: holder.address })).length,
+  };
+}
+
+it('waiters get a lock in the order of their arrival, for three transactions each', async context => {
+  const { take, getInLine, tickets, countTransactions } = await startLock(context);
+  const first = await take();
+  const order: number[] = [];
+  const served: Promise<void>[] = [];
+  const use = (arrival: number) => (lock: Lock) => {
+    order.push(arrival);
+    return lock.release();
+  };
+  for (let i = 0; i < 12; i++) served.push((await getInLine()).lock.then(use(i)));
+  const impatient = new AbortController();
+  const { lock: never } = await getInLine(impatient.signal);
+  impatient.abort(new Error('enough'));
+  await expect(never).rejects.toThrow('enough');
+  await eventually('the waiter that gave up has left', async () => (await tickets()).length === 12);
+
+  await first.release();
+  await Promise.all([...served, take().then(use(12))]);
+  expect(await tickets()).toEqual([]);
+  // On a busy machine, a waiter can take the one before it for dead. Without a queue, every second one would be out of
+  // order, and there would be a hundred transactions.
+  expect(order.filter((arrival, i) => arrival > order[i + 1]!).length, `${order}`).toBeLessThan(3);
+  expect(order[0], 'the holder that asks again').not.toBe(12);
+  expect(await countTransactions()).toBeLessThan(2 + 2 + 13 * 3 + 12);
+});
+
+it('a lock is taken although waiters have died, and their tickets are deleted', async context => {
+  const { take, tickets, send } = await startLock(context);
+  const dead = () => operationOf(put, { key: newTicket(KEY, 0), value: EMPTY, ttlMs: 0, condition: null });
+  await send([dead(), dead(), dead()]);
+  const lock = await take();
+  expect(await tickets()).toEqual([]);
+  await lock.release();
+});
+
+it('a waiter whose ticket is deleted writes it again, but not for ever, and still gets the lock', async context => {
+  const { take, getInLine, tickets, send } = await startLock(context);
+  const first = await take();
+  const { lock } = await getInLine();
+  const [key] = await tickets();
+  for (let i = 0; i < 3; i++) {
+    await eventually('the ticket is in its place', async () => (await tickets())[0] === key);
+    await send([operationOf(remove, { key: key!, condition: null })]);
+  }
+  await pause(1_000);
+  expect(await tickets()).toEqual([]);
+  await first.release();
+  await (await lock).release();
+});
