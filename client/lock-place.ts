@@ -10,6 +10,11 @@ import { randomBytes } from './entropy.ts';
 
 /** Tickets that a waiter keeps track of. */
 export const TICKETS_MAX = 2_000;
+/**
+ * The time that those ahead have to take a free lock, before a waiter takes them for dead. They have as long again each
+ * time their number doubles: a thousand waiters that have died cost ten times as long as one.
+ */
+export const GRACE_MS = 1_000;
 
 /**
  * Returns how the tickets of a lock begin. They belong to the same member or account as the lock, so that no other can
@@ -23,6 +28,9 @@ export function ticketPrefix(key: string): string {
 /** Tickets are served in the order of their keys: by the height at which the waiter arrived, then by chance. */
 export const newTicket = (key: string, height: Height): string =>
   `${ticketPrefix(key)}${String(height).padStart(16, '0')}-${toHex(randomBytes(8))}`;
+
+/** What follows the prefix of a ticket. */
+const TICKET_NAME = /^\d{16}-[0-9a-f]{16}$/;
 
 /** What a node knows of a lock and its waiters. */
 export interface Queue {
@@ -41,11 +49,8 @@ export interface Place {
   readonly hasTicket: boolean;
   /** The number of tickets before this one. */
   readonly ahead: number;
-  /**
-   * Returns when to take a free lock, or when a held one expires. Those ahead have `graceMs` to take it, and as long
-   * again each time their number doubles: a thousand waiters that have died cost ten times as long as one.
-   */
-  dueAt(graceMs: number): number;
+  /** When to take a free lock, or when a held one expires. */
+  readonly dueAt: number;
   /** Returns this ticket and those before it, as many as fit into the transaction that takes the lock. */
   served(): readonly string[];
   /** Takes note of an event that arrived at the time `at`. The queue may reflect it already. */
@@ -55,7 +60,10 @@ export interface Place {
 /** Returns the place of `ticket` in the queue of the lock `key`, which was read at the time `readAt`. */
 export function placeIn({ now, tickets, lock, lockHeight }: Queue, key: string, ticket: string, readAt: number): Place {
   const prefix = ticketPrefix(key);
-  const ahead = new Set(tickets.filter(each => each < ticket));
+  // The waiter signs the deletion of these keys. A dishonest node must not be able to name any other.
+  const isAhead = (name: string) =>
+    name.startsWith(prefix) && TICKET_NAME.test(name.slice(prefix.length)) && name < ticket;
+  const ahead = new Set(tickets.filter(isAhead));
   let hasTicket = tickets.includes(ticket);
   let isLockFree = lock === null;
   /** When the lock became free, or else when it will. */
@@ -71,17 +79,22 @@ export function placeIn({ now, tickets, lock, lockHeight }: Queue, key: string, 
     get ahead() {
       return ahead.size;
     },
-    dueAt: graceMs => freeAt + (isLockFree ? graceMs * Math.log2(1 + ahead.size) : 0),
+    get dueAt() {
+      return freeAt + (isLockFree ? GRACE_MS * Math.log2(1 + ahead.size) : 0);
+    },
     served: () => [...(hasTicket ? [ticket] : []), ...ahead].slice(0, OPERATIONS_MAX - 1),
     apply({ kind, attributes: { key: changed = '', until }, height, time }, at) {
       if (!isKeyChange(kind)) return;
       const isDeleted = kind === 'kv.deleted';
+      const ttlMs = (Number(until) || Number.POSITIVE_INFINITY) - Date.parse(time);
+      // A value that lasts is no ticket: others could not delete it.
+      const isTicket = !isDeleted && ttlMs === 0;
       if (changed === key && height > lockHeight) {
         isLockFree = isDeleted;
-        freeAt = isDeleted ? at : at + (Number(until) || Number.POSITIVE_INFINITY) - Date.parse(time);
-      } else if (changed === ticket) hasTicket = !isDeleted;
-      else if (isDeleted) ahead.delete(changed);
-      else if (changed.startsWith(prefix) && changed < ticket && ahead.size < TICKETS_MAX) ahead.add(changed);
+        freeAt = isDeleted ? at : at + ttlMs;
+      } else if (changed === ticket) hasTicket = isTicket;
+      else if (!isTicket) ahead.delete(changed);
+      else if (isAhead(changed) && ahead.size < TICKETS_MAX) ahead.add(changed);
     },
   };
 }

@@ -8,6 +8,7 @@
  */
 import type { SecretKey } from '../ledger/crypto/port.ts';
 import { remove } from '../ledger/modules/kv/delete.ts';
+import { ABSENT } from '../ledger/modules/kv/key-value.ts';
 import { put } from '../ledger/modules/kv/put.ts';
 import type { Address } from '../ledger/types/address.ts';
 import { utf8 } from '../ledger/types/bytes.ts';
@@ -26,7 +27,6 @@ import { operationOf } from './transaction.ts';
 export interface WaiterOptions {
   readonly urls: readonly string[];
   readonly holder: { readonly address: Address; readonly key: SecretKey };
-  readonly ttlMs: number;
   readonly signal?: AbortSignal;
   readonly onWaiting?: (held: KeyValue) => void;
 }
@@ -44,24 +44,23 @@ export interface Waiter {
    * keeps its place. Returns the fault of a call or of the ticket's transaction. Throws the reason of `signal`.
    */
   waitForTurn(): Promise<Result<Turn, Fault>>;
-  /** Deletes the ticket of a caller that gives up, if it can within a few seconds. Never rejects. */
+  /** Deletes the caller's ticket, if it can within a few seconds. Never rejects. */
   leave(): Promise<void>;
 }
 
-/** The least time that the first waiter has to take a free lock, before the next one takes it for dead. */
-const GRACE_MS_MIN = 500;
-/** On a slow network it has as long as this many transactions take. */
-const GRACE_TRANSACTIONS = 3;
 /** How often a waiter writes its ticket. Without this bound, whoever deletes tickets could make it write for ever. */
 const TICKET_WRITES_MAX = 3;
 /** Pause before the queue is read again. */
 const REREAD_MS = 250;
+/** A longer pause if nodes refuse the subscription. Many waiters must not use up the rate limit of a holder. */
+const POLL_MS = 1_000;
 /**
  * The queue is read again at least this often, whatever the subscription reports. If the clock of the node is behind, a
  * lock that has expired still seems to be held.
  */
 const RECHECK_MS = 60 * 1_000;
-const LEAVE_MS = 3_000;
+/** Timeout of writing or deleting a ticket. A process whose caller has given up keeps running until then. */
+const TICKET_MS = 3_000;
 
 /** Returns whether a lock is free and nobody waits for it, as far as a node knows. */
 export async function isUncontended(rpc: Rpc, key: string, signal?: AbortSignal): Promise<Result<boolean, Fault>> {
@@ -74,33 +73,30 @@ export async function isUncontended(rpc: Rpc, key: string, signal?: AbortSignal)
 }
 
 export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Waiter {
-  const { urls, holder, ttlMs, signal, onWaiting } = options;
+  const { urls, holder, signal, onWaiting } = options;
   let ticket: string | undefined;
   let writes = 0;
   let writing: Promise<Result<unknown, Fault>> | undefined;
-  let graceMs = GRACE_MS_MIN;
   /** The revision of the last holder that was reported; revisions begin at 1. */
   let reported = 0;
 
   async function writeTicket(name: string): Promise<Result<unknown, Fault>> {
-    const startedAt = performance.now();
     // Not aborted by the signal: the transaction may still write the ticket, which then has to be deleted.
-    const operation = operationOf(put, { key: name, value: utf8(key), ttlMs: 0, condition: null });
-    const written = await sendOperations(rpc, holder, [operation]);
-    if (written.ok) writes++;
-    graceMs = Math.max(GRACE_MS_MIN, Math.min(GRACE_TRANSACTIONS * (performance.now() - startedAt), ttlMs / 2));
+    const operation = operationOf(put, { key: name, value: utf8(key), ttlMs: 0, condition: ABSENT });
+    const written = await sendOperations(rpc, holder, [operation], { timeoutMs: TICKET_MS });
+    if (written.ok || ['OUTCOME_UNKNOWN', 'CONDITION_FAILED'].includes(written.error.code)) writes++;
     return written;
   }
 
   /**
-   * Follows the events after the block `height`. Returns true when it is the caller's turn, and false when the queue has
-   * to be read again.
+   * Follows the events after the block `height`. Returns true when it is the caller's turn as far as they have told, and
+   * false when the queue has to be read again.
    */
   async function follow(place: Place, height: Height): Promise<boolean> {
     const due = new AbortController();
     const recheckAt = performance.now() + RECHECK_MS;
     const leftMs = () =>
-      Math.min(place.dueAt(graceMs), place.isLockFree ? Number.POSITIVE_INFINITY : recheckAt) - performance.now();
+      Math.min(place.dueAt, place.isLockFree ? Number.POSITIVE_INFINITY : recheckAt) - performance.now();
     let timer = startTimer(() => due.abort(), leftMs());
     const events = subscribe(urls, 'events', {
       // `prefix` rather than `concerns`: there, a node would refuse a key that begins like an address as an invalid
@@ -118,8 +114,10 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
         timer = startTimer(() => due.abort(), leftMs());
       }
     } catch (error) {
-      if (!due.signal.aborted && !(error instanceof FaultError)) throw error;
-      if (!due.signal.aborted && place.isLockFree) await pause(leftMs(), signal);
+      if (due.signal.aborted) return place.isLockFree;
+      if (!(error instanceof FaultError)) throw error;
+      // No node serves the subscription. Those ahead still get their time.
+      await pause(place.isLockFree ? leftMs() : Math.min(leftMs(), POLL_MS), signal);
     } finally {
       clearTimeout(timer);
     }
@@ -156,14 +154,15 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
     async leave() {
       await writing?.catch(() => {});
       if (writes === 0) return;
-      await sendOperations(rpc, holder, [removalOf(ticket!)], { timeoutMs: LEAVE_MS }).catch(() => {});
+      await sendOperations(rpc, holder, [removalOf(ticket!)], { timeoutMs: TICKET_MS }).catch(() => {});
     },
   };
 }
 
 const isFirst = ({ isLockFree, ahead }: Place): boolean => isLockFree && ahead === 0;
 
-const removalOf = (ticket: string): Operation => operationOf(remove, { key: ticket, condition: null });
+/** An expired key counts as absent. The condition keeps the operation from ever deleting a value. */
+const removalOf = (ticket: string): Operation => operationOf(remove, { key: ticket, condition: ABSENT });
 
 /** Reads a queue as it is at the block `height` or later. */
 async function readQueue(

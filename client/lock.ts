@@ -106,10 +106,19 @@ export async function acquireLock(key: string, options: LockOptions): Promise<Re
 }
 
 async function takeInTurn(rpc: Rpc, key: string, options: LockOptions, waiter: Waiter): Promise<Result<Lock, Fault>> {
+  async function takeWithTickets(removals: readonly Operation[]): Promise<Result<Lock, Fault>> {
+    const taken = await takeNow(rpc, key, options, removals);
+    if (taken.ok || !isRefusedForTicket(taken.error)) return taken;
+    // Anyone can change tickets, and must not keep the lock from being taken that way.
+    const alone = await takeNow(rpc, key, options);
+    if (alone.ok) void waiter.leave();
+    return alone;
+  }
+
   let lateAttempts = 0;
   for (let backoffMs = 0; ; ) {
     const turn = await unlessAborted(waiter.waitForTurn(), options.signal);
-    const taken = turn.ok ? await takeNow(rpc, key, options, turn.value.operations) : turn;
+    const taken = turn.ok ? await takeWithTickets(turn.value.operations) : turn;
     if (taken.ok) return taken;
     // After a wait, LOCK_TOO_SHORT can be temporary: the node may only just have started. If a node's clock is wrong,
     // every attempt is late, which is why they are counted.
@@ -173,9 +182,13 @@ async function unlessAborted<T>(result: Promise<T>, signal: AbortSignal | undefi
   }
 }
 
-/** Whether a later attempt may succeed. UNKNOWN_KEY is about a ticket that somebody has just deleted. */
+/** Whether the ledger refused another operation than the first, which takes the lock. */
+const isRefusedForTicket = ({ data }: Fault): boolean =>
+  ((data?.receipt as FinalReceipt | undefined)?.operation ?? 0) > 0;
+
+/** Whether a later attempt may succeed. */
 const isRetryable = (fault: Fault): boolean =>
-  isTransient(fault) || ['CONDITION_FAILED', 'UNKNOWN_KEY', 'EXPIRED', 'OUTCOME_UNKNOWN'].includes(fault.code);
+  isTransient(fault) || ['CONDITION_FAILED', 'EXPIRED', 'OUTCOME_UNKNOWN'].includes(fault.code);
 
 interface Lease {
   readonly revision: Revision;

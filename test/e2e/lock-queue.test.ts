@@ -1,4 +1,4 @@
-import { expect, it, type TestContext } from 'vitest';
+import { expect, it, type TestContext, vi } from 'vitest';
 import { acquireLock, type Lock } from '../../client/lock.ts';
 import { newTicket, ticketPrefix } from '../../client/lock-place.ts';
 import { everyItem } from '../../client/pages.ts';
@@ -71,6 +71,24 @@ it('a lock is taken although waiters have died, and their tickets are deleted', 
   const lock = await take();
   expect(await tickets()).toEqual([]);
   await lock.release();
+});
+
+it('whoever deletes tickets just before their waiter does cannot keep a lock from being taken', async context => {
+  const { take, tickets, send, countTransactions } = await startLock(context);
+  const dead = Array.from({ length: 6 }, () => newTicket(KEY, 0));
+  await send(dead.map(key => operationOf(put, { key, value: EMPTY, ttlMs: 0, condition: null })));
+  const realFetch = globalThis.fetch;
+  const spy = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
+    const { tx = '' } = JSON.parse(String(init?.body)).params ?? {};
+    if (dead.length > 1 && atob(tx).includes(dead[0]!))
+      await send([operationOf(remove, { key: dead.shift()!, condition: null })]);
+    return realFetch(url, init);
+  });
+  context.onTestFinished(() => spy.mockRestore());
+  await (await take()).release();
+  await eventually('the waiter has deleted its own ticket', async () => (await tickets()).length === dead.length);
+  expect(dead).toHaveLength(5);
+  expect(await countTransactions()).toBeLessThanOrEqual(6);
 });
 
 it('a waiter whose ticket is deleted writes it again, but not for ever, and still gets the lock', async context => {
