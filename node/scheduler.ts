@@ -153,12 +153,13 @@ export async function runInSlices<T>({ steps, isWanted, onDone }: Task<T>): Prom
   }
 }
 
-/** Runs `steps` for at most `limitMs`, not counting pauses, then abandons them. */
-export function* withTimeLimit(steps: Coroutine<void>, limitMs: number): Coroutine<void> {
+/** Runs `steps` for at most `limitMs`, not counting pauses, then abandons them. Returns whether they have ended. */
+export function* withTimeLimit(steps: Coroutine<void>, limitMs: number): Coroutine<boolean> {
   for (let leftMs = limitMs; leftMs > 0; ) {
     const since = performance.now();
-    if (steps.next().done) return;
+    if (steps.next().done) return true;
     leftMs -= performance.now() - since;
     yield;
   }
+  return false;
 }

@@ -39,6 +39,7 @@ import { discardStage } from '../storage/snapshot-stage.ts';
 import type { Store } from '../storage/store.ts';
 import { createBlockCompletion } from './block-completion.ts';
 import { createBlockImport } from './block-import.ts';
+import { createBuildBudget, quorumRoundTripMs } from './build-budget.ts';
 import { createCompactBlocks } from './compact-blocks.ts';
 import { createDriver, type Driver } from './driver.ts';
 import { createEnvelopes } from './envelope.ts';
@@ -179,6 +180,9 @@ export function createAgreement(ports: AgreementPorts): Agreement {
 
   const futureBlocks = createFutureBlocks(chain, params.driftMs, now);
   const shouldLog = createLogThrottle();
+  const budget = createBuildBudget(params.viewTimeoutMs, () =>
+    quorumRoundTripMs(chain.head.validators, rule, self, network.peers()),
+  );
 
   /** Returns who proposed a block and how long the validators had to wait for its time. Warns if they had to. */
   function proposerDelay({ id, header }: IdentifiedBlock): Pick<BlockTimes, 'proposer' | 'waitedMs'> {
@@ -238,6 +242,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       sync.caughtUp();
       store.recordCatchUp().catch(fatal);
     }
+    budget.finalised(block.block.header.height, performance.now());
     const decisionMs = activeSince === null ? null : performance.now() - activeSince;
     ports.finalised(block, {
       decisionMs,
@@ -375,7 +380,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   };
   const miner = createMiner();
   const performer = createPerformer({
-    ...{ module, envelopes, chain, pool, held, compacts, verifier, network, outages, finality, miner },
+    ...{ module, envelopes, chain, pool, held, compacts, verifier, network, outages, finality, miner, budget },
     sync: {
       ...{ fetch: sync.fetch, setPeerHeight: sync.setPeerHeight },
       syncTo(height, from) {

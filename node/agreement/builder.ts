@@ -22,11 +22,6 @@ import type { HostEffect } from './driver.ts';
 import type { PerformPorts } from './perform.ts';
 
 /**
- * Execution time of a block that this node builds. Every validator takes as long to check it: without it, views time
- * out.
- */
-const BUILD_MS_MAX = 30;
-/**
  * Delay before an empty block while transactions wait, all of members over their execution quota. Without it, the
  * leader produces empty blocks without a pause. Must stay well below the view timeout.
  */
@@ -40,7 +35,7 @@ export interface Builder {
 }
 
 export function createBuilder<M>(ports: PerformPorts<M>): Builder {
-  const { signer, chain, pool, held, verifier, miner, log, post } = ports;
+  const { signer, chain, pool, held, verifier, miner, budget, log, post } = ports;
   /** Jobs whose block is not complete yet. */
   const pending = new Set<JobId>();
   const trustsMembers = canTrustMembers(ports.module.spec.certificate);
@@ -61,10 +56,12 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
       return;
     }
     pending.add(job);
-    // Every validator needs as long to validate the block as this node needs to build it. If that took too long, the
-    // view would time out.
+    const since = performance.now();
+    let isFull = false;
     const source: TransactionSource = {
-      selectTransactions: take => withTimeLimit(poolWithinQuota.selectTransactions(take), BUILD_MS_MAX),
+      *selectTransactions(take) {
+        isFull = !(yield* withTimeLimit(poolWithinQuota.selectTransactions(take), budget.ms()));
+      },
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);
     const request = { parent, time, proposer: signer.self, seal };
@@ -82,6 +79,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
           return;
         }
         ports.executed(block.id, durationMs);
+        budget.built(block.header.height, since, isFull);
         if (work) mine(job, block, work.target).catch(ports.fatal);
         else if (trustsMembers && !block.transactions.every(each => pool.hasVerified(each)))
           verifyBuilt(job, block, request).catch(ports.fatal);

@@ -25,6 +25,7 @@ import type { SyncClient } from '../network/sync-client.ts';
 import { runInSlices } from '../scheduler.ts';
 import type { Signer } from '../signer/signer.ts';
 import type { CompleteBlock } from './block-completion.ts';
+import type { BuildBudget } from './build-budget.ts';
 import { createBuilder } from './builder.ts';
 import type { CompactBlocks } from './compact-blocks.ts';
 import type { HostEffect } from './driver.ts';
@@ -51,6 +52,7 @@ export interface PerformPorts<M> {
   readonly sync: Pick<SyncClient, 'syncTo' | 'setPeerHeight' | 'fetch'>;
   readonly finality: Finality;
   readonly miner: Miner;
+  readonly budget: BuildBudget;
   readonly log: Log;
   /** The network clock. */
   now(): Millis;

@@ -33,7 +33,7 @@ import type { Endpoint } from '../settings.ts';
 import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer, toBytes } from './muxer-guard.ts';
-import type { SendWindow } from './send-window.ts';
+import type { MeasuredWindow } from './send-window.ts';
 import { pauseSafely } from './stream-pause.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
 import { transportFault } from './transport-fault.ts';
@@ -232,7 +232,7 @@ function relayToValidators(gossip: GossipSub, { relayPeers }: TransportHandlers)
 }
 
 /** The send window of each connection, by its muxer. */
-const sendWindows = new WeakMap<StreamMuxer, SendWindow>();
+const sendWindows = new WeakMap<StreamMuxer, MeasuredWindow>();
 
 /** Creates the yamux muxer with the changes of {@link guardMuxer}. */
 function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {

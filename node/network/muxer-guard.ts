@@ -16,7 +16,7 @@ import { createCork } from './cork.ts';
 import { frameCost } from './frame-cost.ts';
 import { sliceFrame } from './frame-slices.ts';
 import { startIdleTimeout } from './idle-timeout.ts';
-import { createSendWindow, type SendWindow } from './send-window.ts';
+import { createSendWindow, type MeasuredWindow } from './send-window.ts';
 import { pauseSafely } from './stream-pause.ts';
 import { coalesceWindowUpdates } from './window-credit.ts';
 
@@ -116,7 +116,7 @@ function guardOutput(socket: Socket, sent: (bytes: number) => void): void {
 }
 
 /** `create` creates the library's muxer for `socket`. */
-export function guardMuxer<M extends Muxer>(socket: Socket, create: () => M): { muxer: M; sendWindow: SendWindow } {
+export function guardMuxer<M extends Muxer>(socket: Socket, create: () => M): { muxer: M; sendWindow: MeasuredWindow } {
   // The library leaves a ping unanswered if its connection closes.
   let abandonPing = (_reason: Error): void => {};
   socket.addEventListener('close', () => abandonPing(new Error('connection closed')));

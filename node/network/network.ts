@@ -41,6 +41,8 @@ export interface Peer {
   readonly since: Millis;
   /** See {@link Session.room}. */
   room(): number;
+  /** See {@link Session.roundTripMs}. */
+  roundTripMs(): Millis;
 }
 
 export interface NetworkHandlers {
@@ -239,6 +241,7 @@ export function createNetwork(options: NetworkOptions): Network {
           hello: received,
           since: now(),
           room: session.room,
+          roundTripMs: session.roundTripMs,
         };
         dialer.peerUp(key);
         log.info({ node: key, address: connection.address, height: received.height }, 'peer connected');

@@ -24,6 +24,11 @@ export interface SendWindow {
   confirmed(): Promise<void>;
 }
 
+export interface MeasuredWindow extends SendWindow {
+  /** The shortest round trip of a ping; infinite before the first is answered. */
+  readonly baseDelayMs: Millis;
+}
+
 /**
  * `ping` sends a ping behind everything sent so far, and resolves with its answer. It rejects if the connection has
  * ended. `sent` must be called for all bytes that are sent.
@@ -31,7 +36,7 @@ export interface SendWindow {
 export function createSendWindow(
   ping: () => Promise<unknown>,
   now: () => Millis,
-): SendWindow & { sent(bytes: number): void } {
+): MeasuredWindow & { sent(bytes: number): void } {
   let size = WINDOW_BYTES_INITIAL;
   let unconfirmed = 0;
   let baseDelayMs = Number.POSITIVE_INFINITY;
@@ -87,6 +92,9 @@ export function createSendWindow(
     sent,
     get room() {
       return size - unconfirmed;
+    },
+    get baseDelayMs() {
+      return baseDelayMs;
     },
     confirmed: () => confirmation,
   };

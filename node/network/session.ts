@@ -96,6 +96,8 @@ export interface Session {
   send(channel: Channel, message: Bytes): boolean;
   /** The bytes of transactions that would be sent at once. Negative if some are waiting. */
   room(): number;
+  /** The time of a round trip while nothing is queued; infinite if it is not known yet. */
+  roundTripMs(): number;
   close(reason: DisconnectReason): void;
   readonly closed: boolean;
 }
@@ -248,6 +250,7 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
       return true;
     },
     room: () => connection.sendWindow.room - (outboxes.get('transactions')?.queuedBytes ?? 0),
+    roundTripMs: () => connection.sendWindow.baseDelayMs,
     close,
     get closed() {
       return closed;

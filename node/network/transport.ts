@@ -4,7 +4,7 @@
  */
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-import type { SendWindow } from './send-window.ts';
+import type { MeasuredWindow } from './send-window.ts';
 
 /**
  * The verdict on a gossiped message: relay it (`accept`), drop it (`ignore`), or drop it and count it against the
@@ -47,7 +47,7 @@ export interface Connection {
   readonly address: string;
   /** Opens a stream. Rejects if the peer does not support `protocol`, times out or has disconnected, or on `signal`. */
   open(protocol: string, signal?: AbortSignal): Promise<Stream>;
-  readonly sendWindow: SendWindow;
+  readonly sendWindow: MeasuredWindow;
   /** Whether the gossip streams in both directions are open. They are not yet right after the connection is made. */
   isGossiping(): boolean;
   /** Closes the connection immediately. Data that has not been transmitted is lost. */

@@ -23,7 +23,7 @@ import { benchState } from './state.ts';
 import { benchStateCache } from './state-cache.ts';
 import { benchSubscribers } from './subscribers.ts';
 import { benchSync } from './sync.ts';
-import { benchTps } from './tps.ts';
+import { benchEvents, benchTps } from './tps.ts';
 import { benchUplink } from './uplink.ts';
 import { benchWideArea } from './wide-area.ts';
 
@@ -41,6 +41,13 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: { transactions: 20_000, floor: 0.25 },
     run: ({ transactions, validators, delayMs }, progress) =>
       benchTps({ transactions, validators, senders: 1_000, delayMs }, progress),
+  }),
+  events: bench({
+    about: 'supply-chain events of 1 KB committed on all validators per second',
+    defaults: { transactions: 10_000, validators: VALIDATORS, delayMs: 0 },
+    short: null,
+    run: ({ transactions, validators, delayMs }, progress) =>
+      benchEvents({ transactions, validators, senders: 100, delayMs }, progress),
   }),
   latency: bench({
     about: 'time from submission to finality, on an idle network and at half load',

@@ -1,5 +1,6 @@
 import { type BenchNetworkOptions, startBenchNetwork } from './bench-network.ts';
 import { verifyLimit } from './calibration.ts';
+import { packCaptures } from './captures.ts';
 import { runLoad } from './load.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
@@ -19,7 +20,19 @@ const TIMEOUT_MS = 180_000;
  * the same length comes first, because a node runs at half speed until its code is compiled. The limit is the mean of
  * measurements before and after the run, because the load from other programs on the machine may change.
  */
-export async function benchTps(options: TpsOptions, progress: BenchProgress): Promise<BenchResult> {
+export const benchTps = (options: TpsOptions, progress: BenchProgress): Promise<BenchResult> =>
+  benchCommitted('tps', packTransfers, options, progress);
+
+/** The same for supply-chain events of 1 KB, each about a new item. Most of their time is execution. */
+export const benchEvents = (options: TpsOptions, progress: BenchProgress): Promise<BenchResult> =>
+  benchCommitted('events', packCaptures(1_024), options, progress);
+
+async function benchCommitted(
+  name: string,
+  sign: ReturnType<typeof packCaptures>,
+  options: TpsOptions,
+  progress: BenchProgress,
+): Promise<BenchResult> {
   const { transactions: count, validators, delayMs = 0 } = options;
   const before = await verifyLimit();
   const network = await startBenchNetwork({ validators, senders: options.senders, delayMs });
@@ -27,8 +40,11 @@ export async function benchTps(options: TpsOptions, progress: BenchProgress): Pr
     const { genesis, nodes, senders } = network;
     const run = (step: string, transactions: PackedTransactions) =>
       runLoad(nodes, transactions, done => progress(step, done, count), TIMEOUT_MS);
-    await run('Warming up', packTransfers(genesis.chainId, senders, { count }));
-    const transactions = packTransfers(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
+    await run(
+      'Warming up',
+      sign(genesis.chainId, senders, { count }, () => {}),
+    );
+    const transactions = sign(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
     const load = await run('Committing', transactions);
     const after = await verifyLimit();
     const secondsPerVerify = (before.secondsPerVerify + after.secondsPerVerify) / 2;
@@ -36,7 +52,7 @@ export async function benchTps(options: TpsOptions, progress: BenchProgress): Pr
     const limit = cores / (validators * secondsPerVerify);
     const verifyMicroseconds = rounded(secondsPerVerify * 1e6);
     const figures = { warmUpTransactions: count, verifyMicroseconds, cores, delayMs };
-    return throughputResult('tps', network, { transactions, load, limit, figures });
+    return throughputResult(name, network, { transactions, load, limit, figures });
   } finally {
     await network.close();
   }

@@ -25,6 +25,7 @@ import {
   type IdentifiedTransaction,
   transactionBody,
 } from '../../../../ledger/types/transaction.ts';
+import { createBuildBudget } from '../../../../node/agreement/build-budget.ts';
 import { createCompactBlocks } from '../../../../node/agreement/compact-blocks.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
 import { createMiner } from '../../../../node/agreement/miner.ts';
@@ -120,6 +121,7 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
   const warnings: unknown[] = [];
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module, chain, pool, held, verifier, compacts, miner: createMiner() },
+    budget: createBuildBudget(1_000, () => 0),
     signer: { self: key(100), sign() {} },
     now: () => NOW,
     post: event => posted.push(event),

@@ -8,6 +8,7 @@ import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { ok } from '../../../../ledger/types/errors.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
+import { createBuildBudget } from '../../../../node/agreement/build-budget.ts';
 import { EMPTY_BLOCK_DELAY_MS } from '../../../../node/agreement/builder.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
 import { createMiner } from '../../../../node/agreement/miner.ts';
@@ -52,6 +53,7 @@ function builder() {
   const now = start.header.time + 1_000;
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module: engines.get('pbft')!, chain, pool, held, miner: createMiner() },
+    budget: createBuildBudget(1_000, () => 0),
     signer: { self: key(100), sign() {} },
     now: () => now,
     post: event => posted.push(event),
