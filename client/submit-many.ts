@@ -9,8 +9,8 @@ import { duplicateReceipt, LONG_POLL_MS, submitUntilFinal } from './submit.ts';
 import { toBase64 } from './transaction-file.ts';
 
 export interface SubmitManyOptions {
-  /** Transactions per batch, at most 1000; 250 by default. */
-  readonly batchSize?: number;
+  /** Transactions per batch, at most 1000; 250 by default. A function is called at the beginning of each batch. */
+  readonly batchSize?: number | (() => number);
   /** Batches in flight over all nodes together; 4 by default. */
   readonly concurrency?: number;
   /** Stops the submission: {@link submitMany} then rejects with the signal's reason. */
@@ -56,7 +56,8 @@ export async function submitMany(
     counts[!outcome.ok ? 'refused' : outcome.value.succeeded ? 'succeeded' : 'failed']++;
     options.onOutcome?.(transaction, outcome);
   };
-  const batches = batchesOf(transactions, options.batchSize ?? BATCH_SIZE);
+  const { batchSize = BATCH_SIZE } = options;
+  const batches = batchesOf(transactions, typeof batchSize === 'number' ? () => batchSize : batchSize);
   let nodeIndex = 0;
   const worker = async () => {
     for (let next = await batches.next(); !next.done; next = await batches.next()) {
@@ -80,15 +81,17 @@ export async function submitMany(
  */
 async function* batchesOf(
   transactions: Iterable<IdentifiedTransaction> | AsyncIterable<IdentifiedTransaction>,
-  size: number,
+  nextSize: () => number,
 ): AsyncGenerator<readonly IdentifiedTransaction[]> {
   let batch: IdentifiedTransaction[] = [];
   let bytes = 0;
+  let size = nextSize();
   for await (const each of transactions) {
     if (batch.length === size || (batch.length > 0 && bytes + each.size > BATCH_BYTES_MAX)) {
       yield batch;
       batch = [];
       bytes = 0;
+      size = nextSize();
     }
     batch.push(each);
     bytes += each.size;

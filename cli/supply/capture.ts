@@ -24,6 +24,7 @@ import type { Hash, TransactionId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { ChainInfo } from '../chain-info.ts';
 import { refusalHint } from '../refusal.ts';
+import { adaptiveBatchSize } from './batch-size.ts';
 import { createCorrectionLookup, type DeclaredError, declaredErrorIn } from './corrections.ts';
 import { fetchEarlierRecords } from './earlier-records.ts';
 import { chunkEvent } from './event-chunks.ts';
@@ -206,12 +207,6 @@ function countsOf(events: readonly EventResult[]): CaptureResult['counts'] {
   return counts;
 }
 
-/**
- * One batch at a time, because its events wait for one another: nodes keep only 1 MB of such transactions for a sender,
- * and on a slow network the last of more batches would expire.
- */
-const BATCHES = { batchSize: 100, concurrency: 1 };
-
 /** How many events are looked up at first to see whether they are recorded, before anything is sent. */
 const LOOKUP_COUNT = 16;
 
@@ -300,7 +295,9 @@ async function submitInOrder(
   const timer = setTimeout(() => stalled.abort(), Math.min(ports.timeoutMs ?? TIMER_MS_MAX, TIMER_MS_MAX));
   try {
     await submitMany(ports.nodes, transactionsOf(inOrder, sent, ports, refuse), {
-      ...BATCHES,
+      // One batch at a time, because its events wait for one another: nodes keep only 1 MB of those for a sender.
+      concurrency: 1,
+      batchSize: adaptiveBatchSize(() => performance.now()),
       signal: AbortSignal.any([stalled.signal, ...(ports.signal === undefined ? [] : [ports.signal])]),
       onOutcome(transaction, outcome) {
         timer.refresh();

@@ -373,6 +373,16 @@ describe('submitMany', () => {
     expect([...ledger.keys()].sort()).toEqual(reported.toSorted());
   });
 
+  it('asks a function for the size of each batch', async () => {
+    const rpc = await clientOf(ledgerNode(new Map(), new Set()));
+    let ended = 0;
+    const endedBefore: number[] = [];
+    const transactions = Array.from({ length: 6 }, () => payment());
+    const batchSize = () => endedBefore.push(ended);
+    await submitMany([rpc], transactions, { batchSize, concurrency: 1, onOutcome: () => void ended++ });
+    expect(endedBefore).toEqual([0, 1, 3]);
+  });
+
   it('switches to another node if one accepts everything but is cut off from the network', async () => {
     const tx = payment();
     const accepting =
