@@ -5,9 +5,8 @@
 import type { Millis } from '../../ledger/types/ids.ts';
 
 const SIZE_MIN = 100;
-/** One block takes 500 transactions of an account, unless genesis says otherwise. */
 const SIZE_MAX = 400;
-/** A batch that takes longer makes the next one small again. */
+/** A batch that takes longer makes the next one smaller. */
 const PROMPT_MS = 2_000;
 
 /** Returns a function to call before each batch, when the one before is final. */
@@ -15,7 +14,7 @@ export function adaptiveBatchSize(now: () => Millis): () => number {
   let size = SIZE_MIN;
   let beganAt = Number.NEGATIVE_INFINITY;
   return () => {
-    size = now() - beganAt < PROMPT_MS ? Math.min(2 * size, SIZE_MAX) : SIZE_MIN;
+    size = now() - beganAt < PROMPT_MS ? Math.min(2 * size, SIZE_MAX) : Math.max(size / 2, SIZE_MIN);
     beganAt = now();
     return size;
   };

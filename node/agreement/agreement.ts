@@ -180,9 +180,16 @@ export function createAgreement(ports: AgreementPorts): Agreement {
 
   const futureBlocks = createFutureBlocks(chain, params.driftMs, now);
   const shouldLog = createLogThrottle();
-  const budget = createBuildBudget(params.viewTimeoutMs, () =>
-    quorumRoundTripMs(chain.head.validators, rule, self, network.peers()),
-  );
+  const budget = createBuildBudget({
+    viewTimeoutMs: params.viewTimeoutMs,
+    roundTripMs: () => quorumRoundTripMs(chain.head.validators, rule, self, network.peers()),
+    async measureLag() {
+      const { height } = chain.final.header;
+      const peers = otherValidators(chain.head, validator?.self).flatMap(each => network.peerOf(each) ?? []);
+      await Promise.all(peers.map(peerExchange.queryPeer)).catch(fatal);
+      return Math.max(0, ...peers.map(({ key }) => height - (networkHeight.heightOf(key) ?? height)));
+    },
+  });
 
   /** Returns who proposed a block and how long the validators had to wait for its time. Warns if they had to. */
   function proposerDelay({ id, header }: IdentifiedBlock): Pick<BlockTimes, 'proposer' | 'waitedMs'> {

@@ -4,19 +4,34 @@
  * the round must still end before its view times out (docs/decisions/0036-blocks-grow-with-distance.md).
  */
 import { highestReachedBy } from '../../consensus/quorum.ts';
+import type { SelectionResult, TransactionSource } from '../../ledger/build.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
+import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import type { Peer } from '../network/network.ts';
+import { withTimeLimit } from '../scheduler.ts';
 
 /** The budget among validators that are close to each other, and at first. */
 export const BUILD_MS_MIN = 30;
-/** The state tree is updated without a pause, which takes about half as long as the execution. */
+/** Requests and votes wait while the state tree is updated for a block, which is not done in slices. */
 export const BUILD_MS_MAX = 200;
+/**
+ * A block with this many operations gets no more than the minimum. Simple operations take several times as long in the
+ * state tree as their execution, so a client could make a round far longer than the ones that were timed.
+ */
+export const EXTENDED_OPERATIONS_MAX = 3_000;
 /** The part of the base view timeout that a round should take. The rest is for pauses of the validators. */
 const ROUND_SHARE = 0.6;
-/** The most that the budget grows from one block to the next. */
-const GROWTH_MAX = 1.5;
+/** A validator that lacks more final blocks does not keep up. */
+const LAG_MAX = 1;
+
+/**
+ * The highest factor by which the budget changes after a block. Only a full block proves something about a larger one,
+ * and what was proven long ago may no longer be true.
+ */
+const FACTOR_MAX = { keepingUp: 1.5, unknown: 1, notFull: 0.8, lagging: 0.5 } as const;
 
 export interface BuildBudget {
   /** The execution time of the next block. */
@@ -27,26 +42,66 @@ export interface BuildBudget {
   finalised(height: Height, at: Millis): void;
 }
 
-/** `roundTripMs` returns {@link quorumRoundTripMs}, which the budget does not exceed. */
-export function createBuildBudget(viewTimeoutMs: Millis, roundTripMs: () => Millis): BuildBudget {
+export interface BudgetPorts {
+  readonly viewTimeoutMs: Millis;
+  /** See {@link quorumRoundTripMs}. */
+  roundTripMs(): Millis;
+  /**
+   * Asks the connected validators, and returns how many of the blocks that are final here now the last of them lacks.
+   * Must not reject. Rounds do not show a slow validator as long as a quorum can do without it. If it fell far behind,
+   * the network would stand still when it is needed.
+   */
+  measureLag(): Promise<number>;
+}
+
+export function createBuildBudget({ viewTimeoutMs, roundTripMs, measureLag }: BudgetPorts): BuildBudget {
   let allowedMs = BUILD_MS_MIN;
   /** The block whose round is being timed. */
   let timed: { readonly height: Height; readonly since: Millis; readonly isFull: boolean } | null = null;
+  /** What the last measurement has shown. Each counts for one block. */
+  let others: 'keepingUp' | 'unknown' | 'lagging' = 'unknown';
+  let isMeasuring = false;
   const bounded = (ms: Millis): Millis => Math.max(BUILD_MS_MIN, Math.min(ms, roundTripMs(), BUILD_MS_MAX));
+
+  async function measure(): Promise<void> {
+    isMeasuring = true;
+    others = (await measureLag()) > LAG_MAX ? 'lagging' : 'keepingUp';
+    isMeasuring = false;
+  }
+
   return {
     ms: () => bounded(allowedMs),
     built(height, since, isFull) {
       timed ??= { height, since, isFull };
+      if (isFull && !isMeasuring && roundTripMs() > BUILD_MS_MIN) void measure();
     },
     finalised(height, at) {
       if (timed === null || height < timed.height) return;
-      // Only a part of a round grows with the block, so this factor does not make the next one too long. A block that
-      // was not full proves nothing about a larger one.
-      const factor = Math.min((ROUND_SHARE * viewTimeoutMs) / (at - timed.since), timed.isFull ? GROWTH_MAX : 1);
-      allowedMs = bounded(allowedMs * factor);
+      // Only a part of a round grows with the block, so this factor does not make the next one too long.
+      const toTarget = (ROUND_SHARE * viewTimeoutMs) / (at - timed.since);
+      allowedMs = bounded(bounded(allowedMs) * Math.min(toTarget, FACTOR_MAX[timed.isFull ? others : 'notFull']));
       timed = null;
+      others = 'unknown';
     },
   };
+}
+
+/** Offers the transactions of `source` for `budgetMs` at most. Returns whether that time was used up. */
+export function* selectWithin(
+  budgetMs: Millis,
+  source: TransactionSource,
+  take: (transaction: IdentifiedTransaction) => SelectionResult,
+): Coroutine<boolean> {
+  let operations = 0;
+  let operationsMax = Number.POSITIVE_INFINITY;
+  const steps = source.selectTransactions(transaction => {
+    if (operations >= operationsMax) return { type: 'full' };
+    operations += summaryOf(transaction).operationCount;
+    return take(transaction);
+  });
+  if (yield* withTimeLimit(steps, BUILD_MS_MIN)) return false;
+  operationsMax = EXTENDED_OPERATIONS_MAX;
+  return !(yield* withTimeLimit(steps, budgetMs - BUILD_MS_MIN));
 }
 
 /**

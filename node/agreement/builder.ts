@@ -17,7 +17,8 @@ import { nextBlockTime } from '../clock.ts';
 import { canTrustMembers, verifyPooled } from '../intake/client-signatures.ts';
 import { createExecutionQuota, withinQuota } from '../intake/execution-quota.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
-import { runInSlices, withTimeLimit } from '../scheduler.ts';
+import { runInSlices } from '../scheduler.ts';
+import { selectWithin } from './build-budget.ts';
 import type { HostEffect } from './driver.ts';
 import type { PerformPorts } from './perform.ts';
 
@@ -60,7 +61,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
-        isFull = !(yield* withTimeLimit(poolWithinQuota.selectTransactions(take), budget.ms()));
+        isFull = yield* selectWithin(budget.ms(), poolWithinQuota, take);
       },
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);

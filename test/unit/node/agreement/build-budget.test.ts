@@ -1,45 +1,69 @@
-import { expect, it } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { engines } from '../../../../consensus/registry.ts';
+import { sourceOf } from '../../../../ledger/build.ts';
+import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
 import {
   BUILD_MS_MAX,
   BUILD_MS_MIN,
   createBuildBudget,
+  EXTENDED_OPERATIONS_MAX,
   quorumRoundTripMs,
+  selectWithin,
 } from '../../../../node/agreement/build-budget.ts';
 import type { Peer } from '../../../../node/network/network.ts';
 import { key } from '../../ledger/fixtures.ts';
 
-it('grows after full blocks whose round was short, and shrinks after any whose round was long', () => {
-  let roundTripMs = 100;
-  const budget = createBuildBudget(1_000, () => roundTripMs);
-  // Whether the block is full, its round, the round trip, and the next budget. Rounds should take 600 ms.
-  const steps = [
-    [false, 200, 100, BUILD_MS_MIN],
-    [true, 200, 100, 45],
-    [true, 450, 100, 60],
-    [true, 600, 100, 60],
-    [true, 100, 100, 90],
-    [true, 100, 100, 100],
-    [false, 100, 100, 100],
-    [false, 1_200, 100, 50],
-    [true, 60_000, 100, BUILD_MS_MIN],
-    [true, 100, 100, 45],
-    [true, 100, 1, BUILD_MS_MIN],
-  ] as const;
-  for (const [height, [isFull, roundMs, distanceMs, expected]] of steps.entries()) {
-    roundTripMs = distanceMs;
-    budget.built(height, 1_000, isFull);
-    budget.finalised(height, 1_000 + roundMs);
-    expect(budget.ms(), `step ${height}`).toBeCloseTo(expected);
+/** `lag` is undefined if the other validators do not answer. */
+function startBudget() {
+  const network: { roundTripMs: number; lag: number | undefined } = { roundTripMs: 600, lag: 0 };
+  const questions: ((lag: number) => void)[] = [];
+  const budget = createBuildBudget({
+    viewTimeoutMs: 1_000,
+    roundTripMs: () => network.roundTripMs,
+    measureLag: () => new Promise(resolve => questions.push(resolve)),
+  });
+  let height = 0;
+  async function round(isFull: boolean, ms: number): Promise<void> {
+    budget.built(++height, 1_000, isFull);
+    if (network.lag !== undefined) questions.pop()?.(network.lag);
+    await setImmediate();
+    budget.finalised(height, 1_000 + ms);
   }
+  return { budget, network, questions, round };
+}
+
+it('grows only after full blocks whose round was short, while all validators keep up', async () => {
+  const { budget, network, questions, round } = startBudget();
+  // Whether the block is full, its round, the round trip, the lag, and the next budget. Rounds should take 600 ms.
+  const steps = [
+    [false, 200, 100, 0, BUILD_MS_MIN],
+    [true, 200, 100, 0, 45],
+    [true, 450, 100, 0, 60],
+    [true, 600, 100, 0, 60],
+    [true, 100, 100, undefined, 60],
+    [true, 100, 100, undefined, 60],
+    [true, 100, 100, 1, 90],
+    [true, 100, 100, 0, 100],
+    [true, 100, 100, 2, 50],
+    [true, 100, 100, 0, 75],
+    [false, 100, 100, 0, 60],
+    [true, 900, 100, 0, 40],
+    [true, 60_000, 100, 0, BUILD_MS_MIN],
+    [true, 100, 100, 0, 45],
+    [true, 100, 1, undefined, BUILD_MS_MIN],
+  ] as const;
+  for (const [i, [isFull, roundMs, roundTripMs, lag, expected]] of steps.entries()) {
+    Object.assign(network, { roundTripMs, lag });
+    await round(isFull, roundMs);
+    expect(budget.ms(), `step ${i}`).toBeCloseTo(expected);
+  }
+  expect(questions, 'one question at a time, and none among close validators').toEqual([]);
 });
 
-it('times a round from the first block that this node built for it, and ignores those of others', () => {
-  const budget = createBuildBudget(1_000, () => 600);
-  for (let height = 1; height < 10; height++) {
-    budget.built(height, 0, true);
-    budget.finalised(height, 100);
-  }
+it('times a round from the first block that this node built for it, and ignores those of others', async () => {
+  const { budget, round } = startBudget();
+  for (let height = 1; height < 10; height++) await round(true, 100);
   budget.finalised(10, 5_000);
   expect(budget.ms()).toBe(BUILD_MS_MAX);
   budget.built(12, 6_000, true);
@@ -47,6 +71,30 @@ it('times a round from the first block that this node built for it, and ignores 
   budget.built(12, 7_100, true);
   budget.finalised(12, 7_200);
   expect(budget.ms()).toBe(BUILD_MS_MAX / 2);
+});
+
+it.each([
+  // The budget, the transactions that wait, the operations of each, the ones taken, and whether the time was used up.
+  [100, 20, 1, 20, false],
+  [100, 60, 1, 60, false],
+  [100, 500, 1, 100, true],
+  [100, 500, EXTENDED_OPERATIONS_MAX / 50, 50, false],
+  [100, 500, EXTENDED_OPERATIONS_MAX / 10, BUILD_MS_MIN, false],
+])('with %d ms, of %d transactions of 1 ms and %d operations, takes %d', (ms, count, operations, expected, isFull) => {
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const transaction = {
+    body: { operations: Array(operations).fill({}) },
+    signatures: [],
+  } as unknown as IdentifiedTransaction;
+  const steps = selectWithin(ms, sourceOf(Array(count).fill(transaction)), () => {
+    now++;
+    return { type: 'taken' };
+  });
+  let step = steps.next();
+  while (!step.done) step = steps.next();
+  expect([now, step.value]).toEqual([expected, isFull]);
 });
 
 it.each([

@@ -121,7 +121,7 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
   const warnings: unknown[] = [];
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module, chain, pool, held, verifier, compacts, miner: createMiner() },
-    budget: createBuildBudget(1_000, () => 0),
+    budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
     signer: { self: key(100), sign() {} },
     now: () => NOW,
     post: event => posted.push(event),
