@@ -1,6 +1,7 @@
 /** Tickets of those who wait for a lock, and when it is whose turn. `lock-queue.ts` writes and follows them. */
 import { sha256Hex } from '#crypto';
 import { isKeyChange } from '../ledger/modules/kv/changes.ts';
+import { ownerPart } from '../ledger/modules/kv/key-value.ts';
 import { isAddress } from '../ledger/types/address.ts';
 import { toHex, utf8 } from '../ledger/types/bytes.ts';
 import { type Height, isMemberId, type Millis } from '../ledger/types/ids.ts';
@@ -21,7 +22,7 @@ export const GRACE_MS = 1_000;
  * get in line. They are not below the lock, where those who watch it would take them for its values.
  */
 export function ticketPrefix(key: string): string {
-  const owner = key.slice(0, Math.max(key.indexOf('/'), 0));
+  const owner = ownerPart(key);
   return `${isMemberId(owner) || isAddress(owner) ? `${owner}/` : ''}.waiting/${sha256Hex(utf8(key)).slice(0, 32)}/`;
 }
 

@@ -2,16 +2,14 @@
 import { identify } from '../../ledger/crypto/ids.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
-import type { ChainId } from '../../ledger/types/ids.ts';
 import { transaction as transactionCodec } from '../../ledger/types/transaction.ts';
-import type { Sender } from '../funded-network.ts';
 import { type BenchNetwork, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { verifyLimit } from './calibration.ts';
 import { packCaptures } from './captures.ts';
 import { measureSequential } from './latency.ts';
 import { runLoad, signTransfers } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
-import type { PackedTransactions } from './packed-transactions.ts';
+import type { Sign } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded, sizesUpTo } from './result.ts';
 import { measureTrees, statePoint } from './state.ts';
@@ -39,13 +37,6 @@ const LATENCY_TRANSACTIONS = 100;
 const LATENCY_WARM_UP = 50;
 const LATENCY_INTERVAL_MS = 50;
 const TIMEOUT_MS = 180_000;
-
-type Sign = (
-  chainId: ChainId,
-  senders: readonly Sender[],
-  plan: { readonly count: number },
-  onProgress: (done: number) => void,
-) => PackedTransactions;
 
 /**
  * Returns the transactions per second of the largest network. The curves are in `figures`: the points of `networks` and

@@ -1,5 +1,8 @@
 /** Encoded transactions in one contiguous buffer. A long run has a million of them, too many to keep as objects. */
+
 import type { Bytes } from '../../ledger/types/bytes.ts';
+import type { ChainId } from '../../ledger/types/ids.ts';
+import type { Sender } from '../funded-network.ts';
 
 /** Each transaction is preceded by its length, a big-endian u32. */
 const LENGTH_BYTES = 4;
@@ -54,3 +57,11 @@ export function pack(count: number, encodingOf: (at: number) => Bytes): PackedTr
     bytes: at => memory.subarray(starts[at]! + LENGTH_BYTES, starts[at + 1]),
   };
 }
+
+/** Signs the transactions of a load. */
+export type Sign = (
+  chainId: ChainId,
+  senders: readonly Sender[],
+  plan: { readonly count: number },
+  onProgress: (done: number) => void,
+) => PackedTransactions;

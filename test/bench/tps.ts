@@ -2,7 +2,7 @@ import { type BenchNetworkOptions, startBenchNetwork } from './bench-network.ts'
 import { verifyLimit } from './calibration.ts';
 import { packCaptures } from './captures.ts';
 import { runLoad } from './load.ts';
-import type { PackedTransactions } from './packed-transactions.ts';
+import type { PackedTransactions, Sign } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import { throughputResult } from './throughput-result.ts';
@@ -29,7 +29,7 @@ export const benchEvents = (options: TpsOptions, progress: BenchProgress): Promi
 
 async function benchCommitted(
   name: string,
-  sign: ReturnType<typeof packCaptures>,
+  sign: Sign,
   options: TpsOptions,
   progress: BenchProgress,
 ): Promise<BenchResult> {

@@ -86,6 +86,9 @@ export function conditionRefusal(current: KeyValue | null, condition: Condition 
   return holds ? null : refuse('CONDITION_FAILED', current === null ? '' : String(current.changed));
 }
 
+/** The part of a key that can name the account or member it belongs to. Empty if the key has no `/`. */
+export const ownerPart = (keyName: string): string => keyName.slice(0, Math.max(keyName.indexOf('/'), 0));
+
 /**
  * Checks whether the sender may change a key. A key that starts with an account's address and `/` belongs to that
  * account, one that starts with a member's id and `/` to that member. Any other key belongs to the member that has
@@ -98,8 +101,7 @@ export function authorityRefusal(
   keyName: string,
   current: KeyValue | null,
 ): Refusal | null {
-  const slash = keyName.indexOf('/');
-  const owner = keyName.slice(0, Math.max(slash, 0));
+  const owner = ownerPart(keyName);
   if (owner === sender.address) return null;
   if (isAddress(owner) && keyName.startsWith(idempotencyKey(owner, ''))) return refuse('KEY_RESERVED', owner);
   if (sender.roles.includes('administer') || owner === sender.member) return null;
