@@ -115,6 +115,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left, and stops when it is full"
           description: "Free some space, or keep fewer blocks with `storage.retention`."
+      - alert: QuorateDiskSlow
+        expr: histogram_quantile(0.5, rate(quorate_storage_sync_seconds_bucket[5m])) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "a durable write takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+          description: "A validator delays the whole network with that whenever it leads. Give it a disk of its own, or a faster one. If its event loop is as slow, it lacks processor time instead."
       - alert: QuorateBadSignatures
         expr: rate(quorate_mempool_rejected_total{code="BAD_SIGNATURE"}[5m]) > 1
         for: 5m

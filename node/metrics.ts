@@ -40,6 +40,8 @@ export interface MeasuredParts {
 export interface Metrics {
   /** Records a block that became final with this number of transactions. */
   finalised(transactions: number, times: BlockTimes): void;
+  /** Records how long a sync of the write-ahead log took. */
+  synced(durationMs: Millis): void;
   /** Counts refused transactions by the code of the refusal. */
   rejected(code: string, transactions: number): void;
   /** Records an answered API call. `code` is null for a result, else the error code. */
@@ -227,6 +229,12 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
   );
   const interval = histogram('quorate_consensus_block_interval_seconds', 'Time between two final blocks');
   const block = histogram('quorate_ledger_block_seconds', 'Time to execute a block and update the ledger');
+  const sync = new Histogram({
+    name: 'quorate_storage_sync_seconds',
+    help: 'Time until a write to the log is durable',
+    buckets: [0.001, 0.002, ...SECONDS],
+    registers,
+  });
   const transactions = new Counter({
     name: 'quorate_ledger_transactions_total',
     help: 'Transactions recorded since the node started',
@@ -272,6 +280,7 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
       waited.inc({ proposer: proposerLabel(proposer) }, waitedMs / 1_000);
       if (decisionMs !== null) round.observe(decisionMs / 1_000);
     },
+    synced: durationMs => sync.observe(durationMs / 1_000),
     rejected: (value, transactions) => rejected.inc({ code: rejectedCode(value) }, transactions),
     called(name, outcome, durationMs) {
       const label = method(name);

@@ -183,8 +183,13 @@ async function compose(
   // Recent transaction ids are read from these blocks, for deduplication: by the next start, and by nodes that download
   // a snapshot.
   const keptMs = Math.max(retention, SNAPSHOT_AGE_MS_MAX + 2 * genesis.limits.windowMs);
+  const metrics = createMetrics(() => ({
+    ...{ chain, reader, cache, pool, agreement, verifier, verificationPool, firstHeight },
+    ...{ overdueMs, disk, clock, self, damageFound },
+  }));
   const store = await openStore(home.dataDirectory, {
     ...{ genesisId: networkId, accountHistory, retention: { keptMs }, votedMarker: home.votedMarker, failed: fatal },
+    synced: metrics.synced,
   });
   teardown.push(() => store.close());
   const disk = watchDisk(home.dataDirectory, log);
@@ -216,10 +221,6 @@ async function compose(
   const overdueMs = () => overdueTimer.overdueMs(pool.oldestWaitingSince(), now());
   const self = home.validator?.self ?? null;
   let damageFound = 0;
-  const metrics = createMetrics(() => ({
-    ...{ chain, reader, cache, pool, agreement, verifier, verificationPool, firstHeight },
-    ...{ overdueMs, disk, clock, self, damageFound },
-  }));
   const batches = createTransactionBatches(
     batch => agreement.network.broadcast('transactions', batch),
     () => (pool.ready > BATCH_BACKLOG ? BATCH_BACKLOG_DELAY_MS : BATCH_DELAY_MS),

@@ -41,6 +41,8 @@ export interface BenchSizes {
   readonly delayMs?: number;
   /** What a node can send to the others in a second. */
   readonly megabits?: number;
+  /** How much longer a durable write takes on a slow disk. */
+  readonly syncMs?: number;
 }
 
 export interface Bench<Size extends keyof BenchSizes = never> {
@@ -72,6 +74,7 @@ export function registerBench(program: Command): void {
     .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))
     .option('--megabits <n>', 'what a node can send to the others in a second; 0 is unlimited', integer(0, 1_000))
+    .option('--sync-ms <n>', 'how much longer a durable write takes on a slow disk', integer(1, 1_000))
     // The help lists the benchmarks, which must be loaded first. So the action handles --help itself.
     .helpOption(false)
     .option('-h, --help', 'display help for command')

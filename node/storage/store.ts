@@ -56,7 +56,7 @@ import { createRetention, type Retention, type RetentionOptions } from './retent
 import { installSnapshot } from './snapshot-stage.ts';
 import { openStateStore, putState, type StateEntry, type StateValues, stateEntries } from './state-store.ts';
 import { readUnusedKey, type UnusedKey } from './unused-key.ts';
-import { readLog, startLog, type WriteAheadLog } from './write-ahead-log.ts';
+import { type LogOptions, readLog, startLog, type WriteAheadLog } from './write-ahead-log.ts';
 import { createWriteBehind, type UnwrittenBlock } from './write-behind.ts';
 
 /** A final block with its receipts and its changes of the state. */
@@ -160,6 +160,7 @@ export interface StoreOptions {
   readonly genesisId: Hash;
   /** Called once if storage fails. The node has to stop then. */
   readonly failed: (error: Error) => void;
+  readonly synced?: LogOptions['synced'];
   /** Whether to keep the account history. If undefined, it stays as it was. */
   readonly accountHistory?: boolean;
   /** Which old blocks to delete. If undefined, none. */
@@ -215,7 +216,7 @@ function once(failed: (error: Error) => void): (error: Error) => void {
  * 4. Opens the indexes. The caller then executes and commits the blocks in `recovered.replay` again.
  */
 async function recoverStore(dataDirectory: string, level: Level, options: StoreOptions): Promise<Store> {
-  const { genesisId } = options;
+  const { genesisId, failed, synced, segmentBytesMax, createLogFile: createFile } = options;
   const logRecovery = createLogRecovery(readMeta(level, FINAL)?.height ?? -1);
   const content = await readLog(join(dataDirectory, 'log'), genesisId, logRecovery.take);
   const recoveredLog = rebaseOnSnapshot(level, logRecovery.finish());
@@ -229,9 +230,7 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
   const logState = createLogState(recovered);
   const log = await startLog(content, {
     summary: logState.summary,
-    failed: options.failed,
-    ...(options.segmentBytesMax === undefined ? {} : { segmentBytesMax: options.segmentBytesMax }),
-    ...(options.createLogFile === undefined ? {} : { createFile: options.createLogFile }),
+    ...{ failed, synced, segmentBytesMax, createFile },
   });
   try {
     if (level.isNew) await setUpDatabase(level, genesisId);
@@ -239,7 +238,6 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     const history = historyFrom === null ? null : openAccountHistory(level, historyFrom, oldest);
     const events = await openEventIndex(level, oldest);
     retention = await createRetention(level, blocks, options.retention ?? { keptMs: Number.POSITIVE_INFINITY });
-    const { failed } = options;
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();
     const parts = { level, oldest, blocks, history, events, retention, log, recovered, logState, unused, failed };

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import type { Hash } from '../../ledger/types/ids.ts';
+import type { Hash, Millis } from '../../ledger/types/ids.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
 import { diskFault } from './fault.ts';
 import { withJitter } from './jitter.ts';
@@ -44,8 +44,10 @@ export interface LogContent {
 export interface LogOptions extends Pick<LogWriterOptions, 'summary'> {
   /** Called once if a write or a sync fails. */
   readonly failed: (error: Error) => void;
-  readonly segmentBytesMax?: number;
-  readonly createFile?: OpenLogFile;
+  /** Called after each sync with the time that it took. */
+  readonly synced?: ((durationMs: Millis) => void) | undefined;
+  readonly segmentBytesMax?: number | undefined;
+  readonly createFile?: OpenLogFile | undefined;
 }
 
 export interface WriteAheadLog extends Pick<LogWriter, 'newest' | 'durable'> {
@@ -178,9 +180,11 @@ export async function startLog(content: LogContent, options: LogOptions): Promis
   }
 
   async function sync(target: LogFile, path: string): Promise<void> {
+    const since = performance.now();
     await target.sync().catch((error: NodeJS.ErrnoException) => {
       throw diskFault('LOG_SYNC_FAILED', path, error);
     });
+    options.synced?.(performance.now() - since);
   }
 
   /** Returns null if the operation is already done. */

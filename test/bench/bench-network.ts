@@ -45,6 +45,8 @@ export interface BenchNetworkOptions extends Line {
   readonly engine?: string;
   /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
   readonly uncheckedSignatures?: boolean;
+  /** An option of Node for the processes of the nodes. */
+  readonly nodeOption?: string;
 }
 
 /** Creates a network in a temporary directory, starts its nodes on this machine, and waits until they are ready. */
@@ -53,6 +55,7 @@ export async function startBenchNetwork({
   senders,
   engine = 'pbft',
   uncheckedSignatures = false,
+  nodeOption = '',
   ...line
 }: BenchNetworkOptions): Promise<BenchNetwork> {
   const parent = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
@@ -73,7 +76,7 @@ export async function startBenchNetwork({
   if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
   try {
     if (line.delayMs || line.megabits) proxy = await startPeerProxy(homes, slowLines(line));
-    await networkUp(directory);
+    await withNodeOption(nodeOption, () => networkUp(directory));
   } catch (error) {
     await close();
     throw error;
@@ -83,6 +86,17 @@ export async function startBenchNetwork({
     rpc: rpcClient({ urls: [rpcUrl] }),
   }));
   return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), close };
+}
+
+/** Runs `start` with an environment in which the processes that it starts get `option`. */
+async function withNodeOption(option: string, start: () => Promise<unknown>): Promise<void> {
+  const { NODE_OPTIONS: before = '' } = process.env;
+  process.env.NODE_OPTIONS = `${before} ${option}`;
+  try {
+    await start();
+  } finally {
+    process.env.NODE_OPTIONS = before;
+  }
 }
 
 export async function nodeInfo({ rpc, name }: BenchNode) {

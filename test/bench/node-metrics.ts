@@ -48,6 +48,7 @@ export function metricsDelta(before: readonly NodeMetrics[], after: readonly Nod
     bytesSent: increase('quorate_network_bytes_sent_total'),
     consensusMessagesDropped: increase('quorate_network_messages_dropped_total'),
     roundsEnded: increase('quorate_consensus_rounds_total'),
+    syncs: increase('quorate_storage_sync_seconds_count'),
     poolTransactions: after.map(each => each.total('quorate_mempool_transactions')),
   };
 }

@@ -29,7 +29,7 @@ const WARM_UP_TRANSACTIONS = 60_000;
 export async function benchProfile(options: ProfileOptions, progress: BenchProgress): Promise<BenchResult> {
   const { transactions: count, validators } = options;
   const { cores, secondsPerVerify } = await verifyLimit();
-  const network = await withInspectors(() => startBenchNetwork({ validators, senders: 1_000 }));
+  const network = await startBenchNetwork({ validators, senders: 1_000, nodeOption: INSPECT_FLAG });
   try {
     const { genesis, nodes, senders } = network;
     const warmUp = packTransfers(genesis.chainId, senders, { count: WARM_UP_TRANSACTIONS });
@@ -69,18 +69,6 @@ export async function benchProfile(options: ProfileOptions, progress: BenchProgr
     };
   } finally {
     await network.close();
-  }
-}
-
-/** Runs `start` with an environment in which every node that it starts opens an inspector. */
-async function withInspectors<T>(start: () => Promise<T>): Promise<T> {
-  const before = process.env.NODE_OPTIONS;
-  process.env.NODE_OPTIONS = [before, INSPECT_FLAG].filter(Boolean).join(' ');
-  try {
-    return await start();
-  } finally {
-    if (before === undefined) delete process.env.NODE_OPTIONS;
-    else process.env.NODE_OPTIONS = before;
   }
 }
 

@@ -17,6 +17,7 @@ import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
 import type { Bench, BenchSizes } from './result.ts';
 import { benchRpc } from './rpc.ts';
+import { benchSlowDisk } from './slow-disk.ts';
 import { benchSnapshot } from './snapshot.ts';
 import { benchSoak } from './soak.ts';
 import { benchState } from './state.ts';
@@ -84,6 +85,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { transactions: 20_000, validators: VALIDATORS, delayMs: 0 },
     short: null,
     run: benchOutage,
+  }),
+  'slow-disk': bench({
+    about: 'time from submission to finality while one validator has a slow disk, and while all have',
+    defaults: { validators: VALIDATORS, seconds: 10, syncMs: 100 },
+    short: null,
+    run: benchSlowDisk,
   }),
   soak: bench({
     about: 'memory growth, latency and disk usage over a long time at half load',

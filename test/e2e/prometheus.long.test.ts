@@ -97,8 +97,14 @@ it('every panel of the dashboard shows data of a network under load', async cont
 const NODES = ['node0:7402', 'node1:7402'];
 
 /** Samples of a metric for each node, 15 seconds apart, in the notation of promtool. */
-const samplesOf = (metric: string, values: string) =>
-  NODES.map(instance => ({ series: `${metric}{job="quorate",instance="${instance}"}`, values }));
+const samplesOf = (metric: string, values: string, label = '') =>
+  NODES.map(instance => ({ series: `${metric}{job="quorate",instance="${instance}"${label}}`, values }));
+
+/** Between two samples a node syncs `all` times, of which `fast` take 50 ms at most. */
+const syncSamples = (fast: number, all: number) =>
+  Object.entries({ '0.05': fast, '0.1': all, '+Inf': all }).map(([bound, count]) =>
+    samplesOf('quorate_storage_sync_seconds_bucket', `0+${count}x40`, `,le="${bound}"`),
+  );
 
 it.each([
   [
@@ -162,6 +168,8 @@ it.each([
     ],
     ['QuorateDiskNearlyFull'],
   ],
+  ['with a few slow writes', [samplesOf('up', '1x40'), ...syncSamples(6, 10)], []],
+  ['whose disks are slow', [samplesOf('up', '1x40'), ...syncSamples(4, 10)], ['QuorateDiskSlow']],
 ])('a network %s fires the expected alerts', (_description, series, alertNames) => {
   const directory = temporaryDirectory();
   const path = join(directory, 'test.yml');

@@ -42,6 +42,7 @@ const NAMES = [
   'quorate_disk_size_bytes',
   'quorate_clock_offset_seconds',
   'quorate_storage_damage_total',
+  'quorate_storage_sync_seconds',
   'quorate_rpc_requests_total',
   'quorate_rpc_request_seconds',
   'quorate_sync_syncing',
@@ -98,6 +99,7 @@ describe('the metrics', () => {
     const metrics = createMetrics(() => parts);
     metrics.finalised(5, { decisionMs: null, executionMs: 3, proposer: 'node0 of org0', waitedMs: 0 });
     metrics.finalised(2, { decisionMs: 40, executionMs: 3, proposer: 'node3 of org3', waitedMs: 350 });
+    metrics.synced(80);
     metrics.rejected('EXPIRED', 3);
     metrics.called('tx_submit', null, 4);
     metrics.called('tx_submit', 'EXPIRED', 4);
@@ -108,6 +110,7 @@ describe('the metrics', () => {
     expect(value(text, 'quorate_consensus_round_duration_seconds_bucket{le="0.05"}')).toBe(1);
     expect(value(text, 'quorate_consensus_early_blocks_seconds_total{proposer="node3 of org3"}')).toBe(0.35);
     expect(value(text, 'quorate_consensus_early_blocks_seconds_total{proposer="node0 of org0"}')).toBe(0);
+    expect(value(text, 'quorate_storage_sync_seconds_sum')).toBe(0.08);
     expect(value(text, 'quorate_mempool_rejected_total{code="EXPIRED"}')).toBe(3);
     expect(value(text, 'quorate_rpc_requests_total{method="tx_submit",code="ok"}')).toBe(1);
     expect(value(text, 'quorate_rpc_request_seconds_count{method="tx_submit"}')).toBe(2);
