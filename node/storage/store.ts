@@ -287,7 +287,7 @@ async function startStore(parts: Parts): Promise<Store> {
   let checkpointing: Promise<void> | null = null;
 
   const writeBehind = createWriteBehind({
-    syncLog: log.sync,
+    log,
     async write(taken) {
       const { id, header } = taken.at(-1)!.block;
       const postings = await postingsByHeight(taken);
@@ -366,7 +366,9 @@ async function startStore(parts: Parts): Promise<Store> {
 
   async function persist(writes: readonly Write[], listed: readonly IdentifiedBlock[]): Promise<void> {
     logState.persist(log.append, writes, listed);
+    const since = performance.now();
     await log.sync();
+    writeBehind.promised(performance.now() - since);
     await unused.markUsed();
     checkpointIfDue().catch(failed);
   }

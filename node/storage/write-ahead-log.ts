@@ -50,7 +50,7 @@ export interface LogOptions extends Pick<LogWriterOptions, 'summary'> {
   readonly createFile?: OpenLogFile | undefined;
 }
 
-export interface WriteAheadLog extends Pick<LogWriter, 'newest' | 'durable'> {
+export interface WriteAheadLog extends Pick<LogWriter, 'newest' | 'appended' | 'durable'> {
   /** Sequence number of the first record that is still on disk. */
   readonly first: number;
   /** Adds a record, which the next sync writes. The caller must not modify the payload afterwards. */
@@ -234,6 +234,9 @@ export async function startLog(content: LogContent, options: LogOptions): Promis
     },
     get newest() {
       return writer.newest;
+    },
+    get appended() {
+      return writer.appended;
     },
     get durable() {
       return writer.durable;

@@ -2,11 +2,15 @@
  * Writes final blocks to the database in the background, in order and in whole blocks. Only blocks that are durable in
  * the log are written, and without a sync: the database is never ahead of the log, and the log brings it up to date
  * after a crash.
+ *
+ * A node that votes syncs the log for the next block anyway, and blocks wait for that. A sync of their own would hold up
+ * the vote for as long as it takes (docs/decisions/0037-slow-disks.md).
  */
 import { assert } from '../../ledger/types/assert.ts';
-import type { BlockId, Height, TransactionId } from '../../ledger/types/ids.ts';
+import type { BlockId, Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import type { StoredBlock, TransactionPosition } from './block-store.ts';
 import type { StateValues } from './state-store.ts';
+import type { WriteAheadLog } from './write-ahead-log.ts';
 
 /**
  * Limits of the queue, above which commits have to wait. Queued blocks are served from memory, where they take ten to
@@ -19,13 +23,18 @@ const WAITING_BYTES_MAX = 512 * 1024;
  * event loop.
  */
 const BATCH_BYTES_MAX = 512 * 1024;
-/** How long a block waits for more blocks, and for a sync of the log that happens anyway. */
+/** How long a block waits for more blocks. */
 const LINGER_MS = 20;
 /**
  * Encoded bytes from which on blocks do not wait for more. They have to be written while the next block is executed, or
  * it would find the queue full.
  */
 const LINGER_BYTES_MAX = WAITING_BYTES_MAX / 4;
+/**
+ * How long blocks wait for the sync of the next promise, if the last one took `promiseMs`: the pause between blocks,
+ * their execution, the leader's sync and this node's, with a reserve.
+ */
+const patienceMs = (promiseMs: Millis): Millis => Math.min(2 * LINGER_MS + 4 * promiseMs, 2_000);
 
 export interface UnwrittenBlock extends StoredBlock {
   readonly changes: StateValues;
@@ -33,13 +42,23 @@ export interface UnwrittenBlock extends StoredBlock {
 }
 
 export interface WriteBehind {
-  /** Queues the block that follows the last one. Resolves when there is room for the next. */
+  /**
+   * Queues the block that follows the last one. Its decision must have been appended to the log. Resolves when there is
+   * room for the next.
+   */
   add(block: UnwrittenBlock): Promise<void>;
+  /** The log was synced for a promise of the engine, which took `durationMs`. */
+  promised(durationMs: Millis): void;
   /** Resolves when everything added so far is in the database. `hurry` skips the wait for more blocks. */
   flush(hurry?: boolean): Promise<void>;
   at(height: Height): UnwrittenBlock | null;
   heightOf(id: BlockId): Height | null;
   transactionPosition(id: TransactionId): TransactionPosition | null;
+}
+
+interface QueuedBlock extends UnwrittenBlock {
+  /** The block is durable with the record of the log that has this sequence number. */
+  readonly logged: number;
 }
 
 interface Waiter {
@@ -50,8 +69,7 @@ interface Waiter {
 }
 
 interface Ports {
-  /** Resolves when all blocks added before the call are durable in the log. */
-  readonly syncLog: () => Promise<void>;
+  readonly log: Pick<WriteAheadLog, 'appended' | 'durable' | 'sync'>;
   /** Writes one or more blocks atomically. */
   readonly write: (blocks: readonly UnwrittenBlock[]) => Promise<void>;
   readonly failed: (error: Error) => void;
@@ -59,8 +77,8 @@ interface Ports {
 
 const sizeOf = ({ encoded }: UnwrittenBlock): number => encoded.header.length + encoded.body.length;
 
-export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehind {
-  const queue: UnwrittenBlock[] = [];
+export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
+  const queue: QueuedBlock[] = [];
   const heights = new Map<BlockId, Height>();
   /** Transaction positions by block. Computed on demand, as most blocks are written before anyone asks. */
   const positionsByBlock = new WeakMap<UnwrittenBlock, Map<TransactionId, TransactionPosition>>();
@@ -72,12 +90,22 @@ export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehin
   let hurried = false;
   let wake: (() => void) | null = null;
   let fault: Error | null = null;
+  /** How long the last promise took. null if there was none since the log had to be synced for blocks. */
+  let promiseMs: Millis | null = null;
 
   const isFull = (): boolean => queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX;
   const isDue = (): boolean => hurried || isFull() || bytes >= LINGER_BYTES_MAX;
 
+  const isDurable = (block: QueuedBlock | undefined): boolean => block !== undefined && block.logged <= log.durable;
+
+  /** Whether blocks that have waited for `waitedMs` should go on waiting for the sync of a promise. */
+  function expectsPromise(waitedMs: Millis): boolean {
+    if (promiseMs === null || waiters.length > 0 || isFull() || isDurable(queue[0])) return false;
+    // A fast disk has synced a large block before the next one is built.
+    return waitedMs < patienceMs(promiseMs) && (!isDue() || promiseMs > LINGER_MS);
+  }
+
   function linger(): Promise<void> {
-    if (isDue()) return Promise.resolve();
     return new Promise(resolve => {
       const timer = setTimeout(resolve, LINGER_MS);
       wake = () => {
@@ -87,11 +115,22 @@ export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehin
     });
   }
 
-  /** Returns the blocks of the next batch, at most `max`. */
-  function take(max: number): readonly UnwrittenBlock[] {
+  /** Waits for more blocks, and until the first one is durable in the log. If anybody waits, all have to be. */
+  async function gather(): Promise<void> {
+    const since = performance.now();
+    if (!isDue()) await linger();
+    while (expectsPromise(performance.now() - since)) await linger();
+    wake = null;
+    if (isDurable(waiters.length > 0 ? queue.at(-1) : queue[0])) return;
+    promiseMs = null;
+    await log.sync();
+  }
+
+  /** Returns the blocks of the next batch. */
+  function take(): readonly UnwrittenBlock[] {
     let size = 0;
     let count = 0;
-    while (count < max && (count === 0 || size < BATCH_BYTES_MAX)) size += sizeOf(queue[count++]!);
+    while (isDurable(queue[count]) && size < BATCH_BYTES_MAX) size += sizeOf(queue[count++]!);
     return queue.slice(0, count);
   }
 
@@ -108,12 +147,8 @@ export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehin
 
   async function writeAll(): Promise<void> {
     while (queue.length > 0) {
-      await linger();
-      wake = null;
-      // Blocks that are added during the sync may not be durable yet.
-      const durableCount = queue.length;
-      await syncLog();
-      const blocks = take(durableCount);
+      await gather();
+      const blocks = take();
       await write(blocks);
       drop(blocks);
     }
@@ -160,7 +195,7 @@ export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehin
     add(block) {
       if (fault) return Promise.reject(fault);
       const { id, header } = block.block;
-      queue.push(block);
+      queue.push({ ...block, logged: log.appended });
       heights.set(id, header.height);
       bytes += sizeOf(block);
       added++;
@@ -169,6 +204,9 @@ export function createWriteBehind({ syncLog, write, failed }: Ports): WriteBehin
       if (!isFull()) return Promise.resolve();
       assert(queue.length <= 4 * WAITING_BLOCKS_MAX, 'blocks are committed without waiting for room');
       return wait(written + 1);
+    },
+    promised(durationMs) {
+      promiseMs = durationMs;
     },
     flush(hurry = false) {
       if (hurry && queue.length > 0) {

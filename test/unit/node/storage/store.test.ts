@@ -1,7 +1,7 @@
 import { chownSync, cpSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { InvariantError } from '../../../../ledger/types/assert.ts';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
@@ -250,6 +250,22 @@ describe('the store', () => {
     expect(again.final?.height ?? -1).toBeLessThan(1);
     await again.close();
     second.resolve();
+    await store.close();
+  });
+
+  it('makes a decision durable with the sync of the next vote', async ({ onTestFinished }) => {
+    const synced = vi.fn();
+    const store = await open(temporaryDirectory(), { synced });
+    const { finals } = makeChain(2);
+    synced.mockClear();
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    await store.persist([write('vote', 'prepare 0')], [finals[0]!.block]);
+    await store.commit(finals[0]!);
+    await vi.advanceTimersByTimeAsync(30);
+    await store.persist([write('vote', 'prepare 1')], [finals[1]!.block]);
+    await store.flush();
+    expect(synced).toHaveBeenCalledTimes(2);
     await store.close();
   });
 

@@ -1,0 +1,104 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { EMPTY } from '../../../../ledger/types/bytes.ts';
+import { createWriteBehind } from '../../../../node/storage/write-behind.ts';
+import { makeChain } from './chain.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+const { finals } = makeChain(3);
+const [SMALL, LARGE, TOO_LARGE] = [1_000, 300_000, 600_000];
+
+/** A queue on a log whose syncs take no time. `events` has its own syncs, and the heights of each batch. */
+function start() {
+  const events: string[] = [];
+  const log = {
+    ...{ appended: 0, durable: 0 },
+    async sync() {
+      if (log.durable < log.appended) events.push('sync');
+      log.durable = log.appended;
+    },
+  };
+  const queue = createWriteBehind({
+    log,
+    write: async blocks => void events.push(`write ${blocks.map(each => each.block.header.height)}`),
+    failed: error => expect.fail(error.message),
+  });
+  return {
+    queue,
+    add(height: number, bytes = SMALL) {
+      log.appended++;
+      void queue.add({ ...finals[height]!, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
+    },
+    promise(durationMs: number) {
+      log.durable = ++log.appended;
+      queue.promised(durationMs);
+    },
+    async eventsIn(ms: number) {
+      await vi.advanceTimersByTimeAsync(ms);
+      return events.splice(0);
+    },
+  };
+}
+
+describe('a node that votes', () => {
+  it('writes a block after the sync of its next promise, and not the block that has followed', async () => {
+    const { add, promise, eventsIn } = start();
+    promise(100);
+    add(0);
+    expect(await eventsIn(300)).toEqual([]);
+    promise(100);
+    add(1);
+    expect(await eventsIn(300)).toEqual(['write 0']);
+  });
+
+  it.each([
+    [1, 40, 60],
+    [100, 420, 440],
+    [60_000, 1_980, 2_000],
+  ])('with promises of %i ms syncs for the last block after more than %i ms', async (promiseMs, before, at) => {
+    const { add, promise, eventsIn } = start();
+    promise(promiseMs);
+    add(0);
+    expect(await eventsIn(before)).toEqual([]);
+    expect(await eventsIn(at - before)).toEqual(['sync', 'write 0']);
+  });
+
+  it('does not let a reader wait for a promise, nor twice', async () => {
+    const { queue, add, promise, eventsIn } = start();
+    add(0);
+    promise(100);
+    add(1);
+    void queue.flush();
+    expect(await eventsIn(20)).toEqual(['sync', 'write 0,1']);
+  });
+
+  it.each([
+    ['large', 'fast', ['sync', 'write 0'], LARGE, 1],
+    ['large', 'slow', [], LARGE, 100],
+    ['too large to wait', 'slow', ['sync', 'write 0'], TOO_LARGE, 100],
+  ])('with a block that is %s and a %s disk does at once: %j', async (_size, _disk, events, bytes, promiseMs) => {
+    const { add, promise, eventsIn } = start();
+    promise(promiseMs);
+    add(0, bytes);
+    expect(await eventsIn(0)).toEqual(events);
+  });
+
+  it('does not wait for a promise when it stops', async () => {
+    const { queue, add, promise, eventsIn } = start();
+    promise(100);
+    add(0);
+    await eventsIn(50);
+    void queue.flush(true);
+    expect(await eventsIn(0)).toEqual(['sync', 'write 0']);
+  });
+});
+
+it('a node that has stopped voting waits for a promise only once', async () => {
+  const { add, promise, eventsIn } = start();
+  promise(100);
+  add(0);
+  await eventsIn(1_000);
+  add(1);
+  expect(await eventsIn(20)).toEqual(['sync', 'write 1']);
+});
