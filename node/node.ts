@@ -320,7 +320,7 @@ async function compose(
   teardown.push(() => agreement.stop(), pacer.stop);
   const node = nodeReader({
     ...{ nodeKey: publicKeyOf(home.nodeKey), validator: home.validator, evidence: evidence.all },
-    ...{ chain, spec, agreement, clock, overdueMs, uncheckedSignatures },
+    ...{ chain, store, spec, agreement, clock, overdueMs, uncheckedSignatures },
     damageFound: () => damageFound,
   });
   teardown.push(logReadiness(node.unreadyReasons, log));

@@ -47,6 +47,13 @@ const DAMAGED =
   'a call found damage in the stored blocks or state, see the log: stop the node, delete data/level and start it again; it keeps its votes ' +
   'and fetches the blocks from its peers';
 
+/** A disk that takes so long for a write hangs. By default, the others have long gone on without this node. */
+const SYNC_WAIT_MS_MAX = 5_000;
+
+const STALLED_DISK =
+  'the disk does not finish a write, so this node neither votes nor stores blocks: check the disk that holds data/; ' +
+  'the node continues by itself when the write is done';
+
 const withoutSigner = (fault: string): string =>
   `a validator that does not vote, because its signer does not sign: ${fault}; ` +
   'start the signer that validator.signer names, and stop every other node that uses it: this node continues by itself';
@@ -55,6 +62,7 @@ const withoutSigner = (fault: string): string =>
 export interface UnreadyReason {
   readonly code:
     | 'STORE_DAMAGED'
+    | 'DISK_STALLED'
     | 'NO_SIGNER'
     | 'FORKED'
     | 'NO_PEERS'
@@ -89,6 +97,8 @@ export interface ReadinessInput extends Pick<Status, 'voting' | 'votesFrom' | 'a
   readonly overdueMs: Millis;
   /** Why the signer of this validator does not sign; null if it does, or if the node has the key. */
   readonly signerFault: string | null;
+  /** How long this node has been waiting for a write to become durable. */
+  readonly syncWaitMs: Millis;
   /** Whether a read of stored data has failed on damage since the node started. */
   readonly isDamaged: boolean;
 }
@@ -99,6 +109,7 @@ const reason = (code: UnreadyReason['code'], message: string): UnreadyReason => 
 export const unreadyReasons = (input: ReadinessInput): readonly UnreadyReason[] =>
   [
     input.isDamaged ? reason('STORE_DAMAGED', DAMAGED) : null,
+    input.syncWaitMs < SYNC_WAIT_MS_MAX ? null : reason('DISK_STALLED', STALLED_DISK),
     input.signerFault === null ? null : reason('NO_SIGNER', withoutSigner(input.signerFault)),
     inactiveReason(input),
   ].filter(each => each !== null);

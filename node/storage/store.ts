@@ -65,7 +65,9 @@ export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
   readonly certificate: Certificate | null;
 }
 
-export interface Store extends Pick<BlockStore, 'lazyTransactions' | 'lazyReceipts' | 'receiptIds'> {
+export interface Store
+  extends Pick<BlockStore, 'lazyTransactions' | 'lazyReceipts' | 'receiptIds'>,
+    Pick<WriteAheadLog, 'syncWaitMs'> {
   readonly recovered: {
     /** The engine's records by name. */
     readonly records: ReadonlyMap<string, Bytes>;
@@ -398,6 +400,7 @@ async function startStore(parts: Parts): Promise<Store> {
       recent.keep(final.block);
       return writeBehind.add({ ...final, encoded });
     },
+    syncWaitMs: log.syncWaitMs,
     hasLogged: logState.has,
     isUnused: unused.matches,
     flush: () => writeBehind.flush(true),

@@ -53,6 +53,8 @@ export interface LogOptions extends Pick<LogWriterOptions, 'summary'> {
 export interface WriteAheadLog extends Pick<LogWriter, 'newest' | 'appended' | 'durable'> {
   /** Sequence number of the first record that is still on disk. */
   readonly first: number;
+  /** How long the oldest unfinished call of {@link sync} has waited; 0 if there is none. */
+  syncWaitMs(): Millis;
   /** Adds a record, which the next sync writes. The caller must not modify the payload afterwards. */
   append(entry: LogEntry): void;
   /** Resolves when everything appended so far is durable. Rejects if anything has failed. */
@@ -134,6 +136,7 @@ async function readStart(path: string): Promise<Bytes> {
 
 interface Waiter {
   readonly sequence: number;
+  readonly since: Millis;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
@@ -241,6 +244,7 @@ export async function startLog(content: LogContent, options: LogOptions): Promis
     get durable() {
       return writer.durable;
     },
+    syncWaitMs: () => (waiters[0] ? performance.now() - waiters[0].since : 0),
     append(entry) {
       if (fault) throw fault;
       assert(!closed, 'append to a closed log');
@@ -250,7 +254,7 @@ export async function startLog(content: LogContent, options: LogOptions): Promis
       if (fault) return Promise.reject(fault);
       if (writer.appended <= writer.durable) return Promise.resolve();
       return new Promise((resolve, reject) => {
-        waiters.push({ sequence: writer.appended, resolve, reject });
+        waiters.push({ sequence: writer.appended, since: performance.now(), resolve, reject });
         startFlushing();
       });
     },

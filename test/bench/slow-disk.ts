@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { SLOW_DISK_OPTION, setSyncDelay } from '../slow-disk.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { finalHeight } from './blocks.ts';
 import { measureCapacity } from './capacity.ts';
@@ -6,7 +6,6 @@ import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
-import { syncDelayPath } from './slow-disk-preload.ts';
 
 export interface SlowDiskOptions {
   readonly validators: number;
@@ -16,7 +15,6 @@ export interface SlowDiskOptions {
   readonly syncMs: number;
 }
 
-const PRELOAD = new URL('./slow-disk-preload.ts', import.meta.url);
 /** So light a load that the disks decide the latency, and not the cores. */
 const PER_SECOND = 300;
 const WARM_UP = { warmUp: 6_000, transactions: 6_000 };
@@ -27,12 +25,12 @@ const WARM_UP = { warmUp: 6_000, transactions: 6_000 };
  */
 export async function benchSlowDisk(options: SlowDiskOptions, progress: BenchProgress): Promise<BenchResult> {
   const { validators, seconds, syncMs } = options;
-  const network = await startBenchNetwork({ validators, senders: 1_000, nodeOption: `--import=${PRELOAD}` });
+  const network = await startBenchNetwork({ validators, senders: 1_000, nodeOption: SLOW_DISK_OPTION });
   try {
     await measureCapacity(network, WARM_UP, progress);
     const points = [];
     for (const slowDisks of [0, 1, validators]) {
-      for (const { home } of network.nodes.slice(0, slowDisks)) writeFileSync(syncDelayPath(home), String(syncMs));
+      for (const { home } of network.nodes.slice(0, slowDisks)) setSyncDelay(home, syncMs);
       const onProgress = (done: number) => progress(`Slow disks: ${slowDisks}`, Math.floor(done), seconds);
       points.push({ slowDisks, ...(await measure(network, seconds, onProgress)) });
     }
