@@ -231,7 +231,7 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
   const block = histogram('quorate_ledger_block_seconds', 'Time to execute a block and update the ledger');
   const sync = new Histogram({
     name: 'quorate_storage_sync_seconds',
-    help: 'Time until a write to the log is durable',
+    help: 'Time that a sync of the write-ahead log takes',
     buckets: [0.001, 0.002, ...SECONDS],
     registers,
   });

@@ -9,13 +9,12 @@ import { BYZANTINE_COMMIT } from '../../ledger/types/certificate.ts';
 import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { VIEW_MAX } from '../certificate.ts';
 import { adopt, armResend, cancelBuild, extendsHead, fetchBlock, markDecided, requestValidation } from '../instance.ts';
-import { powerOf } from '../quorum.ts';
 import { send, setTimer } from '../state-machine.ts';
 import { proposalDue, viewTimeout } from '../timers.ts';
 import { findQuorum, signersOf, votersPower } from '../votes.ts';
 import { provenFinal } from './catch-up.ts';
 import type { Message } from './messages.ts';
-import { type AcceptedProposal, leaderAt, mayVote, type State, updateRecord } from './state.ts';
+import { type AcceptedProposal, type Instance, leaderAt, mayVote, type State, updateRecord } from './state.ts';
 import type { Justification } from './statement.ts';
 import { hasBegun, jumpTarget, requiredProposal } from './view-change.ts';
 
@@ -179,15 +178,9 @@ function holdersOf(state: State, block: BlockId): readonly NodeId[] {
 
 /**
  * Whether a vote for `block` is still useful. It is if the block is already decided here: a dishonest validator may have
- * sent its commit only to this node, so that the others need this vote. It is not once a quorum has the block final. A
- * validator that is this late needs the time of the durable write to catch up before its next turn.
+ * sent its commit only to this node, so that the others need this vote.
  */
-function isVoteUseful(state: State, block: BlockId): boolean {
-  const { decision, height } = state.instance;
-  if (decision === null) return true;
-  const hasFinal = (key: NodeId) => (state.finalHeights.get(key) ?? -1) >= height;
-  return decision.block === block && powerOf(state.validators, hasFinal) < state.quorum;
-}
+const mayBeDecided = ({ decision }: Instance, block: BlockId): boolean => decision === null || decision.block === block;
 
 /** PBFT 4.2 prepare. The block is durable before the prepare is sent, because it may have to be proposed again. */
 function prepare(state: State): void {
@@ -195,7 +188,7 @@ function prepare(state: State): void {
   const { proposal, height } = instance;
   if (proposal === null || instance.adopted || record.prepare !== null || !mayVote(state)) return;
   const { block, kind } = proposal;
-  if (!isVoteUseful(state, block)) return;
+  if (!mayBeDecided(instance, block)) return;
   const header = state.headers.get(block);
   if (header === undefined || instance.verdicts.get(block) !== 'valid') return;
   if (kind === 'fresh' && header.time - state.params.driftMs > state.now) return;
@@ -211,7 +204,7 @@ function prepare(state: State): void {
 function commit(state: State): void {
   const { instance, record } = state;
   const { view, prepare: block } = record;
-  if (block === null || !isVoteUseful(state, block) || record.prepared?.view === view || !mayVote(state)) return;
+  if (block === null || !mayBeDecided(instance, block) || record.prepared?.view === view || !mayVote(state)) return;
   if (votersPower(state.validators, instance.prepares, view, block) < state.quorum) return;
   updateRecord(state, { prepared: { view, block, signatures: signersOf(instance.prepares, view, block) } });
   send(state, 'all', { type: 'commit', height: instance.height, view, block });

@@ -370,7 +370,7 @@ async function startStore(parts: Parts): Promise<Store> {
     logState.persist(log.append, writes, listed);
     const since = performance.now();
     await log.sync();
-    writeBehind.promised(performance.now() - since);
+    writeBehind.voteSynced(performance.now() - since);
     await unused.markUsed();
     checkpointIfDue().catch(failed);
   }

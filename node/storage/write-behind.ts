@@ -31,10 +31,10 @@ const LINGER_MS = 20;
  */
 const LINGER_BYTES_MAX = WAITING_BYTES_MAX / 4;
 /**
- * How long blocks wait for the sync of the next promise, if the last one took `promiseMs`: the pause between blocks,
+ * How long blocks wait for the sync of the next vote, if the last one took `voteSyncMs`: the pause between blocks,
  * their execution, the leader's sync and this node's, with a reserve.
  */
-const patienceMs = (promiseMs: Millis): Millis => Math.min(2 * LINGER_MS + 4 * promiseMs, 2_000);
+const patienceMs = (voteSyncMs: Millis): Millis => Math.min(2 * LINGER_MS + 4 * voteSyncMs, 2_000);
 
 export interface UnwrittenBlock extends StoredBlock {
   readonly changes: StateValues;
@@ -47,8 +47,8 @@ export interface WriteBehind {
    * room for the next.
    */
   add(block: UnwrittenBlock): Promise<void>;
-  /** The log was synced for a promise of the engine, which took `durationMs`. */
-  promised(durationMs: Millis): void;
+  /** The log was synced for the engine, which took `durationMs`. */
+  voteSynced(durationMs: Millis): void;
   /** Resolves when everything added so far is in the database. `hurry` skips the wait for more blocks. */
   flush(hurry?: boolean): Promise<void>;
   at(height: Height): UnwrittenBlock | null;
@@ -90,19 +90,19 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   let hurried = false;
   let wake: (() => void) | null = null;
   let fault: Error | null = null;
-  /** How long the last promise took. null if there was none since the log had to be synced for blocks. */
-  let promiseMs: Millis | null = null;
+  /** How long the last sync for the engine took. null if there was none since the last one for blocks. */
+  let voteSyncMs: Millis | null = null;
 
   const isFull = (): boolean => queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX;
   const isDue = (): boolean => hurried || isFull() || bytes >= LINGER_BYTES_MAX;
 
   const isDurable = (block: QueuedBlock | undefined): boolean => block !== undefined && block.logged <= log.durable;
 
-  /** Whether blocks that have waited for `waitedMs` should go on waiting for the sync of a promise. */
-  function expectsPromise(waitedMs: Millis): boolean {
-    if (promiseMs === null || waiters.length > 0 || isFull() || isDurable(queue[0])) return false;
+  /** Whether blocks that have waited for `waitedMs` should go on waiting for the sync of a vote. */
+  function expectsVote(waitedMs: Millis): boolean {
+    if (voteSyncMs === null || waiters.length > 0 || isDurable(queue[0])) return false;
     // A fast disk has synced a large block before the next one is built.
-    return waitedMs < patienceMs(promiseMs) && (!isDue() || promiseMs > LINGER_MS);
+    return waitedMs < patienceMs(voteSyncMs) && (!isDue() || voteSyncMs > LINGER_MS);
   }
 
   function linger(): Promise<void> {
@@ -115,14 +115,15 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     });
   }
 
-  /** Waits for more blocks, and until the first one is durable in the log. If anybody waits, all have to be. */
+  /** Waits for more blocks, and until the first one is durable in the log, as well as all that anybody waits for. */
   async function gather(): Promise<void> {
     const since = performance.now();
     if (!isDue()) await linger();
-    while (expectsPromise(performance.now() - since)) await linger();
+    while (expectsVote(performance.now() - since)) await linger();
     wake = null;
-    if (isDurable(waiters.length > 0 ? queue.at(-1) : queue[0])) return;
-    promiseMs = null;
+    const needed = waiters.reduce((count, each) => Math.max(count, each.written - written), 1);
+    if (isDurable(queue[needed - 1])) return;
+    voteSyncMs = null;
     await log.sync();
   }
 
@@ -205,8 +206,8 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       assert(queue.length <= 4 * WAITING_BLOCKS_MAX, 'blocks are committed without waiting for room');
       return wait(written + 1);
     },
-    promised(durationMs) {
-      promiseMs = durationMs;
+    voteSynced(durationMs) {
+      voteSyncMs = durationMs;
     },
     flush(hurry = false) {
       if (hurry && queue.length > 0) {

@@ -14,26 +14,29 @@ import {
 it.for([
   { engine: 'pbft', validators: 4 },
   { engine: 'raft', validators: 3 },
-])('under $engine the network does without a leader whose disk hangs, which says so and returns', async (plan, context) => {
-  vi.stubEnv('NODE_OPTIONS', SLOW_DISK_OPTION);
-  context.onTestFinished(() => void vi.unstubAllEnvs());
-  const network = await startTestNetwork(context, { ...plan, senders: 2 });
-  const { nodes } = network;
-  await makePayment(network, nodes[0]!.rpc);
-  const { leader } = (await callNode(nodes[0]!, 'node_getInfo', {})).consensus;
-  const stalled = nodes.find(each => each.validatorKey === leader)!;
-  const other = nodes.find(each => each !== stalled)!;
+])(
+  'under $engine the network does without a leader whose disk hangs, which says so and returns',
+  async (plan, context) => {
+    vi.stubEnv('NODE_OPTIONS', SLOW_DISK_OPTION);
+    context.onTestFinished(() => void vi.unstubAllEnvs());
+    const network = await startTestNetwork(context, { ...plan, senders: 2 });
+    const { nodes } = network;
+    await makePayment(network, nodes[0]!.rpc);
+    const { leader } = (await callNode(nodes[0]!, 'node_getInfo', {})).consensus;
+    const stalled = nodes.find(each => each.validatorKey === leader)!;
+    const other = nodes.find(each => each !== stalled)!;
 
-  setSyncDelay(stalled.home, Number.POSITIVE_INFINITY);
-  for (const _ of nodes) await makePayment(network, other.rpc);
-  await eventually('the node names its disk', async () =>
-    (await (await fetch(`${stalled.url}/health/ready`)).text()).includes('DISK_STALLED'),
-  );
-  expect(await isHealthy(stalled.url, 'live')).toBe(true);
+    setSyncDelay(stalled.home, Number.POSITIVE_INFINITY);
+    for (const _ of nodes) await makePayment(network, other.rpc);
+    await eventually('the node names its disk', async () =>
+      (await (await fetch(`${stalled.url}/health/ready`)).text()).includes('DISK_STALLED'),
+    );
+    expect(await isHealthy(stalled.url, 'live')).toBe(true);
 
-  setSyncDelay(stalled.home, 0);
-  await eventually('the node is ready', () => isHealthy(stalled.url, 'ready'));
-  await makePayment(network, stalled.rpc);
-  await expectSameChain(nodes, await waitForSameHead(nodes));
-  await expectNoEvidence(nodes);
-});
+    setSyncDelay(stalled.home, 0);
+    await eventually('the node is ready', () => isHealthy(stalled.url, 'ready'));
+    await makePayment(network, stalled.rpc);
+    await expectSameChain(nodes, await waitForSameHead(nodes));
+    await expectNoEvidence(nodes);
+  },
+);

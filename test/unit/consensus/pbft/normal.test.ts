@@ -85,31 +85,6 @@ describe('PBFT 4.2, the normal case', () => {
     expect(takeMessages(node)).toEqual(['prepare X in 0', 'adopt X at 1 by 0,2,3', 'commit X in 0']);
   });
 
-  it.each([
-    ['two others', 'votes', [A, C], ['persist X', 'prepare X in 0', 'commit X in 0', 'adopt X at 1 by 0,2,3']],
-    ['a quorum', 'does not vote', [A, C, D], ['adopt X at 1 by 0,2,3']],
-  ])('a late validator that sees %s at the next height %s for the decided block', (_who, _does, ahead, effects) => {
-    const node = startCore();
-    receiveBlock(node, block, 'X');
-    deliver(node, A, proposal(block));
-    for (const type of ['prepare', 'commit'] as const)
-      for (const key of [A, C, D]) deliver(node, key, vote(type, block));
-    for (const key of ahead) deliver(node, key, roundChange(1, null, 2));
-    takeEffects(node);
-    reportVerdict(node, block);
-    expect(takeEffects(node)).toEqual(effects);
-  });
-
-  it('a validator votes for an undecided block even if a quorum was at the next height: they may have lost it', () => {
-    const node = startCore();
-    receiveBlock(node, block, 'X');
-    deliver(node, A, proposal(block));
-    for (const key of [A, C, D]) deliver(node, key, roundChange(1, null, 2));
-    takeEffects(node);
-    reportVerdict(node, block);
-    expect(takeEffects(node)).toEqual(['persist X', 'prepare X in 0']);
-  });
-
   it('a validator does not vote for a block once another one is decided', () => {
     const node = startCore();
     const other = blockBy(A, 1);

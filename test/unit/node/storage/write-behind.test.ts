@@ -15,6 +15,8 @@ function start() {
   const log = {
     ...{ appended: 0, durable: 0 },
     async sync() {
+      // Like the real log, it includes what is appended in the same turn.
+      await null;
       if (log.durable < log.appended) events.push('sync');
       log.durable = log.appended;
     },
@@ -30,9 +32,9 @@ function start() {
       log.appended++;
       void queue.add({ ...finals[height]!, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
     },
-    promise(durationMs: number) {
+    vote(durationMs: number) {
       log.durable = ++log.appended;
-      queue.promised(durationMs);
+      queue.voteSynced(durationMs);
     },
     async eventsIn(ms: number) {
       await vi.advanceTimersByTimeAsync(ms);
@@ -42,32 +44,32 @@ function start() {
 }
 
 describe('a node that votes', () => {
-  it('writes a block after the sync of its next promise, and not the block that has followed', async () => {
-    const { add, promise, eventsIn } = start();
-    promise(100);
+  it('writes a block after the sync of its next vote, and not the block that has followed', async () => {
+    const { add, vote, eventsIn } = start();
+    vote(100);
     add(0);
     expect(await eventsIn(300)).toEqual([]);
-    promise(100);
+    vote(100);
     add(1);
-    expect(await eventsIn(300)).toEqual(['write 0']);
+    expect(await eventsIn(20)).toEqual(['write 0']);
   });
 
   it.each([
     [1, 40, 60],
     [100, 420, 440],
     [60_000, 1_980, 2_000],
-  ])('with promises of %i ms syncs for the last block after more than %i ms', async (promiseMs, before, at) => {
-    const { add, promise, eventsIn } = start();
-    promise(promiseMs);
+  ])('with syncs of %i ms syncs by itself for the last block after more than %i ms', async (syncMs, before, at) => {
+    const { add, vote, eventsIn } = start();
+    vote(syncMs);
     add(0);
     expect(await eventsIn(before)).toEqual([]);
     expect(await eventsIn(at - before)).toEqual(['sync', 'write 0']);
   });
 
-  it('does not let a reader wait for a promise, nor twice', async () => {
-    const { queue, add, promise, eventsIn } = start();
+  it('does not let a reader wait for a vote, nor twice', async () => {
+    const { queue, add, vote, eventsIn } = start();
     add(0);
-    promise(100);
+    vote(100);
     add(1);
     void queue.flush();
     expect(await eventsIn(20)).toEqual(['sync', 'write 0,1']);
@@ -77,16 +79,25 @@ describe('a node that votes', () => {
     ['large', 'fast', ['sync', 'write 0'], LARGE, 1],
     ['large', 'slow', [], LARGE, 100],
     ['too large to wait', 'slow', ['sync', 'write 0'], TOO_LARGE, 100],
-  ])('with a block that is %s and a %s disk does at once: %j', async (_size, _disk, events, bytes, promiseMs) => {
-    const { add, promise, eventsIn } = start();
-    promise(promiseMs);
+  ])('with a block that is %s and a %s disk does at once: %j', async (_size, _disk, events, bytes, syncMs) => {
+    const { add, vote, eventsIn } = start();
+    vote(syncMs);
     add(0, bytes);
     expect(await eventsIn(0)).toEqual(events);
   });
 
-  it('does not wait for a promise when it stops', async () => {
-    const { queue, add, promise, eventsIn } = start();
-    promise(100);
+  it('makes room in a full queue without a sync if the first block is durable', async () => {
+    const { add, vote, eventsIn } = start();
+    vote(100);
+    add(0, LARGE);
+    vote(100);
+    add(1, LARGE);
+    expect(await eventsIn(0)).toEqual(['write 0']);
+  });
+
+  it('does not wait for a vote when it stops', async () => {
+    const { queue, add, vote, eventsIn } = start();
+    vote(100);
     add(0);
     await eventsIn(50);
     void queue.flush(true);
@@ -94,11 +105,17 @@ describe('a node that votes', () => {
   });
 });
 
-it('a node that has stopped voting waits for a promise only once', async () => {
-  const { add, promise, eventsIn } = start();
-  promise(100);
+it('a node that has stopped voting waits for a vote only once', async () => {
+  const { add, vote, eventsIn } = start();
+  vote(100);
   add(0);
   await eventsIn(1_000);
   add(1);
   expect(await eventsIn(20)).toEqual(['sync', 'write 1']);
+});
+
+it('a batch ends with the block that fills it', async () => {
+  const { add, eventsIn } = start();
+  for (const height of [0, 1, 2]) add(height, LARGE);
+  expect(await eventsIn(0)).toEqual(['sync', 'write 0,1', 'write 2']);
 });
