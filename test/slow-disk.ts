@@ -5,6 +5,7 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { replaceFile } from '../node/replace-file.ts';
 
 /** The option of Node with which the nodes have to be started. */
 export const SLOW_DISK_OPTION = `--import=${import.meta.url}`;
@@ -15,11 +16,7 @@ const POLL_MS = 100;
 const delayPath = (home: string): string => join(home, 'sync-delay-ms');
 
 /** Makes the syncs of a node take `ms` longer, including the one that is under way. */
-export function setSyncDelay(home: string, ms: number): void {
-  const path = delayPath(home);
-  fs.writeFileSync(`${path}.new`, String(ms));
-  fs.renameSync(`${path}.new`, path);
-}
+export const setSyncDelay = (home: string, ms: number): void => replaceFile(delayPath(home), String(ms));
 
 function delaySyncs(path: string): void {
   const { fdatasync } = fs;

@@ -11,7 +11,7 @@ import { type FinalBlock, finalHeight, longestGap, readBlocks, watchBlocks } fro
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { allMetrics } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
-import { packTransfers } from './packed-transfers.ts';
+import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 export interface FaultOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
@@ -37,7 +37,7 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
     const tps = await measureCapacity(network, options.capacity, progress);
     const perSecond = tps / 2;
     const count = Math.ceil(perSecond * seconds * 1.1);
-    const plan = { count, sentAfterMs: (at: number) => (at / perSecond) * 1_000 };
+    const plan = steadyPlan(count, perSecond);
     const transactions = packTransfers(genesis.chainId, senders, plan, done => progress('Signing', done, count));
     const above = Math.max(...(await Promise.all(nodes.map(finalHeight))));
     const watchers = nodes.map(node => watchBlocks(node, above));

@@ -8,7 +8,7 @@ import { fdatasyncLimit } from './disk.ts';
 import { signTransfers } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
-import { packTransfers } from './packed-transfers.ts';
+import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 
 export interface LatencyOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
@@ -98,7 +98,7 @@ async function measureHalfLoad(
   const transactionsPerSecond = await measureCapacity(network, capacity, progress);
   const perSecond = transactionsPerSecond / 2;
   const count = Math.ceil(perSecond * seconds);
-  const plan = { count, sentAfterMs: (at: number) => (at / perSecond) * 1_000 };
+  const plan = steadyPlan(count, perSecond);
   const transactions = packTransfers(genesis.chainId, senders, plan, done => progress('Signing', done, count));
   const before = await Promise.all([allMetrics(nodes), finalHeight(nodes[0]!)]);
   const load = await offerLoad(nodes, transactions, { perSecond, seconds }, done =>

@@ -14,6 +14,12 @@ export interface TransferPlan {
   sentAfterMs?(at: number): Millis;
 }
 
+/** `count` transfers that are sent at a constant rate. */
+export const steadyPlan = (count: number, perSecond: number): TransferPlan => ({
+  count,
+  sentAfterMs: at => (at / perSecond) * 1_000,
+});
+
 /**
  * Validity of a transfer after it is due to be sent. Nodes refuse transactions that expire more than ten minutes ahead.
  */

@@ -4,7 +4,7 @@ import { finalHeight } from './blocks.ts';
 import { measureCapacity } from './capacity.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
-import { packTransfers } from './packed-transfers.ts';
+import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 export interface SlowDiskOptions {
@@ -46,10 +46,7 @@ export async function benchSlowDisk(options: SlowDiskOptions, progress: BenchPro
 
 /** `syncsPerBlock` are those of the log of the first node, which is the first to get a slow disk. */
 async function measure({ genesis, nodes, senders }: BenchNetwork, seconds: number, onProgress: (done: number) => void) {
-  const transactions = packTransfers(genesis.chainId, senders, {
-    count: PER_SECOND * seconds,
-    sentAfterMs: at => (at / PER_SECOND) * 1_000,
-  });
+  const transactions = packTransfers(genesis.chainId, senders, steadyPlan(PER_SECOND * seconds, PER_SECOND));
   const read = () => Promise.all([allMetrics(nodes), finalHeight(nodes[0]!)]);
   const before = await read();
   const load = await offerLoad(nodes, transactions, { perSecond: PER_SECOND, seconds }, onProgress);

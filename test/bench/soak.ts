@@ -7,7 +7,7 @@ import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { stolenSeconds } from './cpu-time.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad, type Sample } from './open-loop-load.ts';
-import { packTransfers } from './packed-transfers.ts';
+import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import { slope } from './statistics.ts';
 
@@ -38,7 +38,7 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
     const tps = await measureCapacity(network, options.capacity, progress);
     const perSecond = tps / 2;
     const count = Math.ceil(perSecond * seconds);
-    const plan = { count, sentAfterMs: (at: number) => (at / perSecond) * 1_000 };
+    const plan = steadyPlan(count, perSecond);
     const transactions = packTransfers(genesis.chainId, senders, plan, done => progress('Signing', done, count));
     await pause(DISK_SETTLE_MS);
     const diskBefore = diskOf(network);
