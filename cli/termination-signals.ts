@@ -7,6 +7,8 @@ export const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** Shells report a command that was ended by a signal with this exit code plus the number of the signal. */
 const SIGNAL_EXIT_CODE = 128;
+/** Without this bound, an interrupted command would go on for as long as it waits for a network that is down. */
+const WIND_DOWN_MS = 3_000;
 
 const cleanups = new Set<() => void>();
 
@@ -20,6 +22,33 @@ export function onTerminationSignal(cleanup: () => void): () => void {
     if (cleanups.delete(cleanup) && cleanups.size === 0)
       for (const signal of TERMINATION_SIGNALS) process.off(signal, end);
   };
+}
+
+/**
+ * Returns the result of `work`. A signal meanwhile aborts it instead of ending the process at once: the call then never
+ * settles, and the process ends by that signal when nothing is pending any more, or after {@link WIND_DOWN_MS}. A
+ * second signal ends it at once.
+ */
+export async function abortOnTerminationSignal<T>(work: (aborted: AbortSignal) => Promise<T>): Promise<T> {
+  const controller = new AbortController();
+  function interrupt(signal: NodeJS.Signals): void {
+    stopListening();
+    controller.abort();
+    process.once('beforeExit', () => end(signal));
+    setTimeout(end, WIND_DOWN_MS, signal).unref();
+  }
+  function stopListening(): void {
+    for (const signal of TERMINATION_SIGNALS) process.off(signal, interrupt);
+  }
+  for (const signal of TERMINATION_SIGNALS) process.on(signal, interrupt);
+  try {
+    return await work(controller.signal);
+  } catch (error) {
+    if (controller.signal.aborted) return new Promise(() => {});
+    throw error;
+  } finally {
+    stopListening();
+  }
 }
 
 function end(signal: NodeJS.Signals): void {

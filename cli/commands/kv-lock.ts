@@ -3,6 +3,7 @@ import { once as nextEvent } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
+import type { KeyValue } from '../../client/api.ts';
 import { once } from '../../client/idempotency.ts';
 import { acquireLock, LOCK_TTL_MS_MIN, type Lock } from '../../client/lock.ts';
 import type { Rpc } from '../../client/rpc.ts';
@@ -23,7 +24,7 @@ import { selectSynced } from '../nodes.ts';
 import { parseKvKey, parseOnceName } from '../parse.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../passphrase.ts';
 import { refusalOf } from '../refusal.ts';
-import { TERMINATION_SIGNALS } from '../termination-signals.ts';
+import { abortOnTerminationSignal, TERMINATION_SIGNALS } from '../termination-signals.ts';
 import { openWallet } from '../wallet-store.ts';
 
 interface LockCommandOptions extends PassphraseOptions {
@@ -70,16 +71,13 @@ export function registerKvLock(kv: Command): void {
       const doneKey = options.once === undefined ? null : parseKvKey(idempotencyKey(key, options.once));
       const { urls, rpc } = await selectSynced(context);
       const holder = await openWallet(home, options.wallet, options);
-      const lock = unwrap(
-        await acquireLock(key, {
-          ...{ urls, holder, ttlMs: options.ttl, value },
-          onWaiting: ({ member, until }) =>
-            output.note(
-              printable(
-                `waiting: ${member} holds the lock ${key} until ${until === null ? 'it is deleted' : `${until}, or longer`}`,
-              ),
-            ),
-        }),
+      const onWaiting = ({ member, until }: KeyValue) => {
+        const end = until === null ? 'it is deleted' : `${until}, or longer`;
+        output.note(printable(`waiting: ${member} holds the lock ${key} until ${end}`));
+      };
+      // A waiter that is interrupted leaves the line. Those behind it would otherwise wait for it at its turn.
+      const lock = await abortOnTerminationSignal(async signal =>
+        unwrap(await acquireLock(key, { urls, holder, ttlMs: options.ttl, value, signal, onWaiting })),
       );
       output.note(`acquired the lock ${key}, revision ${lock.fencingToken}`);
       const record = (operation: Operation) => recordWith(lock, rpc, holder, operation);

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { acquireLock, type LockOptions, tryAcquireLock } from '../../client/lock.ts';
-import { pause, RETRY_TIMEOUT_MS } from '../../client/rpc.ts';
+import { ticketPrefix } from '../../client/lock-place.ts';
+import { pause, RETRY_TIMEOUT_MS, rpcClient } from '../../client/rpc.ts';
 import { submitUntilFinal } from '../../client/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
 import { transfer } from '../../ledger/modules/tokens/transfer.ts';
@@ -244,6 +245,17 @@ it('kv lock runs one command at a time, and the next one after it has ended or i
   const hold = "console.log('has', process.env.QUORATE_LOCK, process.pid); setInterval(() => {}, 1e3)";
   const first = locked('org0', hold);
   await eventually('the first runs', () => first.output.out.startsWith('has '));
+  const impatient = locked('treasury', "console.log('has')");
+  await eventually('another one waits', () => impatient.output.err.includes('waiting: '));
+  const rpc = rpcClient(network);
+  const tickets = async () =>
+    unwrap(await rpc.call('kv_list', { prefix: ticketPrefix('jobs/nightly'), expired: true })).items;
+  expect(await tickets()).toHaveLength(1);
+  impatient.child.kill('SIGINT');
+  expect(await impatient.ended).toEqual([null, 'SIGINT']);
+  expect(impatient.output.out).toBe('');
+  expect(await tickets()).toEqual([]);
+
   const second = locked('treasury', "console.log('has', process.env.QUORATE_LOCK); process.exit(7)");
   await eventually('the second waits', () =>
     second.output.err.includes('waiting: org0 holds the lock jobs/nightly until '),
