@@ -253,6 +253,7 @@ async function compose(
     ...intakePorts,
     certificate: spec.certificate,
     isLeader: () => self !== null && agreement.status().leader === self,
+    repeated: id => rebroadcast.noteRepeated(id),
   });
   const versions = stateVersions(chain, store);
   const agreement: Agreement = createAgreement({
@@ -305,15 +306,15 @@ async function compose(
         );
     },
   });
-  teardown.push(
-    startRebroadcast(pool, {
-      now,
-      verify: transactions => verifyPooled(pool, verifier, transactions, 'peer'),
-      publish: batch => agreement.network.rebroadcast(batch),
-      pacer,
-      fatal,
-    }),
-  );
+  const rebroadcast = startRebroadcast(pool, {
+    now,
+    connectionAges: () => agreement.network.peers().map(each => performance.now() - each.since),
+    verify: transactions => verifyPooled(pool, verifier, transactions, 'peer'),
+    publish: batch => agreement.network.rebroadcast(batch),
+    pacer,
+    fatal,
+  });
+  teardown.push(rebroadcast.stop);
   const reader = chainReader({ chain, store, agreement, spec, genesis, genesisId: networkId, waiters, now: clock.now });
   await agreement.start();
   // The pacer stops first: without peers, all that waits would be admitted.

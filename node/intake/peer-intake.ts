@@ -17,7 +17,7 @@ import { memberOfNode } from '../../ledger/modules/members/network-node.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
-import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
+import type { Millis, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { transactionBatch } from '../network/transaction-batches.ts';
 import type { Verdict } from '../network/transport.ts';
@@ -48,6 +48,8 @@ export interface PeerIntakePorts {
   admissionContext(): AdmissionContext;
   /** Called with transactions that may now be found, in the pool or by {@link PeerIntake.findUnverified}. */
   arrived(transactions: readonly IdentifiedTransaction[]): void;
+  /** Called with a transaction that the pool has already, with the same signatures. */
+  repeated(id: TransactionId): void;
 }
 
 export interface PeerIntake {
@@ -96,7 +98,10 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
     if (!packed.ok) return false;
     for (const candidate of packed.value) {
       const held = pool.get(candidate.id);
-      if (held?.signaturesHash === candidate.signaturesHash) continue;
+      if (held?.signaturesHash === candidate.signaturesHash) {
+        ports.repeated(candidate.id);
+        continue;
+      }
       // Transactions that cannot be recorded or do not fit here, for example because they have expired or are recorded
       // already, may have been fine when they were sent. Their signatures are not verified: anyone can create keys, and
       // sign any number of useless transactions that every node would have to verify.

@@ -13,6 +13,8 @@ export interface PartitionProxy {
   silence(pairs: readonly (readonly [number, number])[]): void;
   /** Closes the connection between two nodes, and blocks new ones. */
   disconnect(a: number, b: number): void;
+  /** Closes all connections of a node, and blocks new ones. */
+  isolate(node: number): void;
   /** Closes all connections, and blocks new ones, except between nodes that are next to each other in the order. */
   connectNeighbours(): void;
   /** Lets all traffic pass again, including the data held back. */
@@ -56,6 +58,7 @@ export async function startPartitionProxy(
     partition: sides => applyRule((from, to) => sides[from] === sides[to]),
     silence: pairs => applyRule((from, to) => !pairs.some(pair => pair.includes(from) && pair.includes(to))),
     disconnect: (a, b) => cut((from, to) => ![from, to].every(each => each === a || each === b)),
+    isolate: node => cut((from, to) => from !== node && to !== node),
     connectNeighbours: () => cut((from, to) => Math.abs(from - to) === 1),
     heal: () => applyRule(ALL),
   };

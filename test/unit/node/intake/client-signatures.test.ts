@@ -4,7 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises';
-import { afterEach, beforeEach, describe, expect, it, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, test, vi } from 'vitest';
 import { sign, verifyEach } from '#crypto';
 import type { Event } from '../../../../consensus/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
@@ -13,11 +13,10 @@ import { sourceOf } from '../../../../ledger/build.ts';
 import { identify, transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../../ledger/mempool-limits.ts';
-import { capture } from '../../../../ledger/modules/supply/capture.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { type Bytes, EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
-import { decode, encode } from '../../../../ledger/types/codec.ts';
+import { encode } from '../../../../ledger/types/codec.ts';
 import { compactOf } from '../../../../ledger/types/compact-block.ts';
 import type { ChainId, PublicKey, TransactionId } from '../../../../ledger/types/ids.ts';
 import {
@@ -40,7 +39,7 @@ import { createIntake } from '../../../../node/intake/intake.ts';
 import { BATCH_SLICE, createPeerIntake, PEER_SIGNATURES_WAITING_MAX } from '../../../../node/intake/peer-intake.ts';
 import { REBROADCAST_MS, startRebroadcast } from '../../../../node/intake/rebroadcast.ts';
 import { createVerifier, VERIFY_BACKLOG, VERIFY_SLICE, VERIFY_SLICE_SHORT } from '../../../../node/intake/verifier.ts';
-import { BATCH_BYTES, VERDICT_RETRY_MS } from '../../../../node/limits.ts';
+import { VERDICT_RETRY_MS } from '../../../../node/limits.ts';
 import type { Log } from '../../../../node/log.ts';
 import { transactionBatch } from '../../../../node/network/transaction-batches.ts';
 import { toBase64 } from '../../../../node/rpc/presentation.ts';
@@ -103,7 +102,11 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
     ...{ rules, pool, verifier, now: () => NOW, admissionContext: () => createAdmissionContext(chain.final, NOW) },
     arrived() {},
   };
-  const peers = createPeerIntake({ ...sharedPorts, certificate: module.spec.certificate, isLeader: () => isLeader });
+  const repeated: TransactionId[] = [];
+  const peers = createPeerIntake({
+    ...{ ...sharedPorts, certificate: module.spec.certificate, isLeader: () => isLeader },
+    repeated: id => repeated.push(id),
+  });
   const intake = {
     ...createIntake({
       ...{ ...sharedPorts, backlogMax: () => BACKLOG_MAX, isSyncing: () => false },
@@ -148,6 +151,7 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
     return posted[0]!.type === 'validated' && posted[0]!.next !== null;
   }
   const scene = {
+    repeated,
     chain,
     pool,
     held,
@@ -651,73 +655,34 @@ it('nothing is verified that an overloaded line has no capacity for', async () =
   expect([answers, checked.length]).toMatchObject([[{ type: 'admitted' }, { fault: { code: 'BUSY' } }], 1]);
 });
 
-describe('a transaction that has waited too long', () => {
-  beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }));
-  afterEach(() => void vi.useRealTimers());
-
-  it('is broadcast again, or dropped if its signature is invalid', async () => {
-    const { intake, pool, verifier } = node('raft');
-    const [sound, forged] = [payment(clerk), forgedPayment()];
-    await intake.takeBatch(batchOf(sound, forged));
-    const published: Bytes[] = [];
-    const stop = startRebroadcast(pool, {
-      pacer: unpaced(),
-      now: () => NOW + REBROADCAST_MS,
-      verify: each => verifyPooled(pool, verifier, each, 'peer'),
-      publish: batch => published.push(batch),
-      fatal: error => expect.fail(String(error)),
-    });
-    await vi.advanceTimersByTimeAsync(REBROADCAST_MS);
-    expect(published.map(each => decode(transactionBatch, each))).toEqual([
-      { ok: true, value: [encodeTransaction(sound)] },
-    ]);
-    expect([pool.isVerified(sound.id), pool.has(forged.id)]).toEqual([true, false]);
-    stop();
+it('a waiting transaction with an invalid signature is dropped instead of being broadcast again', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { intake, pool, verifier } = node('raft');
+  const [sound, forged] = [payment(clerk), forgedPayment()];
+  await intake.takeBatch(batchOf(sound, forged));
+  const published: Bytes[] = [];
+  const rebroadcast = startRebroadcast(pool, {
+    pacer: unpaced(),
+    now: () => NOW + REBROADCAST_MS,
+    connectionAges: () => [],
+    verify: each => verifyPooled(pool, verifier, each, 'peer'),
+    publish: batch => published.push(batch),
+    fatal: error => expect.fail(String(error)),
   });
+  onTestFinished(rebroadcast.stop);
+  await vi.advanceTimersByTimeAsync(2 * REBROADCAST_MS);
+  expect(published).toEqual([batchOf(sound)]);
+  expect([pool.isVerified(sound.id), pool.has(forged.id)]).toEqual([true, false]);
+});
 
-  it.each([
-    ['less and less often while it keeps waiting', false, [1, 2, 4, 8, 16, 32, 48, 64]],
-    ['late while the line is full', true, [16, 17, 19, 23, 31, 47, 63]],
-  ])('is broadcast %s', async (_, isFull, expected) => {
-    const { pool } = node('pbft');
-    const context = createAdmissionContext(createTestLedger().chain.final, NOW);
-    expect(pool.admit(NOW, context, payment(clerk)).ok).toBe(true);
-    let seconds = 0;
-    const publishedAt: number[] = [];
-    const stop = startRebroadcast(pool, {
-      pacer: { isFull: () => isFull },
-      now: () => NOW + seconds * REBROADCAST_MS,
-      verify: async () => new Set(),
-      publish: () => publishedAt.push(seconds),
-      fatal: error => expect.fail(String(error)),
-    });
-    while (seconds < 64) {
-      seconds += 1;
-      await vi.advanceTimersByTimeAsync(REBROADCAST_MS);
-    }
-    stop();
-    expect(publishedAt).toEqual(expected);
-  });
-
-  it('is sent alone if it is longer than a batch', async () => {
-    const { pool } = node('pbft');
-    const event = new Uint8Array(16 * 1024);
-    const long = transaction(alice, new Array(5).fill(op(capture, { type: 'event', event, ignoreFields: [] })));
-    const context = createAdmissionContext(createTestLedger().chain.final, NOW);
-    for (const each of [long, payment(clerk)]) expect(pool.admit(NOW, context, each).ok).toBe(true);
-    const published: Bytes[] = [];
-    const stop = startRebroadcast(pool, {
-      pacer: unpaced(),
-      now: () => NOW + REBROADCAST_MS,
-      verify: async () => new Set(),
-      publish: batch => published.push(batch),
-      fatal: error => expect.fail(String(error)),
-    });
-    await vi.advanceTimersByTimeAsync(REBROADCAST_MS);
-    stop();
-    expect(long.size).toBeGreaterThan(BATCH_BYTES);
-    expect(published.map(each => decode(transactionBatch, each))).toEqual([
-      { ok: true, value: [encodeTransaction(long)] },
-    ]);
-  });
+it('a transaction from a peer counts as repeated only if the pool has it with the same signatures', async () => {
+  const { intake, repeated } = node('raft');
+  const sound = payment(alice);
+  const forged = identify({ body: sound.body, signatures: forgedPayment().signatures });
+  await intake.takeBatch(batchOf(sound));
+  await intake.takeBatch(batchOf(forged));
+  expect(repeated).toEqual([]);
+  await intake.takeBatch(batchOf(sound));
+  expect(repeated).toEqual([sound.id]);
 });

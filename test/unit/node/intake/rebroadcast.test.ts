@@ -1,0 +1,141 @@
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { createAdmissionContext } from '../../../../ledger/admission.ts';
+import { packTransactions } from '../../../../ledger/crypto/ids.ts';
+import { createMempool } from '../../../../ledger/mempool.ts';
+import { capture } from '../../../../ledger/modules/supply/capture.ts';
+import { decodeTrusted } from '../../../../ledger/types/codec.ts';
+import type { TransactionId } from '../../../../ledger/types/ids.ts';
+import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
+import { REBROADCAST_MS, type RebroadcastPorts, startRebroadcast } from '../../../../node/intake/rebroadcast.ts';
+import { BATCH_BYTES } from '../../../../node/limits.ts';
+import { transactionBatch } from '../../../../node/network/transaction-batches.ts';
+import { alice, bob, createTestLedger, op, transaction } from '../../ledger/fixtures.ts';
+import { unpaced } from './unpaced.ts';
+
+const { chain, rules, start } = createTestLedger();
+const START = start.header.time + 1_000;
+const context = createAdmissionContext(chain.final, START);
+
+const captureOf = (bytes: number) => op(capture, { type: 'event', event: new Uint8Array(bytes), ignoreFields: [] });
+/** Transactions of which four fill a batch. */
+const quarters = (count: number, sender = alice) =>
+  Array.from({ length: count }, () => transaction(sender, [captureOf(BATCH_BYTES / 4 - 500)]));
+const idsOf = (transactions: readonly IdentifiedTransaction[]) => transactions.map(each => each.id);
+const seconds = (count: number) => vi.advanceTimersByTimeAsync(count * REBROADCAST_MS);
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'], now: START }));
+afterEach(() => void vi.useRealTimers());
+
+/** A node with three peers, whose pool has had `waiting` from the start. */
+function node(waiting: readonly IdentifiedTransaction[], pacer: RebroadcastPorts['pacer'] = unpaced()) {
+  const pool = createMempool(rules);
+  const admit = (each: IdentifiedTransaction) => expect(pool.admit(START, context, each).ok).toBe(true);
+  waiting.forEach(admit);
+  const connectedAt = [0, 0, 0];
+  const peers: { noteRepeated(id: TransactionId): void }[] = [];
+  const sent: { readonly second: number; readonly ids: TransactionId[] }[] = [];
+  const { noteRepeated, stop } = startRebroadcast(pool, {
+    pacer,
+    now: Date.now,
+    connectionAges: () => connectedAt.map(each => Date.now() - each),
+    verify: async () => new Set(),
+    publish(batch) {
+      const packed = packTransactions(decodeTrusted(transactionBatch, batch));
+      const ids = idsOf(packed.ok ? packed.value : []);
+      sent.push({ second: (Date.now() - START) / REBROADCAST_MS, ids });
+      for (const peer of peers) ids.forEach(peer.noteRepeated);
+    },
+    fatal: error => expect.fail(String(error)),
+  });
+  onTestFinished(stop);
+  const record = (recorded: readonly IdentifiedTransaction[]) =>
+    pool.onBlockFinal(Date.now(), context, idsOf(recorded));
+  return { sent, peers, connectedAt, noteRepeated, record };
+}
+
+it.each([
+  ['less and less often while it keeps waiting', false, [2, 3, 5, 9, 17, 33, 49]],
+  ['late while the line is full', true, [16, 17, 19, 23, 31, 47, 63]],
+])('a transaction is broadcast %s', async (_, isFull, expected) => {
+  const { sent } = node(quarters(1), { ...unpaced(), isFull: () => isFull });
+  await seconds(64);
+  expect(sent.map(each => each.second)).toEqual(expected);
+});
+
+it('a transaction is sent alone if it is longer than a batch', async () => {
+  const long = transaction(alice, new Array(5).fill(captureOf(16 * 1024)));
+  const { sent } = node([long, ...quarters(1, bob)]);
+  await seconds(2);
+  expect(long.size).toBeGreaterThan(BATCH_BYTES);
+  expect(sent).toEqual([{ second: 2, ids: [long.id] }]);
+});
+
+it('transactions that wait in a line that moves are not broadcast, but one that blocks pass over is', async () => {
+  const line = quarters(40);
+  const [passedOver] = quarters(1, bob);
+  const [moving, overtaken] = [node(line), node([...line, passedOver!])];
+  for (let second = 0; second < 5; second++) {
+    await seconds(1);
+    for (const { record } of [moving, overtaken]) record(line.slice(4 * second, 4 * second + 4));
+  }
+  expect(moving.sent).toEqual([]);
+  expect(overtaken.sent).toEqual([2, 3, 5].map(second => ({ second, ids: [passedOver!.id] })));
+});
+
+it('of twenty nodes that have the same transaction, one broadcasts it in each second', async () => {
+  const waiting = quarters(1);
+  const nodes = [];
+  while (nodes.length < 20) {
+    nodes.push(node(waiting));
+    await seconds(1 / 20);
+  }
+  for (const { peers } of nodes) peers.push(...nodes.filter(each => each.peers !== peers));
+  await seconds(8);
+  const perSecond = Object.groupBy(
+    nodes.flatMap(each => each.sent),
+    each => Math.floor(each.second),
+  );
+  expect(Object.values(perSecond).map(each => each!.length)).toEqual([1, 1, 1, 1, 1, 1, 1]);
+});
+
+it('a peer that keeps repeating a transaction delays its broadcast only for a while', async () => {
+  const waiting = quarters(1);
+  const { sent, noteRepeated } = node(waiting);
+  for (let second = 0; second < 16; second++) {
+    noteRepeated(waiting[0]!.id);
+    await seconds(1);
+  }
+  expect(sent.map(each => each.second)).toEqual([16]);
+});
+
+it('the whole pool is sent once when half of the peers have connected since it began to wait', async () => {
+  const waiting = quarters(10);
+  const { sent, connectedAt } = node(waiting);
+  await seconds(20.5);
+  sent.length = 0;
+  connectedAt[0] = Date.now();
+  await seconds(1);
+  expect(sent).toEqual([]);
+  connectedAt[1] = Date.now();
+  await seconds(5);
+  expect(sent).toEqual([0, 4, 8].map(at => ({ second: 22, ids: idsOf(waiting.slice(at, at + 4)) })));
+});
+
+it('the pool is sent as the line has room, without what blocks record meanwhile, until it stands still', async () => {
+  const waiting = quarters(16);
+  const turns: ((granted: number) => void)[] = [];
+  const { sent, connectedAt, record } = node(waiting, {
+    ...{ isFull: () => false, fitting: () => 0 },
+    waitForRoom: () => new Promise(resolve => turns.push(resolve)),
+  });
+  connectedAt.fill(START + 1);
+  await seconds(2);
+  record(waiting.slice(5, 8));
+  for (const granted of [3, 1, 1, 0]) {
+    expect(turns).toHaveLength(1);
+    turns.pop()!(granted);
+    await seconds(granted && 1);
+  }
+  expect(turns).toEqual([]);
+  expect(sent.map(each => each.ids)).toEqual([waiting.slice(0, 3), [waiting[3]!], [waiting[4]!]].map(idsOf));
+});
