@@ -273,6 +273,7 @@ async function compose(
     fatal,
     seed: randomBytes(8).readBigUInt64BE(),
     intake: peerIntake,
+    overdueMs,
     flushTransactions: batches.flush,
     finalised({ block, changes, failures }, times) {
       for (const failure of failures)

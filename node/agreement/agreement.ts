@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { publicKeyOf } from '#crypto';
+import { isValidator } from '../../consensus/catch-up.ts';
 import type { CoreModule, Event, Evidence, Status } from '../../consensus/core.ts';
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
@@ -47,6 +48,7 @@ import { createFinality } from './finality.ts';
 import { detectForgottenVotes } from './forgotten-votes.ts';
 import { createForkDetector } from './fork-detection.ts';
 import { createFutureBlocks } from './future-blocks.ts';
+import { startHeightPolling } from './height-polling.ts';
 import { createHeldBlocks } from './held-blocks.ts';
 import { createIncoming } from './incoming.ts';
 import { createMiner } from './miner.ts';
@@ -88,6 +90,8 @@ export interface AgreementPorts {
   readonly votesLost: boolean;
   readonly clock: NetworkClock;
   readonly intake: PeerIntake;
+  /** For how long the next block has been due. */
+  overdueMs(): Millis;
   /** Sends the current batch of client transactions to the other nodes now. */
   flushTransactions(): void;
   finalised(block: FinalBlock, times: BlockTimes): void;
@@ -385,6 +389,16 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const claimHeight: SyncClient['setPeerHeight'] = (peer, height) => {
     if (rule !== null) sync.setPeerHeight(peer, height);
   };
+  /** Validators relay their messages for each other, but not for observers. */
+  const isObserverOfSome = (): boolean =>
+    !isValidator(chain.head, self) &&
+    chain.head.validators.some(each => network.peerOf(each.key) === null) &&
+    !areUnconnectedDown();
+  const stopPolling = startHeightPolling({
+    ...{ peers: network.peers, askHeight: peerExchange.askHeight, claimHeight, fatal },
+    height: () => chain.final.header.height,
+    mayMissBlocks: () => rule !== null && (ports.overdueMs() > params.viewTimeoutMs || isObserverOfSome()),
+  });
   const miner = createMiner();
   const performer = createPerformer({
     ...{ module, envelopes, chain, pool, held, compacts, verifier, network, outages, finality, miner, budget },
@@ -471,6 +485,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       signer?.close();
       clockSync.stop();
       peerExchange.stop();
+      stopPolling();
       await sync.stop();
       await miner.stop();
       await network.stop();

@@ -11,6 +11,7 @@ import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc.ts';
 import type { Genesis } from '../../ledger/genesis.ts';
 import { createFundedNetwork, type Sender } from '../funded-network.ts';
+import { addObserver } from '../observers.ts';
 import { type PeerProxy, startPeerProxy } from '../peer-proxy.ts';
 import { type Line, slowLines } from '../slow-lines.ts';
 
@@ -40,6 +41,8 @@ export interface BenchNetwork {
 /** The line is that between nodes. Clients are not slowed down. */
 export interface BenchNetworkOptions extends Line {
   readonly validators: number;
+  /** For each observer, how many validators it can reach. Observers follow the validators in `nodes`. */
+  readonly observers?: readonly number[];
   /** Number of funded accounts. */
   readonly senders: number;
   readonly engine?: string;
@@ -52,6 +55,7 @@ export interface BenchNetworkOptions extends Line {
 /** Creates a network in a temporary directory, starts its nodes on this machine, and waits until they are ready. */
 export async function startBenchNetwork({
   validators,
+  observers = [],
   senders,
   engine = 'pbft',
   uncheckedSignatures = false,
@@ -72,10 +76,12 @@ export async function startBenchNetwork({
   for (const name of TERMINATION_SIGNALS) process.once(name, interrupted);
   const plan = { chainId: 'bench-transfers', engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
   const { genesis, senders: funded } = await createFundedNetwork(directory, plan);
+  for (const reachable of observers) await addObserver(directory, reachable);
   const homes = nodeHomes(directory).map(each => each.home);
   if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
   try {
-    if (line.delayMs || line.megabits) proxy = await startPeerProxy(homes, slowLines(line));
+    if (line.delayMs || line.megabits || observers.some(each => each < validators))
+      proxy = await startPeerProxy(homes, slowLines(line));
     await withNodeOption(nodeOption, () => networkUp(directory));
   } catch (error) {
     await close();

@@ -11,6 +11,7 @@ import { benchLatency } from './latency.ts';
 import { benchLibrary } from './library.ts';
 import { benchLock } from './lock.ts';
 import { benchMemory } from './memory.ts';
+import { benchObserver } from './observer.ts';
 import { benchOutage } from './outage.ts';
 import { benchOverload } from './overload.ts';
 import { benchProfile } from './profile.ts';
@@ -91,6 +92,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 10, syncMs: 100 },
     short: null,
     run: benchSlowDisk,
+  }),
+  observer: bench({
+    about: 'time from submission to finality at an observer that reaches all validators, and at one that reaches one',
+    defaults: { transactions: 30, validators: VALIDATORS, seconds: 10, delayMs: 0 },
+    short: null,
+    run: benchObserver,
   }),
   soak: bench({
     about: 'memory growth, latency and disk usage over a long time at half load',

@@ -1,5 +1,5 @@
 /** Networks of real node processes in a temporary directory, which tests can start, kill, restart and compare. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, type TestContext } from 'vitest';
 import { publicKeyOf } from '#crypto';
@@ -15,6 +15,7 @@ import { unwrap } from '../../ledger/types/errors.ts';
 import { loadConfig } from '../../node/config.ts';
 import { loadKey } from '../../node/keys.ts';
 import { createFundedNetwork, type Sender } from '../funded-network.ts';
+import { addObserver } from '../observers.ts';
 import { temporaryDirectory } from '../temporary-directory.ts';
 import { eventually } from '../wait-until.ts';
 
@@ -26,7 +27,7 @@ export interface TestNode {
   readonly url: string;
   /** Calls this node only, without retries. */
   readonly rpc: Rpc;
-  /** The validator's public key, in the format of `node_getInfo` and of block headers. */
+  /** The validator's public key, in the format of `node_getInfo` and of block headers. Empty for an observer. */
   readonly validatorKey: string;
 }
 
@@ -46,6 +47,8 @@ export interface NetworkOptions extends Pick<NetworkPlan, 'params' | 'own' | 'st
   readonly engine?: string;
   /** Number of validators, each of its own organisation. Default: 4. */
   readonly validators?: number;
+  /** For each observer, how many validators it can reach. Observers follow the validators in `nodes`. */
+  readonly observers?: readonly number[];
   /** Number of verification threads of the first validator. Default: depends on the machine. */
   readonly verificationWorkers?: number;
 }
@@ -53,13 +56,14 @@ export interface NetworkOptions extends Pick<NetworkPlan, 'params' | 'own' | 'st
 /** Creates the files of a network without starting its nodes. They are deleted when the test ends. */
 export async function createTestNetwork(
   context: TestContext,
-  { verificationWorkers, ...plan }: NetworkOptions,
+  { verificationWorkers, observers = [], ...plan }: NetworkOptions,
 ): Promise<TestNetwork> {
   const directory = join(temporaryDirectory(), 'net');
   cleanUpAfter(context, directory);
   const { genesis, senders } = await createFundedNetwork(directory, {
     ...{ chainId: 'end-to-end', validators: 4, baseUnits: SENDER_BASE_UNITS, ...plan },
   });
+  for (const reachable of observers) await addObserver(directory, reachable);
   const nodes = nodeHomes(directory).map(testNode);
   if (verificationWorkers !== undefined) setWorkers(nodes[0]!, verificationWorkers);
   return { directory, genesis, nodes, senders };
@@ -86,7 +90,8 @@ export const isVoting = async (node: TestNode): Promise<boolean> =>
 
 function testNode({ name, home, rpcUrl }: { name: string; home: string; rpcUrl: string }): TestNode {
   const rpc = rpcClient({ urls: [rpcUrl], timeoutMs: 30_000, retryTimeoutMs: 0 });
-  const validatorKey = publicKeyText(publicKeyOf(loadKey(join(home, 'keys', 'validator.key'))));
+  const keyPath = join(home, 'keys', 'validator.key');
+  const validatorKey = existsSync(keyPath) ? publicKeyText(publicKeyOf(loadKey(keyPath))) : '';
   return { name, home, url: rpcUrl, rpc, validatorKey };
 }
 

@@ -66,6 +66,7 @@ async function createValidator(name: string, validators: number, ports: Partial<
       isVerified: () => true,
       markVerified() {},
     },
+    overdueMs: () => 0,
     flushTransactions() {},
     finalised() {},
     report() {},

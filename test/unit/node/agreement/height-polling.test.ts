@@ -1,0 +1,78 @@
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import type { Height, PublicKey } from '../../../../ledger/types/ids.ts';
+import { HEIGHT_POLL_MS, startHeightPolling } from '../../../../node/agreement/height-polling.ts';
+import type { Hello } from '../../../../node/network/hello.ts';
+import { key } from '../../ledger/fixtures.ts';
+
+const [FIRST, SECOND, OBSERVER] = [key(1), key(2), key(3)] as const;
+const SILENT = 'silent';
+const ticks = (count: number) => vi.advanceTimersByTimeAsync(count * HEIGHT_POLL_MS);
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** A node at height 10. `answers`: what each of its peers claims. */
+function node(answers: Map<PublicKey, Height | typeof SILENT>, mayMissBlocks: boolean) {
+  const state = { height: 10, mayMissBlocks, asked: [] as PublicKey[], claims: [] as Height[] };
+  const helloOf = (peer: PublicKey) => ({ validator: peer === OBSERVER ? null : { key: peer } }) as Hello;
+  const stop = startHeightPolling({
+    height: () => state.height,
+    peers: () => [...answers.keys()].map(each => ({ key: each, hello: helloOf(each) })),
+    mayMissBlocks: () => state.mayMissBlocks,
+    askHeight(peer) {
+      state.asked.push(peer);
+      const answer = answers.get(peer)!;
+      return answer === SILENT ? new Promise(() => {}) : Promise.resolve(answer);
+    },
+    claimHeight: (_, height) => state.claims.push(height),
+    fatal: error => expect.fail(String(error)),
+  });
+  onTestFinished(stop);
+  return state;
+}
+
+const allAt = (height: Height | typeof SILENT, ...peers: PublicKey[]) => new Map(peers.map(each => [each, height]));
+
+it('a node asks nobody without a reason, or while blocks arrive by themselves', async () => {
+  const [content, served] = [node(allAt(20, FIRST), false), node(allAt(20, FIRST), true)];
+  for (let tick = 0; tick < 5; tick++) {
+    served.height++;
+    await ticks(1);
+  }
+  expect([content.asked, served.asked]).toEqual([[], []]);
+});
+
+it('validators are asked in turn, and only an answer that is ahead starts block sync', async () => {
+  const state = node(allAt(10, OBSERVER, FIRST).set(SECOND, 12), true);
+  await ticks(3);
+  expect(state).toMatchObject({ asked: [FIRST, SECOND, FIRST], claims: [12] });
+});
+
+it('a silent peer is asked only once, and observers if no validator is left', async () => {
+  const state = node(allAt(SILENT, FIRST).set(OBSERVER, 10), true);
+  await ticks(3);
+  expect(state.asked).toEqual([FIRST, OBSERVER, OBSERVER]);
+});
+
+it.each([
+  ['its peer has nothing new', 0, 4],
+  ['a block arrives by itself', 1, 3],
+])('a node that was behind goes on asking until %s', async (_, ownBlocks, questions) => {
+  const answers = allAt(10, FIRST);
+  const state = node(answers, true);
+  for (const height of [12, 14, 16]) {
+    answers.set(FIRST, height);
+    await ticks(1);
+    Object.assign(state, { height, mayMissBlocks: false });
+  }
+  state.height += ownBlocks;
+  await ticks(5);
+  expect([state.claims, state.asked.length]).toEqual([[12, 14, 16], questions]);
+});
+
+it('a false claim does not keep a node from following an honest peer', async () => {
+  const answers = allAt(1_000_000, FIRST).set(SECOND, 11);
+  const state = node(answers, true);
+  await ticks(4);
+  expect(state.claims).toEqual([1_000_000, 11, 1_000_000, 11]);
+});
