@@ -309,7 +309,7 @@ async function compose(
   });
   const rebroadcast = startRebroadcast(pool, {
     now,
-    connectionAges: () => agreement.network.peers().map(each => performance.now() - each.since),
+    connectionAges: () => agreement.network.validatorPeers().map(each => performance.now() - each.since),
     verify: transactions => verifyPooled(pool, verifier, transactions, 'peer'),
     publish: batch => agreement.network.rebroadcast(batch),
     pacer,

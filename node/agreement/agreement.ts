@@ -48,7 +48,7 @@ import { createFinality } from './finality.ts';
 import { detectForgottenVotes } from './forgotten-votes.ts';
 import { createForkDetector } from './fork-detection.ts';
 import { createFutureBlocks } from './future-blocks.ts';
-import { startHeightPolling } from './height-polling.ts';
+import { OVERDUE_TIMEOUTS, startHeightPolling } from './height-polling.ts';
 import { createHeldBlocks } from './held-blocks.ts';
 import { createIncoming } from './incoming.ts';
 import { createMiner } from './miner.ts';
@@ -189,7 +189,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     roundTripMs: () => quorumRoundTripMs(chain.head.validators, rule, self, network.peers()),
     async measureLag() {
       const { height } = chain.final.header;
-      const peers = otherValidators(chain.head, validator?.self).flatMap(each => network.peerOf(each) ?? []);
+      const peers = network.validatorPeers();
       await Promise.all(peers.map(peerExchange.queryPeer)).catch(fatal);
       return Math.max(0, ...peers.map(({ key }) => height - (networkHeight.heightOf(key) ?? height)));
     },
@@ -390,14 +390,14 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     if (rule !== null) sync.setPeerHeight(peer, height);
   };
   /** Validators relay their messages for each other, but not for observers. */
-  const isObserverOfSome = (): boolean =>
+  const isObserverMissingValidators = (): boolean =>
     !isValidator(chain.head, self) &&
-    chain.head.validators.some(each => network.peerOf(each.key) === null) &&
+    network.validatorPeers().length < chain.head.validators.length &&
     !areUnconnectedDown();
   const stopPolling = startHeightPolling({
-    ...{ peers: network.peers, askHeight: peerExchange.askHeight, claimHeight, fatal },
-    height: () => chain.final.header.height,
-    mayMissBlocks: () => rule !== null && (ports.overdueMs() > params.viewTimeoutMs || isObserverOfSome()),
+    ...{ network, claimHeight, fatal, finalHeight: () => chain.final.header.height },
+    mayMissBlocks: () =>
+      rule !== null && (ports.overdueMs() > OVERDUE_TIMEOUTS * params.viewTimeoutMs || isObserverMissingValidators()),
   });
   const miner = createMiner();
   const performer = createPerformer({

@@ -67,6 +67,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
     recentBlock: bindings.recentBlock,
     certificate: store.certificate,
     peersAnswer: bindings.peersAnswer,
+    finalHeight: () => chain.final.header.height,
     snapshots: bindings.offer,
   };
 

@@ -4,7 +4,7 @@
  * know that anything is waiting.
  *
  * Usually all nodes have the same transactions, and a copy from each to each grows with the square of their number. So
- * a node leaves out those that merely wait behind others, and those that another node has just sent again (the
+ * a node leaves out those that merely wait behind others, and those that other nodes have just sent again (the
  * suppression of Trickle, RFC 6206 §3).
  */
 import type { Mempool } from '../../ledger/mempool.ts';
@@ -18,18 +18,24 @@ import { transactionBatch } from '../network/transaction-batches.ts';
 import type { Pacer } from './pacer.ts';
 
 /**
- * How long a transaction waits before it is broadcast again. While any has waited that long, the time until the next
- * broadcast doubles, up to the second value. Without that, a node that has fallen behind fills a slow line with
- * transactions that the others have recorded long ago, and its requests for their blocks time out for ever.
+ * How long a transaction waits before it is broadcast again. The pause between two broadcasts is half the age of the
+ * oldest one, up to the second value. Without that, a node that has fallen behind fills a slow line with transactions
+ * that the others have recorded long ago, and its requests for their blocks time out for ever.
  */
 export const REBROADCAST_MS = 1_000;
 const REBROADCAST_MS_MAX = 16_000;
+
+/**
+ * A node that has seen this many repetitions of a transaction within a tick leaves it out. One would not do: it may come
+ * from a node whose connection with the leader is silent.
+ */
+const REPEATS_MAX = 2;
 
 type Batch = readonly IdentifiedTransaction[];
 
 export interface RebroadcastPorts {
   now(): Millis;
-  /** For how long each peer has been connected. */
+  /** For how long each of the connected validators has been connected. */
   connectionAges(): readonly Millis[];
   /**
    * Verifies the transactions that were not verified here yet. Returns the ids of the invalid ones, or null if the
@@ -49,75 +55,76 @@ export interface Rebroadcast {
 
 /**
  * Once in each {@link REBROADCAST_MS}, looks for transactions that were next in line the time before and are still
- * waiting. Broadcasts them, less and less often; or the whole pool if half of the peers have connected since.
+ * waiting. Broadcasts them, less and less often; or the whole pool if half of the validators are newly connected.
  */
 export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroadcast {
   const { now, pacer } = ports;
   let stopped = false;
-  /** Ticks until the next broadcast, and how many follow that one. */
-  let ticksLeft = 1;
-  let pauseTicks = 1;
-  /** The transactions that were next in line at the last tick, each with whether a peer has sent it again since. */
-  let nextInLine = new Map<TransactionId, { readonly transaction: IdentifiedTransaction; isRepeated: boolean }>();
-  let isSendingPool = false;
+  /** The transactions that were next in line at the last tick, each with how often peers have sent it again since. */
+  let nextInLine = new Map<TransactionId, { readonly transaction: IdentifiedTransaction; repeats: number }>();
+  let batchSentAt = Number.NEGATIVE_INFINITY;
+  /** When the last complete transmission of the pool began. */
   let poolSentAt = Number.NEGATIVE_INFINITY;
+  /** No other begins before this time. Without it, a validator that keeps reconnecting fills the line. */
+  let poolDueAt = Number.NEGATIVE_INFINITY;
 
   const isWaiting = (transaction: IdentifiedTransaction): boolean => pool.get(transaction.id) === transaction;
 
-  /** Invalid transactions must not circulate for ever. Returns none if the verifier is busy. */
-  async function validOf(batch: Batch): Promise<Batch> {
+  /** Invalid transactions must not circulate for ever. Returns null if the verifier is busy. */
+  async function validOf(batch: Batch): Promise<Batch | null> {
     const invalid = await ports.verify(batch);
-    return invalid === null ? [] : batch.filter(({ id }) => !invalid.has(id));
+    return invalid && batch.filter(({ id }) => !invalid.has(id));
   }
 
   function publish(batch: Batch): void {
     if (batch.length > 0 && !stopped) ports.publish(encode(transactionBatch, batch.map(encodeTransaction)));
   }
 
-  /** Whether half of the peers may have missed what this node sent at that time. */
+  /**
+   * Whether half of the connected validators may have missed what this node sent at that time. A connection counts only
+   * after a tick, in which the others can follow.
+   */
   function hasReconnectedSince(time: Millis): boolean {
     const ages = ports.connectionAges();
-    return ages.length > 0 && 2 * ages.filter(each => each < now() - time).length >= ages.length;
+    const later = ages.filter(each => each >= REBROADCAST_MS && each < now() - time);
+    return later.length > 0 && 2 * later.length >= ages.length;
   }
 
-  /** Shares the line like one more client, and gives up if that stands still. */
-  async function sendPool(): Promise<void> {
+  /** Shares the line like one more client. Returns false if that or the verifier is too busy. */
+  async function sendPool(): Promise<boolean> {
     for (const batch of nextBatches(pool, Number.POSITIVE_INFINITY)) {
-      for (let rest = await validOf(batch.filter(isWaiting)); rest.length > 0; ) {
-        const count = pacer.fitting(rest) || (await pacer.waitForRoom(sendPool, rest, performance.now()));
-        if (count === 0 || stopped) return;
+      let rest = await validOf(batch.filter(isWaiting));
+      if (rest === null || stopped) return false;
+      while (rest.length > 0) {
+        const count: number = pacer.fitting(rest) || (await pacer.waitForRoom(sendPool, rest, performance.now()));
+        if (count === 0) return false;
         publish(rest.slice(0, count));
         rest = rest.slice(count);
       }
     }
+    return true;
   }
 
   async function tick(): Promise<void> {
     const stuck = [...nextInLine.values()].filter(each => isWaiting(each.transaction));
     const [batch = []] = nextBatches(pool, 1);
-    nextInLine = new Map(batch.map(transaction => [transaction.id, { transaction, isRepeated: false }]));
-    const since = pool.oldestWaitingSince();
+    nextInLine = new Map(batch.map(transaction => [transaction.id, { transaction, repeats: 0 }]));
+    const [time, since] = [now(), pool.oldestWaitingSince()];
+    if (since === null || stuck.length === 0) return;
+    const waitedMs = time - since;
     // On a full line transactions are late rather than lost.
-    if (since === null || now() - since < (pacer.isFull() ? REBROADCAST_MS_MAX : REBROADCAST_MS)) {
-      ticksLeft = 1;
-      pauseTicks = 1;
+    if (waitedMs < (pacer.isFull() ? REBROADCAST_MS_MAX : REBROADCAST_MS)) return;
+    if (time >= poolDueAt && hasReconnectedSince(Math.max(since, poolSentAt))) {
+      poolDueAt = Number.POSITIVE_INFINITY;
+      if (await sendPool()) poolSentAt = time;
+      poolDueAt = now() + REBROADCAST_MS_MAX;
       return;
     }
-    ticksLeft -= 1;
-    if (stuck.length === 0 || isSendingPool) return;
-    if (hasReconnectedSince(Math.max(since, poolSentAt))) {
-      poolSentAt = now();
-      isSendingPool = true;
-      await sendPool();
-      isSendingPool = false;
-      return;
-    }
-    // A dishonest peer may have repeated them to this node alone.
-    const due = now() - since < REBROADCAST_MS_MAX ? stuck.filter(each => !each.isRepeated) : stuck;
-    if (ticksLeft > 0 || due.length === 0) return;
-    ticksLeft = pauseTicks;
-    pauseTicks = Math.min(2 * pauseTicks, REBROADCAST_MS_MAX / REBROADCAST_MS);
-    publish(await validOf(due.map(each => each.transaction)));
+    // Dishonest peers may have repeated them to this node alone.
+    const due = waitedMs < REBROADCAST_MS_MAX ? stuck.filter(each => each.repeats < REPEATS_MAX) : stuck;
+    if (due.length === 0 || time - batchSentAt < Math.min(waitedMs / 2, REBROADCAST_MS_MAX)) return;
+    batchSentAt = time;
+    publish((await validOf(due.map(each => each.transaction))) ?? []);
   }
 
   const timer = setInterval(() => tick().catch(ports.fatal), REBROADCAST_MS);
@@ -125,7 +132,7 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
   return {
     noteRepeated(id) {
       const waiting = nextInLine.get(id);
-      if (waiting !== undefined) waiting.isRepeated = true;
+      if (waiting !== undefined) waiting.repeats++;
     },
     stop() {
       stopped = true;

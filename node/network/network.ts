@@ -107,6 +107,8 @@ export interface Network {
   peers(): Peer[];
   /** The connected node that acts for a validator; null if there is none. */
   peerOf(validator: NodeId): Peer | null;
+  /** One connected node for each current validator that has one. */
+  validatorPeers(): Peer[];
   /** Sends a direct message. Returns false if the node is not connected. Delivery is not guaranteed. */
   sendTo(node: PublicKey, channel: Channel, bytes: Bytes): boolean;
   /**
@@ -400,6 +402,7 @@ export function createNetwork(options: NetworkOptions): Network {
     addresses: () => transport.addresses(),
     peers: () => [...links.values()].flatMap(({ peer }) => peer ?? []),
     peerOf,
+    validatorPeers: () => options.validators().flatMap(each => peerOf(each) ?? []),
     sendTo: (node, channel, bytes) => links.get(node)?.session.send(channel, bytes) ?? false,
     broadcast(topic, bytes) {
       const isDirectEnough = areValidatorsConnected() || options.areUnconnectedDown();

@@ -60,8 +60,6 @@ export interface PeerExchange {
   answer(): Uint8Array;
   /** Asks a peer that has just connected for its height and port. */
   queryPeer(peer: Peer): Promise<void>;
-  /** Resolves to the final height that a peer claims, without recording it; null if it does not answer in time. */
-  askHeight(peer: PublicKey): Promise<Height | null>;
   /**
    * Asks all peers for their peers, and dials the missing ones and those in the address book. Also runs soon after the
    * start, and every 30 seconds.
@@ -99,21 +97,16 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     addressBook.replace(ofValidators.slice(0, CONNECTIONS_MAX));
   }
 
-  async function ask(peer: PublicKey): Promise<TypeOf<typeof peersAnswer> | null> {
-    for await (const frame of network.request(peer, QUESTION, AbortSignal.timeout(DIAL_TIMEOUT_MS))) {
+  async function query(peer: Peer): Promise<readonly PeerLocation[]> {
+    for await (const frame of network.request(peer.key, QUESTION, AbortSignal.timeout(DIAL_TIMEOUT_MS))) {
       const answer = frame.ok ? decode(peersAnswer, frame.value) : frame;
-      return answer.ok ? answer.value : null;
+      if (!answer.ok || !isConnected(peer.key)) break;
+      listenPorts.set(peer.key, answer.value.port);
+      ports.noteClaim(peer.key, answer.value.height);
+      for (const { node } of answer.value.peers) if (node !== self && isValidatorNode(node)) ports.noteSignOfLife(node);
+      return answer.value.peers;
     }
-    return null;
-  }
-
-  async function query({ key }: Peer): Promise<readonly PeerLocation[]> {
-    const answer = await ask(key);
-    if (answer === null || !isConnected(key)) return [];
-    listenPorts.set(key, answer.port);
-    ports.noteClaim(key, answer.height);
-    for (const { node } of answer.peers) if (node !== self && isValidatorNode(node)) ports.noteSignOfLife(node);
-    return answer.peers;
+    return [];
   }
 
   /**
@@ -170,7 +163,6 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
       });
     },
     queryPeer: async peer => void (await query(peer)),
-    askHeight: async peer => (await ask(peer))?.height ?? null,
     discoverPeers,
     discoverSoon: () => void soon.refresh(),
     stop() {

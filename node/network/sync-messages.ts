@@ -96,6 +96,8 @@ export const syncQuestion = union({
   compact: [11, struct({ id: hash })],
   /** The transactions with these indexes in such a block. */
   transactions: [12, struct({ id: hash, indexes: bitmap })],
+  /** The peer's final height. */
+  height: [13, struct({})],
 });
 
 export type SyncQuestion = TypeOf<typeof syncQuestion>;

@@ -5,7 +5,7 @@ import type { Certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode, decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
-import { type BlockId, type Height, type Millis, millis } from '../../ledger/types/ids.ts';
+import { type BlockId, type Height, height as heightCodec, type Millis, millis } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { SNAPSHOT_HEADERS_PER_FRAME, SYNC_RANGE_BYTES, SYNC_RANGE_BYTES_MAX, SYNC_RANGE_MS } from '../limits.ts';
 import { createScheduler, peerScheduler, type Scheduler } from '../scheduler.ts';
@@ -27,6 +27,7 @@ export interface BlockSource {
   recentBlock?(id: BlockId): IdentifiedBlock | null;
   /** The response to a `peers` request. */
   peersAnswer?(): Bytes;
+  finalHeight?(): Height;
   /** null if the engine makes no certificates, because a snapshot could not be verified then. */
   readonly snapshots?: SnapshotSource | null;
 }
@@ -72,6 +73,9 @@ export function* framesOf(source: BlockSource, question: SyncQuestion): Generato
       break;
     case 'clock':
       yield encode(millis, Date.now());
+      break;
+    case 'height':
+      yield source.finalHeight ? encode(heightCodec, source.finalHeight()) : null;
       break;
     case 'peers':
       yield source.peersAnswer?.() ?? null;

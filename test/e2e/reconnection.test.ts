@@ -45,11 +45,12 @@ it('a follower passes on all that it has accepted while it was cut off', async c
   expect(await waiting()).toBe(0);
 });
 
-it('a follower serves its clients while its connection with the leader is silent but still open', async context => {
-  const { nodes, proxy, pay, leader, follower } = await startRaft(context);
-  proxy.silence([[leader, follower]]);
-  await pay(nodes[follower]!);
-  expect(await peerCount(nodes[follower]!)).toBe(2);
+it('an observer serves its clients while its connection with the leader is silent but still open', async context => {
+  const { nodes, proxy, pay, leader } = await startRaft(context, [3]);
+  await eventually('it is connected to all', async () => (await peerCount(nodes[3]!)) === 3);
+  proxy.silence([[leader, 3]]);
+  await pay(nodes[3]!);
+  expect(await peerCount(nodes[3]!)).toBe(3);
 });
 
 it('an observer that cannot reach the leader serves its clients', async context => {

@@ -1,7 +1,9 @@
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import type { Height, PublicKey } from '../../../../ledger/types/ids.ts';
+import { encode } from '../../../../ledger/types/codec.ts';
+import { ok } from '../../../../ledger/types/errors.ts';
+import { type Height, height as heightCodec, type PublicKey } from '../../../../ledger/types/ids.ts';
 import { HEIGHT_POLL_MS, startHeightPolling } from '../../../../node/agreement/height-polling.ts';
-import type { Hello } from '../../../../node/network/hello.ts';
+import type { Peer } from '../../../../node/network/network.ts';
 import { key } from '../../ledger/fixtures.ts';
 
 const [FIRST, SECOND, OBSERVER] = [key(1), key(2), key(3)] as const;
@@ -14,16 +16,19 @@ afterEach(() => void vi.useRealTimers());
 /** A node at height 10. `answers`: what each of its peers claims. */
 function node(answers: Map<PublicKey, Height | typeof SILENT>, mayMissBlocks: boolean) {
   const state = { height: 10, mayMissBlocks, asked: [] as PublicKey[], claims: [] as Height[] };
-  const helloOf = (peer: PublicKey) => ({ validator: peer === OBSERVER ? null : { key: peer } }) as Hello;
+  const peers = () => [...answers.keys()].map(each => ({ key: each }) as Peer);
   const stop = startHeightPolling({
-    height: () => state.height,
-    peers: () => [...answers.keys()].map(each => ({ key: each, hello: helloOf(each) })),
-    mayMissBlocks: () => state.mayMissBlocks,
-    askHeight(peer) {
-      state.asked.push(peer);
-      const answer = answers.get(peer)!;
-      return answer === SILENT ? new Promise(() => {}) : Promise.resolve(answer);
+    network: {
+      peers,
+      validatorPeers: () => peers().filter(each => each.key === FIRST || each.key === SECOND),
+      async *request(peer) {
+        state.asked.push(peer);
+        const answer = answers.get(peer)!;
+        yield answer === SILENT ? new Promise<never>(() => {}) : ok(encode(heightCodec, answer));
+      },
     },
+    finalHeight: () => state.height,
+    mayMissBlocks: () => state.mayMissBlocks,
     claimHeight: (_, height) => state.claims.push(height),
     fatal: error => expect.fail(String(error)),
   });
@@ -70,9 +75,18 @@ it.each([
   expect([state.claims, state.asked.length]).toEqual([[12, 14, 16], questions]);
 });
 
-it('a false claim does not keep a node from following an honest peer', async () => {
-  const answers = allAt(1_000_000, FIRST).set(SECOND, 11);
-  const state = node(answers, true);
-  await ticks(4);
-  expect(state.claims).toEqual([1_000_000, 11, 1_000_000, 11]);
+it('a node asks nobody while block sync is on its way to the last answer', async () => {
+  const state = node(allAt(1_000, FIRST), true);
+  for (let tick = 0; tick < 5; tick++) {
+    await ticks(1);
+    state.height++;
+  }
+  expect(state.asked).toEqual([FIRST]);
+});
+
+it('however many observers there are, they get every fifth question', async () => {
+  const observers = [3, 4, 5, 6].map(key);
+  const state = node(allAt(10, ...observers, FIRST), true);
+  await ticks(10);
+  expect(state.asked).toEqual(observers.slice(0, 2).flatMap(each => [FIRST, FIRST, FIRST, FIRST, each]));
 });

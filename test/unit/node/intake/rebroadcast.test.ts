@@ -26,16 +26,16 @@ const seconds = (count: number) => vi.advanceTimersByTimeAsync(count * REBROADCA
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'], now: START }));
 afterEach(() => void vi.useRealTimers());
 
-/** A node with three peers, whose pool has had `waiting` from the start. */
-function node(waiting: readonly IdentifiedTransaction[], pacer: RebroadcastPorts['pacer'] = unpaced()) {
+/** A node that is connected to three validators, and whose pool has had `waiting` from the start. */
+function node(waiting: readonly IdentifiedTransaction[], ports: Partial<RebroadcastPorts> = {}) {
   const pool = createMempool(rules);
-  const admit = (each: IdentifiedTransaction) => expect(pool.admit(START, context, each).ok).toBe(true);
+  const admit = (each: IdentifiedTransaction) => expect(pool.admit(Date.now(), context, each).ok).toBe(true);
   waiting.forEach(admit);
   const connectedAt = [0, 0, 0];
   const peers: { noteRepeated(id: TransactionId): void }[] = [];
   const sent: { readonly second: number; readonly ids: TransactionId[] }[] = [];
   const { noteRepeated, stop } = startRebroadcast(pool, {
-    pacer,
+    pacer: unpaced(),
     now: Date.now,
     connectionAges: () => connectedAt.map(each => Date.now() - each),
     verify: async () => new Set(),
@@ -46,18 +46,19 @@ function node(waiting: readonly IdentifiedTransaction[], pacer: RebroadcastPorts
       for (const peer of peers) ids.forEach(peer.noteRepeated);
     },
     fatal: error => expect.fail(String(error)),
+    ...ports,
   });
   onTestFinished(stop);
   const record = (recorded: readonly IdentifiedTransaction[]) =>
     pool.onBlockFinal(Date.now(), context, idsOf(recorded));
-  return { sent, peers, connectedAt, noteRepeated, record };
+  return { sent, peers, connectedAt, noteRepeated, admit, record };
 }
 
 it.each([
-  ['less and less often while it keeps waiting', false, [2, 3, 5, 9, 17, 33, 49]],
-  ['late while the line is full', true, [16, 17, 19, 23, 31, 47, 63]],
+  ['less and less often while it keeps waiting', false, [2, 4, 8, 16, 32, 48, 64]],
+  ['late while the line is full', true, [16, 32, 48, 64]],
 ])('a transaction is broadcast %s', async (_, isFull, expected) => {
-  const { sent } = node(quarters(1), { ...unpaced(), isFull: () => isFull });
+  const { sent } = node(quarters(1), { pacer: { ...unpaced(), isFull: () => isFull } });
   await seconds(64);
   expect(sent.map(each => each.second)).toEqual(expected);
 });
@@ -79,10 +80,21 @@ it('transactions that wait in a line that moves are not broadcast, but one that 
     for (const { record } of [moving, overtaken]) record(line.slice(4 * second, 4 * second + 4));
   }
   expect(moving.sent).toEqual([]);
-  expect(overtaken.sent).toEqual([2, 3, 5].map(second => ({ second, ids: [passedOver!.id] })));
+  expect(overtaken.sent).toEqual([2, 4].map(second => ({ second, ids: [passedOver!.id] })));
 });
 
-it('of twenty nodes that have the same transaction, one broadcasts it in each second', async () => {
+it('broadcasts do not become rarer as long as they help', async () => {
+  const { sent, admit, record } = node([]);
+  const lost = quarters(20);
+  for (const each of lost) {
+    admit(each);
+    await seconds(1);
+    record(lost.filter(({ id }) => sent.at(-1)?.ids.includes(id)));
+  }
+  expect(sent.map(each => each.ids)).toEqual(lost.slice(0, -1).map(each => [each.id]));
+});
+
+it('of twenty nodes that have the same transaction, two broadcast it in each second', async () => {
   const waiting = quarters(1);
   const nodes = [];
   while (nodes.length < 20) {
@@ -95,47 +107,74 @@ it('of twenty nodes that have the same transaction, one broadcasts it in each se
     nodes.flatMap(each => each.sent),
     each => Math.floor(each.second),
   );
-  expect(Object.values(perSecond).map(each => each!.length)).toEqual([1, 1, 1, 1, 1, 1, 1]);
+  expect(Object.values(perSecond).map(each => each!.length)).toEqual([2, 2, 2, 2, 2, 2, 2]);
 });
 
-it('a peer that keeps repeating a transaction delays its broadcast only for a while', async () => {
+it.each([
+  ['one peer does not delay its broadcast', 1, [2, 4, 8, 16]],
+  ['two peers delay it only for a while', 2, [16]],
+])('by repeating a transaction, %s', async (_, peers, expected) => {
   const waiting = quarters(1);
   const { sent, noteRepeated } = node(waiting);
   for (let second = 0; second < 16; second++) {
-    noteRepeated(waiting[0]!.id);
+    for (let peer = 0; peer < peers; peer++) noteRepeated(waiting[0]!.id);
     await seconds(1);
   }
-  expect(sent.map(each => each.second)).toEqual([16]);
+  expect(sent.map(each => each.second)).toEqual(expected);
 });
 
-it('the whole pool is sent once when half of the peers have connected since it began to wait', async () => {
+/** The seconds in which the last of the transactions was sent. Only a transmission of the whole pool gets that far. */
+const poolSeconds = ({ sent }: ReturnType<typeof node>, waiting: readonly IdentifiedTransaction[]) =>
+  sent.flatMap(({ second, ids }) => (ids.includes(waiting.at(-1)!.id) ? second : []));
+
+it('the whole pool is sent once when half of the validators have connected since it began to wait', async () => {
   const waiting = quarters(10);
-  const { sent, connectedAt } = node(waiting);
+  const sender = node(waiting);
   await seconds(20.5);
-  sent.length = 0;
-  connectedAt[0] = Date.now();
-  await seconds(1);
-  expect(sent).toEqual([]);
-  connectedAt[1] = Date.now();
-  await seconds(5);
-  expect(sent).toEqual([0, 4, 8].map(at => ({ second: 22, ids: idsOf(waiting.slice(at, at + 4)) })));
+  sender.connectedAt[0] = Date.now();
+  await seconds(2);
+  sender.connectedAt[1] = Date.now();
+  await seconds(60);
+  expect(poolSeconds(sender, waiting)).toEqual([24]);
+  expect(sender.sent.flatMap(each => (each.second === 24 ? each.ids : []))).toEqual(idsOf(waiting));
 });
 
-it('the pool is sent as the line has room, without what blocks record meanwhile, until it stands still', async () => {
-  const waiting = quarters(16);
+it('validators that keep reconnecting get the pool only now and then', async () => {
+  const waiting = quarters(10);
+  const sender = node(waiting);
+  for (let second = 0; second < 40; second += 2) {
+    sender.connectedAt.fill(Date.now() + 1);
+    await seconds(2);
+  }
+  expect(poolSeconds(sender, waiting)).toEqual([2, 18, 34]);
+});
+
+it('the pool is sent as the line has room, and without what blocks record meanwhile', async () => {
+  const waiting = quarters(12);
   const turns: ((granted: number) => void)[] = [];
+  const pacer = { isFull: () => false, fitting: () => 0 };
   const { sent, connectedAt, record } = node(waiting, {
-    ...{ isFull: () => false, fitting: () => 0 },
-    waitForRoom: () => new Promise(resolve => turns.push(resolve)),
+    pacer: { ...pacer, waitForRoom: () => new Promise(resolve => turns.push(resolve)) },
   });
   connectedAt.fill(START + 1);
   await seconds(2);
-  record(waiting.slice(5, 8));
-  for (const granted of [3, 1, 1, 0]) {
-    expect(turns).toHaveLength(1);
+  record(waiting.slice(5));
+  for (const granted of [3, 1, 1]) {
     turns.pop()!(granted);
-    await seconds(granted && 1);
+    await seconds(0);
   }
   expect(turns).toEqual([]);
   expect(sent.map(each => each.ids)).toEqual([waiting.slice(0, 3), [waiting[3]!], [waiting[4]!]].map(idsOf));
+});
+
+it.each(['line', 'verifier'])('the pool is sent later if the %s is too busy', async busy => {
+  const waiting = quarters(10);
+  const isBusy = (part: string) => part === busy && Date.now() < START + 10_000;
+  const sender = node(waiting, {
+    pacer: { ...unpaced(), fitting: each => (isBusy('line') ? 0 : each.length), waitForRoom: async () => 0 },
+    verify: async () => (isBusy('verifier') ? null : new Set()),
+  });
+  sender.connectedAt.fill(START + 1);
+  await seconds(60);
+  expect(poolSeconds(sender, waiting)).toEqual([18]);
 });
