@@ -47,14 +47,19 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
     );
     const { samples, unfinished, refused, broken } = await load.waitForAnswers();
     const { victim, killedAt, startedAt } = await killing;
-    const height = await waitUntilIdle(nodes);
+    await waitUntilIdle(nodes);
     const observed = await Promise.all(watchers.map(each => each.stop()));
+    // Read only now: the watchers may have seen one more block, which would count as lost.
+    const height = await waitUntilIdle(nodes);
     const records = await Promise.all(nodes.map(node => readBlocks(node, above, height)));
     const acknowledged = new Map(samples.map(({ id, height: at }) => [id, at]));
     for (const { height: at, transactions: ids } of observed.flatMap(each => each.blocks))
       for (const id of ids) acknowledged.set(id, at);
     const lost = missingTransactions(acknowledged, records);
-    if (lost.length > 0) throw new Error(`${lost.length} acknowledged transactions are not recorded: ${lost[0]}`);
+    if (lost.length > 0)
+      throw new Error(
+        `${lost.length} acknowledged transactions are not recorded up to height ${height}: ${lost[0]} of block ${acknowledged.get(lost[0]!)}`,
+      );
     const survivors = observed.filter((_, i) => i !== victim);
     const value = Math.max(...survivors.map(each => longestGap(each.times, killedAt)));
     const limit = Number(genesis.consensus.params.viewTimeoutMs);
