@@ -3,14 +3,13 @@
  * `getblocktxn` of BIP-152). They are usually late because a line is full, which copies of the whole block make worse.
  */
 import { packTransactions } from '../../ledger/crypto/ids.ts';
-import type { Bytes } from '../../ledger/types/bytes.ts';
-import { decode, encode } from '../../ledger/types/codec.ts';
+import { decode } from '../../ledger/types/codec.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import type { Network, Peer } from '../network/network.ts';
 import { withTimeout } from '../network/requests.ts';
+import { askOnce } from '../network/sync-client.ts';
 import { FETCH_HEDGE_MS } from '../network/sync-fetch.ts';
-import { bitmapOf, blockTransactions, type SyncQuestion, syncQuestion } from '../network/sync-messages.ts';
-import { SYNC_FRAME_TIMEOUT_MS } from '../network/sync-request.ts';
+import { bitmapOf, blockTransactions } from '../network/sync-messages.ts';
 import type { CompactBlocks } from './compact-blocks.ts';
 import type { HeldBlocks } from './held-blocks.ts';
 import type { Incoming } from './incoming.ts';
@@ -36,21 +35,14 @@ export type CompleteBlock = (id: BlockId, peers: readonly Peer[]) => Promise<rea
 export function createBlockCompletion({ request, held, compacts, incoming, fatal }: CompletionPorts): CompleteBlock {
   const running = new Map<BlockId, ReturnType<CompleteBlock>>();
 
-  /** Resolves to the only message of the response; null if there is none. Earlier builds answer with none. */
-  async function ask({ key }: Peer, question: SyncQuestion): Promise<Bytes | null> {
-    const signal = AbortSignal.timeout(SYNC_FRAME_TIMEOUT_MS);
-    for await (const frame of request(key, encode(syncQuestion, question), signal)) if (frame.ok) return frame.value;
-    return null;
-  }
-
   async function completeFrom(id: BlockId, peer: Peer): Promise<void> {
     if (compacts.missingIndexes(id) === null) {
-      const compact = await ask(peer, { type: 'compact', id });
+      const compact = await askOnce(request, peer.key, { type: 'compact', id });
       if (compact !== null) incoming.receiveBlock(compact, peer, 'anyone');
     }
     const indexes = compacts.missingIndexes(id);
     if (indexes === null || !held.isWanted(id)) return;
-    const response = await ask(peer, { type: 'transactions', id, indexes: bitmapOf(indexes) });
+    const response = await askOnce(request, peer.key, { type: 'transactions', id, indexes: bitmapOf(indexes) });
     const encodings = response && decode(blockTransactions, response);
     if (!encodings?.ok || encodings.value.length > indexes.length || !held.isWanted(id)) return;
     const transactions = packTransactions(encodings.value);

@@ -4,13 +4,11 @@
  * they know it. That leaves out an observer that reaches only some of them, and any node whose connection with the
  * leader has fallen silent (docs/decisions/0038-lost-connections.md).
  */
-import { decode, encode } from '../../ledger/types/codec.ts';
+import { decode } from '../../ledger/types/codec.ts';
 import { type Height, height, type PublicKey } from '../../ledger/types/ids.ts';
 import type { Network } from '../network/network.ts';
-import { syncQuestion } from '../network/sync-messages.ts';
-import { SYNC_FRAME_TIMEOUT_MS } from '../network/sync-request.ts';
+import { askOnce } from '../network/sync-client.ts';
 
-const QUESTION = encode(syncQuestion, { type: 'height' });
 export const HEIGHT_POLL_MS = 200;
 /**
  * View timeouts by which a block must be overdue to suspect that it was missed. With fewer, validators that are merely
@@ -57,15 +55,6 @@ export function startHeightPolling(ports: PollingPorts): () => void {
       : validators[turns.validators++ % validators.length];
   }
 
-  /** Earlier builds do not answer. */
-  async function askHeight(peer: PublicKey): Promise<Height | null> {
-    for await (const frame of network.request(peer, QUESTION, AbortSignal.timeout(SYNC_FRAME_TIMEOUT_MS))) {
-      const answer = frame.ok ? decode(height, frame.value) : frame;
-      return answer.ok ? answer.value : null;
-    }
-    return null;
-  }
-
   async function poll(): Promise<void> {
     // Either block sync is still on its way to the target, or blocks come by themselves.
     const areBlocksArriving = finalHeight() > heightBefore && finalHeight() !== target;
@@ -74,10 +63,11 @@ export function startHeightPolling(ports: PollingPorts): () => void {
     const peer = !areBlocksArriving && (target !== null || ports.mayMissBlocks()) ? nextPeer() : undefined;
     if (peer === undefined) return;
     asked.add(peer);
-    const claimed = await askHeight(peer);
+    const response = await askOnce(network.request, peer, { type: 'height' });
     asked.delete(peer);
-    if (claimed === null || stopped) return;
-    target = claimed > finalHeight() ? claimed : null;
+    const claimed = response && decode(height, response);
+    if (!claimed?.ok || stopped) return;
+    target = claimed.value > finalHeight() ? claimed.value : null;
     if (target !== null) ports.claimHeight(peer, target);
   }
 

@@ -11,7 +11,8 @@ import type { Network } from './network.ts';
 import type { MemberOf } from './peer-scores.ts';
 import type { RequestFailure } from './requests.ts';
 import { type ApplyVerdict, createSync, type RequestId, type SyncEffect, type SyncEvent } from './sync.ts';
-import { type CertifiedBlock, syncQuestion } from './sync-messages.ts';
+import { type CertifiedBlock, type SyncQuestion, syncQuestion } from './sync-messages.ts';
+import { SYNC_FRAME_TIMEOUT_MS } from './sync-request.ts';
 
 type EffectOf<Type extends SyncEffect['type']> = Extract<SyncEffect, { type: Type }>;
 
@@ -50,6 +51,20 @@ export interface SyncClient {
   pause(): void;
   resume(): void;
   stop(): void;
+}
+
+/**
+ * Asks a question whose response has one message, and resolves to that; null if there is none in time. Earlier builds
+ * answer questions that they do not know with none.
+ */
+export async function askOnce(
+  request: Network['request'],
+  peer: PublicKey,
+  question: SyncQuestion,
+): Promise<Bytes | null> {
+  const signal = AbortSignal.timeout(SYNC_FRAME_TIMEOUT_MS);
+  for await (const frame of request(peer, encode(syncQuestion, question), signal)) if (frame.ok) return frame.value;
+  return null;
 }
 
 /** A response that is being read. */
