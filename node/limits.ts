@@ -139,8 +139,13 @@ export const SYNC_RANGE_BYTES = 2 * MIB;
  */
 export const SYNC_RANGE_BYTES_MAX = 8 * MIB;
 export const SYNC_RANGE_MS = 1_500;
-/** Blocks in one range request. Without it, a response could consist of any number of small blocks. */
-export const SYNC_RANGE_BLOCKS_MAX = 512;
+/**
+ * Blocks in one range request. Without it, a response could consist of any number of small blocks. Each request costs
+ * two round trips, so even the smallest blocks should take much longer than that to execute.
+ */
+export const SYNC_RANGE_BLOCKS_MAX = 4_096;
+/** Earlier builds answer a request for more blocks than this with nothing. */
+export const SYNC_SHORT_RANGE_BLOCKS_MAX = 512;
 /**
  * Blocks returned for a request by the id of the highest, in one message of {@link SYNC_RANGE_BYTES} or one longer
  * block. Without it, a response would evict the blocks that are being executed.

@@ -12,7 +12,7 @@ import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
-import { SYNC_RANGE_BLOCKS_MAX } from '../limits.ts';
+import { SYNC_RANGE_BLOCKS_MAX, SYNC_SHORT_RANGE_BLOCKS_MAX } from '../limits.ts';
 import type { RequestFailure } from './requests.ts';
 import type { ApplyVerdict, Range, SyncState } from './sync.ts';
 import { certifiedBlock } from './sync-messages.ts';
@@ -68,7 +68,8 @@ export function requestRanges(state: SyncState): void {
     return;
   }
   const from = view.height + 1;
-  const count = Math.min(targetOf(state, view.height)! - from + 1, SYNC_RANGE_BLOCKS_MAX);
+  const countMax = state.shortRangePeers.has(peer) ? SYNC_SHORT_RANGE_BLOCKS_MAX : SYNC_RANGE_BLOCKS_MAX;
+  const count = Math.min(targetOf(state, view.height)! - from + 1, countMax);
   const request = startRequest(state, peer, { type: 'range', from, count });
   state.ranges = [...state.ranges, { request, from, count, delivered: 0, block: null }];
 }
@@ -180,10 +181,15 @@ function cancelSlower(state: SyncState, first: Range): void {
 }
 
 export function handleRangeEnd(state: SyncState, range: Range, failure: RequestFailure | null): void {
-  const { request, delivered } = range;
+  const { request, count, delivered } = range;
   stopWaiting(state, request);
   if (failure !== null) settle(state, range, failureOutcome(failure, delivered));
-  else settle(state, range, delivered > 0 ? 'delivered' : 'empty');
+  else if (delivered > 0) settle(state, range, 'delivered');
+  else if (count > SYNC_SHORT_RANGE_BLOCKS_MAX) {
+    // The peer may have the blocks, but run an earlier build.
+    state.shortRangePeers.add(request.peer);
+    settle(state, range, 'refused');
+  } else settle(state, range, 'empty');
 }
 
 export const rangesDueAt = ({ ranges }: SyncState): Millis => Math.min(...ranges.map(({ request }) => dueAt(request)));

@@ -151,6 +151,8 @@ export interface SyncState {
   lastRangeMs: Millis;
   /** Peers that were asked in vain since a range was last delivered. */
   readonly tried: Set<PublicKey>;
+  /** Peers that have answered a request for a long range with nothing since they connected. */
+  readonly shortRangePeers: Set<PublicKey>;
   /** No range is requested before this time: no peer could help. */
   retryAt: Millis;
   readonly fetches: Map<BlockId, Fetch>;
@@ -165,7 +167,7 @@ export interface SyncState {
 export function createSync(memberOf: MemberOf): Sync {
   const state: SyncState = {
     ...{ memberOf, peerScores: createPeerScores(memberOf), claimedHeights: new Map(), provenHeight: 0, holders: [] },
-    ...{ ranges: [], applying: null, lastRangeMs: 0, tried: new Set() },
+    ...{ ranges: [], applying: null, lastRangeMs: 0, tried: new Set(), shortRangePeers: new Set() },
     ...{ retryAt: 0, fetches: new Map(), lastRequestId: 0, paused: false, stopped: false },
     ...{ view: { now: 0, height: 0, peers: [] }, effects: [] },
   };
@@ -217,6 +219,7 @@ function handleEvent(state: SyncState, event: SyncEvent): void {
       break;
     case 'disconnected':
       state.claimedHeights.delete(event.peer);
+      state.shortRangePeers.delete(event.peer);
       break;
     case 'wanted':
       fetchBlocks(state, event);

@@ -20,7 +20,7 @@ import {
   SNAPSHOT_CHUNK_ENTRIES_MAX,
   SNAPSHOT_FETCHES,
   SNAPSHOT_HEADERS_PER_FRAME,
-  SYNC_RANGE_BLOCKS_MAX,
+  SYNC_SHORT_RANGE_BLOCKS_MAX,
 } from '../limits.ts';
 import type { Network } from '../network/network.ts';
 import type { MemberOf } from '../network/peer-scores.ts';
@@ -369,7 +369,7 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
       at++;
       continue;
     }
-    const count = Math.min(SYNC_RANGE_BLOCKS_MAX, target.height - at + 1);
+    const count = Math.min(SYNC_SHORT_RANGE_BLOCKS_MAX, target.height - at + 1);
     const before = at;
     await ask(ports, peer, { type: 'bodies', from: at, count }, block, async body => {
       const identified = identifyBlock(body);

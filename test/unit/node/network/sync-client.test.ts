@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
 import type { Block } from '../../../../ledger/types/block.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
-import { decode, encode } from '../../../../ledger/types/codec.ts';
+import { decode, decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
 import { err, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Height, PublicKey } from '../../../../ledger/types/ids.ts';
 import { SYNC_BRANCH_BLOCKS_MAX, SYNC_RANGE_BLOCKS_MAX, SYNC_RANGE_MS } from '../../../../node/limits.ts';
@@ -17,7 +17,9 @@ import { eventually } from '../../../wait-until.ts';
 import { chainOf, identified, sourceOf, ZERO } from './block-chain.ts';
 import { keyOf, startNode, stopAll, wait } from './nodes.ts';
 
-const CHAIN_BLOCKS = chainOf(1_200);
+/** The highest block. It takes more than one range to reach it. */
+const HEAD = SYNC_RANGE_BLOCKS_MAX + 100;
+const CHAIN_BLOCKS = chainOf(HEAD + 1);
 const FORK_BLOCKS = chainOf(1_200, 1);
 
 type Answer = (question: Bytes, signal: AbortSignal) => AsyncIterable<Result<Bytes, RequestFailure>>;
@@ -130,13 +132,24 @@ describe('block sync', () => {
     expect(failures).toEqual([]);
   });
 
+  it('syncs from an earlier build, which does not answer requests for long ranges', async () => {
+    const earlier: Answer = (bytes, signal) => {
+      const question = decodeTrusted(syncQuestion, bytes);
+      return ('count' in question && question.count > 512 ? empty : honest())(bytes, signal);
+    };
+    const { sync, height, keys, failures } = startSync({ earlier });
+    sync.setPeerHeight(keys[0]!, 1_150);
+    await eventually('the ledger has reached the target height', () => height() === 1_150);
+    expect(failures).toEqual([]);
+  });
+
   it('syncs to a proven height in ranges', async () => {
     const progress: Height[] = [];
     const { sync, height, askedPeers, keys } = startSync({ a: honest() }, { progress: at => progress.push(at.height) });
-    sync.syncTo(1_150, keys);
-    await eventually('the ledger has reached the target height', () => height() === 1_150);
-    expect(askedPeers).toHaveLength(Math.ceil(1_150 / SYNC_RANGE_BLOCKS_MAX));
-    expect(progress).toEqual(Array.from({ length: 1_150 }, (_, i) => i + 1));
+    sync.syncTo(HEAD, keys);
+    await eventually('the ledger has reached the target height', () => height() === HEAD);
+    expect(askedPeers).toHaveLength(2);
+    expect(progress).toEqual(Array.from({ length: HEAD }, (_, i) => i + 1));
     expect(sync.target).toBeNull();
   });
 
@@ -160,12 +173,12 @@ describe('block sync', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     onTestFinished(() => void vi.useRealTimers());
     const { sync, height, failures, askedPeers, keys } = startSync({ silent, honest: honest() });
-    sync.syncTo(1_100, [keys[0]!]);
+    sync.syncTo(HEAD, [keys[0]!]);
     await vi.advanceTimersByTimeAsync(SYNC_HEDGE_MS - 1);
     expect(askedPeers).toEqual(['silent']);
     await vi.advanceTimersByTimeAsync(1);
-    while (height() < 1_100) await turn();
-    expect(askedPeers).toEqual(['silent', 'honest', 'honest', 'honest']);
+    while (height() < HEAD) await turn();
+    expect(askedPeers).toEqual(['silent', 'honest', 'honest']);
     expect(failures).toEqual([]);
   });
 
@@ -269,8 +282,8 @@ describe('the sync server', () => {
     expect(await ask(encode(syncQuestion, { type: 'range', from: 0, count: SYNC_RANGE_BLOCKS_MAX }))).toBe(
       SYNC_RANGE_BLOCKS_MAX,
     );
-    expect(await ask(encode(syncQuestion, { type: 'range', from: 1_195, count: 100 }))).toBe(5);
-    expect(await ask(encode(syncQuestion, { type: 'range', from: 5_000, count: 100 }))).toBe(0);
+    expect(await ask(encode(syncQuestion, { type: 'range', from: HEAD - 4, count: 100 }))).toBe(5);
+    expect(await ask(encode(syncQuestion, { type: 'range', from: HEAD + 1, count: 100 }))).toBe(0);
     expect(await ask(encode(syncQuestion, { type: 'block', id: ZERO }))).toBe(0);
     expect(await ask(new Uint8Array(0))).toBe(0);
     expect(await ask(new Uint8Array(50).fill(255))).toBe(0);

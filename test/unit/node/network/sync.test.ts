@@ -5,7 +5,7 @@ import type { Block } from '../../../../ledger/types/block.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
-import { SYNC_RANGE_BLOCKS_MAX } from '../../../../node/limits.ts';
+import { SYNC_RANGE_BLOCKS_MAX, SYNC_SHORT_RANGE_BLOCKS_MAX } from '../../../../node/limits.ts';
 import { SYNC_BAN_MS, SYNC_STALL_BAN_MS } from '../../../../node/network/peer-scores.ts';
 import type { RequestFailure } from '../../../../node/network/requests.ts';
 import { type ApplyVerdict, createSync, type SyncEffect, type SyncEvent } from '../../../../node/network/sync.ts';
@@ -20,7 +20,7 @@ import {
 import { chainOf, identified, ZERO } from './block-chain.ts';
 import { keyOf } from './nodes.ts';
 
-const BLOCKS = chainOf(600);
+const BLOCKS = chainOf(SYNC_RANGE_BLOCKS_MAX + 1);
 const FORK = chainOf(20, 1);
 
 const frameOf = (each: Block): Bytes => encode(certifiedBlock, { block: each, certificate: null });
@@ -142,10 +142,27 @@ describe('the choice of the peer to request a range from', () => {
 
   it('requests one range at a time, of bounded length, up to the height known when the request starts', () => {
     const sync = harness('a', 'b');
-    expect(sync.proven(550, 'a')).toEqual([`ask a 1+${SYNC_RANGE_BLOCKS_MAX}`]);
-    expect([sync.proven(560, 'b'), sync.claimed('b', 570)]).toEqual([[], []]);
+    expect(sync.proven(SYNC_RANGE_BLOCKS_MAX + 38, 'a')).toEqual([`ask a 1+${SYNC_RANGE_BLOCKS_MAX}`]);
+    expect([sync.proven(SYNC_RANGE_BLOCKS_MAX + 48, 'b'), sync.claimed('b', SYNC_RANGE_BLOCKS_MAX + 58)]).toEqual([
+      [],
+      [],
+    ]);
     sync.deliver(SYNC_RANGE_BLOCKS_MAX);
     expect(sync.ended()).toEqual([`ask b ${SYNC_RANGE_BLOCKS_MAX + 1}+58`]);
+  });
+
+  it('asks a peer that answers a long range with nothing for short ones, until it connects again', () => {
+    const sync = harness('a');
+    expect(sync.claimed('a', 10_000)).toEqual([`ask a 1+${SYNC_RANGE_BLOCKS_MAX}`]);
+    expect(sync.ended()).toEqual([]);
+    expect(sync.wait(SYNC_RETRY_MS)).toEqual([`ask a 1+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]);
+    sync.deliver(3);
+    expect(sync.ended()).toEqual([`ask a 4+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]);
+    sync.disconnected('a');
+    sync.deliver(4);
+    sync.ended('REQUEST_CUT');
+    sync.view.peers = [keyOf('a')];
+    expect(sync.claimed('a', 10_000)).toEqual([`ask a 5+${SYNC_RANGE_BLOCKS_MAX}`]);
   });
 
   it('retries after a delay when no peer could help', () => {
@@ -476,7 +493,8 @@ describe('a claimed height', () => {
     const sync = harness('a');
     expect(sync.claimed('a', 2 ** 50)).toEqual([`ask a 1+${SYNC_RANGE_BLOCKS_MAX}`]);
     sync.deliver(3);
-    expect(sync.ended()).toEqual(['ask a 4+512']);
+    expect(sync.ended()).toEqual([`ask a 4+${SYNC_RANGE_BLOCKS_MAX}`]);
+    expect([sync.ended(), sync.wait(SYNC_RETRY_MS)]).toEqual([[], [`ask a 4+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]]);
     expect(sync.ended()).toEqual(['a empty']);
     expect(sync.machine.target(3)).toBeNull();
     // This time the peer may have relayed a block that is not final there yet.
