@@ -1,4 +1,4 @@
-import { verify } from '#crypto';
+import { verifyEach } from '#crypto';
 import type { Crypto } from './crypto/port.ts';
 import { type Certificate, type CertificateRule, votePayload } from './types/certificate.ts';
 import { err, ok, type Result } from './types/errors.ts';
@@ -26,7 +26,7 @@ export function verifyCertificate(
   certificate: Certificate,
   validators: ValidatorSet,
   rule: CertificateRule,
-  verifies: Crypto['verify'] = verify,
+  verifies: Crypto['verifyEach'] = verifyEach,
 ): Result<void, CertificateError> {
   const { height, view, signatures } = certificate;
   if (height !== header.height || certificate.block !== id) return err({ code: 'CERTIFICATE_OF_OTHER_BLOCK' });
@@ -41,10 +41,10 @@ export function verifyCertificate(
   }
   const quorum = rule.quorum(totalPower(validators));
   if (power < quorum) return err({ code: 'CERTIFICATE_QUORUM', power, quorum });
-  const payload = votePayload(rule.tag, header.chainId, height, view, id);
-  for (const { index, signature } of signatures)
-    if (!verifies(validators[index]!.key, payload, signature)) return err({ code: 'CERTIFICATE_SIGNATURE', index });
-  return ok(undefined);
+  const message = votePayload(rule.tag, header.chainId, height, view, id);
+  const claims = signatures.map(({ index, signature }) => ({ key: validators[index]!.key, message, signature }));
+  const invalid = signatures[verifies(claims).indexOf(false)];
+  return invalid ? err({ code: 'CERTIFICATE_SIGNATURE', index: invalid.index }) : ok(undefined);
 }
 
 /**

@@ -2,7 +2,7 @@
  * Blocks that are final without a quorum's signatures, because so many validators are permanently lost that the others
  * are no quorum. Instead of collecting signatures, every operator adds the id of such a block to genesis.json.
  */
-import { verify } from '#crypto';
+import { verifyEach } from '#crypto';
 import { type CertificateError, verifyCertificate } from './certificate.ts';
 import type { Crypto } from './crypto/port.ts';
 import { hasValidSignatures } from './crypto/signatures.ts';
@@ -53,7 +53,7 @@ export function verifyFinality(
   id: BlockId,
   certificate: Certificate,
   { validators, rule, successions }: FinalityRules,
-  verifies: Crypto['verify'] = verify,
+  verifies: Crypto['verifyEach'] = verifyEach,
 ): Result<void, FinalityError> {
   const certified = verifyCertificate(header, id, certificate, validators, rule, verifies);
   const mayBeSuccession = isUnsigned(certificate) && certificate.view === 0;

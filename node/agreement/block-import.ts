@@ -31,13 +31,13 @@ export type ImportResult =
 
 /**
  * Verifies and executes the block that follows the final block. Yields regularly. The chain may change between two
- * steps, because consensus continues. `verify` defaults to the crypto port's.
+ * steps, because consensus continues. `verifyEach` defaults to the crypto port's.
  */
 export function* validateCertifiedBlock(
   chain: Chain,
   rule: CertificateRule | null,
   { block: plain, certificate }: CertifiedBlock,
-  verify?: Crypto['verify'],
+  verifyEach?: Crypto['verifyEach'],
 ): Coroutine<ImportResult> {
   const { header } = plain;
   if (header.height <= chain.final.header.height) return { verdict: 'outdated' };
@@ -47,7 +47,7 @@ export function* validateCertifiedBlock(
   const { id } = block.value;
   const { validators } = chain.final;
   const { successions } = chain.rules;
-  const certified = verifyFinality(header, id, certificate, { validators, rule, successions }, verify);
+  const certified = verifyFinality(header, id, certificate, { validators, rule, successions }, verifyEach);
   if (!certified.ok)
     return certified.error.code === 'UNKNOWN_SUCCESSION' ? { verdict: 'bad', succession: id } : { verdict: 'bad' };
   const executed = yield* chain.validateInSteps(block.value);

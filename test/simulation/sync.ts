@@ -169,7 +169,9 @@ function handOver(world: World, replica: Replica, request: RequestId): void {
 function apply(world: World, replica: Replica, { block }: EffectOf<'apply'>): void {
   const { chain } = replica.runtime!;
   const found = runToCompletion(
-    validateCertifiedBlock(chain, world.profile.module.spec.certificate, block, stubVerify),
+    validateCertifiedBlock(chain, world.profile.module.spec.certificate, block, claims =>
+      claims.map(({ key, message, signature }) => stubVerify(key, message, signature)),
+    ),
   );
   if (found.verdict === 'differs') throw new Violation(found.fault.message);
   if (found.verdict === 'ok') finalise(world, replica, found.id, block.block.header.height, found.certificate);
