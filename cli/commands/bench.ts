@@ -70,7 +70,7 @@ export function registerBench(program: Command): void {
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
     .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--clients <n>', 'number of subscribers, or of clients that want a lock', integer(1, 400))
-    .option('--blocks <n>', 'number of blocks, for benchmarks of the state', integer(1, 1_000_000))
+    .option('--blocks <n>', 'number of blocks, for long-chain and benchmarks of the state', integer(1, 1_000_000))
     .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))
     .option('--megabits <n>', 'what a node can send to the others in a second; 0 is unlimited', integer(0, 1_000))

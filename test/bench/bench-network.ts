@@ -10,6 +10,7 @@ import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc.ts';
 import type { Genesis } from '../../ledger/genesis.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
 import { createFundedNetwork, type Sender } from '../funded-network.ts';
 import { addObserver } from '../observers.ts';
 import { type PeerProxy, startPeerProxy } from '../peer-proxy.ts';
@@ -50,6 +51,10 @@ export interface BenchNetworkOptions extends Line {
   readonly uncheckedSignatures?: boolean;
   /** An option of Node for the processes of the nodes. */
   readonly nodeOption?: string;
+  /** Default: now. */
+  readonly genesisTime?: Millis;
+  /** Leaves it to the caller to start the nodes. */
+  readonly isStopped?: boolean;
 }
 
 /** Creates a network in a temporary directory, starts its nodes on this machine, and waits until they are ready. */
@@ -60,6 +65,8 @@ export async function startBenchNetwork({
   engine = 'pbft',
   uncheckedSignatures = false,
   nodeOption = '',
+  genesisTime = Date.now(),
+  isStopped = false,
   ...line
 }: BenchNetworkOptions): Promise<BenchNetwork> {
   const parent = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
@@ -74,7 +81,7 @@ export async function startBenchNetwork({
   // The nodes are detached processes, which would keep running after Ctrl-C.
   const interrupted = (): void => void close().finally(() => process.exit(EXIT_INTERRUPTED));
   for (const name of TERMINATION_SIGNALS) process.once(name, interrupted);
-  const plan = { chainId: 'bench-transfers', engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
+  const plan = { chainId: 'bench-transfers', genesisTime, engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
   const { genesis, senders: funded } = await createFundedNetwork(directory, plan);
   for (const reachable of observers) await addObserver(directory, reachable);
   const homes = nodeHomes(directory).map(each => each.home);
@@ -82,7 +89,7 @@ export async function startBenchNetwork({
   try {
     if (line.delayMs || line.megabits || observers.some(each => each < validators))
       proxy = await startPeerProxy(homes, slowLines(line));
-    await withNodeOption(nodeOption, () => networkUp(directory));
+    if (!isStopped) await withNodeOption(nodeOption, () => networkUp(directory));
   } catch (error) {
     await close();
     throw error;

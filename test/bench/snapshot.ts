@@ -1,36 +1,29 @@
 /** Measures how long a new node takes to download a large state as a snapshot and reach the head of the chain. */
 import { appendFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { publicKeyOf, sha256Hex, sign } from '#crypto';
-import { logPath, spawnNode, stopNode } from '../../cli/network/process.ts';
-import { pause } from '../../client/rpc.ts';
+import { sha256Hex } from '#crypto';
+import { stopNode } from '../../cli/network/process.ts';
 import type { Chain } from '../../ledger/chain.ts';
-import { type Genesis, genesisId } from '../../ledger/genesis.ts';
 import { nextState } from '../../ledger/next-state.ts';
 import { treeFrom } from '../../ledger/state/tree.ts';
-import { type Bytes, compareText, utf8 } from '../../ledger/types/bytes.ts';
-import { BYZANTINE_COMMIT, type Certificate, votePayload } from '../../ledger/types/certificate.ts';
-import type { Header } from '../../ledger/types/header.ts';
-import type { BlockId, Height } from '../../ledger/types/ids.ts';
+import { type Bytes, utf8 } from '../../ledger/types/bytes.ts';
+import type { Height } from '../../ledger/types/ids.ts';
 import { loadHome } from '../../node/home.ts';
-import { loadKey } from '../../node/keys.ts';
-import { resumeChain } from '../../node/state/resume.ts';
-import { openStateCache } from '../../node/state/state-cache.ts';
 import { BUCKET, textKey } from '../../node/storage/database-keys.ts';
 import { openLevel } from '../../node/storage/level.ts';
 import { putMeta, SNAPSHOT_BASE } from '../../node/storage/metadata.ts';
 import type { BlockRef } from '../../node/storage/recovery.ts';
-import { openStore, type Store } from '../../node/storage/store.ts';
+import type { Store } from '../../node/storage/store.ts';
 import type { Line } from '../slow-lines.ts';
 import { type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { catchUp } from './catch-up.ts';
+import { certifier, withChain } from './certified-chain.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 export interface SnapshotOptions extends Line {
   readonly keys: number;
 }
 
-const TIMEOUT_MS = 600_000;
-const POLL_MS = 50;
 const PAGE = 4_096;
 const VALUE = utf8('a balance');
 
@@ -49,7 +42,6 @@ export async function benchSnapshot({ keys, ...line }: SnapshotOptions, progress
     const entries: Entries = new Map(Array.from({ length: keys }, (_, i) => [keyOf(i), VALUE]));
     const height = await addStateBlock(
       full.home,
-      network.genesis,
       network.nodes.map(each => each.home),
       entries,
     );
@@ -57,8 +49,8 @@ export async function benchSnapshot({ keys, ...line }: SnapshotOptions, progress
     const limit = await hashAndWrite(join(fresh.home, 'limit'), entries);
     rmSync(join(fresh.home, 'data'), { recursive: true });
     appendFileSync(join(fresh.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 0\n');
-    await startUntil(full, height, progress);
-    const seconds = await startUntil(fresh, height, progress);
+    await catchUp(full, height, () => progress(`Starting ${full.name}`, 0, 1));
+    const { secondsSinceStart: seconds } = await catchUp(fresh, height, () => progress('Loading the snapshot', 0, 1));
     return {
       ...{ name: 'snapshot', value: rounded(seconds, 2), unit: 's', ratio: rounded(limit / seconds, 3) },
       limit: rounded(limit, 2),
@@ -76,34 +68,15 @@ const keyOf = (i: number): string => `tokens/balance/BENCH/${sha256Hex(utf8(`${i
  * Adds a block that writes all `entries` to the data of the stopped node in `home`, and certifies it with the validator
  * keys in `homes`. This creates a large state without the many blocks that it takes in practice.
  */
-async function addStateBlock(
-  home: string,
-  genesis: Genesis,
-  homes: readonly string[],
-  entries: Entries,
-): Promise<Height> {
-  const { dataDirectory } = loadHome(home, {});
-  const store = await openStore(dataDirectory, { genesisId: genesisId(genesis), failed: fail });
-  const cache = await openStateCache(dataDirectory, Number.POSITIVE_INFINITY, fail);
-  let final: BlockRef;
-  try {
-    const chain = await resumeChain(genesis, store, cache, () => {});
-    final = await commit(chain, store, homes, entries);
-  } finally {
-    await cache.close();
-    await store.close();
-  }
+async function addStateBlock(home: string, homes: readonly string[], entries: Entries): Promise<Height> {
+  const final = await withChain(home, (chain, store) => commit(chain, store, homes, entries));
   // The block has no transactions that produce its state, so nobody can replay it. Mark it as the snapshot from which
   // this node started. Then the node offers a snapshot to peers instead of the block.
-  const level = await openLevel(join(dataDirectory, 'level'));
+  const level = await openLevel(join(loadHome(home, {}).dataDirectory, 'level'));
   await level.write(batch => putMeta(batch, SNAPSHOT_BASE, final), true);
   await level.close();
   return final.height;
 }
-
-const fail = (error: unknown): never => {
-  throw error;
-};
 
 async function commit(chain: Chain, store: Store, homes: readonly string[], entries: Entries): Promise<BlockRef> {
   const undo = new Map([...entries.keys()].map(key => [key, null]));
@@ -113,19 +86,9 @@ async function commit(chain: Chain, store: Store, homes: readonly string[], entr
     ...{ proposer, seal: chain.final.header.seal },
     time: Math.max(time + 1, Date.now() - 1_000),
   });
-  const certificate = certify(header, id, homes);
+  const certificate = certifier(homes)({ id, header });
   await store.commit({ block: { id, header, transactions: [] }, receipts: [], changes: entries, undo, certificate });
   return { height: header.height, id };
-}
-
-function certify(header: Header, block: BlockId, homes: readonly string[]): Certificate {
-  const { chainId, height } = header;
-  const payload = votePayload(BYZANTINE_COMMIT.tag, chainId, height, 0, block);
-  const signers = homes.map(home => loadKey(join(home, 'keys', 'validator.key')));
-  const signatures = signers
-    .toSorted((a, b) => compareText(publicKeyOf(a), publicKeyOf(b)))
-    .map((key, index) => ({ index, signature: sign(key, payload) }));
-  return { height, block, view: 0, phase: BYZANTINE_COMMIT.phase, signatures };
 }
 
 /** Returns the seconds to hash a state and write it to disk, which any kind of sync needs. */
@@ -141,19 +104,4 @@ async function hashAndWrite(directory: string, entries: Entries): Promise<number
   await level.flush();
   await level.close();
   return (performance.now() - start) / 1_000;
-}
-
-/** Starts a node and returns the seconds until it has reached `height`. */
-async function startUntil({ home, rpc, name }: BenchNode, height: Height, progress: BenchProgress): Promise<number> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const started = performance.now();
-  const child = spawnNode(home);
-  for (;;) {
-    const status = await rpc.call('chain_getStatus', {}, { retryTimeoutMs: 0, signal });
-    const seconds = (performance.now() - started) / 1_000;
-    progress(`Starting ${name}`, Math.round(seconds), Math.round(TIMEOUT_MS / 1_000));
-    if (status.ok && status.value.finalHeight >= height) return seconds;
-    if (child.exitCode !== null) throw new Error(`${name} exited: see ${logPath(home)}`);
-    await pause(POLL_MS, signal);
-  }
 }

@@ -10,6 +10,7 @@ import { benchKv } from './kv.ts';
 import { benchLatency } from './latency.ts';
 import { benchLibrary } from './library.ts';
 import { benchLock } from './lock.ts';
+import { benchLongChain } from './long-chain.ts';
 import { benchMemory } from './memory.ts';
 import { benchObserver } from './observer.ts';
 import { benchOutage } from './outage.ts';
@@ -117,6 +118,13 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: { transactions: 40_000, floor: 0.19 },
     run: ({ transactions, validators, delayMs }, progress) =>
       benchSync({ transactions, validators, delayMs }, progress),
+  }),
+  'long-chain': bench({
+    about:
+      'blocks with one transfer each that a new node replays per second, and the time that a snapshot takes instead',
+    defaults: { blocks: 50_000, validators: VALIDATORS, delayMs: 0 },
+    short: null,
+    run: benchLongChain,
   }),
   snapshot: bench({
     about: 'time in which a new node downloads a large state as a snapshot',

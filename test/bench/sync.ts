@@ -1,10 +1,10 @@
 /** Measures how fast a validator that was offline catches up with the others. */
-import { logPath, runningPid, spawnNode, stopNode } from '../../cli/network/process.ts';
-import { pause } from '../../client/rpc.ts';
+import { stopNode } from '../../cli/network/process.ts';
 import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, readBlocks } from './blocks.ts';
 import { verifyLimit } from './calibration.ts';
-import { type CpuTime, readCpuTime } from './cpu-time.ts';
+import { catchUp } from './catch-up.ts';
+import type { CpuTime } from './cpu-time.ts';
 import { runLoad } from './load.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { executionLimit } from './replay.ts';
@@ -19,9 +19,6 @@ export interface SyncOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
 /** Transactions signed and sent at a time. Mempools do not hold many times more. */
 const ROUND = 20_000;
 const LOAD_TIMEOUT_MS = 180_000;
-const CATCH_UP_TIMEOUT_MS = 180_000;
-/** Each poll costs the node as much as a few transactions, and this process as much again. */
-const POLL_MS = 50;
 
 /**
  * Returns the transactions per second that a validator replays, from its first response after the start until it has
@@ -41,6 +38,8 @@ export async function benchSync(options: SyncOptions, progress: BenchProgress): 
     const head = await finalHeight(others[0]!);
     const recorded = await countByHeight(others[0]!, head);
     const replay = await catchUp(offline, head, at => progress('Replayed', recorded[at]! - recorded[from]!, count));
+    if (replay.firstHeight >= head)
+      throw new Error(`${offline.name} caught up before its first response: use more --transactions`);
     const memory = network.memory();
     const value = (recorded[head]! - recorded[replay.firstHeight]!) / replay.seconds;
     await stopNode(offline.home);
@@ -92,50 +91,6 @@ async function countByHeight(node: BenchNode, head: number): Promise<number[]> {
   const recorded = [0];
   for (const { transactions } of await readBlocks(node, 0, head)) recorded.push(recorded.at(-1)! + transactions.length);
   return recorded;
-}
-
-interface Replay {
-  /** Height at the first response of the node. */
-  readonly firstHeight: number;
-  /** Time from the first response until the node has the head. */
-  readonly seconds: number;
-  /** Time from the start of the process until the node has the head. */
-  readonly secondsSinceStart: number;
-  /** Processor time of the process. */
-  readonly time: CpuTime;
-}
-
-/** Starts the stopped node and polls it until it has the block at height `head`. */
-async function catchUp(
-  { home, rpc, name }: BenchNode,
-  head: number,
-  onHeight: (height: number) => void,
-): Promise<Replay> {
-  const signal = AbortSignal.timeout(CATCH_UP_TIMEOUT_MS);
-  const started = performance.now();
-  const child = spawnNode(home);
-  let first: { readonly height: number; readonly at: number } | null = null;
-  for (;;) {
-    const status = await rpc.call('chain_getStatus', {}, { retryTimeoutMs: 0, signal });
-    const at = performance.now();
-    if (status.ok) {
-      const height = status.value.finalHeight;
-      first ??= { height, at };
-      onHeight(Math.min(height, head));
-      if (height >= head) {
-        if (first.height >= head)
-          throw new Error(`${name} caught up before its first response: use more --transactions`);
-        return {
-          firstHeight: first.height,
-          seconds: (at - first.at) / 1_000,
-          secondsSinceStart: (at - started) / 1_000,
-          time: readCpuTime(runningPid(home)!),
-        };
-      }
-    }
-    if (child.exitCode !== null) throw new Error(`${name} exited: see ${logPath(home)}`);
-    await pause(POLL_MS, signal);
-  }
 }
 
 /** Returns the processor time of each kind of thread per transaction, in µs. It includes the start of the process. */

@@ -1,0 +1,34 @@
+/** Writes final blocks straight into the data of a stopped node, for chains that would take too long to agree on. */
+import { join } from 'node:path';
+import { publicKeyOf, sign } from '#crypto';
+import type { Chain } from '../../ledger/chain.ts';
+import { compareText } from '../../ledger/types/bytes.ts';
+import { BYZANTINE_COMMIT, type Certificate, votePayload } from '../../ledger/types/certificate.ts';
+import type { IdentifiedHeader } from '../../ledger/types/header.ts';
+import { loadHome } from '../../node/home.ts';
+import { loadKey } from '../../node/keys.ts';
+import { resumeChain } from '../../node/state/resume.ts';
+import { withStore } from '../../node/stopped-node.ts';
+import type { Store } from '../../node/storage/store.ts';
+
+/** Opens the chain and the store of the stopped node in `home` for `use`. */
+export function withChain<T>(home: string, use: (chain: Chain, store: Store) => Promise<T>): Promise<T> {
+  const opened = loadHome(home, {});
+  return withStore(opened, async (store, cache) =>
+    use(await resumeChain(opened.genesis, store, cache, () => {}), store),
+  );
+}
+
+/** Returns a function that certifies a block with the least quorum of validators. `homes` are those of all of them. */
+export function certifier(homes: readonly string[]): (block: IdentifiedHeader) => Certificate {
+  const { tag, phase, quorum } = BYZANTINE_COMMIT;
+  const signers = homes
+    .map(home => loadKey(join(home, 'keys', 'validator.key')))
+    .toSorted((a, b) => compareText(publicKeyOf(a), publicKeyOf(b)))
+    .slice(0, quorum(homes.length));
+  return ({ id, header: { chainId, height } }) => {
+    const payload = votePayload(tag, chainId, height, 0, id);
+    const signatures = signers.map((key, index) => ({ index, signature: sign(key, payload) }));
+    return { height, block: id, view: 0, phase, signatures };
+  };
+}
