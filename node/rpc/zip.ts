@@ -23,15 +23,18 @@ const DEFLATED = 8;
 const DATE = 0x21;
 
 const compress = promisify<string, object, Buffer>(deflateRaw);
-/** Each part ends at a byte without ending the file, so that the next can follow. */
-const PART = { finishFlush: constants.Z_SYNC_FLUSH };
+/** Each piece ends at a byte without ending the file, so that the next can follow. */
+const PIECE = { finishFlush: constants.Z_SYNC_FLUSH };
 /** An empty last block (RFC 1951). */
 const END = Buffer.of(3, 0);
 
 /** The sizes and the checksum of a file follow its content, because they are not known before. */
 const DESCRIPTOR_FOLLOWS = 8;
-/** Sends larger pieces than single parts, which can be a few hundred bytes. */
-const PIECE_BYTES_MIN = 64 * 1024;
+/**
+ * Characters that are compressed at a time. A single part can be a row of a table, which has little repetition of its
+ * own, and each call costs a trip to another thread.
+ */
+const PIECE_LENGTH_MIN = 256 * 1024;
 
 interface File {
   readonly name: string;
@@ -52,6 +55,22 @@ const header = ({ name }: File, sizes: Buffer): Buffer =>
   ]);
 const sizesOf = ({ crc, compressedLength, length }: File): Buffer => u32(crc, compressedLength, length);
 
+/** Joins consecutive parts of a file to larger ones. Other work runs between the parts. */
+async function* joinParts(parts: AsyncIterable<Result<FilePart, Fault>>): AsyncGenerator<FilePart, void> {
+  let [name, text] = ['', ''];
+  for await (const part of parts) {
+    if (!part.ok) throw new FaultError(part.error);
+    if (name !== '' && (part.value.name !== name || text.length >= PIECE_LENGTH_MIN)) {
+      yield { name, text };
+      text = '';
+    }
+    name = part.value.name;
+    text += part.value.text;
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+  }
+  if (name !== '') yield { name, text };
+}
+
 /**
  * Creates an archive from the parts of its files, in pieces that can be sent while the rest is being created. Other
  * work runs between the parts. Throws the fault of the first part that has one. The names must be ASCII.
@@ -59,17 +78,16 @@ const sizesOf = ({ crc, compressedLength, length }: File): Buffer => u32(crc, co
 export async function* zip(parts: AsyncIterable<Result<FilePart, Fault>>): AsyncGenerator<Buffer, void> {
   const files: File[] = [];
   let piece: Buffer[] = [];
-  let [pieceBytes, offset] = [0, 0];
+  let offset = 0;
   const write = (...buffers: readonly Buffer[]): void => {
     for (const each of buffers) {
       piece.push(each);
-      pieceBytes += each.length;
       offset += each.length;
     }
   };
   const takePiece = (): Buffer => {
     const taken = Buffer.concat(piece);
-    [piece, pieceBytes] = [[], 0];
+    piece = [];
     return taken;
   };
   const addContent = (file: File, content: Buffer): void => {
@@ -81,9 +99,7 @@ export async function* zip(parts: AsyncIterable<Result<FilePart, Fault>>): Async
     addContent(file, END);
     write(u32(0x08074b50), sizesOf(file));
   };
-  for await (const part of parts) {
-    if (!part.ok) throw new FaultError(part.error);
-    const { name, text } = part.value;
+  for await (const { name, text } of joinParts(parts)) {
     let file = files.at(-1);
     if (file?.name !== name) {
       endFile(file);
@@ -93,9 +109,8 @@ export async function* zip(parts: AsyncIterable<Result<FilePart, Fault>>): Async
     }
     file.crc = crc32(text, file.crc);
     file.length += Buffer.byteLength(text);
-    addContent(file, await compress(text, PART));
-    if (pieceBytes >= PIECE_BYTES_MIN) yield takePiece();
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+    addContent(file, await compress(text, PIECE));
+    yield takePiece();
   }
   endFile(files.at(-1));
   const start = offset;

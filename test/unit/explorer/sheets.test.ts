@@ -197,3 +197,21 @@ test('a spreadsheet renders its rows in small parts, so that a long list does no
   for await (const part of answer.value.parts)
     expect(part.ok && part.value.text.split('<row>').length).toBeLessThan(20);
 });
+
+test('many small parts are compressed together, and sent before the last one is made', async () => {
+  const rows = Array.from({ length: 20_000 }, (_, i) => `<row>Item ${i} ${'of the same lot, größer '.repeat(4)}</row>`);
+  let made = 0;
+  async function* parts() {
+    for (; made < rows.length; made++) yield ok({ name: 'rows.xml', text: rows[made]! });
+  }
+  const pieces: Buffer[] = [];
+  const madeBefore: number[] = [];
+  for await (const piece of zip(parts())) {
+    pieces.push(piece);
+    madeBefore.push(made);
+  }
+  const archive = Buffer.concat(pieces);
+  expect(unzip(archive).get('rows.xml')).toBe(rows.join(''));
+  expect(archive.length).toBeLessThan(rows.join('').length / 10);
+  expect(madeBefore[0]).toBeLessThan(rows.length / 4);
+});
