@@ -2,14 +2,13 @@
  * Synchronises the network clock with the clocks of other validators. Source: F. Cristian, Probabilistic clock
  * synchronization (Distributed Computing 3, 1989).
  */
-import { decode, encode } from '../../ledger/types/codec.ts';
+import { decode } from '../../ledger/types/codec.ts';
 import { type Millis, millis, type NodeId, type PublicKey } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import type { ClockReading, NetworkClock } from '../clock.ts';
 import type { Network } from './network.ts';
-import { syncQuestion } from './sync-messages.ts';
+import { askOnce } from './sync-client.ts';
 
-const QUESTION = encode(syncQuestion, { type: 'clock' });
 /**
  * Time between two synchronisations. If the system clock is changed in between, the node notices it by the monotonic
  * clock of the process.
@@ -48,12 +47,10 @@ export function startClockSync({ network, clock, self, driftMs, validators }: Cl
    */
   async function readOffset(peer: PublicKey): Promise<number | null> {
     const sentAt = performance.now();
-    for await (const frame of network.request(peer, QUESTION, AbortSignal.timeout(driftMs))) {
-      const receivedAt = performance.now();
-      const time = frame.ok ? decode(millis, frame.value) : frame;
-      return time.ok ? time.value - (sentAt + receivedAt) / 2 : null;
-    }
-    return null;
+    const bytes = await askOnce(network.request, peer, { type: 'clock' }, driftMs);
+    const receivedAt = performance.now();
+    const time = bytes && decode(millis, bytes);
+    return time?.ok ? time.value - (sentAt + receivedAt) / 2 : null;
   }
 
   async function adjustClock(): Promise<void> {

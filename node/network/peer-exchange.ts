@@ -11,9 +11,8 @@ import { CONNECTIONS_MAX, DIAL_TIMEOUT_MS } from '../limits.ts';
 import type { AddressBook } from './address-book.ts';
 import { addressKey, peerAddress, tcpAddress, tcpEndpoint, withoutKey } from './multiaddr.ts';
 import type { Network, Peer } from './network.ts';
-import { syncQuestion } from './sync-messages.ts';
+import { askOnce } from './sync-client.ts';
 
-const QUESTION = encode(syncQuestion, { type: 'peers' });
 export const DISCOVERY_INTERVAL_MS = 30_000;
 /** Leaves the configured peers time to connect, so that they are not dialled a second time. */
 export const DISCOVERY_DELAY_MS = 3000;
@@ -98,15 +97,13 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
   }
 
   async function query(peer: Peer): Promise<readonly PeerLocation[]> {
-    for await (const frame of network.request(peer.key, QUESTION, AbortSignal.timeout(DIAL_TIMEOUT_MS))) {
-      const answer = frame.ok ? decode(peersAnswer, frame.value) : frame;
-      if (!answer.ok || !isConnected(peer.key)) break;
-      listenPorts.set(peer.key, answer.value.port);
-      ports.noteClaim(peer.key, answer.value.height);
-      for (const { node } of answer.value.peers) if (node !== self && isValidatorNode(node)) ports.noteSignOfLife(node);
-      return answer.value.peers;
-    }
-    return [];
+    const bytes = await askOnce(network.request, peer.key, { type: 'peers' }, DIAL_TIMEOUT_MS);
+    const answer = bytes && decode(peersAnswer, bytes);
+    if (!answer?.ok || !isConnected(peer.key)) return [];
+    listenPorts.set(peer.key, answer.value.port);
+    ports.noteClaim(peer.key, answer.value.height);
+    for (const { node } of answer.value.peers) if (node !== self && isValidatorNode(node)) ports.noteSignOfLife(node);
+    return answer.value.peers;
   }
 
   /**

@@ -6,7 +6,7 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
-import type { BlockId, Height, PublicKey } from '../../ledger/types/ids.ts';
+import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { Network } from './network.ts';
 import type { MemberOf } from './peer-scores.ts';
 import type { RequestFailure } from './requests.ts';
@@ -61,8 +61,9 @@ export async function askOnce(
   request: Network['request'],
   peer: PublicKey,
   question: SyncQuestion,
+  timeoutMs: Millis = SYNC_FRAME_TIMEOUT_MS,
 ): Promise<Bytes | null> {
-  const signal = AbortSignal.timeout(SYNC_FRAME_TIMEOUT_MS);
+  const signal = AbortSignal.timeout(timeoutMs);
   for await (const frame of request(peer, encode(syncQuestion, question), signal)) if (frame.ok) return frame.value;
   return null;
 }
