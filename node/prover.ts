@@ -12,6 +12,7 @@ import {
   toValidatorSet,
 } from '../ledger/modules/validators/active-set.ts';
 import {
+  blockTrees,
   buildStateProof,
   buildTransactionProof,
   type ChainEvidence,
@@ -32,6 +33,7 @@ import { fault } from './rpc/errors.ts';
 import type { Prover } from './rpc/ports.ts';
 import { clientScheduler, runForClient } from './scheduler.ts';
 import type { StateVersions } from './state/state-versions.ts';
+import { recentValues } from './storage/recent-blocks.ts';
 import type { StateEntry } from './storage/state-store.ts';
 import type { Store } from './storage/store.ts';
 
@@ -52,6 +54,8 @@ const CACHED_SPAN = 2 ** CACHED_LEVEL;
 const UNSAVED_NODES_MAX = 1_000;
 /** Cached leaves of the history tree. */
 const LEAVES_KEPT = 4_096;
+/** Blocks whose Merkle trees are cached, at 128 bytes for each transaction. Clients prove what they sent together. */
+const TREES_KEPT = 8;
 /** Work proofs that wait while another is built. Each takes many megabytes. */
 const WORK_PROOFS_WAITING_MAX = 8;
 const WORK_PROOF_RETRY_MS = 1_000;
@@ -70,16 +74,24 @@ export function prover(ports: ProverPorts): Prover {
             hint: 'ask for a height from 1 on',
           }),
         );
+  const treesAt = recentValues(
+    height => blockTrees(store.block(height)!.transactions, store.receipts(height)!),
+    TREES_KEPT,
+  );
   return {
     async transaction(id) {
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
       const position = store.transactionPosition(id);
       if (!position) return err(notFoundFault(`transaction ${id} is not recorded here`, store.oldest));
-      const block = store.block(position.height)!;
-      const receipts = store.receipts(position.height)!;
-      const chainEvidence = await evidence(position.height);
+      // Read everything now: the block may be deleted while the evidence is collected.
+      const { height, index } = position;
+      const trees = treesAt(height)!;
+      const transaction = store.lazyTransactions(height)!.at(index)!;
+      const receipt = store.lazyReceipts(height)!.at(index)!;
+      const chainEvidence = await evidence(height);
       if (!chainEvidence.ok) return chainEvidence;
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
-      return ok(buildTransactionProof(chainEvidence.value, block.transactions, receipts, position.index));
+      return ok(buildTransactionProof(chainEvidence.value, trees, { transaction, receipt, index }));
     },
     async state(key, height) {
       const tree = await versions.at(height);
@@ -149,6 +161,8 @@ export function certifiedEvidence(
   const changes: { readonly height: Height; readonly before: Height }[] = [];
   /** The key of the last stored validator set that was examined. */
   let lastKey: string | null = null;
+  /** `changes` is complete up to this height. */
+  let listedHeight: Height = -1;
   /**
    * The last path through the changes, with the number of changes below its target. Most proofs reuse it, as most
    * blocks were decided by the same set.
@@ -162,7 +176,9 @@ export function certifiedEvidence(
     return certificate && header && parent ? { header, parent, certificate } : null;
   }
 
+  /** Waits until the database has all final blocks, which takes a while on a busy node. */
   async function listChanges(): Promise<void> {
+    const { height: finalHeight } = store.final!;
     for (let page: readonly StateEntry[] | null = null; page === null || page.length === SETS_PAGE; ) {
       page = await store.listState(SET_HISTORY_PREFIX, lastKey, SETS_PAGE);
       for (const [key] of page) {
@@ -174,6 +190,7 @@ export function certifiedEvidence(
         lastKey = key;
       }
     }
+    listedHeight = Math.max(listedHeight, finalHeight);
   }
 
   const setAfter = (height: Height): ValidatorSet => toValidatorSet(setHistory.get(versions.final, height)!.validators);
@@ -202,7 +219,7 @@ export function certifiedEvidence(
     const origin = store.header(0)?.header;
     if (!target || !origin)
       return err(fault('NOT_FOUND', `block ${height} has no certificate, so nothing can be proven with it`));
-    await listChanges();
+    if (height > listedHeight) await listChanges();
     const path = isUnsigned(target.certificate) ? [] : await findPath(target);
     if (path === null)
       return err(

@@ -120,12 +120,16 @@ export function inclusionOf(index: number, size: number, nodeAt: CompleteNode): 
   return { index, size, path };
 }
 
-/** Proves that the leaf at `index` is in the tree that {@link merkleRoot} builds of the same arguments. */
-export function proveInclusion(bytes: Bytes, spans: Spans, index: number): Inclusion {
+/**
+ * Hashes the tree that {@link merkleRoot} builds of the same arguments. Returns a function that proves that the leaf at
+ * `index` is in it. The function keeps two hashes for each leaf, but not `bytes`.
+ */
+export function inclusionProver(bytes: Bytes, spans: Spans): (index: number) => Inclusion {
+  const size = spans.length / 2;
   const levels = [sha256Each(LEAF, bytes, spans)];
   while (levels.at(-1)!.length > HASH_LENGTH) levels.push(levelAbove(levels.at(-1)!));
   const nodeAt: CompleteNode = (level, position) => toHex(levels[level]!, HASH_LENGTH * position, HASH_LENGTH) as Hash;
-  return inclusionOf(index, spans.length / 2, nodeAt);
+  return index => inclusionOf(index, size, nodeAt);
 }
 
 /**

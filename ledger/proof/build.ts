@@ -1,5 +1,5 @@
 import { minimalCertificate } from '../certificate.ts';
-import { evenSpans, proveInclusion } from '../crypto/merkle.ts';
+import { evenSpans, type Inclusion, inclusionProver } from '../crypto/merkle.ts';
 import { proveState } from '../state/proof.ts';
 import type { Tree } from '../state/tree.ts';
 import { assert } from '../types/assert.ts';
@@ -53,25 +53,42 @@ export interface WorkEvidence {
 
 export type ChainEvidence = FinalityEvidence | WorkEvidence;
 
-/** Returns a bundle that proves the transaction at `index` of the target, and its receipt. */
+/** The Merkle trees of a block, which prove its transactions and receipts by index. */
+export interface BlockTrees {
+  transaction(index: number): Inclusion;
+  receipt(index: number): Inclusion;
+}
+
+/** Hashes a whole block. The result serves any number of proofs, and does not keep the block. */
+export function blockTrees(transactions: readonly IdentifiedTransaction[], receipts: readonly Receipt[]): BlockTrees {
+  const { bytes, spans } = encodeList(receipt, receipts.length, receipts);
+  return {
+    transaction: inclusionProver(leavesOf(transactions), evenSpans(transactions.length, LEAF_BYTES)),
+    receipt: inclusionProver(bytes, spans),
+  };
+}
+
+/** A transaction with its receipt, and the index of both in their block. */
+export interface RecordedTransaction {
+  readonly transaction: IdentifiedTransaction;
+  readonly receipt: Receipt;
+  readonly index: number;
+}
+
+/** Returns a bundle that proves a transaction of the target, and its receipt. `trees` are those of the target. */
 export function buildTransactionProof(
   evidence: ChainEvidence,
-  transactions: readonly IdentifiedTransaction[],
-  receipts: readonly Receipt[],
-  index: number,
+  trees: BlockTrees,
+  { transaction: { body, signatures }, receipt: result, index }: RecordedTransaction,
 ): Bytes {
-  const transaction = transactions[index];
-  const result = receipts[index];
-  assert(transaction !== undefined && result !== undefined, 'no such transaction');
-  const { body, signatures } = transaction;
-  const encoded = encodeList(receipt, receipts.length, receipts);
+  const { size, path } = trees.transaction(index);
   return build(evidence, {
     type: 'transaction',
     transaction: { body, signatures },
     receipt: result,
-    sides: sidesOf(index, transactions.length),
-    transactionPath: proveInclusion(leavesOf(transactions), evenSpans(transactions.length, LEAF_BYTES), index).path,
-    receiptPath: proveInclusion(encoded.bytes, encoded.spans, index).path,
+    sides: sidesOf(index, size),
+    transactionPath: path,
+    receiptPath: trees.receipt(index).path,
   });
 }
 

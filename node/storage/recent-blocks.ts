@@ -67,6 +67,6 @@ export function recentBlocks(read: (height: Height) => IdentifiedBlock | null): 
   };
 }
 
-/** Caches the lists of the last blocks that were asked for. */
-export const recentLists = <T>(read: (height: Height) => T | null): typeof read =>
-  cached(read, LISTS_KEPT, Number.POSITIVE_INFINITY, () => 0).at;
+/** Caches a value for each of the last `count` blocks that were asked for. */
+export const recentValues = <T>(read: (height: Height) => T | null, count = LISTS_KEPT): typeof read =>
+  cached(read, count, Number.POSITIVE_INFINITY, () => 0).at;

@@ -50,7 +50,7 @@ import {
   setUpDatabase,
 } from './metadata.ts';
 import { checkDirectoryOwner } from './owner.ts';
-import { recentBlocks, recentLists } from './recent-blocks.ts';
+import { recentBlocks, recentValues } from './recent-blocks.ts';
 import { type BlockRef, createLogRecovery, type DecidedBlock, type Recovered, withoutDecisions } from './recovery.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
@@ -420,9 +420,9 @@ async function startStore(parts: Parts): Promise<Store> {
       }),
     ),
     certificate: readFrom(({ certificate }) => certificate, blocks.certificate),
-    receipts: readFrom(({ receipts }) => receipts, unlessPruned(recentLists(blocks.receipts))),
-    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(recentLists(blocks.lazyTransactions))),
-    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(recentLists(blocks.lazyReceipts))),
+    receipts: readFrom(({ receipts }) => receipts, unlessPruned(recentValues(blocks.receipts))),
+    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(recentValues(blocks.lazyTransactions))),
+    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(recentValues(blocks.lazyReceipts))),
     receiptIds: readFrom(({ receipts }) => receipts.map(each => each.transaction), unlessPruned(blocks.receiptIds)),
     transactionPosition(id) {
       const position = writeBehind.transactionPosition(id) ?? blocks.transactionPosition(id);

@@ -39,13 +39,16 @@ export async function benchHistory(options: HistoryOptions, progress: BenchProgr
     const templates = transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS);
     const transfers = new UnsignedTransfers(templates, 0).pack(count);
     const { blocks } = await runLoad(nodes, transfers, done => progress('Committing', done, count), TIMEOUT_MS);
-    const anyId = () => ({ id: identify(decodeTrusted(transaction, transfers.bytes(randomInt(count)))).id });
+    const idAt = (at: number) => ({ id: identify(decodeTrusted(transaction, transfers.bytes(at))).id });
+    const anyId = () => idAt(randomInt(count));
+    let proved = 0;
     const anyAccount = () => senders[randomInt(SENDERS)]!.address;
     const calls = Object.entries<Call>({
       chain_getStatus: () => rpc.call('chain_getStatus', {}),
       tx_get: () => rpc.call('tx_get', anyId()),
       tx_wait: () => rpc.call('tx_wait', anyId()),
       tx_getProof: () => rpc.call('tx_getProof', anyId()),
+      'tx_getProof, in the order of submission': () => rpc.call('tx_getProof', idAt(proved++ % count)),
       chain_getBlock: () => rpc.call('chain_getBlock', { height: 1 + randomInt(blocks) }),
       account_getHistory: () => rpc.call('account_getHistory', { address: anyAccount(), limit: PAGE_ITEMS }),
     });

@@ -1,4 +1,5 @@
 /** Recomputes the worked example in docs/protocol.md from its genesis and secret keys. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -13,7 +14,6 @@ import { genesis as genesisCodec, genesisId, rulesOf } from '../../ledger/genesi
 import { genesisBlock } from '../../ledger/genesis-block.ts';
 import { parseGenesis } from '../../ledger/genesis-file.ts';
 import { transfer } from '../../ledger/modules/tokens/transfer.ts';
-import { buildTransactionProof } from '../../ledger/proof/build.ts';
 import { treeFrom, treeRoot } from '../../ledger/state/tree.ts';
 import { address } from '../../ledger/types/address.ts';
 import { block as blockCodec } from '../../ledger/types/block.ts';
@@ -26,6 +26,7 @@ import { header as headerCodec } from '../../ledger/types/header.ts';
 import { receipt as receiptCodec } from '../../ledger/types/receipt.ts';
 import { encodeTransaction, leafOf, signatures, transactionBody } from '../../ledger/types/transaction.ts';
 import { validatorSet } from '../../ledger/types/validator.ts';
+import { proveTransaction } from '../unit/ledger/proof/transaction-proof.ts';
 
 const document = readFileSync(join(import.meta.dirname, '../../docs/protocol.md'), 'utf8').split(
   '## A worked example',
@@ -97,7 +98,7 @@ function compute() {
     changes: [],
     target: { header: block.header, parent: origin.header, certificate },
   };
-  const proof = buildTransactionProof(evidence, [transaction], executed.receipts, 0);
+  const proof = proveTransaction(evidence, [transaction], executed.receipts, 0);
   return {
     rows: {
       'key of the validator': publicKeyText(publicKeyOf(validator)),

@@ -2,6 +2,7 @@
  * A ledger with one transaction in each block that creates proofs like a node. For tests of what one ledger accepts
  * from another.
  */
+
 import { createTransactionBody, signTransaction } from '../../../client/transaction.ts';
 import { sourceOf } from '../../../ledger/build.ts';
 import { createChain } from '../../../ledger/chain.ts';
@@ -13,7 +14,7 @@ import { type Genesis, genesis as genesisCodec, rulesOf } from '../../../ledger/
 import { genesisBlock } from '../../../ledger/genesis-block.ts';
 import type { remoteGenesis } from '../../../ledger/modules/deals/remote-ledgers.ts';
 import { balanceOf } from '../../../ledger/modules/tokens/token.ts';
-import { buildStateProof, buildTransactionProof, type FinalityEvidence } from '../../../ledger/proof/build.ts';
+import { buildStateProof, type FinalityEvidence } from '../../../ledger/proof/build.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { IdentifiedBlock } from '../../../ledger/types/block.ts';
@@ -41,6 +42,7 @@ import {
   verdict,
 } from './fixtures.ts';
 import { certify, setOf } from './proof/proof-chain.ts';
+import { proveTransaction } from './proof/transaction-proof.ts';
 
 const SECRETS = new Map<Address, SecretKey>([
   [alice.address, secretKey(1)],
@@ -138,7 +140,7 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
       receipt: receipts[0]!,
       block,
       proof: certificate =>
-        buildTransactionProof(evidenceOf(block.header, header, certificate), block.transactions, receipts, 0),
+        proveTransaction(evidenceOf(block.header, header, certificate), block.transactions, receipts, 0),
     };
   }
 

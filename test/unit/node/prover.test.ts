@@ -1,9 +1,10 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { sha256Hex } from '#crypto';
+import { blockId } from '../../../ledger/crypto/ids.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../ledger/types/certificate.ts';
-import type { BlockId, Hash, Height } from '../../../ledger/types/ids.ts';
-import { certifiedEvidence, type ProverPorts } from '../../../node/prover.ts';
+import type { BlockId, Hash, Height, TransactionId } from '../../../ledger/types/ids.ts';
+import { certifiedEvidence, type ProverPorts, prover } from '../../../node/prover.ts';
 import { clientScheduler } from '../../../node/scheduler.ts';
 import { makeChain, setOf } from '../ledger/proof/proof-chain.ts';
 
@@ -17,6 +18,7 @@ it('hashes a long history once, in slices, and only the last few blocks in the s
       reads++;
       return { id: sha256Hex(utf8(`${height}`)) as BlockId, header: { ...header, height } };
     },
+    final: { height: 20_000 },
     certificate: () => certificate,
     listState: async () => [],
     blockHistory: {
@@ -44,4 +46,38 @@ it('hashes a long history once, in slices, and only the last few blocks in the s
   const again = await certifiedEvidence(ports as unknown as ProverPorts, BYZANTINE_COMMIT)(20_000);
   expect(again.ok && again.value.ancestry(0)).toEqual(found.ok && found.value.ancestry(0));
   expect(reads).toBeLessThan(1_000);
+});
+
+it('reads a block once for all its proofs, and looks for changes of the validator set only for newer blocks', async () => {
+  const validators = setOf({ a: 1 });
+  const chain = makeChain({ length: 3, validators });
+  const headerAt = (height: Height) => (height === 0 ? chain.block(1).parent : chain.block(height).header);
+  const store = {
+    final: { height: 2 },
+    header: (height: Height) => ({ id: blockId(headerAt(height)), header: headerAt(height) }),
+    certificate: (height: Height) => chain.block(height).certificate,
+    block: vi.fn(chain.block),
+    receipts: (height: Height) => chain.block(height).receipts,
+    lazyTransactions: (height: Height) => chain.block(height).transactions,
+    lazyReceipts: (height: Height) => chain.block(height).receipts,
+    transactionPosition: (id: string) => JSON.parse(id),
+    listState: vi.fn(async () => []),
+  };
+  const genesis = { consensus: { engine: 'pbft' }, validators, successions: [] };
+  const proofs = prover({ genesis, spec: { certificate: BYZANTINE_COMMIT }, store } as unknown as ProverPorts);
+  async function expectProofs(...heights: readonly Height[]): Promise<void> {
+    for (const index of [0, 3, 1])
+      for (const height of heights) {
+        const proof = await proofs.transaction(JSON.stringify({ height, index }) as TransactionId);
+        expect(proof).toEqual({ ok: true, value: chain.transactionProof(height, index) });
+      }
+  }
+
+  await expectProofs(1, 2);
+  expect(store.block).toHaveBeenCalledTimes(2);
+  expect(store.listState).toHaveBeenCalledTimes(1);
+  store.final.height = 3;
+  await expectProofs(2, 3);
+  expect(store.block).toHaveBeenCalledTimes(3);
+  expect(store.listState).toHaveBeenCalledTimes(2);
 });

@@ -8,8 +8,8 @@ import {
   type Frontier,
   frontierRoot,
   inclusionOf,
+  inclusionProver,
   leafHash,
-  proveInclusion,
   verifyInclusion,
 } from '../../../../ledger/crypto/merkle.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
@@ -55,7 +55,7 @@ describe('RFC 9162 §2.1', () => {
     for (let size = 1; size <= 40; size++) {
       const leaves = leavesOf(size);
       for (let index = 0; index < size; index++) {
-        const proof = proveInclusion(...laidOut(leaves), index);
+        const proof = inclusionProver(...laidOut(leaves))(index);
         expect(proof).toEqual({ index, size, path: path(index, leaves) });
         expect(verifyInclusion(productRoot(leaves), leafHash(leaves[index]!), proof)).toBe(true);
       }
@@ -120,7 +120,7 @@ describe('inclusion in a growing tree', () => {
         const index = anyIndex % size;
         const root = productRoot(tree);
         const leaf = hashes[index]!;
-        const proof = proveInclusion(...laidOut(tree), index);
+        const proof = inclusionProver(...laidOut(tree))(index);
         const place = anyPlace % proof.path.length;
         const wrong = [
           { ...proof, path: proof.path.with(place, flip(proof.path[place]!)) },
@@ -146,7 +146,7 @@ describe('inclusion in a growing tree', () => {
   });
 
   test('positions beyond 2^32 are not truncated', () => {
-    const proof = proveInclusion(...laidOut(leaves.slice(0, 8)), 3);
+    const proof = inclusionProver(...laidOut(leaves.slice(0, 8)))(3);
     const root = productRoot(leaves.slice(0, 8));
     expect(verifyInclusion(root, hashes[3]!, proof)).toBe(true);
     expect(verifyInclusion(root, hashes[3]!, { ...proof, index: 3 + 2 ** 32, size: 8 + 2 ** 32 })).toBe(false);

@@ -19,7 +19,7 @@ import {
 } from '../../../../ledger/crypto/merkle.ts';
 import { publicKeyOf, sha256, sha256Hex, sign } from '../../../../ledger/crypto/native.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
-import { buildStateProof, buildTransactionProof, type FinalityEvidence } from '../../../../ledger/proof/build.ts';
+import { buildStateProof, type FinalityEvidence } from '../../../../ledger/proof/build.ts';
 import type { FinalHeader, FinalityProof } from '../../../../ledger/proof/bundle.ts';
 import { findSkippingPath, type SetHistory } from '../../../../ledger/proof/skipping-path.ts';
 import type { TrustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
@@ -40,6 +40,7 @@ import { type Receipt, receipt } from '../../../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, leafOf, type TransactionBody } from '../../../../ledger/types/transaction.ts';
 import type { ValidatorSet } from '../../../../ledger/types/validator.ts';
 import { productRoot } from '../crypto/merkle-reference.ts';
+import { proveTransaction } from './transaction-proof.ts';
 
 const secretOf = (name: string): SecretKey => ({ type: 'ed25519', secret: sha256(utf8(`test key ${name}`)) });
 const secrets = new Map<NodeId, SecretKey>();
@@ -237,7 +238,7 @@ export function makeChain({
     evidence,
     block,
     transactionProof: (height, index) =>
-      buildTransactionProof(evidence(height), block(height).transactions, block(height).receipts, index),
+      proveTransaction(evidence(height), block(height).transactions, block(height).receipts, index),
     stateProof: (height, key) => buildStateProof(evidence(height), block(height).tree, key),
   };
 }

@@ -1,8 +1,9 @@
 /** Small mined chains for tests of proof-of-work bundles: the blocks are easy, but their targets are real. */
+
 import { blockId } from '../../../../ledger/crypto/ids.ts';
 import { EMPTY_ROOT } from '../../../../ledger/crypto/merkle.ts';
 import type { OwnParams } from '../../../../ledger/genesis.ts';
-import { buildStateProof, buildTransactionProof } from '../../../../ledger/proof/build.ts';
+import { buildStateProof } from '../../../../ledger/proof/build.ts';
 import { type TrustedGenesis, trustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
 import { emptyTree, type Tree, treeRoot, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
@@ -16,6 +17,7 @@ import { childSeal, encodeSeal, NONCE_BYTES, type Seal } from '../../../../ledge
 import { productRoot } from '../crypto/merkle-reference.ts';
 import { readGenesis } from '../fixtures.ts';
 import { receiptOf, transactionOf } from './proof-chain.ts';
+import { proveTransaction } from './transaction-proof.ts';
 
 /** A block takes some thousand hashes, so a modified one meets the target by chance in one out of thousand cases. */
 export const OWN: OwnParams = { finalityDepth: 3, hardnessStartBits: 11, hardnessMinBits: 10 };
@@ -100,7 +102,7 @@ export function mineChain(genesis: TrustedGenesis, length: number, mining: Minin
   return {
     ...{ genesis, headers, block },
     transactionProof: (height, index, shown = length) =>
-      buildTransactionProof(evidence(height, shown), block(height).transactions, block(height).receipts, index),
+      proveTransaction(evidence(height, shown), block(height).transactions, block(height).receipts, index),
     stateProof: (height, key, shown = length) => buildStateProof(evidence(height, shown), block(height).tree, key),
   };
 }
