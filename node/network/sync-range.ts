@@ -186,9 +186,11 @@ export function handleRangeEnd(state: SyncState, range: Range, failure: RequestF
   if (failure !== null) settle(state, range, failureOutcome(failure, delivered));
   else if (delivered > 0) settle(state, range, 'delivered');
   else if (count > SYNC_SHORT_RANGE_BLOCKS_MAX) {
-    // The peer may have the blocks, but run an earlier build.
+    // The peer may have the blocks, but run an earlier build, which refuses the question. It must not have to wait for
+    // its turn behind all other peers: a dishonest member can have many that answer late.
     state.shortRangePeers.add(request.peer);
     settle(state, range, 'refused');
+    state.tried.delete(request.peer);
   } else settle(state, range, 'empty');
 }
 

@@ -154,8 +154,7 @@ describe('the choice of the peer to request a range from', () => {
   it('asks a peer that answers a long range with nothing for short ones, until it connects again', () => {
     const sync = harness('a');
     expect(sync.claimed('a', 10_000)).toEqual([`ask a 1+${SYNC_RANGE_BLOCKS_MAX}`]);
-    expect(sync.ended()).toEqual([]);
-    expect(sync.wait(SYNC_RETRY_MS)).toEqual([`ask a 1+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]);
+    expect(sync.ended()).toEqual([`ask a 1+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]);
     sync.deliver(3);
     expect(sync.ended()).toEqual([`ask a 4+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]);
     sync.disconnected('a');
@@ -163,6 +162,16 @@ describe('the choice of the peer to request a range from', () => {
     sync.ended('REQUEST_CUT');
     sync.view.peers = [keyOf('a')];
     expect(sync.claimed('a', 10_000)).toEqual([`ask a 5+${SYNC_RANGE_BLOCKS_MAX}`]);
+  });
+
+  it('asks an earlier build again before the other nodes of a member that answers late and with nothing', () => {
+    const names = ['evil 1', 'earlier', 'evil 2', 'evil 3'];
+    const sync = harness(...names);
+    for (const name of names) sync.claimed(name, 10_000);
+    sync.view.now += SYNC_HEDGE_MS - 1;
+    expect(sync.ended()).toEqual([`ask earlier 1+${SYNC_RANGE_BLOCKS_MAX}`]);
+    sync.view.now += 100;
+    expect(sync.ended()).toEqual([`ask earlier 1+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]);
   });
 
   it('retries after a delay when no peer could help', () => {
@@ -494,7 +503,7 @@ describe('a claimed height', () => {
     expect(sync.claimed('a', 2 ** 50)).toEqual([`ask a 1+${SYNC_RANGE_BLOCKS_MAX}`]);
     sync.deliver(3);
     expect(sync.ended()).toEqual([`ask a 4+${SYNC_RANGE_BLOCKS_MAX}`]);
-    expect([sync.ended(), sync.wait(SYNC_RETRY_MS)]).toEqual([[], [`ask a 4+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]]);
+    expect(sync.ended()).toEqual([`ask a 4+${SYNC_SHORT_RANGE_BLOCKS_MAX}`]);
     expect(sync.ended()).toEqual(['a empty']);
     expect(sync.machine.target(3)).toBeNull();
     // This time the peer may have relayed a block that is not final there yet.
