@@ -15,6 +15,9 @@ export type CertificateError =
   | { readonly code: 'CERTIFICATE_QUORUM'; readonly power: number; readonly quorum: number }
   | { readonly code: 'CERTIFICATE_SIGNATURE'; readonly index: number };
 
+/** Signatures take less time together. But a forged certificate should be refused before all of them are verified. */
+const VERIFIED_TOGETHER = 8;
+
 /**
  * Verifies that `certificate` makes the block with this header and id final: it has valid signatures of a quorum of
  * `validators` under the engine's rule, and no invalid one. The caller must know that `id` belongs to the header, and
@@ -26,7 +29,7 @@ export function verifyCertificate(
   certificate: Certificate,
   validators: ValidatorSet,
   rule: CertificateRule,
-  verifies: Crypto['verifyEach'] = verifyEach,
+  verifyClaims: Crypto['verifyEach'] = verifyEach,
 ): Result<void, CertificateError> {
   const { height, view, signatures } = certificate;
   if (height !== header.height || certificate.block !== id) return err({ code: 'CERTIFICATE_OF_OTHER_BLOCK' });
@@ -42,9 +45,13 @@ export function verifyCertificate(
   const quorum = rule.quorum(totalPower(validators));
   if (power < quorum) return err({ code: 'CERTIFICATE_QUORUM', power, quorum });
   const message = votePayload(rule.tag, header.chainId, height, view, id);
-  const claims = signatures.map(({ index, signature }) => ({ key: validators[index]!.key, message, signature }));
-  const invalid = signatures[verifies(claims).indexOf(false)];
-  return invalid ? err({ code: 'CERTIFICATE_SIGNATURE', index: invalid.index }) : ok(undefined);
+  for (let from = 0; from < signatures.length; from += VERIFIED_TOGETHER) {
+    const some = signatures.slice(from, from + VERIFIED_TOGETHER);
+    const claims = some.map(({ index, signature }) => ({ key: validators[index]!.key, message, signature }));
+    const invalid = some[verifyClaims(claims).indexOf(false)];
+    if (invalid) return err({ code: 'CERTIFICATE_SIGNATURE', index: invalid.index });
+  }
+  return ok(undefined);
 }
 
 /**

@@ -53,9 +53,9 @@ export function verifyFinality(
   id: BlockId,
   certificate: Certificate,
   { validators, rule, successions }: FinalityRules,
-  verifies: Crypto['verifyEach'] = verifyEach,
+  verifyClaims: Crypto['verifyEach'] = verifyEach,
 ): Result<void, FinalityError> {
-  const certified = verifyCertificate(header, id, certificate, validators, rule, verifies);
+  const certified = verifyCertificate(header, id, certificate, validators, rule, verifyClaims);
   const mayBeSuccession = isUnsigned(certificate) && certificate.view === 0;
   if (certified.ok || certified.error.code !== 'CERTIFICATE_QUORUM' || !mayBeSuccession) return certified;
   return successionOf(successions, id) === null ? err({ code: 'UNKNOWN_SUCCESSION', block: id }) : ok(undefined);

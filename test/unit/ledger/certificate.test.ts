@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { verifyEach } from '#crypto';
 import { isMinimal, minimalCertificate, verifyCertificate } from '../../../ledger/certificate.ts';
 import { blockId } from '../../../ledger/crypto/ids.ts';
 import { BYZANTINE_COMMIT, type Certificate, type IndexedSignature } from '../../../ledger/types/certificate.ts';
@@ -67,6 +68,18 @@ describe('a certificate', () => {
   ];
   test.each(cases)('%s is refused', (_, changed, of, code) => {
     expect(verifyCertificate(of, id, changed, four, BYZANTINE_COMMIT)).toMatchObject({ ok: false, error: { code } });
+  });
+
+  test('of many validators is refused for any invalid signature, without verifying all the later ones', () => {
+    const many = setOf(Object.fromEntries(Array.from({ length: 21 }, (_, i) => [`v${i}`, 1])));
+    const { signatures, ...rest } = certify(header, many);
+    for (const index of many.keys()) {
+      const forged = { ...rest, signatures: signatures.with(index, { index, signature: flipped }) };
+      const counted = vi.fn(verifyEach);
+      const result = verifyCertificate(header, id, forged, many, BYZANTINE_COMMIT, counted);
+      expect(result).toEqual({ ok: false, error: { code: 'CERTIFICATE_SIGNATURE', index } });
+      expect(counted.mock.calls.flat(2).length).toBeLessThan(index + 10);
+    }
   });
 
   test('of another set is refused', () => {
