@@ -110,7 +110,8 @@ export async function* zip(parts: AsyncIterable<Result<FilePart, Fault>>): Async
     file.crc = crc32(text, file.crc);
     file.length += Buffer.byteLength(text);
     addContent(file, await compress(text, PIECE));
-    yield takePiece();
+    // Small files stay until a large one follows. As long as nothing is sent, a fault can still be the response.
+    if (text.length >= PIECE_LENGTH_MIN) yield takePiece();
   }
   endFile(files.at(-1));
   const start = offset;

@@ -215,3 +215,11 @@ test('many small parts are compressed together, and sent before the last one is 
   expect(archive.length).toBeLessThan(rows.join('').length / 10);
   expect(madeBefore[0]).toBeLessThan(rows.length / 4);
 });
+
+test('nothing of a small archive is sent before a fault', async () => {
+  async function* parts() {
+    for (const name of ['a.xml', 'b.xml', 'c.xml']) yield ok({ name, text: 'text' });
+    yield err({ code: 'BUSY', message: 'busy', hint: 'wait' });
+  }
+  await expect(zip(parts()).next()).rejects.toMatchObject({ code: 'BUSY' });
+});
