@@ -80,18 +80,18 @@ export function prover(ports: ProverPorts): Prover {
   );
   return {
     async transaction(id) {
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      const notRecorded = () => err(notFoundFault(`transaction ${id} is not recorded here`, store.oldest));
       const position = store.transactionPosition(id);
-      if (!position) return err(notFoundFault(`transaction ${id} is not recorded here`, store.oldest));
-      // Read everything now: the block may be deleted while the evidence is collected.
+      if (!position) return notRecorded();
       const { height, index } = position;
-      const trees = treesAt(height)!;
-      const transaction = store.lazyTransactions(height)!.at(index)!;
-      const receipt = store.lazyReceipts(height)!.at(index)!;
       const chainEvidence = await evidence(height);
       if (!chainEvidence.ok) return chainEvidence;
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
-      return ok(buildTransactionProof(chainEvidence.value, trees, { transaction, receipt, index }));
+      // The block may have been deleted meanwhile.
+      if (height < store.oldest) return notRecorded();
+      const transaction = store.lazyTransactions(height)!.at(index)!;
+      const receipt = store.lazyReceipts(height)!.at(index)!;
+      return ok(buildTransactionProof(chainEvidence.value, treesAt(height)!, { transaction, receipt, index }));
     },
     async state(key, height) {
       const tree = await versions.at(height);
@@ -176,7 +176,7 @@ export function certifiedEvidence(
     return certificate && header && parent ? { header, parent, certificate } : null;
   }
 
-  /** Waits until the database has all final blocks, which takes a while on a busy node. */
+  /** Adds the newest changes to `changes`. Slow on a busy node: it waits until the database has all final blocks. */
   async function listChanges(): Promise<void> {
     const { height: finalHeight } = store.final!;
     for (let page: readonly StateEntry[] | null = null; page === null || page.length === SETS_PAGE; ) {

@@ -1,5 +1,4 @@
 /** Recomputes the worked example in docs/protocol.md from its genesis and secret keys. */
-
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -2,7 +2,6 @@
  * A ledger with one transaction in each block that creates proofs like a node. For tests of what one ledger accepts
  * from another.
  */
-
 import { createTransactionBody, signTransaction } from '../../../client/transaction.ts';
 import { sourceOf } from '../../../ledger/build.ts';
 import { createChain } from '../../../ledger/chain.ts';

@@ -54,6 +54,7 @@ it('reads a block once for all its proofs, and looks for changes of the validato
   const headerAt = (height: Height) => (height === 0 ? chain.block(1).parent : chain.block(height).header);
   const store = {
     final: { height: 2 },
+    oldest: 0,
     header: (height: Height) => ({ id: blockId(headerAt(height)), header: headerAt(height) }),
     certificate: (height: Height) => chain.block(height).certificate,
     block: vi.fn(chain.block),
@@ -80,4 +81,8 @@ it('reads a block once for all its proofs, and looks for changes of the validato
   await expectProofs(2, 3);
   expect(store.block).toHaveBeenCalledTimes(3);
   expect(store.listState).toHaveBeenCalledTimes(2);
+
+  const pending = proofs.transaction(JSON.stringify({ height: 1, index: 0 }) as TransactionId);
+  store.oldest = 2;
+  expect(await pending).toMatchObject({ ok: false, error: { code: 'NOT_FOUND' } });
 });
