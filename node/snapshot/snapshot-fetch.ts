@@ -369,7 +369,7 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
       at++;
       continue;
     }
-    // Every build answers this. The window is too short for longer ranges to matter.
+    // An empty response counts as a stall here, so only ask for what earlier builds answer, too.
     const count = Math.min(SYNC_SHORT_RANGE_BLOCKS_MAX, target.height - at + 1);
     const before = at;
     await ask(ports, peer, { type: 'bodies', from: at, count }, block, async body => {
