@@ -1,11 +1,10 @@
 /** Times a node from its start until it has a block. */
 import { logPath, runningPid, spawnNode } from '../../cli/network/process.ts';
 import { pause } from '../../client/rpc.ts';
-import type { Height } from '../../ledger/types/ids.ts';
+import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { BenchNode } from './bench-network.ts';
 import { type CpuTime, readCpuTime } from './cpu-time.ts';
 
-const TIMEOUT_MS = 1_800_000;
 /** Each poll costs the node as much as a few transactions, and this process as much again. */
 const POLL_MS = 50;
 
@@ -24,9 +23,10 @@ interface CatchUp {
 export async function catchUp(
   { home, rpc, name }: BenchNode,
   head: Height,
+  timeoutMs: Millis,
   onHeight: (height: Height) => void,
 ): Promise<CatchUp> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = AbortSignal.timeout(timeoutMs);
   const started = performance.now();
   const child = spawnNode(home);
   let first: { readonly height: Height; readonly at: number } | null = null;

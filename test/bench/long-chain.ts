@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { stopNode } from '../../cli/network/process.ts';
 import { sourceOf } from '../../ledger/build.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { catchUp } from './catch-up.ts';
@@ -19,6 +20,7 @@ export interface LongChainOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
 }
 
 const BLOCK_INTERVAL_MS = 1_000;
+const TIMEOUT_MS = 1_800_000;
 
 /**
  * Returns the blocks that a node without data replays per second, each with one transfer. The limit is the rate at which
@@ -26,13 +28,18 @@ const BLOCK_INTERVAL_MS = 1_000;
  */
 export async function benchLongChain(options: LongChainOptions, progress: BenchProgress): Promise<BenchResult> {
   const { blocks, validators, delayMs = 0 } = options;
-  if (validators < 3) throw new Error('this benchmark needs at least three --validators');
+  if (validators < 3)
+    throw new FaultError({
+      code: 'USAGE',
+      message: 'long-chain needs three nodes',
+      hint: 'use --validators 3 or more',
+    });
   const genesisTime = Date.now() - blocks * BLOCK_INTERVAL_MS;
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs, genesisTime, isStopped: true });
   try {
     const [full, replaying, loading] = network.nodes as [BenchNode, BenchNode, BenchNode];
     await writeBlocks(network, blocks, height => progress('Creating blocks', height, blocks));
-    const restart = await catchUp(full, blocks, () => {});
+    const restart = await catchUp(full, blocks, TIMEOUT_MS, () => {});
     const replay = await fill(replaying, blocks, blocks, height => progress('Replayed', height, blocks));
     if (replay.firstHeight >= blocks)
       throw new Error(`${replaying.name} caught up before its first response: use more --blocks`);
@@ -74,7 +81,7 @@ function writeBlocks({ genesis, nodes, senders }: BenchNetwork, count: number, o
 /** Runs a node until it has the chain. It is stopped then, because a quorum that runs would add blocks. */
 async function fill(node: BenchNode, head: Height, replayBlocksMax: number, onHeight: (height: Height) => void) {
   appendFileSync(join(node.home, 'config.toml'), `\n[sync]\nreplayBlocksMax = ${replayBlocksMax}\n`);
-  const result = await catchUp(node, head, onHeight);
+  const result = await catchUp(node, head, TIMEOUT_MS, onHeight);
   await stopNode(node.home);
   return result;
 }

@@ -24,6 +24,7 @@ export interface SnapshotOptions extends Line {
   readonly keys: number;
 }
 
+const TIMEOUT_MS = 600_000;
 const PAGE = 4_096;
 const VALUE = utf8('a balance');
 
@@ -49,8 +50,10 @@ export async function benchSnapshot({ keys, ...line }: SnapshotOptions, progress
     const limit = await hashAndWrite(join(fresh.home, 'limit'), entries);
     rmSync(join(fresh.home, 'data'), { recursive: true });
     appendFileSync(join(fresh.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 0\n');
-    await catchUp(full, height, () => progress(`Starting ${full.name}`, 0, 1));
-    const { secondsSinceStart: seconds } = await catchUp(fresh, height, () => progress('Loading the snapshot', 0, 1));
+    await catchUp(full, height, TIMEOUT_MS, () => progress(`Starting ${full.name}`, 0, 1));
+    const { secondsSinceStart: seconds } = await catchUp(fresh, height, TIMEOUT_MS, () =>
+      progress('Loading the snapshot', 0, 1),
+    );
     return {
       ...{ name: 'snapshot', value: rounded(seconds, 2), unit: 's', ratio: rounded(limit / seconds, 3) },
       limit: rounded(limit, 2),

@@ -19,6 +19,7 @@ export interface SyncOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
 /** Transactions signed and sent at a time. Mempools do not hold many times more. */
 const ROUND = 20_000;
 const LOAD_TIMEOUT_MS = 180_000;
+const CATCH_UP_TIMEOUT_MS = 180_000;
 
 /**
  * Returns the transactions per second that a validator replays, from its first response after the start until it has
@@ -37,7 +38,9 @@ export async function benchSync(options: SyncOptions, progress: BenchProgress): 
     const loadSeconds = await load(network, others, count, progress);
     const head = await finalHeight(others[0]!);
     const recorded = await countByHeight(others[0]!, head);
-    const replay = await catchUp(offline, head, at => progress('Replayed', recorded[at]! - recorded[from]!, count));
+    const replay = await catchUp(offline, head, CATCH_UP_TIMEOUT_MS, at =>
+      progress('Replayed', recorded[at]! - recorded[from]!, count),
+    );
     if (replay.firstHeight >= head)
       throw new Error(`${offline.name} caught up before its first response: use more --transactions`);
     const memory = network.memory();
