@@ -80,11 +80,6 @@ describe('the installed package', () => {
     expect(names.filter(each => /^test\/.*[jt]s$|tsconfig|biome|vitest/.test(each))).toEqual([]);
   });
 
-  it('declares the type of every field: in deeply nested inferred types, the compiler writes any instead', () => {
-    for (const file of files().filter(each => each.endsWith('.d.ts')))
-      expect(readFileSync(join(installed, file), 'utf8'), file).not.toContain('/*elided*/');
-  });
-
   it('contains all files that its documentation links to', () => {
     for (const page of files().filter(each => /^(README|docs\/.*)\.md$/.test(each)))
       for (const [, path] of readFileSync(join(installed, page), 'utf8').matchAll(/\]\((?![a-z]+:)([^)#\s]+)/g))

@@ -5,7 +5,7 @@ import { type Context, type Outcome, operation, refuse } from '../operation.ts';
 import { stakingParams } from '../staking/params.ts';
 import { activeSet, type RegisteredValidator } from './active-set.ts';
 import { administratorAfter } from './administrator.ts';
-import { type Change, changeTarget, firstChange, validatorsAfter } from './change.ts';
+import { type Change, changeTarget, type FirstChange, firstChange, validatorsAfter } from './change.ts';
 import { addProposal, findOpenProposal, findSameProposal, PROPOSAL_LIFETIME_MS, type Proposal } from './proposal.ts';
 import { checkRulesChange } from './rules.ts';
 import { castVote } from './tally.ts';
@@ -47,7 +47,7 @@ export function proposeChange(context: Context, change: Change): Outcome {
  * (the key of the new validator is the connection key of a node), what {@link checkChange} refuses, TOO_MANY_PROPOSALS
  * (the member has four open ones), what {@link castVote} refuses.
  */
-export const propose = operation({
+export const propose = operation<{ readonly change: FirstChange }>({
   kind: 'validators.propose',
   schema: struct({ change: firstChange }),
   apply: (context, { change }) => proposeChange(context, change),
