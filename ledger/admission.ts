@@ -9,7 +9,7 @@ import { type DedupWindow, isRecorded } from './dedup-window.ts';
 import { hasThresholdKeys } from './modules/members/account.ts';
 import type { Limits, OperationDefinition, Sender } from './modules/operation.ts';
 import { findOperation } from './modules/registry.ts';
-import { countUnexpired, hasOfflineId, includesOfflineId } from './offline-transactions.ts';
+import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
 import { cachedSenderState, type SenderCache, type SenderState } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
 import { decodeInPlace } from './types/codec.ts';
@@ -148,12 +148,15 @@ export function checkAgainstState(
   const senderState = cachedSenderState(context.senders, context.state, address);
   if (wasRecordedBy(rules, context, senderState, id)) return refusal('DUPLICATE', id);
   if (senderState === null) return refusal('UNKNOWN_SENDER', address);
-  const { account, sender, offlineIds, submitKey } = senderState;
+  const { account, sender, submitKey } = senderState;
   if (soleKey === null || soleKey !== submitKey) {
     if (!hasThresholdKeys(account, transaction.signatures)) return refusal('WRONG_KEYS', address);
     if (!sender.roles.includes('submit')) return refusal('NOT_AUTHORISED', address);
   }
-  if (isOffline(rules, summary, time) && countUnexpired(offlineIds, time) >= rules.limits.offlineTransactionsMax)
+  if (
+    isOffline(rules, summary, time) &&
+    countOfflineIds(context.state, address, time) >= rules.limits.offlineTransactionsMax
+  )
     return refusal('OFFLINE_FULL', address);
   return ok(sender);
 }
@@ -172,8 +175,8 @@ export const wasRecorded = (rules: Rules, { state, dedupWindow, time }: Admissio
   isRecorded(dedupWindow, id, time, rules.limits.windowMs) || hasOfflineId(state, id, time);
 
 /**
- * Same as {@link wasRecorded}, for a transaction whose sender is known. Much faster, because it looks up the sender's
- * cached ids instead of reading the state.
+ * Same as {@link wasRecorded}, for a transaction whose sender is known. Much faster, because it reads the state only
+ * for senders of offline transactions.
  */
 export function isDuplicate(rules: Rules, context: AdmissionContext, transaction: IdentifiedTransaction): boolean {
   const senderState = cachedSenderState(context.senders, context.state, summaryOf(transaction).sender);
@@ -182,12 +185,12 @@ export function isDuplicate(rules: Rules, context: AdmissionContext, transaction
 
 const wasRecordedBy = (
   rules: Rules,
-  { dedupWindow, time }: AdmissionContext,
+  { state, dedupWindow, time }: AdmissionContext,
   sender: SenderState | null,
   id: TransactionId,
 ): boolean =>
   isRecorded(dedupWindow, id, time, rules.limits.windowMs) ||
-  (sender !== null && includesOfflineId(sender.offlineIds, id, time));
+  (sender?.mayHaveOfflineIds === true && hasOfflineId(state, id, time));
 
 /**
  * Refuses with AFTER_NOT_RECORDED while the transaction that this one names as `after` is not recorded. The check may

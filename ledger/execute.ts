@@ -19,7 +19,7 @@ import { clipConcerns, createEventCollector } from './event-collector.ts';
 import { type Context, type Outcome, refuse, type Sender } from './modules/operation.ts';
 import { checkRulesKnown } from './modules/validators/rules.ts';
 import { storeOfflineId } from './offline-transactions.ts';
-import { affectsSenderCache } from './sender-cache.ts';
+import { affectsSenderCache, createSenderCache } from './sender-cache.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import { assert } from './types/assert.ts';
@@ -175,7 +175,8 @@ export class BlockExecution {
     const receipt = applyOperations(state, context, operations, this.#failures);
     // The parent's cache must match the parent's state. This block has changed a cached record, so it uses its own
     // cache from here on.
-    if (state.wroteSince(checkpoint, affectsSenderCache)) this.#admission = { ...this.#admission, senders: new Map() };
+    if (state.wroteSince(checkpoint, affectsSenderCache))
+      this.#admission = { ...this.#admission, senders: createSenderCache() };
     return receipt;
   }
 

@@ -13,6 +13,7 @@ import { stakes } from './modules/staking/stake.ts';
 import { addToHolding, holdingOf, putHolding, tokens } from './modules/tokens/token.ts';
 import { putActiveSet } from './modules/validators/active-set.ts';
 import { putRulesVersion, rulesVersionOf } from './modules/validators/rules.ts';
+import { createSenderCache } from './sender-cache.ts';
 import { Overlay } from './state/overlay.ts';
 import { emptyTree, treeRoot, update } from './state/tree.ts';
 import { type Bytes, EMPTY } from './types/bytes.ts';
@@ -56,7 +57,7 @@ export function genesisBlock(genesis: Genesis): GenesisBlock {
       validators,
       history,
       dedupWindow,
-      senders: new Map(),
+      senders: createSenderCache(),
       rulesVersion: rulesVersionOf(tree),
     },
     changes,

@@ -8,10 +8,11 @@ import { entry, type ModuleState } from './modules/operation.ts';
 import type { StateReader } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import { assert } from './types/assert.ts';
-import { list, struct } from './types/codec.ts';
-import { hash, type Millis, millis, type TransactionId } from './types/ids.ts';
+import { decodeTrusted, list, struct } from './types/codec.ts';
+import { HASH_LENGTH, hash, type Millis, millis, type TransactionId } from './types/ids.ts';
+import type { Reader } from './types/reader.ts';
 
-export interface OfflineId {
+interface OfflineId {
   readonly id: TransactionId;
   readonly validUntil: Millis;
 }
@@ -19,36 +20,47 @@ export interface OfflineId {
 /** Bounds the size of an account's record, whatever limit genesis sets. */
 export const OFFLINE_TRANSACTIONS_MAX = 1_000;
 
+const LIST_PREFIX = 'transactions/offline/';
+
 const lists = entry(
   list(struct<OfflineId>({ id: hash, validUntil: millis }), OFFLINE_TRANSACTIONS_MAX),
-  (sender: Address) => `transactions/offline/${sender}`,
+  (sender: Address) => LIST_PREFIX + sender,
 );
 const expiryOf = entry(millis, (id: TransactionId) => `transactions/offline-id/${id}`);
 
-/** Returns whether the id of a recorded transaction is in state and has not expired at `time`. Works for any sender. */
+/** Returns whether the id of a recorded transaction is in state and has not expired at `time`. */
 export function hasOfflineId(state: StateReader, id: TransactionId, time: Millis): boolean {
   const validUntil = expiryOf.get(state, id);
   return validUntil !== null && validUntil >= time;
 }
 
-const NONE: readonly OfflineId[] = [];
+/** Returns whether the state has ids of the sender's transactions, including expired ones. */
+export const hasOfflineList = (state: StateReader, sender: Address): boolean => state.get(lists.path(sender)) !== null;
 
-/** Returns the ids of the sender's transactions that are in state, including expired ones. */
-export const offlineIdsOf = (state: StateReader, sender: Address): readonly OfflineId[] =>
-  lists.get(state, sender) ?? NONE;
+/** Returns the sender whose ids are listed under this key of the state, or null for any other key. */
+export const senderOfOfflineList = (key: string): Address | null =>
+  key.startsWith(LIST_PREFIX) ? (key.slice(LIST_PREFIX.length) as Address) : null;
 
-/** Same as {@link hasOfflineId}, for one sender: searches the list from {@link offlineIdsOf}. */
-export function includesOfflineId(ids: readonly OfflineId[], id: TransactionId, time: Millis): boolean {
-  for (const each of ids) if (each.id === id && each.validUntil >= time) return true;
-  return false;
+/**
+ * Returns how many ids of the sender's transactions are in state and have not expired at `time`. Anyone can make a node
+ * count them, without a valid signature, so the ids themselves are skipped.
+ */
+export function countOfflineIds(state: StateReader, sender: Address, time: Millis): number {
+  const bytes = state.get(lists.path(sender));
+  const read = (reader: Reader): number => {
+    let count = 0;
+    for (let left = reader.varint(); left > 0; left--) {
+      reader.skip(HASH_LENGTH);
+      if (millis.read(reader) >= time) count++;
+    }
+    return count;
+  };
+  return bytes === null ? 0 : decodeTrusted({ read }, bytes);
 }
-
-export const countUnexpired = (ids: readonly OfflineId[], time: Millis): number =>
-  ids.filter(each => each.validUntil >= time).length;
 
 /** Stores the id of a transaction until it expires, and removes the sender's expired ids. */
 export function storeOfflineId(state: ModuleState, sender: Address, added: OfflineId, time: Millis): void {
-  const before = offlineIdsOf(state, sender);
+  const before = lists.get(state, sender) ?? [];
   for (const each of before) if (each.validUntil < time) expiryOf.set(state, null, each.id);
   const live = before.filter(each => each.validUntil >= time);
   assert(live.length < OFFLINE_TRANSACTIONS_MAX, 'too many offline transactions');

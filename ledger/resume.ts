@@ -4,6 +4,7 @@ import { blockId, validatorSetHash } from './crypto/ids.ts';
 import { type Frontier, frontierRoot } from './crypto/merkle.ts';
 import type { DedupWindow } from './dedup-window.ts';
 import { checkRulesKnown, rulesVersionOf } from './modules/validators/rules.ts';
+import { createSenderCache } from './sender-cache.ts';
 import { type Tree, treeRoot } from './state/tree.ts';
 import { err, type Fault, ok, type Result } from './types/errors.ts';
 import type { Header } from './types/header.ts';
@@ -40,7 +41,7 @@ export function resumeState(rules: Rules, stored: StoredState): Result<BlockStat
     return differs('STORED_VALIDATORS_DIFFER', 'validator set', header);
   const id = blockId(header);
   return ok({
-    ...{ id, header, tree, validators, history: appendHistory(history, id), dedupWindow, senders: new Map() },
+    ...{ id, header, tree, validators, history: appendHistory(history, id), dedupWindow, senders: createSenderCache() },
     rulesVersion,
   });
 }

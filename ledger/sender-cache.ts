@@ -1,11 +1,11 @@
 /**
  * Cache of the sender records that admission needs. Each transaction needs its sender's record several times, and
- * records rarely change. The cache is passed on from block to block until a block writes to a key that it was read
- * from.
+ * records rarely change. The cache is passed on from block to block, on all branches, until a block changes an account
+ * or a member.
  */
 import { type Account, accounts, senderOf } from './modules/members/account.ts';
 import type { Sender } from './modules/operation.ts';
-import { type OfflineId, offlineIdsOf } from './offline-transactions.ts';
+import { hasOfflineList, senderOfOfflineList } from './offline-transactions.ts';
 import type { StateReader } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import type { MemberId, PublicKey } from './types/ids.ts';
@@ -13,8 +13,11 @@ import type { MemberId, PublicKey } from './types/ids.ts';
 export interface SenderState {
   readonly account: Account;
   readonly sender: Sender;
-  /** Ids of the account's transactions that are kept in state, including expired ones. */
-  readonly offlineIds: readonly OfflineId[];
+  /**
+   * If false, no finished block has stored the id of an offline transaction of this account. A block that is being
+   * executed finds its own ids in the deduplication window.
+   */
+  readonly mayHaveOfflineIds: boolean;
   /**
    * The key of an account that has only one, and may submit; otherwise null. Most accounts are like that, and checking
    * their transactions then touches this object alone, instead of six that the processor has to fetch from memory.
@@ -22,23 +25,31 @@ export interface SenderState {
   readonly submitKey: PublicKey | null;
 }
 
-/**
- * Records by address; null if there is no such account. Valid for all states that have the same values under the keys
- * that {@link affectsSenderCache} selects.
- */
-export type SenderCache = Map<Address, SenderState | null>;
+/** Valid for all states that have the same values under the keys that {@link affectsSenderCache} selects. */
+export interface SenderCache {
+  /** By address; null if there is no such account. */
+  readonly records: Map<Address, SenderState | null>;
+  /**
+   * Accounts for which a block has stored the id of an offline transaction since this cache was created. None may be
+   * removed: its record could be read again from a state before that block, and the id would be overlooked after it.
+   */
+  readonly offlineSenders: Set<Address>;
+}
 
 /**
  * A client can send transactions from any number of unknown addresses. Without this bound they would fill the memory.
  */
 const SENDERS_MAX = 20_000;
 
+export const createSenderCache = (): SenderCache => ({ records: new Map(), offlineSenders: new Set() });
+
 export function cachedSenderState(cache: SenderCache, state: StateReader, address: Address): SenderState | null {
-  let senderState = cache.get(address);
+  const { records } = cache;
+  let senderState = records.get(address);
   if (senderState === undefined) {
-    senderState = readSenderState(state, address);
-    if (cache.size >= SENDERS_MAX) cache.clear();
-    cache.set(address, senderState);
+    senderState = readSenderState(cache, state, address);
+    if (records.size >= SENDERS_MAX) records.clear();
+    records.set(address, senderState);
   }
   return senderState;
 }
@@ -47,26 +58,30 @@ export function cachedSenderState(cache: SenderCache, state: StateReader, addres
 export const memberOf = (cache: SenderCache, state: StateReader, address: Address): MemberId | null =>
   cachedSenderState(cache, state, address)?.sender.member ?? null;
 
-export function readSenderState(state: StateReader, address: Address): SenderState | null {
+function readSenderState({ offlineSenders }: SenderCache, state: StateReader, address: Address): SenderState | null {
   const account = accounts.get(state, address);
   if (account === null) return null;
   const sender = senderOf(state, address, account);
   const submitKey = account.keys.length === 1 && sender.roles.includes('submit') ? account.keys[0]! : null;
-  return { account, sender, offlineIds: offlineIdsOf(state, address), submitKey };
+  const mayHaveOfflineIds = offlineSenders.has(address) || hasOfflineList(state, address);
+  return { account, sender, mayHaveOfflineIds, submitKey };
 }
 
-/**
- * Returns whether a write under `key` may change a cached record. Accounts and members are stored under the first
- * prefix, ids of offline transactions under the second.
- */
-export const affectsSenderCache = (key: string): boolean =>
-  key.startsWith('members/') || key.startsWith('transactions/');
+/** Returns whether a write under `key` may change an account or a member. */
+export const affectsSenderCache = (key: string): boolean => key.startsWith('members/');
 
 /**
  * Returns the cache for the state after a block that wrote `changes`: the same one, or an empty one if a cached record
- * may have changed.
+ * may have changed or the cache is full of offline senders.
  */
 export function senderCacheAfter(cache: SenderCache, changes: ReadonlyMap<string, unknown>): SenderCache {
-  for (const key of changes.keys()) if (affectsSenderCache(key)) return new Map();
+  if (cache.offlineSenders.size >= SENDERS_MAX) return createSenderCache();
+  for (const key of changes.keys()) {
+    if (affectsSenderCache(key)) return createSenderCache();
+    const offlineSender = senderOfOfflineList(key);
+    if (offlineSender === null || cache.offlineSenders.has(offlineSender)) continue;
+    cache.offlineSenders.add(offlineSender);
+    cache.records.delete(offlineSender);
+  }
   return cache;
 }

@@ -113,7 +113,7 @@ function decodeFrame<T>(
  * Decodes bytes that this program has written. A failure means that they are damaged or that there is a bug, so it
  * throws.
  */
-export function decodeTrusted<T>(codec: Codec<T>, bytes: Bytes): T {
+export function decodeTrusted<T>(codec: Decoder<T>, bytes: Bytes): T {
   const result = decode(codec, bytes);
   if (!result.ok) throw new InvariantError(`own bytes do not decode: ${result.error.reason} at ${result.error.offset}`);
   return result.value;

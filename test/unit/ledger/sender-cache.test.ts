@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkAgainstState, createAdmissionContext } from '../../../ledger/admission.ts';
 import type { BlockState } from '../../../ledger/block-state.ts';
 import { executeBlock } from '../../../ledger/execute.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
@@ -8,10 +9,11 @@ import { updateMember } from '../../../ledger/modules/members/update-member.ts';
 import type { Role } from '../../../ledger/modules/operation.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-import { cachedSenderState, readSenderState, type SenderCache } from '../../../ledger/sender-cache.ts';
+import { cachedSenderState, createSenderCache } from '../../../ledger/sender-cache.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
-import type { Operation } from '../../../ledger/types/transaction.ts';
+import type { Millis } from '../../../ledger/types/ids.ts';
+import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
 import {
   alice,
   applyTransactions,
@@ -71,10 +73,21 @@ const signed = ({ sender, keys, operations, days }: Step) =>
   transaction(sender, operations, { keys: keys.keys.slice(0, 1), validUntil: GENESIS_TIME + 60_000 + days * DAY });
 
 /** The same state with an empty cache. */
-const withEmptyCache = (state: BlockState): BlockState => ({ ...state, senders: new Map() });
+const withEmptyCache = (state: BlockState): BlockState => ({ ...state, senders: createSenderCache() });
 
+/** Leaves out `mayHaveOfflineIds`, which a block that never became final may have set. */
 const cachedStates = ({ senders, tree }: BlockState) =>
-  SENDERS.map(({ address }) => cachedSenderState(senders, tree, address));
+  SENDERS.map(({ address }) => ({ ...cachedSenderState(senders, tree, address), mayHaveOfflineIds: null }));
+
+const offline = (sender: TestAccount) => transaction(sender, [pay()], { validUntil: GENESIS_TIME + DAY });
+
+function refusalAt(time: Millis, state: BlockState, sent: IdentifiedTransaction): string | null {
+  const result = checkAgainstState(net.rules, createAdmissionContext(state, time), sent);
+  return result.ok ? null : result.error.code;
+}
+
+/** At a time when only the state can remember the id of the transaction. */
+const laterRefusal = (state: BlockState, sent: IdentifiedTransaction) => refusalAt(GENESIS_TIME + DAY, state, sent);
 
 describe('the sender cache', () => {
   it('always matches the state, whatever transactions were executed in one or several blocks', () => {
@@ -87,7 +100,7 @@ describe('the sender cache', () => {
             if (block.length > 0) state = applyTransactions(net.rules, state, block, state.header.time + 100).state;
             block = [];
           }
-          expect(cachedStates(state)).toEqual(SENDERS.map(({ address }) => readSenderState(state.tree, address)));
+          expect(cachedStates(state)).toEqual(cachedStates(withEmptyCache(state)));
           const time = state.header.time + 100;
           const next = signed(each);
           const known = runToCompletion(executeBlock(net.rules, state, { time, transactions: [...block, next] }));
@@ -107,11 +120,11 @@ describe('the sender cache', () => {
   });
 
   it('is bounded, whatever number of addresses clients use', () => {
-    const cache: SenderCache = new Map();
+    const cache = createSenderCache();
     let most = 0;
     for (let i = 0; i < 25_000; i++) {
       cachedSenderState(cache, net.start.tree, `qr1${i}` as Address);
-      most = Math.max(most, cache.size);
+      most = Math.max(most, cache.records.size);
     }
     expect(most).toBe(20_000);
   });
@@ -123,5 +136,38 @@ describe('the sender cache', () => {
     expect(second.senders).not.toBe(first.senders);
     expect(cachedSenderState(second.senders, second.tree, clerk.address)?.account.keys).toEqual([key(77)]);
     expect(cachedSenderState(first.senders, first.tree, clerk.address)?.account.keys).toEqual(clerk.keys);
+  });
+
+  it('stays shared after an offline transaction, which is a duplicate only on its own branch', () => {
+    const start = withEmptyCache(net.start);
+    const sent = offline(alice);
+    const sibling = applyTransactions(net.rules, start, [transaction(alice, [pay()])]).state;
+    const { state } = applyTransactions(net.rules, start, [sent]);
+    expect(state.senders).toBe(start.senders);
+    for (const first of [start, sibling, state]) {
+      start.senders.records.clear();
+      cachedStates(first);
+      expect([start, sibling, state].map(each => laterRefusal(each, sent))).toEqual([null, null, 'DUPLICATE']);
+    }
+  });
+
+  it('does not hide an offline transaction from the rest of its own block', () => {
+    const sent = offline(alice);
+    expect(() => applyTransactions(net.rules, withEmptyCache(net.start), [sent, sent])).toThrow('DUPLICATE');
+  });
+
+  it('does not keep an account full of offline transactions once they have expired', () => {
+    const { state } = applyTransactions(net.rules, withEmptyCache(net.start), [offline(alice), offline(alice)]);
+    const next = transaction(alice, [pay()], { validUntil: GENESIS_TIME + 2 * DAY });
+    expect([0, 1].map(ms => refusalAt(GENESIS_TIME + DAY + ms, state, next))).toEqual(['OFFLINE_FULL', null]);
+  });
+
+  it('is replaced when it is full of offline senders, and finds their ids in state then', () => {
+    const sent = offline(alice);
+    const full = applyTransactions(net.rules, withEmptyCache(net.start), [sent]).state;
+    for (let i = 0; i < 20_000; i++) full.senders.offlineSenders.add(`qr1${i}` as Address);
+    const { state } = applyTransactions(net.rules, full, []);
+    expect(state.senders.offlineSenders.size).toBe(0);
+    expect(laterRefusal(state, sent)).toBe('DUPLICATE');
   });
 });
