@@ -64,7 +64,7 @@ export function outputTo(streams: { stdout: NodeJS.WriteStream; stderr: NodeJS.W
     progress(what, total) {
       if (json || stderr.isTTY !== true || total === 0) return () => {};
       stopBar();
-      const format = `${what} {bar} {value}/{total}`;
+      const format = `${what} {bar} {value}/{total} {duration_formatted}`;
       const bar = new SingleBar(
         { format, stream: stderr, clearOnComplete: true, hideCursor: true },
         Presets.shades_grey,

@@ -22,22 +22,33 @@ function expectRestored(written: string): void {
   expect(written.lastIndexOf(WRAP.on)).toBeGreaterThan(written.lastIndexOf(WRAP.off));
 }
 
+function recordedOutput() {
+  let written = '';
+  const stream = Object.assign(new PassThrough(), { isTTY: true, columns: 80 });
+  stream.on('data', part => {
+    written += part;
+  });
+  const terminal = stream as unknown as NodeJS.WriteStream;
+  return { output: outputTo({ stdout: terminal, stderr: terminal }, false), written: () => written };
+}
+
 describe('a progress bar', () => {
   it.each(['answer', 'answerLine', 'note'] as const)('is removed before %s writes', how => {
-    let written = '';
-    const stream = Object.assign(new PassThrough(), { isTTY: true, columns: 80 });
-    stream.on('data', part => {
-      written += part;
-    });
-    const terminal = stream as unknown as NodeJS.WriteStream;
-    const output = outputTo({ stdout: terminal, stderr: terminal }, false);
+    const { output, written } = recordedOutput();
     const showDone = output.progress('Counting', 2);
     showDone(1);
     if (how === 'note') output.note('first\nlast');
     else output[how]({}, () => 'first\nlast');
     showDone(2);
-    expectRestored(written);
-    expect(written.endsWith('first\nlast\n')).toBe(true);
+    expectRestored(written());
+    expect(written().endsWith('first\nlast\n')).toBe(true);
+  });
+
+  it('counts the seconds of a step that reports nothing', async () => {
+    const { output, written } = recordedOutput();
+    output.progress('Loading', 1);
+    await waitUntil(() => / 0\/1 [1-9]\d*s/.test(written()));
+    output.note('done');
   });
 });
 
