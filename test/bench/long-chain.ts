@@ -1,10 +1,10 @@
 /** Measures how fast a new node gets a long chain of small blocks, as a network under a light load makes them. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { usageError } from '../../cli/fault.ts';
 import { stopNode } from '../../cli/network/process.ts';
 import { sourceOf } from '../../ledger/build.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
-import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { catchUp } from './catch-up.ts';
@@ -28,12 +28,7 @@ const TIMEOUT_MS = 1_800_000;
  */
 export async function benchLongChain(options: LongChainOptions, progress: BenchProgress): Promise<BenchResult> {
   const { blocks, validators, delayMs = 0 } = options;
-  if (validators < 3)
-    throw new FaultError({
-      code: 'USAGE',
-      message: 'long-chain needs three nodes',
-      hint: 'use --validators 3 or more',
-    });
+  if (validators < 3) throw usageError('long-chain needs three nodes', 'give --validators 3 or more');
   const genesisTime = Date.now() - blocks * BLOCK_INTERVAL_MS;
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs, genesisTime, isStopped: true });
   try {
@@ -42,7 +37,7 @@ export async function benchLongChain(options: LongChainOptions, progress: BenchP
     const restart = await catchUp(full, blocks, TIMEOUT_MS, () => {});
     const replay = await fill(replaying, blocks, blocks, height => progress('Replayed', height, blocks));
     if (replay.firstHeight >= blocks)
-      throw new Error(`${replaying.name} caught up before its first response: use more --blocks`);
+      throw usageError(`${replaying.name} caught up before its first response`, 'give more --blocks');
     const snapshot = await fill(loading, blocks, 0, height => progress('Loading a snapshot', height, blocks));
     const onExecuted = (done: number) => progress('Executed', done, blocks);
     const limit = await executionLimit(network.genesis, replaying.home, blocks / 4, onExecuted);

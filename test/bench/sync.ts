@@ -1,4 +1,5 @@
 /** Measures how fast a validator that was offline catches up with the others. */
+import { usageError } from '../../cli/fault.ts';
 import { stopNode } from '../../cli/network/process.ts';
 import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, readBlocks } from './blocks.ts';
@@ -42,7 +43,7 @@ export async function benchSync(options: SyncOptions, progress: BenchProgress): 
       progress('Replayed', recorded[at]! - recorded[from]!, count),
     );
     if (replay.firstHeight >= head)
-      throw new Error(`${offline.name} caught up before its first response: use more --transactions`);
+      throw usageError(`${offline.name} caught up before its first response`, 'give more --transactions');
     const memory = network.memory();
     const value = (recorded[head]! - recorded[replay.firstHeight]!) / replay.seconds;
     await stopNode(offline.home);
