@@ -306,7 +306,8 @@ async function startStore(parts: Parts): Promise<Store> {
       written = header.height;
       for (const { block } of taken) blockHistory.append(block.header);
       retention.advance(header).catch(failed);
-      await checkpointIfDue();
+      // The next blocks do not wait for a checkpoint, which may have to wait for a compaction.
+      checkpointIfDue().catch(failed);
     },
     failed,
   });

@@ -1,6 +1,7 @@
 import { chownSync, cpSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Level } from 'level';
 import { describe, expect, it, vi } from 'vitest';
 import { InvariantError } from '../../../../ledger/types/assert.ts';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
@@ -13,6 +14,7 @@ import { PENDING_BLOCKS_MAX } from '../../../../node/storage/pending-blocks.ts';
 import { markUnused } from '../../../../node/storage/unused-key.ts';
 import { keyOf } from '../../../simulation/stub-keys.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
+import { waitUntil } from '../../../wait-until.ts';
 import { finalize, GENESIS, makeBlock, makeChain } from './chain.ts';
 import { open, stateOf, write } from './fixtures.ts';
 
@@ -196,6 +198,34 @@ describe('the store', () => {
     expect(free).toBeGreaterThan(100);
     expect(waits).toBeGreaterThan(0);
     await store.close();
+  });
+
+  it('writes blocks during a checkpoint, and keeps their segments until a later one', async ({ onTestFinished }) => {
+    const directory = temporaryDirectory();
+    const segments = () => readdirSync(join(directory, 'log')).sort();
+    const { finals, state } = makeChain(40);
+    const store = await open(directory, { segmentBytesMax: 2_000 });
+    const database = Level.prototype as unknown as { compactRange(...range: Bytes[]): Promise<void> };
+    const { compactRange } = database;
+    const held = Promise.withResolvers<void>();
+    const spy = vi.spyOn(database, 'compactRange').mockImplementation(async function (this: unknown, ...range) {
+      await compactRange.apply(this, range);
+      await held.promise;
+    });
+    onTestFinished(() => spy.mockRestore());
+    for (const final of finals) {
+      await store.commit(final);
+      await store.flush();
+    }
+    expect(await stateOf(store)).toEqual(state);
+    expect(spy).toHaveBeenCalledOnce();
+    const [oldest, ...later] = segments();
+    expect(later.length).toBeGreaterThan(2);
+    held.resolve();
+    await waitUntil(() => !segments().includes(oldest!));
+    expect(segments()).toEqual(later);
+    await store.close();
+    expect(segments()).toHaveLength(1);
   });
 
   it('never writes a block to the database before it is durable in the log', async () => {
