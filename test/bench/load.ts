@@ -139,7 +139,7 @@ export interface LoadOutcome {
 
 /**
  * Submits an equal share of `transactions` to each node in `targets`, and waits until all are final on every node in
- * `nodes`. The transactions should all have about the same size.
+ * `nodes`. The transactions should all have about the same size. Rejects if none becomes final for `timeoutMs`.
  */
 export async function runLoad(
   nodes: readonly BenchNode[],
@@ -149,17 +149,28 @@ export async function runLoad(
   targets = nodes,
 ): Promise<LoadOutcome> {
   const shareOf = (node: number) => Math.floor((transactions.count * node) / targets.length);
-  const signal = AbortSignal.timeout(timeoutMs);
   const status = await nodes[0]!.rpc.call('chain_getStatus', {});
   const from = status.ok ? status.value.finalHeight : 0;
+  const abort = new AbortController();
+  const { signal } = abort;
+  const timer = setTimeout(() => abort.abort(new Error(`no transaction became final for ${timeoutMs} ms`)), timeoutMs);
+  let doneBefore = 0;
+  function onBlock(done: number): void {
+    if (done > doneBefore) timer.refresh();
+    doneBefore = done;
+    onProgress(done);
+  }
   const start = performance.now();
   // Only one node returns its blocks. Reading them from all nodes would be a tenth of the total work.
-  const counting = countFinal(nodes[0]!, from, transactions.count, onProgress, signal).then(async last => {
+  const counting = countFinal(nodes[0]!, from, transactions.count, onBlock, signal).then(async last => {
     await Promise.all(nodes.slice(1).map(node => awaitFinal(node, last, signal)));
     return last.height - from;
   });
   const sending = targets.map((node, i) => submitTo(node, requests(transactions, shareOf(i), shareOf(i + 1)), signal));
-  const [busy, blocks] = await Promise.all([Promise.all(sending), counting]);
+  const [busy, blocks] = await Promise.all([Promise.all(sending), counting]).finally(() => {
+    clearTimeout(timer);
+    abort.abort();
+  });
   return {
     seconds: (performance.now() - start) / 1_000,
     busyAnswers: busy.reduce((sum, each) => sum + each, 0),
