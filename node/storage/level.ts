@@ -3,7 +3,7 @@
  * it, and the node fetches the data again.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Level as Database } from 'level';
@@ -278,6 +278,24 @@ export async function openLevel(path: string): Promise<Level> {
   }
 }
 
+const FLUSH_ATTEMPTS_MAX = 100;
+
+/**
+ * Makes LevelDB move what is in its log files to synced tables. A write with `sync` would sync only the current file,
+ * not the previous one. Compacting an empty range does just that, unless LevelDB merges the request with a concurrent
+ * write and thereby drops it (`DBImpl::BuildBatchGroup`). So it is repeated until LevelDB has removed the files.
+ */
+async function emptyLogFiles(database: OpenDatabase, path: string): Promise<void> {
+  const files = (await readdir(path)).filter(name => /^\d+\.log$/.test(name));
+  for (let attempt = 0; attempt < FLUSH_ATTEMPTS_MAX; attempt++) {
+    await database.compactRange(KEY_END, KEY_END);
+    // LevelDB does not say whether that failed, but then refuses all writes.
+    await database.del(KEY_END);
+    if (!(await readdir(path)).some(name => files.includes(name))) return;
+  }
+  throw new Error(`LevelDB does not remove ${files.join(', ')}`);
+}
+
 function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
   const blobs = openBlobs(path);
   const fault = (error: unknown): FaultError => levelFault(path, error);
@@ -358,17 +376,10 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
         retainHiddenClass(batch);
       }
     },
-    async flush() {
-      // A write with `sync` would sync only LevelDB's current log file, not the previous one, whose entries may not be
-      // in a table yet. Compacting an empty range writes the memory to a synced table, and does nothing else.
-      try {
-        await database.compactRange(KEY_END, KEY_END);
-        // LevelDB does not say whether that failed, but then refuses all writes.
-        await database.del(KEY_END);
-      } catch (error) {
+    flush: () =>
+      emptyLogFiles(database, path).catch((error: unknown) => {
         throw fault(error);
-      }
-    },
+      }),
     reclaim: height => blobs.removeBelow(HISTORY, height),
     async page(prefix, after, limit) {
       const range = { ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix) };

@@ -103,7 +103,7 @@ export interface Store
    * there is room for the next block.
    */
   commit(final: CommittedBlock): Promise<void>;
-  /** Resolves when the database has everything committed so far. */
+  /** Resolves when the database has everything committed so far, and a checkpoint that this has begun is over. */
   flush(): Promise<void>;
   /** The last committed block. */
   readonly final: BlockRef | null;
@@ -336,11 +336,14 @@ async function startStore(parts: Parts): Promise<Store> {
    */
   async function checkpointIfDue(): Promise<void> {
     if (log.first === log.newest || written < logState.base) return;
-    checkpointing ??= checkpoint().finally(() => {
+    // One that has failed is never repeated.
+    checkpointing ??= checkpoint().then(() => {
       checkpointing = null;
     });
     await checkpointing;
   }
+
+  const flush = (): Promise<void> => writeBehind.flush(true).finally(() => checkpointing);
 
   const heightOf = (at: Height | BlockId): Height | null =>
     typeof at === 'number' ? at : (writeBehind.heightOf(at) ?? blocks.heightOf(at));
@@ -404,7 +407,7 @@ async function startStore(parts: Parts): Promise<Store> {
     syncWaitMs: log.syncWaitMs,
     hasLogged: logState.has,
     isUnused: unused.matches,
-    flush: () => writeBehind.flush(true),
+    flush,
     get final() {
       return committed;
     },
@@ -477,8 +480,7 @@ async function startStore(parts: Parts): Promise<Store> {
     async close() {
       try {
         await retention.stop();
-        await writeBehind.flush(true);
-        await checkpointing;
+        await flush();
         await checkpoint();
       } finally {
         await log.close().finally(() => level.close());

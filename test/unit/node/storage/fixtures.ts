@@ -1,5 +1,7 @@
 import { openSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { Level } from 'level';
+import { onTestFinished, vi } from 'vitest';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { openStore, type Store, type StoreOptions } from '../../../../node/storage/store.ts';
 import { GENESIS } from './chain.ts';
@@ -31,4 +33,15 @@ export function openUnnamedFile(directory: string): number {
     }
   });
   return openSync(`/proc/self/fd/${found!}`, 'r+');
+}
+
+/** Calls `instead` for each compaction that is requested from LevelDB, until the test ends. */
+export function interceptCompactions(instead: (compact: () => Promise<void>) => Promise<void>) {
+  const database = Level.prototype as unknown as { compactRange(...range: Bytes[]): Promise<void> };
+  const { compactRange } = database;
+  const spy = vi.spyOn(database, 'compactRange').mockImplementation(function (this: unknown, ...range) {
+    return instead(() => compactRange.apply(this, range));
+  });
+  onTestFinished(() => spy.mockRestore());
+  return spy;
 }

@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -16,6 +16,7 @@ import {
 import { scratchAllocator } from '../../../../node/storage/scratch.ts';
 import { openStateStore, putState, type StateValues } from '../../../../node/storage/state-store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
+import { interceptCompactions } from './fixtures.ts';
 
 /** Values shorter and longer than the reusable buffer. */
 const value = fc.uint8Array({ maxLength: 600 });
@@ -164,5 +165,25 @@ describe('the state changes of blocks that are written together', () => {
       }),
       { numRuns: 25 },
     );
+  });
+});
+
+describe('a flush', () => {
+  async function flushIgnored(times: number): Promise<string[]> {
+    const path = join(temporaryDirectory(), 'level');
+    const level = await openLevel(path);
+    await level.write(batch => batch.put(textKey(BUCKET.state, 'key'), utf8('value')));
+    let requests = 0;
+    interceptCompactions(async compact => (++requests > times ? compact() : undefined));
+    await level.flush().finally(level.close);
+    return readdirSync(path).filter(name => name.endsWith('.ldb'));
+  }
+
+  it('writes a table although LevelDB drops requests, as it may during other writes', async () => {
+    expect(await flushIgnored(3)).toHaveLength(1);
+  });
+
+  it('fails if LevelDB never writes one', async () => {
+    await expect(flushIgnored(Number.POSITIVE_INFINITY)).rejects.toMatchObject({ code: 'STORE_FAILED' });
   });
 });

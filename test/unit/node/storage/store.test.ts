@@ -1,7 +1,6 @@
 import { chownSync, cpSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Level } from 'level';
 import { describe, expect, it, vi } from 'vitest';
 import { InvariantError } from '../../../../ledger/types/assert.ts';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
@@ -14,9 +13,8 @@ import { PENDING_BLOCKS_MAX } from '../../../../node/storage/pending-blocks.ts';
 import { markUnused } from '../../../../node/storage/unused-key.ts';
 import { keyOf } from '../../../simulation/stub-keys.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
-import { waitUntil } from '../../../wait-until.ts';
 import { finalize, GENESIS, makeBlock, makeChain } from './chain.ts';
-import { open, stateOf, write } from './fixtures.ts';
+import { interceptCompactions, open, stateOf, write } from './fixtures.ts';
 
 describe('the store', () => {
   it('has everything that was persisted and committed after it is reopened', async () => {
@@ -200,32 +198,41 @@ describe('the store', () => {
     await store.close();
   });
 
-  it('writes blocks during a checkpoint, and keeps their segments until a later one', async ({ onTestFinished }) => {
+  it('writes blocks during a checkpoint, and keeps their segments until a later one', async () => {
     const directory = temporaryDirectory();
     const segments = () => readdirSync(join(directory, 'log')).sort();
     const { finals, state } = makeChain(40);
     const store = await open(directory, { segmentBytesMax: 2_000 });
-    const database = Level.prototype as unknown as { compactRange(...range: Bytes[]): Promise<void> };
-    const { compactRange } = database;
     const held = Promise.withResolvers<void>();
-    const spy = vi.spyOn(database, 'compactRange').mockImplementation(async function (this: unknown, ...range) {
-      await compactRange.apply(this, range);
-      await held.promise;
-    });
-    onTestFinished(() => spy.mockRestore());
+    const spy = interceptCompactions(compact => compact().then(() => held.promise));
     for (const final of finals) {
       await store.commit(final);
-      await store.flush();
+      await store.headers(0, 1);
     }
     expect(await stateOf(store)).toEqual(state);
     expect(spy).toHaveBeenCalledOnce();
-    const [oldest, ...later] = segments();
+    const later = segments().slice(1);
     expect(later.length).toBeGreaterThan(2);
     held.resolve();
-    await waitUntil(() => !segments().includes(oldest!));
+    await store.flush();
     expect(segments()).toEqual(later);
     await store.close();
     expect(segments()).toHaveLength(1);
+  });
+
+  it('does not repeat a checkpoint that has failed, and keeps its segments', async () => {
+    const directory = temporaryDirectory();
+    const failed = vi.fn();
+    const store = await open(directory, { segmentBytesMax: 2_000, failed });
+    const before = readdirSync(join(directory, 'log'));
+    const spy = interceptCompactions(() => Promise.reject(new Error('broken')));
+    for (const final of makeChain(20).finals) {
+      await store.commit(final);
+      await store.headers(0, 1);
+    }
+    await expect(store.close()).rejects.toMatchObject({ code: 'STORE_FAILED' });
+    expect([spy, failed].map(each => each.mock.calls.length)).toEqual([1, 1]);
+    expect(readdirSync(join(directory, 'log'))).toEqual(expect.arrayContaining(before));
   });
 
   it('never writes a block to the database before it is durable in the log', async () => {
