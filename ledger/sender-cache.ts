@@ -14,8 +14,8 @@ export interface SenderState {
   readonly account: Account;
   readonly sender: Sender;
   /**
-   * If false, no finished block has stored the id of an offline transaction of this account. A block that is being
-   * executed finds its own ids in the deduplication window.
+   * If false, no state that shares the cache has the id of an offline transaction of this account. A block that is
+   * being executed finds its own ids in the deduplication window.
    */
   readonly mayHaveOfflineIds: boolean;
   /**
@@ -25,12 +25,12 @@ export interface SenderState {
   readonly submitKey: PublicKey | null;
 }
 
-/** Valid for all states that have the same values under the keys that {@link affectsSenderCache} selects. */
+/** Valid for the state that it was created for, and for those to which {@link senderCacheAfter} has passed it on. */
 export interface SenderCache {
   /** By address; null if there is no such account. */
   readonly records: Map<Address, SenderState | null>;
   /**
-   * Accounts for which a block has stored the id of an offline transaction since this cache was created. None may be
+   * Accounts for which a block that passed this cache on has stored the id of an offline transaction. None may be
    * removed: its record could be read again from a state before that block, and the id would be overlooked after it.
    */
   readonly offlineSenders: Set<Address>;

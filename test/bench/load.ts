@@ -139,7 +139,8 @@ export interface LoadOutcome {
 
 /**
  * Submits an equal share of `transactions` to each node in `targets`, and waits until all are final on every node in
- * `nodes`. The transactions should all have about the same size. Rejects if none becomes final for `timeoutMs`.
+ * `nodes`. The transactions should all have about the same size. Rejects if none becomes final on the first node
+ * for `timeoutMs`, or if another node takes that much longer.
  */
 export async function runLoad(
   nodes: readonly BenchNode[],
@@ -153,7 +154,7 @@ export async function runLoad(
   const from = status.ok ? status.value.finalHeight : 0;
   const abort = new AbortController();
   const { signal } = abort;
-  const timer = setTimeout(() => abort.abort(new Error(`no transaction became final for ${timeoutMs} ms`)), timeoutMs);
+  const timer = setTimeout(() => abort.abort(new Error(`the load has stalled for ${timeoutMs} ms`)), timeoutMs);
   let doneBefore = 0;
   function onBlock(done: number): void {
     if (done > doneBefore) timer.refresh();
