@@ -144,6 +144,7 @@ describe('the sender cache', () => {
     const sibling = applyTransactions(net.rules, start, [transaction(alice, [pay()])]).state;
     const { state } = applyTransactions(net.rules, start, [sent]);
     expect(state.senders).toBe(start.senders);
+    expect(laterRefusal(state, sent)).toBe('DUPLICATE');
     for (const first of [start, sibling, state]) {
       start.senders.records.clear();
       cachedStates(first);
