@@ -75,9 +75,8 @@ const signed = ({ sender, keys, operations, days }: Step) =>
 /** The same state with an empty cache. */
 const withEmptyCache = (state: BlockState): BlockState => ({ ...state, senders: createSenderCache() });
 
-/** Leaves out `mayHaveOfflineIds`, which a block that never became final may have set. */
 const cachedStates = ({ senders, tree }: BlockState) =>
-  SENDERS.map(({ address }) => ({ ...cachedSenderState(senders, tree, address), mayHaveOfflineIds: null }));
+  SENDERS.map(({ address }) => cachedSenderState(senders, tree, address));
 
 const offline = (sender: TestAccount) => transaction(sender, [pay()], { validUntil: GENESIS_TIME + DAY });
 
