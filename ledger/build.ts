@@ -8,11 +8,12 @@ import type { BlockId } from './types/ids.ts';
 import type { IdentifiedTransaction } from './types/transaction.ts';
 
 /**
- * What became of an offered transaction. `taken`: it is in the block. `skipped`: it is not, for `reason`. `full`: the
- * block takes no more transactions, so the source should stop.
+ * What became of an offered transaction. `taken`: it is in the block. `skipped`: it cannot be, for `reason`.
+ * `postponed`: the proposer leaves it for a later block, and so the sender's next ones. `full`: the block takes no more
+ * transactions, so the source should stop.
  */
 export type SelectionResult =
-  | { readonly type: 'taken' | 'full' }
+  | { readonly type: 'taken' | 'postponed' | 'full' }
   | { readonly type: 'skipped'; readonly reason: InvalidTransaction };
 
 /**

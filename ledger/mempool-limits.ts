@@ -10,7 +10,7 @@ export interface MempoolLimits {
   readonly memberBytesMax: number;
   readonly senderTransactionsMax: number;
   readonly senderBytesMax: number;
-  /** How many transactions of one sender count in {@link Mempool.backlog}. */
+  /** How much of one sender counts in {@link Mempool.backlog}. */
   readonly senderBacklogMax: number;
 }
 
@@ -37,17 +37,20 @@ const OPERATION_BYTES = 300;
 export const weightOf = (transaction: IdentifiedTransaction): number =>
   transaction.size + OPERATION_BYTES * (summaryOf(transaction).operationCount - 1);
 
-/** How much is in the pool, and how much of that is held back. */
+/** How much is in the pool, and how much of that is held back. `cost` is that of the signatures. */
 export interface Load {
   transactions: number;
   bytes: number;
+  cost: number;
   heldTransactions: number;
   heldBytes: number;
+  heldCost: number;
 }
 
-export function addLoad(load: Load, transactions: number, bytes: number): void {
+export function addLoad(load: Load, transactions: number, bytes: number, cost: number): void {
   load.transactions += transactions;
   load.bytes += bytes;
+  load.cost += cost;
 }
 
 /** Returns whether one more transaction of `more` bytes would exceed the bounds. */

@@ -7,6 +7,9 @@
  *
  * A transaction that names another one as `after` is held back until that one is recorded. It can wait for as long as
  * it is valid, so held transactions may use only an eighth of each bound.
+ *
+ * The figures by which a node decides that it is busy count each transaction with the cost of its signatures, which is
+ * 1 for most (`types/signature-cost.ts`).
  */
 
 import {
@@ -32,10 +35,11 @@ export type PoolRefusal =
 
 export interface Mempool extends TransactionSource {
   readonly transactions: number;
-  /** How many of the transactions could go into a block now. */
+  /** The cost of the transactions that could go into a block now. */
   readonly ready: number;
   /**
-   * How many ready transactions are ahead of a new one. Of each sender only the first few count, as senders take turns.
+   * The cost of the ready transactions that are ahead of a new one. Of each sender only the first few count, as senders
+   * take turns.
    */
   readonly backlog: number;
   readonly bytes: number;
@@ -77,10 +81,10 @@ export interface Mempool extends TransactionSource {
   applySignatureVerdict(transaction: IdentifiedTransaction, isValid: boolean): void;
   has(id: TransactionId): boolean;
   readonly senders: number;
-  countBySender(sender: Address): number;
+  costBySender(sender: Address): number;
   /**
-   * Returns how many more transactions a member may add if `max` transactions are divided equally among the members
-   * that have some in the pool, including this one. Negative if the member exceeds its share.
+   * Returns how much cost a member may add if `max` is divided equally among the members that have transactions in the
+   * pool, including this one. Negative if the member exceeds its share.
    */
   remainingShare(member: MemberId, max: number): number;
   /** Returns whether a transaction with this id is in the pool and its signatures were verified. */
@@ -121,7 +125,7 @@ interface MemberLoad extends Load {
 interface Queue extends LinkedList<Waiting>, Linked<Queue>, Load {
   /** The totals of the member to which the sender belonged when the queue was created. */
   readonly memberLoad: MemberLoad;
-  /** How many transactions of this sender count in the backlog. */
+  /** How much of this sender counts in the backlog. */
   inBacklog: number;
 }
 
@@ -136,6 +140,8 @@ interface Turn {
   next: Waiting | null;
   skipped: number;
 }
+
+const NO_LOAD: Readonly<Load> = { transactions: 0, bytes: 0, cost: 0, heldTransactions: 0, heldBytes: 0, heldCost: 0 };
 
 const alreadyWaiting = (id: TransactionId): Result<null, PoolRefusal> => err({ code: 'ALREADY_WAITING', concerns: id });
 
@@ -154,7 +160,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   /** The block time from which on the pool may have expired transactions. */
   let nextSweep = Number.POSITIVE_INFINITY;
   let backlog = 0;
-  const total: Load = { transactions: 0, bytes: 0, heldTransactions: 0, heldBytes: 0 };
+  const total: Load = { ...NO_LOAD };
 
   /** Returns the sender's queue, or a new one. A new queue is registered when its first transaction is counted. */
   function queueOf(context: AdmissionContext, sender: Address): Queue {
@@ -166,9 +172,11 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       last: null,
       transactions: 0,
       bytes: 0,
+      cost: 0,
       heldTransactions: 0,
       heldBytes: 0,
-      memberLoad: members.get(member) ?? { transactions: 0, bytes: 0, heldTransactions: 0, heldBytes: 0, member },
+      heldCost: 0,
+      memberLoad: members.get(member) ?? { ...NO_LOAD, member },
       inBacklog: 0,
       previous: null,
       next: null,
@@ -176,27 +184,27 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   }
 
   /** Counts a transaction that is added to a queue. */
-  function countIn(queue: Queue, sender: Address, weight: number): void {
+  function countIn(queue: Queue, sender: Address, weight: number, cost: number): void {
     const { memberLoad } = queue;
     if (queue.transactions === 0) {
       queues.set(sender, queue);
       append(turnOrder, queue);
       if (memberLoad.transactions === 0) members.set(memberLoad.member, memberLoad);
     }
-    addLoad(queue, 1, weight);
-    addLoad(memberLoad, 1, weight);
-    addLoad(total, 1, weight);
+    addLoad(queue, 1, weight, cost);
+    addLoad(memberLoad, 1, weight, cost);
+    addLoad(total, 1, weight, cost);
   }
 
   /**
    * Counts a transaction that is removed. The sender moves to the end of the order, so that no sender always comes
    * after the same others.
    */
-  function countOut(queue: Queue, sender: Address, weight: number): void {
+  function countOut(queue: Queue, sender: Address, weight: number, cost: number): void {
     const { memberLoad } = queue;
-    addLoad(queue, -1, -weight);
-    addLoad(memberLoad, -1, -weight);
-    addLoad(total, -1, -weight);
+    addLoad(queue, -1, -weight, -cost);
+    addLoad(memberLoad, -1, -weight, -cost);
+    addLoad(total, -1, -weight, -cost);
     remove(turnOrder, queue);
     if (queue.transactions > 0) append(turnOrder, queue);
     else queues.delete(sender);
@@ -205,7 +213,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
 
   /** Updates the backlog. Call this when the number of a sender's ready transactions has changed. */
   function recount(queue: Queue): void {
-    const inBacklog = Math.min(queue.transactions - queue.heldTransactions, limits.senderBacklogMax);
+    const inBacklog = Math.min(queue.cost - queue.heldCost, limits.senderBacklogMax);
     backlog += inBacklog - queue.inBacklog;
     queue.inBacklog = inBacklog;
   }
@@ -230,6 +238,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     for (const each of [queue, queue.memberLoad, total]) {
       each.heldTransactions += more;
       each.heldBytes += bytes;
+      each.heldCost += more * summaryOf(transaction).signatureCost;
     }
   }
 
@@ -248,7 +257,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     const waiting = all.get(id);
     if (waiting === undefined) return;
     const { transaction, queue } = waiting;
-    const { sender, after } = summaryOf(transaction);
+    const { sender, after, signatureCost } = summaryOf(transaction);
     const weight = weightOf(transaction);
     all.delete(id);
     if (suspects.size > 0) suspects.delete(id);
@@ -256,7 +265,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       remove(ready, waiting.readyLink);
       remove(queue, waiting);
     } else countHeld(waiting, -1);
-    countOut(queue, sender, weight);
+    countOut(queue, sender, weight, signatureCost);
     recount(queue);
     if (after === null) return;
     const siblings = held.get(after);
@@ -333,7 +342,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       next: null,
     };
     all.set(transaction.id, waiting);
-    countIn(queue, summary.sender, weightOf(transaction));
+    countIn(queue, summary.sender, weightOf(transaction), summary.signatureCost);
     nextSweep = Math.min(nextSweep, sweepAfter(summary.validUntil));
     if (after === null) makeReady(waiting, now);
     else hold(waiting, after);
@@ -345,7 +354,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return all.size;
     },
     get ready() {
-      return all.size - total.heldTransactions;
+      return total.cost - total.heldCost;
     },
     get backlog() {
       return backlog;
@@ -363,9 +372,9 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     get senders() {
       return queues.size;
     },
-    countBySender: sender => queues.get(sender)?.transactions ?? 0,
+    costBySender: sender => queues.get(sender)?.cost ?? 0,
     remainingShare(member, max) {
-      const waiting = members.get(member)?.transactions ?? 0;
+      const waiting = members.get(member)?.cost ?? 0;
       return max / (members.size + (waiting === 0 ? 1 : 0)) - waiting;
     },
     isVerified: id => all.get(id)?.isVerified === true,
@@ -431,6 +440,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
           // Any transaction may be dropped while this is suspended. If that is a sender's next one, it is still
           // offered, so the caller has to check it, and then the sender's turn is over.
           yield;
+          if (result.type === 'postponed') continue;
           // The transaction is recorded already on the branch that this block extends, above the final block. That is
           // not the sender's fault.
           const isRepeated = result.type === 'skipped' && result.reason.code === 'DUPLICATE';

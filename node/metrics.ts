@@ -156,8 +156,10 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     'Threads that verify the signatures of clients; 0: the main thread does',
     ({ verificationPool }) => verificationPool?.workers ?? 0,
   );
-  gauge('quorate_verification_waiting_signatures', 'Signatures waiting for verification', ({ verifier }) =>
-    verifier.waiting(),
+  gauge(
+    'quorate_verification_waiting_signatures',
+    'Signatures waiting for verification; those of slower curves count several times',
+    ({ verifier }) => verifier.waiting(),
   );
   gauge('quorate_network_peers', 'Connected nodes', ({ agreement }) => agreement.network.peers().length);
   total(

@@ -286,7 +286,7 @@ async function compose(
       versions.prune();
       const { height } = block.header;
       const transactions = block.transactions.length;
-      throughput.recordBlock(transactions);
+      throughput.recordBlock(block.transactions);
       overdueTimer.decided();
       metrics.finalised(transactions, times);
       const { decisionMs, executionMs } = times;

@@ -13,6 +13,7 @@ import { ascending, type Codec, type Decoder, decodeInPlace } from './codec.ts';
 import { retainHiddenClass } from './hidden-class.ts';
 import { type ChainId, type Hash, type Millis, type PublicKey, publicKey, type TransactionId } from './ids.ts';
 import type { Reader } from './reader.ts';
+import { costOfSignatures } from './signature-cost.ts';
 import {
   bodyFields,
   EncodedTransaction,
@@ -72,9 +73,18 @@ export const outline: Decoder<Outline> = {
     const operationCount = kinds.read(reader).length;
     const bodyLength = reader.offset;
     const keys = signers.read(reader);
-    const signatureCount = keys.length;
-    const soleKey = signatureCount === 1 ? keys[0]! : null;
-    return { chainId, sender, validUntil, after, operationsAt, operationCount, bodyLength, signatureCount, soleKey };
+    return {
+      chainId,
+      sender,
+      validUntil,
+      after,
+      operationsAt,
+      operationCount,
+      bodyLength,
+      signatureCount: keys.length,
+      signatureCost: costOfSignatures(keys),
+      soleKey: keys.length === 1 ? keys[0]! : null,
+    };
   },
 };
 
@@ -89,6 +99,7 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   declare readonly after: TransactionId | null;
   declare readonly operationCount: number;
   declare readonly signatureCount: number;
+  declare readonly signatureCost: number;
   declare readonly soleKey: PublicKey | null;
   declare decoded: unknown;
   readonly #memory: Bytes;
@@ -109,6 +120,7 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
     this.after = parts.after;
     this.operationCount = parts.operationCount;
     this.signatureCount = parts.signatureCount;
+    this.signatureCost = parts.signatureCost;
     this.soleKey = parts.soleKey;
     this.decoded = null;
     this.#memory = memory;
@@ -145,5 +157,5 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
 }
 
 const blank = { chainId: '', sender: '', validUntil: 2 ** 40, after: null, soleKey: null };
-const counts = { operationCount: 0, signatureCount: 0, operationsAt: 0, bodyLength: 0 };
+const counts = { operationCount: 0, signatureCount: 0, signatureCost: 0, operationsAt: 0, bodyLength: 0 };
 retainHiddenClass(new PackedTransaction(new Uint8Array(1), { ...blank, ...counts } as never, '' as never, '' as never));

@@ -18,6 +18,7 @@ import {
   type TransactionId,
 } from './ids.ts';
 import type { Reader } from './reader.ts';
+import { costOfSignatures } from './signature-cost.ts';
 
 /** Bounds of the wire format. The limits in genesis cannot be higher. */
 export const TRANSACTION_BYTES_MAX = 300 * 1024;
@@ -130,6 +131,8 @@ export interface TransactionSummary extends Omit<TransactionBody, 'salt'> {
   /** The length of `operations`, which may have to be decoded first. */
   readonly operationCount: number;
   readonly signatureCount: number;
+  /** See {@link costOfSignatures}. */
+  readonly signatureCost: number;
   /** The key of the signature, if there is exactly one. */
   readonly soleKey: PublicKey | null;
   /** Room for the decoded payloads, which `checkForm` owns. A WeakMap would cost more than decoding them again. */
@@ -144,6 +147,7 @@ const summarise = ({ body, signatures }: Transaction): TransactionSummary => ({
   operations: body.operations,
   operationCount: body.operations.length,
   signatureCount: signatures.length,
+  signatureCost: costOfSignatures(signatures.map(each => each.key)),
   soleKey: signatures.length === 1 ? signatures[0]!.key : null,
   decoded: null,
 });

@@ -185,7 +185,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const futureBlocks = createFutureBlocks(chain, params.driftMs, now);
   const shouldLog = createLogThrottle();
   const budget = createBuildBudget({
-    viewTimeoutMs: params.viewTimeoutMs,
+    ...params,
     roundTripMs: () => quorumRoundTripMs(chain.head.validators, rule, self, network.peers()),
     async measureLag() {
       const { height } = chain.final.header;

@@ -61,7 +61,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
-        isFull = yield* selectWithin(budget.ms(), poolWithinQuota, take);
+        isFull = yield* selectWithin(budget, poolWithinQuota, take);
       },
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);

@@ -143,7 +143,8 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
     const unknown = block.transactions.filter(each => !intake.isVerified(each));
     if (unknown.length === 0) return true;
     const isDecided = () => block.header.height <= chain.final.header.height;
-    const verdicts = await verifyTransactions(verifier, unknown, 'proposal', isDecided);
+    // Each block has its own share of the queue, which a single block of a dishonest leader can fill.
+    const verdicts = await verifyTransactions(verifier, unknown, 'proposal', isDecided, block.id);
     if (verdicts?.includes(false)) return false;
     if (verdicts === null || verdicts.includes(null)) return null;
     intake.markVerified(unknown);

@@ -74,8 +74,8 @@ export function signatureClaims(
 }
 
 /**
- * Returns a verdict for each transaction: true only if all its signatures are valid, null if it was stale when its turn
- * came. Returns null if too many signatures are waiting, or if the verifier has stopped.
+ * Returns a verdict for each transaction: true only if all its signatures are valid, null if not all of them were
+ * checked. Returns null if too many signatures are waiting, or if the verifier has stopped.
  */
 export async function verifyTransactions(
   verifier: Verifier,

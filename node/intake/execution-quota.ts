@@ -58,15 +58,10 @@ export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => nu
   };
 }
 
-/** Wraps a transaction source: skips transactions of members over their quota, and charges the others. */
+/** Wraps a transaction source: postpones transactions of members over their quota, and charges the others. */
 export const withinQuota = (source: TransactionSource, quota: ExecutionQuota): TransactionSource => ({
   selectTransactions: take =>
-    source.selectTransactions(transaction => {
-      const { sender } = summaryOf(transaction);
-      if (quota.pauseMs(sender) === 0) return quota.runMetered(transaction, take);
-      // This is not the rule of the ledger that has this code. It is used because the mempool then ends the sender's
-      // turn in this block.
-      const reason = { code: 'SENDER_SHARE_EXCEEDED', concerns: sender, transaction: transaction.id } as const;
-      return { type: 'skipped', reason };
-    }),
+    source.selectTransactions(transaction =>
+      quota.pauseMs(summaryOf(transaction).sender) === 0 ? quota.runMetered(transaction, take) : { type: 'postponed' },
+    ),
 });

@@ -12,7 +12,12 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type DecodeError, decode } from '../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import { encodeTransaction, type IdentifiedTransaction, transaction } from '../../ledger/types/transaction.ts';
+import {
+  encodeTransaction,
+  type IdentifiedTransaction,
+  summaryOf,
+  transaction,
+} from '../../ledger/types/transaction.ts';
 import { fault, refusalFault } from '../rpc/errors.ts';
 import type { Admission } from '../rpc/ports.ts';
 import { toBase64 } from '../rpc/presentation.ts';
@@ -20,7 +25,7 @@ import { clientScheduler } from '../scheduler.ts';
 import { verifyTransactions } from './client-signatures.ts';
 import { createOutcomes, type OutcomePorts, type Outcomes } from './outcomes.ts';
 import { countWithin, type Pacer } from './pacer.ts';
-import type { Verifier } from './verifier.ts';
+import type { SignatureVerdict, Verifier } from './verifier.ts';
 
 /** When a client that was refused with BUSY should retry. */
 const BUSY_RETRY_MS = 250;
@@ -29,7 +34,7 @@ export interface IntakePorts extends OutcomePorts {
   readonly pool: Mempool;
   readonly verifier: Verifier;
   now(): Millis;
-  /** How many transactions may wait for a block before clients are refused with BUSY. */
+  /** How much may wait for a block before clients are refused with BUSY, by the cost of its signatures. */
   backlogMax(): number;
   /** Sends a transaction to the other nodes. */
   broadcast(bytes: Bytes): void;
@@ -52,6 +57,10 @@ const badSignature = ({ id, body }: IdentifiedTransaction): Fault =>
   fault('BAD_SIGNATURE', `a signature of transaction ${id} is not valid`, {
     data: { id, signedBytes: toBase64(transactionSigningBytes(body.chainId, id)) },
   });
+
+/** Without a verdict, the signatures may well be valid: the client has to try again. */
+const notVerified = (candidate: IdentifiedTransaction, verdict: SignatureVerdict = null): Fault =>
+  verdict === null ? busy() : badSignature(candidate);
 
 const malformed = ({ reason, offset }: DecodeError): Fault =>
   fault('MALFORMED_TRANSACTION', `not the canonical encoding of a transaction: ${reason}, after ${offset} bytes`);
@@ -99,7 +108,7 @@ export function createIntake(ports: IntakePorts): Intake {
    */
   function isCrowding({ address, member }: Sender, backlogMax: number): boolean {
     if (pool.ready <= backlogMax || pool.remainingShare(member, backlogMax) > 0) return false;
-    return pool.backlog > backlogMax || pool.countBySender(address) > backlogMax / pool.senders;
+    return pool.backlog > backlogMax || pool.costBySender(address) > backlogMax / pool.senders;
   }
 
   /**
@@ -150,7 +159,10 @@ export function createIntake(ports: IntakePorts): Intake {
       : [...(await admitAll(transactions.slice(0, acceptedCount), backlogMax, caller)), ...refusals];
   }
 
-  /** Checks and admits transactions for which there is capacity. Returns one answer for each, in order. */
+  /**
+   * Checks and admits transactions for which there is capacity. Returns one answer for each, in order. Until they are
+   * decoded, each is assumed to cost 1. Once they exceed that by all that may wait, the rest are refused.
+   */
   async function admitAll(
     transactions: readonly Bytes[],
     backlogMax: number,
@@ -160,7 +172,12 @@ export function createIntake(ports: IntakePorts): Intake {
     const answers = new Array<Admission | undefined>(transactions.length);
     const candidates = packEach(transactions);
     const pending: IdentifiedTransaction[] = [];
+    let extraCost = 0;
     for (let at = 0; at < candidates.length; at++) {
+      if (extraCost >= backlogMax) {
+        answers.fill(refused(busy(), candidates.length - at), at);
+        break;
+      }
       const candidate = candidates[at]!;
       if ('reason' in candidate) {
         answers[at] = refused(malformed(candidate));
@@ -169,6 +186,7 @@ export function createIntake(ports: IntakePorts): Intake {
       const decided = checkBeforeSignatures(candidate, before, backlogMax);
       if (decided === null) {
         pending.push(candidate);
+        extraCost += summaryOf(candidate).signatureCost - 1;
         continue;
       }
       answers[at] = decided;
@@ -181,7 +199,7 @@ export function createIntake(ports: IntakePorts): Intake {
       if (answers[at] !== undefined) continue;
       const candidate = pending[next]!;
       if (verdicts?.[next]) valid.push(candidate);
-      else answers[at] = refused(verdicts === null ? busy() : badSignature(candidate));
+      else answers[at] = refused(notVerified(candidate, verdicts?.[next]));
       next++;
     }
     // The valid transactions belong to the missing answers, in order.
@@ -210,8 +228,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const form = checkForm(rules, candidate);
     if (!form.ok) return err(refusalFault(form.error));
     const verdicts = await verifyTransactions(verifier, [candidate], 'client', undefined, caller);
-    if (verdicts === null) return err(busy());
-    return verdicts[0] ? ok(candidate) : err(badSignature(candidate));
+    return verdicts?.[0] ? ok(candidate) : err(notVerified(candidate, verdicts?.[0]));
   }
 
   return { submit, check, explain, outcomeOf };

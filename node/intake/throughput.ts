@@ -1,8 +1,9 @@
 /**
  * Measures how many transactions blocks have recorded recently. From this follows how many may wait before clients are
- * refused with BUSY.
+ * refused with BUSY. Each transaction counts with the cost of its signatures.
  */
 import type { Millis } from '../../ledger/types/ids.ts';
+import { summaryOf, type Transaction } from '../../ledger/types/transaction.ts';
 
 /**
  * Transactions that may wait for a block before clients are told to come back: as many as blocks recorded within the
@@ -13,8 +14,8 @@ export const THROUGHPUT_WINDOW_MS = 1_000;
 export const BACKLOG_MIN = 4_000;
 
 export interface Throughput {
-  /** Records a final block with this number of transactions. */
-  recordBlock(transactions: number): void;
+  /** Records the transactions of a final block. */
+  recordBlock(transactions: readonly Transaction[]): void;
   /**
    * Returns how many transactions may wait for a block: as many as were recorded within the window, and at least what a
    * network needs to get up to speed. More would only wait longer, and take time from building blocks.
@@ -23,22 +24,23 @@ export interface Throughput {
 }
 
 export function createThroughput(): Throughput {
-  let blocks: { readonly at: Millis; readonly transactions: number }[] = [];
+  let blocks: { readonly at: Millis; readonly cost: number }[] = [];
   let recorded = 0;
 
   function dropOldBlocks(): void {
     const since = performance.now() - THROUGHPUT_WINDOW_MS;
     const kept = blocks.findIndex(each => each.at >= since);
     const expiredCount = kept < 0 ? blocks.length : kept;
-    for (let i = 0; i < expiredCount; i++) recorded -= blocks[i]!.transactions;
+    for (let i = 0; i < expiredCount; i++) recorded -= blocks[i]!.cost;
     if (expiredCount > 0) blocks = blocks.slice(expiredCount);
   }
 
   return {
     recordBlock(transactions) {
       dropOldBlocks();
-      blocks.push({ at: performance.now(), transactions });
-      recorded += transactions;
+      const cost = transactions.reduce((sum, each) => sum + summaryOf(each).signatureCost, 0);
+      blocks.push({ at: performance.now(), cost });
+      recorded += cost;
     },
     backlogMax() {
       dropOldBlocks();

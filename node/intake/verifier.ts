@@ -6,11 +6,15 @@
  *
  * If there are verification threads, they verify transactions. Votes are few and are verified here, so that they never
  * wait for a thread.
+ *
+ * In slices and queues a signature counts with its cost, which is 1 for ed25519 (`ledger/types/signature-cost.ts`).
  */
 
 import { verifyEach as verifySignatures } from '#crypto';
 import type { SignatureClaim as Claim } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
+import { costOfSignature } from '../../ledger/types/signature-cost.ts';
 import { createFairShare, type FairShare } from '../fair-share.ts';
 import type { VerificationPool } from './verification-pool.ts';
 
@@ -34,6 +38,11 @@ const VERIFY_SCAN_MAX = 16 * VERIFY_SLICE;
  * the memory.
  */
 export const VERIFY_QUEUE_MAX = 40_000;
+/**
+ * How long the signatures of a client wait at most. Clients come last, and those with few signatures overtake the
+ * others, so the length of the queue does not bound that time.
+ */
+export const CLIENT_WAIT_MS_MAX = 5_000;
 assert(4 * VERIFY_SHARE < 1, 'the most urgent signatures would get nothing of a slice');
 assert(VERIFY_SHARE * VERIFY_SLICE_SHORT >= 1, 'the least urgent signatures would get nothing of a short slice');
 
@@ -50,17 +59,18 @@ export interface SignatureClaim extends Claim {
   readonly isStale?: boolean;
 }
 
-/** Whether a signature is valid; null if it was not checked because the claim had become stale. */
+/** Whether a signature is valid; null if it was not checked because the claim was stale or has waited too long. */
 export type SignatureVerdict = boolean | null;
 
 interface Job {
   readonly priority: Priority;
   readonly caller: unknown;
   readonly claims: readonly SignatureClaim[];
+  readonly since: Millis;
   /** Number of claims that are checked or being checked. */
   taken: number;
   readonly verdicts: SignatureVerdict[];
-  /** Number of verdicts that are still missing. */
+  /** The cost of the claims whose verdicts are still missing. */
   left: number;
   resolve(verdicts: readonly SignatureVerdict[] | null): void;
 }
@@ -69,6 +79,14 @@ interface Job {
 interface Taken {
   readonly job: Job;
   readonly at: number;
+  readonly cost: number;
+}
+
+const claimOf = ({ job, at }: Taken): SignatureClaim => job.claims[at]!;
+
+function takeNext(job: Job): Taken {
+  const at = job.taken++;
+  return { job, at, cost: costOfSignature(job.claims[at]!.key) };
 }
 
 export interface Verifier {
@@ -85,7 +103,7 @@ export interface Verifier {
   ): Promise<readonly SignatureVerdict[] | null>;
   /** How the waiting claims of each priority are shared among callers. */
   readonly shares: Readonly<Record<Priority, Pick<FairShare, 'availableTo' | 'availableToNewcomer'>>>;
-  /** Number of signatures that are waiting for a verdict, of one priority or of all. */
+  /** The cost of the signatures that are waiting for a verdict, of one priority or of all. */
   waiting(priority?: Priority): number;
   /** Stops verifying. All waiting calls resolve with null. */
   stop(): void;
@@ -115,11 +133,15 @@ export function createVerifier({
     peer: createFairShare(),
     client: createFairShare(),
   };
+  /** A single signature can cost more than the share of a slice. The excess is deducted from the next shares. */
+  const overdrawn: Record<Priority, number> = { vote: 0, proposal: 0, peer: 0, client: 0 };
   const unresolved = new Set<Job>();
   const localPriorities: readonly Priority[] = pool ? ['vote'] : PRIORITIES;
   const pooledPriorities = PRIORITIES.filter(priority => !localPriorities.includes(priority));
   /** Set while a slice has been used in this turn of the event loop, and the next one is scheduled. */
   let scheduled: NodeJS.Immediate | null = null;
+  /** No queued job of a client is older. */
+  let oldestClientSince = performance.now();
   let stopped = false;
 
   const hasWaiting = (priorities: readonly Priority[]): boolean =>
@@ -127,30 +149,45 @@ export function createVerifier({
   const waitingIn = (priorities: readonly Priority[]): number =>
     priorities.reduce((sum, each) => sum + shares[each].total, 0);
 
-  /** Adds the next claims of one priority to `taken`, until it has `upTo` of them. Stale claims are settled at once. */
-  function fill(taken: Taken[], priority: Priority, upTo: number): void {
+  /**
+   * Adds the next claims of one priority to `taken`, until their cost reaches `upTo`, and returns that cost. Stale
+   * claims are settled at once.
+   */
+  function fill(taken: Taken[], priority: Priority, upTo: number): number {
     const queue = queues[priority];
-    for (let scanned = 0; taken.length < upTo && scanned < VERIFY_SCAN_MAX && queue.length > 0; scanned++) {
+    let cost = 0;
+    for (let scanned = 0; cost < upTo && scanned < VERIFY_SCAN_MAX && queue.length > 0; scanned++) {
       const job = queue[0]!;
-      const next = { job, at: job.taken++ };
+      const next = takeNext(job);
       if (job.taken === job.claims.length) queue.shift();
       if (claimOf(next).isStale) settle(next, null);
-      else taken.push(next);
+      else {
+        taken.push(next);
+        cost += next.cost;
+      }
     }
+    return cost;
   }
 
-  /** Takes the next claims, at most `upTo`: first a share of each priority, then the most urgent. */
+  /** Takes the next claims until their cost reaches `upTo`: first a share of each priority, then the most urgent. */
   function take(priorities: readonly Priority[], upTo: number): Taken[] {
+    expire();
     const taken: Taken[] = [];
-    for (const priority of priorities) fill(taken, priority, taken.length + upTo * VERIFY_SHARE);
-    for (const priority of priorities) fill(taken, priority, upTo);
+    let cost = 0;
+    for (const priority of priorities) {
+      const share = upTo * VERIFY_SHARE - overdrawn[priority];
+      const used = fill(taken, priority, share);
+      overdrawn[priority] = Math.max(0, used - share);
+      cost += used;
+    }
+    for (const priority of priorities) cost += fill(taken, priority, upTo - cost);
     return taken;
   }
 
-  function settle({ job, at }: Taken, verdict: SignatureVerdict): void {
+  function settle({ job, at, cost }: Taken, verdict: SignatureVerdict): void {
     job.verdicts[at] = verdict;
-    job.left -= 1;
-    shares[job.priority].add(job.caller, -1);
+    job.left -= cost;
+    shares[job.priority].add(job.caller, -cost);
     if (job.left > 0) return;
     unresolved.delete(job);
     job.resolve(job.verdicts);
@@ -159,7 +196,7 @@ export function createVerifier({
   function enqueue(job: Job): void {
     const queue = queues[job.priority];
     const share = shares[job.priority];
-    share.add(job.caller, job.claims.length);
+    share.add(job.caller, job.left);
     const waitingCount = share.usedBy(job.caller);
     // A new proposal goes to the front: what an earlier leader proposed may be anything, and must not delay the current
     // proposal.
@@ -168,7 +205,18 @@ export function createVerifier({
     queue.splice(lastBefore + 1, 0, job);
   }
 
-  const claimOf = ({ job, at }: Taken): SignatureClaim => job.claims[at]!;
+  /** Gives up the claims of clients that have waited too long. Those that are being verified still get a verdict. */
+  function expire(): void {
+    const cutoff = performance.now() - CLIENT_WAIT_MS_MAX;
+    if (cutoff < oldestClientSince) return;
+    oldestClientSince = performance.now();
+    for (const job of queues.client.splice(0)) {
+      if (job.since > cutoff) {
+        queues.client.push(job);
+        oldestClientSince = Math.min(oldestClientSince, job.since);
+      } else while (job.taken < job.claims.length) settle(takeNext(job), null);
+    }
+  }
 
   /** Hands as many batches to the threads as they take, and more as soon as they answer. */
   function feedPool(): void {
@@ -206,16 +254,17 @@ export function createVerifier({
     verify(claims, priority, caller) {
       if (uncheckedTransactions && priority !== 'vote') return Promise.resolve(stopped ? null : claims.map(() => true));
       if (claims.length === 0) return Promise.resolve([]);
-      if (stopped || claims.length > shares[priority].availableTo(caller, VERIFY_QUEUE_MAX))
-        return Promise.resolve(null);
+      const cost = claims.reduce((sum, { key }) => sum + costOfSignature(key), 0);
+      if (stopped || cost > shares[priority].availableTo(caller, VERIFY_QUEUE_MAX)) return Promise.resolve(null);
       const { promise, resolve } = Promise.withResolvers<readonly SignatureVerdict[] | null>();
       const job = {
         priority,
         caller,
         claims,
+        since: performance.now(),
         taken: 0,
         verdicts: claims.map(() => false),
-        left: claims.length,
+        left: cost,
         resolve,
       };
       unresolved.add(job);

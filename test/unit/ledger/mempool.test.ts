@@ -147,7 +147,7 @@ describe('admission', () => {
     const waiting = pool({ senderBacklogMax: 3 });
     const [mine, held] = [[1, 2, 3, 4, 5].map(() => pay(alice)), pay(alice, { after: nothing })];
     for (const each of [...mine, held, pay(clerk)]) expect(admit(waiting, each)).toBe('ok');
-    expect([waiting.ready, waiting.backlog, waiting.countBySender(alice.address)]).toEqual([6, 4, 6]);
+    expect([waiting.ready, waiting.backlog, waiting.costBySender(alice.address)]).toEqual([6, 4, 6]);
     const crowds = mine.map(({ id }) => {
       waiting.onBlockFinal(0, context, [id]);
       return waiting.backlog;
@@ -155,6 +155,21 @@ describe('admission', () => {
     expect(crowds).toEqual([4, 4, 3, 2, 1]);
     waiting.onBlockFinal(0, context, [nothing]);
     expect([waiting.ready, waiting.backlog]).toEqual([2, 2]);
+  });
+
+  it('counts a transaction with two signatures twice, while it is held and after its release', () => {
+    const waiting = pool();
+    const [ready, held] = [pay(board), pay(board, { after: nothing })];
+    const figures = () => [
+      ...[waiting.ready, waiting.backlog, waiting.costBySender(board.address)],
+      waiting.remainingShare(member('org2'), 10),
+    ];
+    for (const each of [ready, held]) admit(waiting, each);
+    expect(figures()).toEqual([2, 2, 4, 6]);
+    waiting.onBlockFinal(0, context, [nothing]);
+    expect(figures()).toEqual([4, 4, 4, 6]);
+    waiting.onBlockFinal(0, context, [ready.id, held.id]);
+    expect(figures()).toEqual([0, 0, 0, 10]);
   });
 
   it('includes the memory of decoded operations in the size of a transaction', () => {
@@ -287,6 +302,15 @@ describe('the order in which transactions are offered', () => {
     offers.clear();
     runToCompletion(waiting.selectTransactions(skip('WRONG_KEYS')));
     expect([...offers.values()]).toEqual([8, 100]);
+  });
+
+  it('keeps the order of a sender whose first transaction is postponed', () => {
+    const waiting = pool();
+    const [first, second, other] = [pay(clerk), pay(clerk), pay(manager)];
+    for (const each of [first, second, other]) admit(waiting, each);
+    const offered: IdentifiedTransaction[] = [];
+    runToCompletion(waiting.selectTransactions(each => ({ type: offered.push(each) === 1 ? 'postponed' : 'taken' })));
+    expect(offered).toEqual([first, other]);
   });
 });
 

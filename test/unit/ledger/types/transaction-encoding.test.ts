@@ -168,10 +168,10 @@ test.each(['in a frame', 'in a Buffer', 'as a whole Buffer'] as const)(
 
 describe.each(Object.entries(framings))('packed transactions that are received %s', (_, frameOf) => {
   const plain = (value: Transaction) => {
-    const { chainId, sender, validUntil, after, operations, operationCount, signatureCount, soleKey } =
+    const { chainId, sender, validUntil, after, operations, operationCount, signatureCount, signatureCost, soleKey } =
       summaryOf(value);
     const summary = { chainId, sender, validUntil, after, operations, operationCount, signatureCount, soleKey };
-    return { value, summary, bytes: encodeTransaction(value) };
+    return { value, summary, signatureCost, bytes: encodeTransaction(value) };
   };
 
   test('are the decoded ones, whatever is in their frames afterwards', () => {

@@ -5,7 +5,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, test, vi } from 'vitest';
-import { sign, verifyEach } from '#crypto';
+import { publicKeyOf, sign, verifyEach } from '#crypto';
 import type { Event } from '../../../../consensus/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
@@ -22,6 +22,7 @@ import type { ChainId, PublicKey, TransactionId } from '../../../../ledger/types
 import {
   encodeTransaction,
   type IdentifiedTransaction,
+  SIGNATURES_MAX,
   transactionBody,
 } from '../../../../ledger/types/transaction.ts';
 import { createBuildBudget } from '../../../../node/agreement/build-budget.ts';
@@ -38,7 +39,13 @@ import {
 import { createIntake } from '../../../../node/intake/intake.ts';
 import { BATCH_SLICE, createPeerIntake, PEER_SIGNATURES_WAITING_MAX } from '../../../../node/intake/peer-intake.ts';
 import { REBROADCAST_MS, startRebroadcast } from '../../../../node/intake/rebroadcast.ts';
-import { createVerifier, VERIFY_BACKLOG, VERIFY_SLICE, VERIFY_SLICE_SHORT } from '../../../../node/intake/verifier.ts';
+import {
+  CLIENT_WAIT_MS_MAX,
+  createVerifier,
+  VERIFY_BACKLOG,
+  VERIFY_SLICE,
+  VERIFY_SLICE_SHORT,
+} from '../../../../node/intake/verifier.ts';
 import { VERDICT_RETRY_MS } from '../../../../node/limits.ts';
 import type { Log } from '../../../../node/log.ts';
 import { transactionBatch } from '../../../../node/network/transaction-batches.ts';
@@ -124,7 +131,12 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
   const warnings: unknown[] = [];
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module, chain, pool, held, verifier, compacts, miner: createMiner() },
-    budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
+    budget: createBuildBudget({
+      viewTimeoutMs: 1_000,
+      blockIntervalMinMs: 20,
+      roundTripMs: () => 0,
+      measureLag: async () => 0,
+    }),
     signer: { self: key(100), sign() {} },
     now: () => NOW,
     post: event => posted.push(event),
@@ -415,6 +427,19 @@ describe('a proposal', () => {
     expect(checked.indexOf(bob.keys[0]!)).toBeLessThanOrEqual(VERIFY_SLICE);
   });
 
+  it('that fills the queue does not keep a later one out', async () => {
+    const { performer, held, verifier, verdictOn } = node('pbft');
+    const slowKey = publicKeyOf({ ...secretOf(alice), type: 'secp256k1' });
+    const slow = payment(alice);
+    const signatures = Array(SIGNATURES_MAX).fill({ key: slowKey, signature: new Uint8Array(64) });
+    const { id, header } = proposal(slow);
+    held.keep({ id, header, transactions: Array(500).fill({ ...slow, signatures }) });
+    performer.perform({ type: 'validate', block: id });
+    expect(await verdictOn(proposal(payment(bob)))).toBe(true);
+    expect(verifier.waiting('proposal')).toBeGreaterThan(0);
+    verifier.stop();
+  });
+
   it('is not verified further once its height is decided', async () => {
     const { chain, performer, held, verifier, checks } = node('pbft');
     const [one, other] = [long(payment(alice)), proposal(payment(bob))];
@@ -452,6 +477,19 @@ test('a client that floods the node with invalid signatures neither locks out no
   const answers = await intake.submit(many, 'honest');
   expect(answers.filter(each => each.type === 'admitted')).toHaveLength(BACKLOG_MAX / 2 - 1);
   expect(await flood).toMatchObject(forged.map(() => ({ fault: { code: 'BAD_SIGNATURE' } })));
+});
+
+test('a client whose signatures have waited too long is told to retry, and not that they are invalid', async () => {
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const { intake, pool } = node('pbft');
+  const payments = Array.from({ length: VERIFY_SLICE }, () => encodeTransaction(payment(clerk)));
+  const [submitted, checked] = [intake.submit(payments), intake.check(payments[0]!)];
+  clock.mockReturnValue(CLIENT_WAIT_MS_MAX);
+  const answers = (await submitted).map(each => (each.type === 'refused' ? each.fault.code : each.type));
+  expect([...new Set(answers)]).toEqual(['admitted', 'BUSY']);
+  expect(pool.transactions).toBe(answers.indexOf('BUSY'));
+  expect(await checked).toMatchObject({ error: { code: 'BUSY' } });
 });
 
 describe('a member that floods a node with signatures', () => {

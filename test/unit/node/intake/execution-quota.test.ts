@@ -53,7 +53,12 @@ function builder() {
   const now = start.header.time + 1_000;
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module: engines.get('pbft')!, chain, pool, held, miner: createMiner() },
-    budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
+    budget: createBuildBudget({
+      viewTimeoutMs: 1_000,
+      blockIntervalMinMs: 20,
+      roundTripMs: () => 0,
+      measureLag: async () => 0,
+    }),
     signer: { self: key(100), sign() {} },
     now: () => now,
     post: event => posted.push(event),

@@ -31,7 +31,11 @@ const ALLOWANCE = 4 * SENDER_CROWD_MAX;
 /** More accounts of org2, besides its clerk, its manager and its board. */
 const extraAccounts = [300, 301, 302, 303, 304].map(seed => testAccount(1, seed));
 const { rules, start } = createTestLedger();
-const admissions = extraAccounts.map(({ threshold, keys }) =>
+/** Accounts of org2 whose transactions need {@link SENDER_CROWD_MAX} signatures. */
+const committees = [400, 420, 440, 460, 480].map(first =>
+  testAccount(SENDER_CROWD_MAX, ...Array.from({ length: SENDER_CROWD_MAX }, (_, i) => first + i)),
+);
+const admissions = [...extraAccounts, ...committees].map(({ threshold, keys }) =>
   op(addAccount, { member: member('org2'), holders: { threshold, keys }, roles: ['submit'] }),
 );
 const { state } = applyTransactions(rules, start, [transaction(manager, admissions)]);
@@ -79,6 +83,27 @@ describe('a member that floods the pool with many accounts', () => {
     const submit = node([...few, ...times(ALLOWANCE / 4 + 1, alice)]);
     expect([await submit(alice), await submit(clerk)]).toEqual([['ok'], ['BUSY']]);
   });
+});
+
+describe('transactions with many signatures', () => {
+  it('fill the pool for their member, although they are few', async () => {
+    const submit = node(committees);
+    expect([await submit(clerk), await submit(alice)]).toEqual([['BUSY'], ['ok']]);
+  });
+
+  it('fill the share of their sender', async () => {
+    const submit = node([...times(5, committees[0]!), clerk]);
+    expect(await submit(committees[0]!, clerk)).toEqual(['BUSY', 'ok']);
+  });
+
+  it('are not all accepted from one request', async () => {
+    const answers = await node([])(...times(7, committees[0]!));
+    expect(answers).toEqual(['ok', 'ok', 'ok', 'ok', 'ok', 'BUSY', 'BUSY']);
+  });
+});
+
+it('a long request of transactions with one signature is accepted whole', async () => {
+  expect(new Set(await node([])(...times(2 * ALLOWANCE, clerk)))).toEqual(new Set(['ok']));
 });
 
 it('a member that is the only one to send transactions gets no more than the limit', async () => {

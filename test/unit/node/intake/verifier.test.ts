@@ -1,8 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, it, vi } from 'vitest';
-import { sign } from '#crypto';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { publicKeyOf, sign } from '#crypto';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
+import { costOfSignature } from '../../../../ledger/types/signature-cost.ts';
 import {
+  CLIENT_WAIT_MS_MAX,
   createVerifier,
   type Priority,
   type SignatureClaim,
@@ -19,6 +21,7 @@ const claim = (text: string, good = true): SignatureClaim => ({
   signature: sign(secretOf(good ? 'signer' : 'forger'), utf8(text)),
 });
 const SAME = claim('same');
+const SLOW = { ...SAME, key: publicKeyOf({ ...secretOf('signer'), type: 'secp256k1' }) };
 const many = (count: number): SignatureClaim[] => new Array(count).fill(SAME);
 
 describe('verifier', () => {
@@ -86,6 +89,45 @@ describe('verifier', () => {
     }
     expect(Math.max(...counts)).toBeLessThanOrEqual(slice);
     await Promise.all([done, second]);
+  });
+
+  it('counts a slow signature with its cost, in slices and in queues', async () => {
+    let calls = 0;
+    const verifier = createVerifier({ verifyEach: claims => claims.map(() => ++calls > 0) });
+    const cost = costOfSignature(SLOW.key);
+    const [count, slice] = [Math.ceil(VERIFY_QUEUE_MAX / cost), Math.ceil(VERIFY_SLICE / cost)];
+    const verdicts = verifier.verify(Array(count + slice).fill(SLOW), 'peer');
+    expect([calls, verifier.waiting()]).toEqual([slice, count * cost]);
+    expect(await verifier.verify(many(1), 'peer')).toBeNull();
+    expect((await verdicts)?.length).toBe(count + slice);
+    expect(verifier.waiting()).toBe(0);
+  });
+
+  it('gives slow signatures of a low priority no more than their share', async () => {
+    const verifier = createVerifier({ verifyEach: claims => claims.map(() => true) });
+    const urgent = verifier.verify(many(7_000), 'proposal');
+    void verifier.verify(Array(1_000).fill(SLOW), 'client');
+    const before = verifier.waiting('client');
+    await urgent;
+    expect((before - verifier.waiting('client')) / 1_000).toBeCloseTo(1, 1);
+    verifier.stop();
+  });
+
+  it('gives up each job of a client when it has waited too long, and no others', async () => {
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
+    const verifier = createVerifier({ verifyEach: claims => claims.map(() => true) });
+    const first = verifier.verify(many(2_000), 'client', 'a');
+    const ofPeer = verifier.verify(many(1_000), 'peer');
+    clock.mockReturnValue(10);
+    const second = verifier.verify(many(1_000), 'client', 'b');
+    clock.mockReturnValue(CLIENT_WAIT_MS_MAX);
+    expect(new Set(await first)).toEqual(new Set([true, null]));
+    expect(verifier.waiting('client')).toBeGreaterThan(900);
+    clock.mockReturnValue(CLIENT_WAIT_MS_MAX + 10);
+    expect((await second)?.at(-1)).toBeNull();
+    expect(new Set(await ofPeer)).toEqual(new Set([true]));
+    expect(verifier.waiting()).toBe(0);
   });
 
   it('skips claims that are stale when their turn comes, with null as the verdict', async () => {

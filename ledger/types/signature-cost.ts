@@ -1,0 +1,22 @@
+/**
+ * The cost of a signature is the time that verifying it takes, in ed25519 signatures. Nodes bound by it how much may
+ * wait and how much goes into a block: the signatures of one transaction can cost a hundred times as much as those of
+ * another (docs/decisions/0039-signature-cost.md). No rule of the ledger depends on it.
+ */
+import type { PublicKey } from './ids.ts';
+
+const P256_COST = 2;
+const SECP256K1_COST = 8;
+
+/** Returns the cost of a signature by this key: at least 1. */
+export function costOfSignature(key: PublicKey): number {
+  const type = key[1];
+  return type === '1' ? 1 : type === '2' ? P256_COST : SECP256K1_COST;
+}
+
+/** Returns the cost of the signatures of a transaction. One without any counts as 1, so that it is not free. */
+export function costOfSignatures(keys: readonly PublicKey[]): number {
+  let cost = 0;
+  for (const key of keys) cost += costOfSignature(key);
+  return Math.max(1, cost);
+}
