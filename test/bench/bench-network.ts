@@ -6,6 +6,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeHomes } from '../../cli/network/directory.ts';
+import type { AccountPlan } from '../../cli/network/plan.ts';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc.ts';
@@ -46,6 +47,8 @@ export interface BenchNetworkOptions extends Line {
   readonly observers?: readonly number[];
   /** Number of funded accounts. */
   readonly senders: number;
+  /** Funded accounts of another member than that of the senders. */
+  readonly partners?: readonly AccountPlan[];
   readonly engine?: string;
   /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
   readonly uncheckedSignatures?: boolean;
@@ -62,6 +65,7 @@ export async function startBenchNetwork({
   validators,
   observers = [],
   senders,
+  partners = [],
   engine = 'pbft',
   uncheckedSignatures = false,
   nodeOption = '',
@@ -82,7 +86,7 @@ export async function startBenchNetwork({
   const interrupted = (): void => void close().finally(() => process.exit(EXIT_INTERRUPTED));
   for (const name of TERMINATION_SIGNALS) process.once(name, interrupted);
   const plan = { chainId: 'bench-transfers', genesisTime, engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
-  const { genesis, senders: funded } = await createFundedNetwork(directory, plan);
+  const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, partners });
   for (const reachable of observers) await addObserver(directory, reachable);
   const homes = nodeHomes(directory).map(each => each.home);
   if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);

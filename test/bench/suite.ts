@@ -3,6 +3,7 @@
  * minutes each.
  */
 import { benchFault } from './fault.ts';
+import { benchFlood } from './flood.ts';
 import { benchGateway } from './gateway.ts';
 import { benchGrowth } from './growth.ts';
 import { benchHistory } from './history.ts';
@@ -68,6 +69,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: null,
     run: ({ validators, seconds, delayMs }, progress) =>
       benchOverload({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
+  }),
+  flood: bench({
+    about: 'time from submission to finality while another member overloads the network with costly signatures',
+    defaults: { validators: VALIDATORS, seconds: 15 },
+    short: null,
+    run: benchFlood,
   }),
   uplink: bench({
     about: 'writes of 4 KB committed per second when three times as many are submitted as the lines can carry',

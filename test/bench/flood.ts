@@ -1,0 +1,135 @@
+/** One member overloads the network with signatures, and another one measures how long its own transfers take. */
+import { usageError } from '../../cli/fault.ts';
+import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
+import { createTransactionBody, operationOf } from '../../client/transaction.ts';
+import { transactionId, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
+import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { compareText } from '../../ledger/types/bytes.ts';
+import type { ChainId } from '../../ledger/types/ids.ts';
+import { costOfSignatures } from '../../ledger/types/signature-cost.ts';
+import { encodeTransaction, SIGNATURES_MAX } from '../../ledger/types/transaction.ts';
+import { TOKEN } from '../funded-network.ts';
+import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
+import { finalHeight, longestGap, watchBlocks } from './blocks.ts';
+import { verifyLimit } from './calibration.ts';
+import { measureCapacity } from './capacity.ts';
+import { allMetrics, metricsDelta } from './node-metrics.ts';
+import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
+import { type PackedTransactions, pack } from './packed-transactions.ts';
+import { packTransfers, steadyPlan } from './packed-transfers.ts';
+import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+import { type Curve, createThrowawayKey, type ThrowawayKey } from './throwaway-keys.ts';
+
+export interface FloodOptions {
+  readonly validators: number;
+  /** Duration of each flood. */
+  readonly seconds: number;
+}
+
+/** How each transaction of a flood is signed, from the lowest cost to the highest. */
+const FLOODS = [
+  { curve: 'ed25519', signatures: 1 },
+  { curve: 'secp256k1', signatures: 1 },
+  { curve: 'ed25519', signatures: SIGNATURES_MAX },
+  { curve: 'secp256k1', signatures: SIGNATURES_MAX },
+] as const;
+
+const FLOODING_ACCOUNTS = 100;
+/** The offered signatures relative to what the machine can verify. */
+const FACTOR = 3;
+/** Transfers of the other member. Each is followed until it is final. */
+const SAMPLED_PER_SECOND = 25;
+const WARM_UP = { warmUp: 6_000, transactions: 6_000 };
+const VALID_MS = 9 * 60 * 1000;
+/** A much longer flood would outlast its transactions. */
+const SECONDS_MAX = 60;
+
+interface Account extends AccountPlan {
+  /** In the order of the signatures of a transaction. */
+  readonly signers: readonly ThrowawayKey[];
+}
+
+/**
+ * Returns the median time from submission to finality for the other member during the worst flood. The limit is that
+ * during a flood of ordinary transfers. Each flood gets a new network, so that none inherits a backlog.
+ */
+export async function benchFlood({ validators, seconds }: FloodOptions, progress: BenchProgress): Promise<BenchResult> {
+  if (validators < 2) throw usageError('flood needs two members', 'give --validators 2 or more');
+  if (seconds > SECONDS_MAX) throw usageError('the flood is too long', `give --seconds ${SECONDS_MAX} or less`);
+  const { cores, secondsPerVerify } = await verifyLimit();
+  const offeredCost = (FACTOR * seconds * cores) / (validators * secondsPerVerify);
+  const points = [];
+  for (const { curve, signatures } of FLOODS) {
+    const step: BenchProgress = (what, done, total) => progress(`${signatures} × ${curve}: ${what}`, done, total);
+    const partners = createAccounts(curve, signatures);
+    const count = Math.ceil(offeredCost / costOfSignatures(partners[0]!.keys));
+    const network = await startBenchNetwork({ validators, senders: 1_000, partners });
+    try {
+      const flood = signFlood(network.genesis.chainId, partners, count, step);
+      await measureCapacity(network, WARM_UP, step);
+      points.push({ curve, signatures, ...(await measure(network, flood, seconds, step)) });
+    } finally {
+      await network.close();
+    }
+  }
+  const [value, limit] = [Math.max(...points.map(each => each.p50Ms)), points[0]!.p50Ms];
+  return {
+    ...{ name: 'flood', value, unit: 'ms', ratio: rounded(limit / value, 3), limit },
+    figures: { validators, seconds, factor: FACTOR, verifyMicroseconds: rounded(secondsPerVerify * 1e6), points },
+  };
+}
+
+/** The accounts have most keys in common. A short flood would otherwise measure how nodes get to know new keys. */
+function createAccounts(curve: Curve, threshold: number): Account[] {
+  const all = Array.from({ length: FLOODING_ACCOUNTS + threshold }, () => createThrowawayKey(curve));
+  all.sort((a, b) => compareText(a.key, b.key));
+  return Array.from({ length: FLOODING_ACCOUNTS }, (_, i) => {
+    const signers = all.slice(i, i + threshold);
+    return { signers, keys: signers.map(each => each.key), threshold, roles: ['submit'] };
+  });
+}
+
+/** The accounts take turns, and each pays the next. */
+function signFlood(chainId: ChainId, accounts: readonly Account[], count: number, progress: BenchProgress) {
+  const addresses = accounts.map(plannedAddress);
+  return pack(count, i => {
+    const [from, to] = [i % accounts.length, (i + 1) % accounts.length];
+    if (from === 0) progress('Signing', i, count);
+    const operations = [operationOf(transfer, { token: TOKEN, to: addresses[to]!, amount: 1n })];
+    const validUntil = Date.now() + VALID_MS;
+    const body = createTransactionBody({ chainId, sender: addresses[from]!, validUntil, operations });
+    const message = transactionSigningBytes(chainId, transactionId(body));
+    const signatures = accounts[from]!.signers.map(({ key, sign }) => ({ key, signature: sign(message) }));
+    return encodeTransaction({ body, signatures });
+  });
+}
+
+async function measure(network: BenchNetwork, flood: PackedTransactions, seconds: number, progress: BenchProgress) {
+  const { genesis, nodes, senders } = network;
+  const transfers = packTransfers(
+    genesis.chainId,
+    senders,
+    steadyPlan(SAMPLED_PER_SECOND * seconds, SAMPLED_PER_SECOND),
+  );
+  const before = await allMetrics(nodes);
+  const watcher = watchBlocks(nodes[0]!, await finalHeight(nodes[0]!));
+  const start = performance.now();
+  const [flooding, sampling] = await Promise.all([
+    offerLoad(nodes, flood, { perSecond: flood.count / seconds, seconds, sampledPerSecond: 0 }, done =>
+      progress('Flooding', Math.floor(done), seconds),
+    ),
+    offerLoad(nodes, transfers, { perSecond: SAMPLED_PER_SECOND, seconds, sampledPerSecond: SAMPLED_PER_SECOND }),
+  ]).finally(watcher.stop);
+  const { blocks, times } = await watcher.stop();
+  const end = performance.now();
+  const { roundsEnded, eventLoopDelayP99Ms } = metricsDelta(before, await allMetrics(nodes), seconds);
+  const [{ samples, unfinished }] = await Promise.all([sampling.waitForAnswers(), flooding.waitForAnswers()]);
+  const { p50Ms, p99Ms } = finalityPercentiles(samples);
+  const sampled = new Set(samples.map(each => each.id));
+  const committed = blocks.flatMap(each => each.transactions).filter(id => !sampled.has(id)).length;
+  return {
+    ...{ p50Ms, p99Ms, unfinished: unfinished.length, floodPerSecond: rounded((1_000 * committed) / (end - start)) },
+    ...{ blocks: blocks.length, rounds: roundsEnded[0], longestGapMs: rounded(longestGap([start, ...times, end], 0)) },
+    eventLoopDelayP99Ms: Math.max(...eventLoopDelayP99Ms),
+  };
+}
