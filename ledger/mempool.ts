@@ -35,8 +35,9 @@ export type PoolRefusal =
 
 export interface Mempool extends TransactionSource {
   readonly transactions: number;
-  /** The cost of the transactions that could go into a block now. */
+  /** How many of the transactions could go into a block now, and their cost. */
   readonly ready: number;
+  readonly readyCost: number;
   /**
    * The cost of the ready transactions that are ahead of a new one. Of each sender only the first few count, as senders
    * take turns.
@@ -82,6 +83,8 @@ export interface Mempool extends TransactionSource {
   has(id: TransactionId): boolean;
   readonly senders: number;
   costBySender(sender: Address): number;
+  /** Returns the member to which a sender's transactions are counted; null if it has none in the pool. */
+  memberOf(sender: Address): MemberId | null;
   /**
    * Returns how much cost a member may add if `max` is divided equally among the members that have transactions in the
    * pool, including this one. Negative if the member exceeds its share.
@@ -354,6 +357,9 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return all.size;
     },
     get ready() {
+      return all.size - total.heldTransactions;
+    },
+    get readyCost() {
       return total.cost - total.heldCost;
     },
     get backlog() {
@@ -373,6 +379,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return queues.size;
     },
     costBySender: sender => queues.get(sender)?.cost ?? 0,
+    memberOf: sender => queues.get(sender)?.memberLoad.member ?? null,
     remainingShare(member, max) {
       const waiting = members.get(member)?.cost ?? 0;
       return max / (members.size + (waiting === 0 ? 1 : 0)) - waiting;

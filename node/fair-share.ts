@@ -8,6 +8,8 @@
  */
 export interface FairShare {
   readonly total: number;
+  /** How many callers use some of the resource. */
+  readonly callers: number;
   usedBy(caller: unknown): number;
   /** Returns how much more `caller` may take of a resource limited to `max`: `Infinity` while any of it is free. */
   availableTo(caller: unknown, max: number): number;
@@ -26,6 +28,9 @@ export function createFairShare(): FairShare {
   return {
     get total() {
       return total;
+    },
+    get callers() {
+      return counts.size;
     },
     usedBy,
     availableTo(caller, max) {

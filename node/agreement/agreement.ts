@@ -185,7 +185,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const futureBlocks = createFutureBlocks(chain, params.driftMs, now);
   const shouldLog = createLogThrottle();
   const budget = createBuildBudget({
-    ...params,
+    viewTimeoutMs: params.viewTimeoutMs,
     roundTripMs: () => quorumRoundTripMs(chain.head.validators, rule, self, network.peers()),
     async measureLag() {
       const { height } = chain.final.header;
@@ -410,7 +410,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       },
     },
     completeBlock: createBlockCompletion({ request: network.request, held, compacts, incoming, fatal }),
-    ...{ log, post, isStopped, fatal },
+    ...{ params, log, post, isStopped, fatal },
     now: ports.clock.now,
     signer,
     report: ports.report,

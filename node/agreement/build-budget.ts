@@ -22,13 +22,6 @@ export const BUILD_MS_MAX = 200;
  * state tree as their execution, so a client could make a round far longer than the ones that were timed.
  */
 export const EXTENDED_OPERATIONS_MAX = 3_000;
-/**
- * The extra cost of signatures that a block may have for each ms of the budget. A validator that has not verified them
- * yet must do so before its view times out (docs/decisions/0039-signature-cost.md).
- */
-const EXTRA_COST_PER_MS = 20;
-/** If genesis asks for long pauses between blocks, this part of a pause counts as a budget for signatures. */
-const PAUSE_SHARE = 0.2;
 /** The part of the base view timeout that a round should take. The rest is for pauses of the validators. */
 const ROUND_SHARE = 0.6;
 /** A validator that lacks more final blocks does not keep up. */
@@ -43,8 +36,6 @@ const FACTOR_MAX = { keepingUp: 1.5, unknown: 1, notFull: 0.8, lagging: 0.5 } as
 export interface BuildBudget {
   /** The execution time of the next block. */
   ms(): Millis;
-  /** What its signatures may cost beyond 1 for each transaction. */
-  extraCost(): number;
   /** This node has built a block, beginning at the time `since`. `isFull`: it has used up the budget. */
   built(height: Height, since: Millis, isFull: boolean): void;
   /** A block has become final, whoever has built it. */
@@ -53,7 +44,6 @@ export interface BuildBudget {
 
 export interface BudgetPorts {
   readonly viewTimeoutMs: Millis;
-  readonly blockIntervalMinMs: Millis;
   /** See {@link quorumRoundTripMs}. */
   roundTripMs(): Millis;
   /**
@@ -64,9 +54,7 @@ export interface BudgetPorts {
   measureLag(): Promise<number>;
 }
 
-export function createBuildBudget(ports: BudgetPorts): BuildBudget {
-  const { viewTimeoutMs, blockIntervalMinMs, roundTripMs, measureLag } = ports;
-  const pauseBudgetMs = Math.min(PAUSE_SHARE * blockIntervalMinMs, BUILD_MS_MAX);
+export function createBuildBudget({ viewTimeoutMs, roundTripMs, measureLag }: BudgetPorts): BuildBudget {
   let allowedMs = BUILD_MS_MIN;
   /** The block whose round is being timed. */
   let timed: { readonly height: Height; readonly since: Millis; readonly isFull: boolean } | null = null;
@@ -83,7 +71,6 @@ export function createBuildBudget(ports: BudgetPorts): BuildBudget {
 
   return {
     ms: () => bounded(allowedMs),
-    extraCost: () => EXTRA_COST_PER_MS * Math.max(bounded(allowedMs), pauseBudgetMs),
     built(height, since, isFull) {
       timed ??= { height, since, isFull };
       if (isFull && !isMeasuring && roundTripMs() > BUILD_MS_MIN) void measure();
@@ -99,31 +86,22 @@ export function createBuildBudget(ports: BudgetPorts): BuildBudget {
   };
 }
 
-/**
- * Offers the transactions of `source` within a budget, and returns whether that was used up. Once its extra cost is
- * reached, only transactions of the lowest cost are offered: they need not wait for the others.
- */
+/** Offers the transactions of `source` for `budgetMs` at most. Returns whether that time was used up. */
 export function* selectWithin(
-  budget: Pick<BuildBudget, 'ms' | 'extraCost'>,
+  budgetMs: Millis,
   source: TransactionSource,
   take: (transaction: IdentifiedTransaction) => SelectionResult,
 ): Coroutine<boolean> {
-  const budgetMs = budget.ms();
-  let extraCostLeft = budget.extraCost();
   let operations = 0;
   let operationsMax = Number.POSITIVE_INFINITY;
   const steps = source.selectTransactions(transaction => {
     if (operations >= operationsMax) return { type: 'full' };
-    const { operationCount, signatureCost } = summaryOf(transaction);
-    if (signatureCost > 1 && extraCostLeft <= 0) return { type: 'postponed' };
-    operations += operationCount;
-    const result = take(transaction);
-    if (result.type === 'taken') extraCostLeft -= signatureCost - 1;
-    return result;
+    operations += summaryOf(transaction).operationCount;
+    return take(transaction);
   });
-  if (yield* withTimeLimit(steps, BUILD_MS_MIN)) return extraCostLeft <= 0;
+  if (yield* withTimeLimit(steps, BUILD_MS_MIN)) return false;
   operationsMax = EXTENDED_OPERATIONS_MAX;
-  return !(yield* withTimeLimit(steps, budgetMs - BUILD_MS_MIN)) || extraCostLeft <= 0;
+  return !(yield* withTimeLimit(steps, budgetMs - BUILD_MS_MIN));
 }
 
 /**

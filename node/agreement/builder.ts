@@ -21,6 +21,7 @@ import { runInSlices } from '../scheduler.ts';
 import { selectWithin } from './build-budget.ts';
 import type { HostEffect } from './driver.ts';
 import type { PerformPorts } from './perform.ts';
+import { withinSignatureBudget } from './signature-budget.ts';
 
 /**
  * Delay before an empty block while transactions wait, all of members over their execution quota. Without it, the
@@ -36,16 +37,17 @@ export interface Builder {
 }
 
 export function createBuilder<M>(ports: PerformPorts<M>): Builder {
-  const { signer, chain, pool, held, verifier, miner, budget, log, post } = ports;
+  const { signer, chain, pool, held, verifier, miner, budget, params, log, post } = ports;
   /** Jobs whose block is not complete yet. */
   const pending = new Set<JobId>();
-  const trustsMembers = canTrustMembers(ports.module.spec.certificate);
+  const { certificate } = ports.module.spec;
+  const trustsMembers = canTrustMembers(certificate);
 
   // Engines that tolerate only crashes keep one leader, which builds every block. Under the others each validator
   // builds and measures only its share of the blocks, so the members' quota is divided.
   const builders = () => (trustsMembers ? 1 : chain.head.validators.length);
   const quota = createExecutionQuota(chain, () => MEMBER_EXECUTION_SHARE / builders());
-  const poolWithinQuota = withinQuota(pool, quota);
+  const eligible = withinQuota(withinSignatureBudget(pool, { params, certificate, pool }), quota);
 
   /** `isRetry`: the last attempt gave an empty block although transactions are waiting. */
   function build(effect: BuildEffect, isRetry = false): void {
@@ -61,7 +63,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
-        isFull = yield* selectWithin(budget, poolWithinQuota, take);
+        isFull = yield* selectWithin(budget.ms(), eligible, take);
       },
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);

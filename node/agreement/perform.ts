@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isValidator } from '../../consensus/catch-up.ts';
-import type { Config, CoreModule, Event, Evidence } from '../../consensus/core.ts';
+import type { Config, CoreModule, Event, Evidence, Params } from '../../consensus/core.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
 import type { Limits } from '../../ledger/modules/operation.ts';
@@ -38,6 +38,7 @@ import { createVoteRelay } from './vote-relay.ts';
 
 export interface PerformPorts<M> {
   readonly module: CoreModule<M>;
+  readonly params: Params;
   readonly envelopes: Envelopes<M>;
   /** null for an observer, which sends no consensus messages. */
   readonly signer: Pick<Signer, 'self' | 'sign'> | null;

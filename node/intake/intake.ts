@@ -107,12 +107,12 @@ export function createIntake(ports: IntakePorts): Intake {
    * with less than its share of the pool has none of its senders refused.
    */
   function isCrowding({ address, member }: Sender, backlogMax: number): boolean {
-    if (pool.ready <= backlogMax || pool.remainingShare(member, backlogMax) > 0) return false;
+    if (pool.readyCost <= backlogMax || pool.remainingShare(member, backlogMax) > 0) return false;
     return pool.backlog > backlogMax || pool.costBySender(address) > backlogMax / pool.senders;
   }
 
   /**
-   * Returns how many more transactions may wait for a block. If there is no room, it is what remains of the share of
+   * Returns how much more cost may wait for a block. If there is no room, it is what remains of the share of
    * the member that sends them: otherwise one member with a hundred accounts could lock the others out. Only the first
    * transaction is decoded to find the member, as an overloaded node must not spend time on all of them.
    */
@@ -161,7 +161,7 @@ export function createIntake(ports: IntakePorts): Intake {
 
   /**
    * Checks and admits transactions for which there is capacity. Returns one answer for each, in order. Until they are
-   * decoded, each is assumed to cost 1. Once they exceed that by all that may wait, the rest are refused.
+   * decoded, each is assumed to cost 1. The rest are refused once the extra cost reaches `backlogMax`.
    */
   async function admitAll(
     transactions: readonly Bytes[],

@@ -30,7 +30,7 @@ import type { Verifier } from './verifier.ts';
  */
 export const BATCH_SLICE = 256;
 /**
- * Signatures from other nodes waiting for verification. At this number batches of a member that has its share of them
+ * The cost of other nodes' signatures that may wait for verification. Then batches of a member that has its share of it
  * are ignored. Their transactions are missing from the pool when a block names them, and are requested then.
  */
 export const PEER_SIGNATURES_WAITING_MAX = 20_000;

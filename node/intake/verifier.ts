@@ -34,15 +34,15 @@ const VERIFY_SHARE = 1 / 8;
  */
 const VERIFY_SCAN_MAX = 16 * VERIFY_SLICE;
 /**
- * Signatures waiting in one priority class before callers are refused: two seconds of work. Without it, a flood fills
+ * Signatures waiting in one priority class before callers are refused: seconds of work. Without it, a flood fills
  * the memory.
  */
 export const VERIFY_QUEUE_MAX = 40_000;
 /**
- * How long the signatures of a client wait at most. Clients come last, and those with few signatures overtake the
- * others, so the length of the queue does not bound that time.
+ * How long the signatures of a client wait for their turn at most. Clients come last, and each has a share of the queue,
+ * so its length does not bound that time. The client library must have time left to try again.
  */
-export const CLIENT_WAIT_MS_MAX = 5_000;
+export const CLIENT_WAIT_MS_MAX = 3_000;
 assert(4 * VERIFY_SHARE < 1, 'the most urgent signatures would get nothing of a slice');
 assert(VERIFY_SHARE * VERIFY_SLICE_SHORT >= 1, 'the least urgent signatures would get nothing of a short slice');
 
@@ -67,6 +67,8 @@ interface Job {
   readonly caller: unknown;
   readonly claims: readonly SignatureClaim[];
   readonly since: Millis;
+  /** The virtual time by which it should be done. Queues are in this order, except that of proposals. */
+  due: number;
   /** Number of claims that are checked or being checked. */
   taken: number;
   readonly verdicts: SignatureVerdict[];
@@ -135,6 +137,11 @@ export function createVerifier({
   };
   /** A single signature can cost more than the share of a slice. The excess is deducted from the next shares. */
   const overdrawn: Record<Priority, number> = { vote: 0, proposal: 0, peer: 0, client: 0 };
+  /**
+   * As in fair queueing: the cost that each caller would have had verified if they took turns. Small jobs overtake a
+   * large one only until it is due. The clock runs at half speed, so that newcomers rarely find overdue jobs.
+   */
+  const virtualTime: Record<Priority, number> = { vote: 0, proposal: 0, peer: 0, client: 0 };
   const unresolved = new Set<Job>();
   const localPriorities: readonly Priority[] = pool ? ['vote'] : PRIORITIES;
   const pooledPriorities = PRIORITIES.filter(priority => !localPriorities.includes(priority));
@@ -164,6 +171,7 @@ export function createVerifier({
       else {
         taken.push(next);
         cost += next.cost;
+        virtualTime[priority] += next.cost / shares[priority].callers / 2;
       }
     }
     return cost;
@@ -197,11 +205,12 @@ export function createVerifier({
     const queue = queues[job.priority];
     const share = shares[job.priority];
     share.add(job.caller, job.left);
-    const waitingCount = share.usedBy(job.caller);
+    const due = virtualTime[job.priority] + share.usedBy(job.caller);
     // A new proposal goes to the front: what an earlier leader proposed may be anything, and must not delay the current
     // proposal.
     const lastBefore =
-      job.priority === 'proposal' ? -1 : queue.findLastIndex(each => share.usedBy(each.caller) <= waitingCount);
+      job.priority === 'proposal' ? -1 : queue.findLastIndex(each => each.due <= due || each.caller === job.caller);
+    job.due = Math.max(due, queue[lastBefore]?.due ?? 0);
     queue.splice(lastBefore + 1, 0, job);
   }
 
@@ -262,6 +271,7 @@ export function createVerifier({
         caller,
         claims,
         since: performance.now(),
+        due: 0,
         taken: 0,
         verdicts: claims.map(() => false),
         left: cost,

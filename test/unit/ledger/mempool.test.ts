@@ -161,7 +161,7 @@ describe('admission', () => {
     const waiting = pool();
     const [ready, held] = [pay(board), pay(board, { after: nothing })];
     const figures = () => [
-      ...[waiting.ready, waiting.backlog, waiting.costBySender(board.address)],
+      ...[waiting.readyCost, waiting.backlog, waiting.costBySender(board.address)],
       waiting.remainingShare(member('org2'), 10),
     ];
     for (const each of [ready, held]) admit(waiting, each);

@@ -2,8 +2,6 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
-import { EMPTY } from '../../../../ledger/types/bytes.ts';
-import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
 import {
   BUILD_MS_MAX,
@@ -14,15 +12,14 @@ import {
   selectWithin,
 } from '../../../../node/agreement/build-budget.ts';
 import type { Peer } from '../../../../node/network/network.ts';
-import { alice, board, key, transaction } from '../../ledger/fixtures.ts';
+import { key } from '../../ledger/fixtures.ts';
 
 /** `lag` is undefined if the other validators do not answer. */
-function startBudget(blockIntervalMinMs = 20) {
+function startBudget() {
   const network: { roundTripMs: number; lag: number | undefined } = { roundTripMs: 600, lag: 0 };
   const questions: ((lag: number) => void)[] = [];
   const budget = createBuildBudget({
     viewTimeoutMs: 1_000,
-    blockIntervalMinMs,
     roundTripMs: () => network.roundTripMs,
     measureLag: () => new Promise(resolve => questions.push(resolve)),
   });
@@ -87,46 +84,17 @@ it.each([
   let now = 0;
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
   onTestFinished(() => clock.mockRestore());
-  const each = {
+  const transaction = {
     body: { operations: Array(operations).fill({}) },
     signatures: [],
   } as unknown as IdentifiedTransaction;
-  const steps = selectWithin({ ms: () => ms, extraCost: () => 1 }, sourceOf(Array(count).fill(each)), () => {
+  const steps = selectWithin(ms, sourceOf(Array(count).fill(transaction)), () => {
     now++;
     return { type: 'taken' };
   });
   let step = steps.next();
   while (!step.done) step = steps.next();
   expect([now, step.value]).toEqual([expected, isFull]);
-});
-
-it.each([
-  [20, 600, 900],
-  [500, 2_000, 2_000],
-  [10_000, 4_000, 4_000],
-])('with %d ms between blocks, allows an extra cost of %d, and of %d after a full block', async (ms, first, second) => {
-  const { budget, round } = startBudget(ms);
-  expect(budget.extraCost()).toBe(first);
-  await round(true, 200);
-  expect(budget.extraCost()).toBe(second);
-});
-
-it('postpones transactions with costly signatures once a block has enough of them, and takes the others', () => {
-  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
-  onTestFinished(() => clock.mockRestore());
-  const [invalid, costly, cheap] = [board, board, alice].map(each =>
-    transaction(each, [{ kind: 'kv.put', payload: EMPTY }]),
-  );
-  const waiting = [invalid, ...Array(15).fill(costly), cheap];
-  const taken: IdentifiedTransaction[] = [];
-  const isFull = runToCompletion(
-    selectWithin({ ms: () => BUILD_MS_MIN, extraCost: () => 10 }, sourceOf(waiting), each => {
-      if (each === invalid) return { type: 'skipped', reason: { code: 'EXPIRED', concerns: '', transaction: each.id } };
-      taken.push(each);
-      return { type: 'taken' };
-    }),
-  );
-  expect([taken.length, taken.at(-1), isFull]).toEqual([11, cheap, true]);
 });
 
 it.each([

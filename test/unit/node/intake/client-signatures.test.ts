@@ -11,6 +11,7 @@ import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { identify, transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
+import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../../ledger/mempool-limits.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
@@ -131,12 +132,8 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
   const warnings: unknown[] = [];
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module, chain, pool, held, verifier, compacts, miner: createMiner() },
-    budget: createBuildBudget({
-      viewTimeoutMs: 1_000,
-      blockIntervalMinMs: 20,
-      roundTripMs: () => 0,
-      measureLag: async () => 0,
-    }),
+    params: ENGINE_PARAMS_DEFAULT,
+    budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
     signer: { self: key(100), sign() {} },
     now: () => NOW,
     post: event => posted.push(event),

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Event } from '../../../../consensus/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
+import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
@@ -45,7 +46,7 @@ beforeEach(() => {
 afterEach(() => void vi.restoreAllMocks());
 
 /** A validator that builds blocks on top of genesis. None of them becomes final. */
-function builder() {
+function builder(params = ENGINE_PARAMS_DEFAULT) {
   const { chain, rules, start } = createTestLedger();
   const pool = createMempool(rules);
   const held = createHeldBlocks();
@@ -53,12 +54,8 @@ function builder() {
   const now = start.header.time + 1_000;
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module: engines.get('pbft')!, chain, pool, held, miner: createMiner() },
-    budget: createBuildBudget({
-      viewTimeoutMs: 1_000,
-      blockIntervalMinMs: 20,
-      roundTripMs: () => 0,
-      measureLag: async () => 0,
-    }),
+    params,
+    budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
     signer: { self: key(100), sign() {} },
     now: () => now,
     post: event => posted.push(event),
@@ -123,4 +120,9 @@ test('simulations of a member over its quota are refused, and no others', async 
   expect(await codes(1, 1, 1, 2, 2)).toEqual(['ok', 'BUSY', 'BUSY', 'ok', 'ok']);
   clock += 5_000;
   expect(await codes(1)).toEqual(['ok']);
+});
+
+test('a member within its quota is still bound by the budget for signatures', async () => {
+  const { built } = builder({ ...ENGINE_PARAMS_DEFAULT, viewTimeoutMs: 10, blockIntervalMinMs: 0 });
+  expect(await built(...Array.from({ length: 10 }, () => pay(board, 1n)))).toHaveLength(6);
 });

@@ -113,6 +113,27 @@ describe('verifier', () => {
     verifier.stop();
   });
 
+  it('lets callers with cheaper signatures overtake a job only for a while', async () => {
+    const verifier = createVerifier({ verifyEach: claims => claims.map(() => true) });
+    let overtaking = 0;
+    const callers = Array.from({ length: 64 }, async (_, caller) => {
+      while (overtaking < 10_000 && (await verifier.verify([SAME], 'client', caller))) overtaking++;
+    });
+    expect(await verifier.verify([SLOW], 'client', 'slow')).toEqual([true]);
+    expect(overtaking).toBeLessThan(3 * costOfSignature(SLOW.key) * callers.length);
+    verifier.stop();
+  });
+
+  it('keeps the order of a caller that has been served ahead of its turn', async () => {
+    const verifier = createVerifier({ verifyEach: claims => claims.map(() => true) });
+    const order: number[] = [];
+    const verify = (count: number) => verifier.verify(many(count), 'client', 'a').then(() => order.push(count));
+    const [first, second] = [verify(1_000), verify(100)];
+    await first;
+    await Promise.all([second, verify(1)]);
+    expect(order).toEqual([1_000, 100, 1]);
+  });
+
   it('gives up each job of a client when it has waited too long, and no others', async () => {
     const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
     onTestFinished(() => clock.mockRestore());
