@@ -25,8 +25,8 @@ interface FundedNetworkPlan extends Partial<Omit<NetworkPlan, 'chainId' | 'membe
   readonly validators: number;
   /** Number of funded accounts. They belong to the first organisation. */
   readonly senders: number;
-  /** More funded accounts, which belong to the second organisation. */
-  readonly partners?: readonly AccountPlan[];
+  /** More funded accounts for each organisation, in their order. */
+  readonly moreAccounts?: readonly (readonly AccountPlan[])[];
   /** What each funded account has. */
   readonly baseUnits: bigint;
 }
@@ -36,20 +36,24 @@ const newKey = (): SecretKey => ({ type: 'ed25519', secret: randomBytes(32) });
 /** Creates the files of a network on free ports, without starting its nodes. */
 export async function createFundedNetwork(
   directory: string,
-  { validators, senders: senderCount, partners = [], baseUnits: amount, ...plan }: FundedNetworkPlan,
+  { validators, senders: senderCount, moreAccounts = [], baseUnits: amount, ...plan }: FundedNetworkPlan,
 ): Promise<FundedNetwork> {
   const keys = Array.from({ length: senderCount }, newKey);
   const accounts = keys.map((key): AccountPlan => ({ keys: [publicKeyOf(key)], roles: ['submit'] }));
   const senders = keys.map((key, i): Sender => ({ key, address: plannedAddress(accounts[i]!) }));
   const members = Array.from({ length: validators }, (_, i) => ({
     ...{ id: `org${i}`, name: `Organisation ${i}`, roles: ROLES },
-    accounts: [{ keys: [publicKeyOf(newKey())], roles: ROLES }, ...([accounts, partners][i] ?? [])],
+    accounts: [
+      { keys: [publicKeyOf(newKey())], roles: ROLES },
+      ...(i === 0 ? accounts : []),
+      ...(moreAccounts[i] ?? []),
+    ],
   }));
   const token = {
     ...{ symbol: TOKEN, name: 'Quorate Token', decimals: 2 },
     // Genesis gives a staked token no admins.
     admins: plan.staking ? [] : senders.slice(0, 1).map(({ address }) => address),
-    holders: [...senders.map(each => each.address), ...partners.map(plannedAddress)].map(address => ({
+    holders: [...senders.map(each => each.address), ...moreAccounts.flat().map(plannedAddress)].map(address => ({
       address,
       amount,
     })),

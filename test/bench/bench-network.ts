@@ -47,8 +47,8 @@ export interface BenchNetworkOptions extends Line {
   readonly observers?: readonly number[];
   /** Number of funded accounts. */
   readonly senders: number;
-  /** Funded accounts of another member than that of the senders. */
-  readonly partners?: readonly AccountPlan[];
+  /** More funded accounts for each organisation, in their order. */
+  readonly moreAccounts?: readonly (readonly AccountPlan[])[];
   readonly engine?: string;
   /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
   readonly uncheckedSignatures?: boolean;
@@ -65,7 +65,7 @@ export async function startBenchNetwork({
   validators,
   observers = [],
   senders,
-  partners = [],
+  moreAccounts = [],
   engine = 'pbft',
   uncheckedSignatures = false,
   nodeOption = '',
@@ -86,7 +86,7 @@ export async function startBenchNetwork({
   const interrupted = (): void => void close().finally(() => process.exit(EXIT_INTERRUPTED));
   for (const name of TERMINATION_SIGNALS) process.once(name, interrupted);
   const plan = { chainId: 'bench-transfers', genesisTime, engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
-  const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, partners });
+  const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, moreAccounts });
   for (const reachable of observers) await addObserver(directory, reachable);
   const homes = nodeHomes(directory).map(each => each.home);
   if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);

@@ -9,15 +9,14 @@ import type { ChainId } from '../../ledger/types/ids.ts';
 import { costOfSignatures } from '../../ledger/types/signature-cost.ts';
 import { encodeTransaction, SIGNATURES_MAX } from '../../ledger/types/transaction.ts';
 import { TOKEN } from '../funded-network.ts';
-import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
+import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, longestGap, watchBlocks } from './blocks.ts';
 import { verifyLimit } from './calibration.ts';
 import { measureCapacity } from './capacity.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
-import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
+import { type LoadAnswers, offerLoad, SAMPLE_TIMEOUT_MS } from './open-loop-load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
-import { packTransfers, steadyPlan } from './packed-transfers.ts';
-import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 import { type Curve, createThrowawayKey, type ThrowawayKey } from './throwaway-keys.ts';
 
 export interface FloodOptions {
@@ -34,11 +33,11 @@ const FLOODS = [
   { curve: 'secp256k1', signatures: SIGNATURES_MAX },
 ] as const;
 
-const FLOODING_ACCOUNTS = 100;
-/** The offered signatures relative to what the machine can verify. */
+const ACCOUNTS = 100;
+/** The offered signatures relative to what the machine verifies without precomputed tables. */
 const FACTOR = 3;
-/** Transfers of the other member. Each is followed until it is final. */
-const SAMPLED_PER_SECOND = 25;
+/** Transfers of the other member, for each curve. Each is followed until it is final. */
+const SAMPLED_PER_SECOND = 10;
 const WARM_UP = { warmUp: 6_000, transactions: 6_000 };
 const VALID_MS = 9 * 60 * 1000;
 /** A much longer flood would outlast its transactions. */
@@ -58,21 +57,25 @@ export async function benchFlood({ validators, seconds }: FloodOptions, progress
   if (seconds > SECONDS_MAX) throw usageError('the flood is too long', `give --seconds ${SECONDS_MAX} or less`);
   const { cores, secondsPerVerify } = await verifyLimit();
   const offeredCost = (FACTOR * seconds * cores) / (validators * secondsPerVerify);
+  const sampling = [createAccounts('ed25519', 1), createAccounts('secp256k1', 1)];
   const points = [];
   for (const { curve, signatures } of FLOODS) {
     const step: BenchProgress = (what, done, total) => progress(`${signatures} × ${curve}: ${what}`, done, total);
-    const partners = createAccounts(curve, signatures);
-    const count = Math.ceil(offeredCost / costOfSignatures(partners[0]!.keys));
-    const network = await startBenchNetwork({ validators, senders: 1_000, partners });
+    const flooding = createAccounts(curve, signatures);
+    const count = Math.ceil(offeredCost / costOfSignatures(flooding[0]!.keys));
+    const network = await startBenchNetwork({ validators, senders: 1_000, moreAccounts: [sampling.flat(), flooding] });
     try {
-      const flood = signFlood(network.genesis.chainId, partners, count, step);
+      const { genesis, nodes } = network;
+      const flood = signWith(genesis.chainId, flooding, count, step);
+      const sampled = sampling.map(each => signWith(genesis.chainId, each, SAMPLED_PER_SECOND * seconds, () => {}));
       await measureCapacity(network, WARM_UP, step);
-      points.push({ curve, signatures, ...(await measure(network, flood, seconds, step)) });
+      points.push({ curve, signatures, ...(await measure(nodes, flood, sampled, seconds, step)) });
     } finally {
       await network.close();
     }
   }
-  const [value, limit] = [Math.max(...points.map(each => each.p50Ms)), points[0]!.p50Ms];
+  const medians = points.map(each => Math.max(each.p50Ms, each.secp256k1P50Ms));
+  const [value, limit] = [Math.max(...medians), medians[0]!];
   return {
     ...{ name: 'flood', value, unit: 'ms', ratio: rounded(limit / value, 3), limit },
     figures: { validators, seconds, factor: FACTOR, verifyMicroseconds: rounded(secondsPerVerify * 1e6), points },
@@ -81,16 +84,16 @@ export async function benchFlood({ validators, seconds }: FloodOptions, progress
 
 /** The accounts have most keys in common. A short flood would otherwise measure how nodes get to know new keys. */
 function createAccounts(curve: Curve, threshold: number): Account[] {
-  const all = Array.from({ length: FLOODING_ACCOUNTS + threshold }, () => createThrowawayKey(curve));
+  const all = Array.from({ length: ACCOUNTS + threshold }, () => createThrowawayKey(curve));
   all.sort((a, b) => compareText(a.key, b.key));
-  return Array.from({ length: FLOODING_ACCOUNTS }, (_, i) => {
+  return Array.from({ length: ACCOUNTS }, (_, i) => {
     const signers = all.slice(i, i + threshold);
     return { signers, keys: signers.map(each => each.key), threshold, roles: ['submit'] };
   });
 }
 
 /** The accounts take turns, and each pays the next. */
-function signFlood(chainId: ChainId, accounts: readonly Account[], count: number, progress: BenchProgress) {
+function signWith(chainId: ChainId, accounts: readonly Account[], count: number, progress: BenchProgress) {
   const addresses = accounts.map(plannedAddress);
   return pack(count, i => {
     const [from, to] = [i % accounts.length, (i + 1) % accounts.length];
@@ -104,32 +107,43 @@ function signFlood(chainId: ChainId, accounts: readonly Account[], count: number
   });
 }
 
-async function measure(network: BenchNetwork, flood: PackedTransactions, seconds: number, progress: BenchProgress) {
-  const { genesis, nodes, senders } = network;
-  const transfers = packTransfers(
-    genesis.chainId,
-    senders,
-    steadyPlan(SAMPLED_PER_SECOND * seconds, SAMPLED_PER_SECOND),
-  );
+/** `sampled` are the transfers of the other member, signed with ed25519 and with secp256k1. */
+async function measure(
+  nodes: readonly BenchNode[],
+  flood: PackedTransactions,
+  sampled: readonly PackedTransactions[],
+  seconds: number,
+  progress: BenchProgress,
+) {
   const before = await allMetrics(nodes);
   const watcher = watchBlocks(nodes[0]!, await finalHeight(nodes[0]!));
   const start = performance.now();
-  const [flooding, sampling] = await Promise.all([
+  const sampling = { perSecond: SAMPLED_PER_SECOND, seconds, sampledPerSecond: SAMPLED_PER_SECOND };
+  const [flooding, ...others] = await Promise.all([
     offerLoad(nodes, flood, { perSecond: flood.count / seconds, seconds, sampledPerSecond: 0 }, done =>
       progress('Flooding', Math.floor(done), seconds),
     ),
-    offerLoad(nodes, transfers, { perSecond: SAMPLED_PER_SECOND, seconds, sampledPerSecond: SAMPLED_PER_SECOND }),
+    ...sampled.map(each => offerLoad(nodes, each, sampling)),
   ]).finally(watcher.stop);
   const { blocks, times } = await watcher.stop();
   const end = performance.now();
-  const { roundsEnded, eventLoopDelayP99Ms } = metricsDelta(before, await allMetrics(nodes), seconds);
-  const [{ samples, unfinished }] = await Promise.all([sampling.waitForAnswers(), flooding.waitForAnswers()]);
-  const { p50Ms, p99Ms } = finalityPercentiles(samples);
-  const sampled = new Set(samples.map(each => each.id));
-  const committed = blocks.flatMap(each => each.transactions).filter(id => !sampled.has(id)).length;
+  const { eventLoopDelayP99Ms } = metricsDelta(before, await allMetrics(nodes), seconds);
+  const [, ...answers] = await Promise.all([flooding.waitForAnswers(), ...others.map(each => each.waitForAnswers())]);
+  const sampledIds = new Set(answers.flatMap(({ samples }) => samples.map(each => each.id)));
+  const committed = blocks.flatMap(each => each.transactions).filter(id => !sampledIds.has(id)).length;
+  const perSecond = (count: number) => rounded((1_000 * count) / (end - start));
   return {
-    ...{ p50Ms, p99Ms, unfinished: unfinished.length, floodPerSecond: rounded((1_000 * committed) / (end - start)) },
-    ...{ blocks: blocks.length, rounds: roundsEnded[0], longestGapMs: rounded(longestGap([start, ...times, end], 0)) },
+    offeredPerSecond: perSecond(flooding.offered),
+    committedPerSecond: perSecond(committed),
+    p50Ms: latencyMs(answers[0]!, 0.5),
+    p99Ms: latencyMs(answers[0]!, 0.99),
+    secp256k1P50Ms: latencyMs(answers[1]!, 0.5),
+    secp256k1P99Ms: latencyMs(answers[1]!, 0.99),
+    longestGapMs: rounded(longestGap([start, ...times, end], 0), 0),
     eventLoopDelayP99Ms: Math.max(...eventLoopDelayP99Ms),
   };
 }
+
+/** A transfer that never became final must not improve the result. */
+const latencyMs = ({ samples, unfinished }: LoadAnswers, share: number): number =>
+  rounded(percentile([...samples.map(each => each.ms), ...unfinished.map(() => SAMPLE_TIMEOUT_MS)], share), 0);
