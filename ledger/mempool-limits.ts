@@ -47,6 +47,9 @@ export interface Load {
   heldCost: number;
 }
 
+/** What counts against the share of a sender or a member. A held transaction delays nobody, so it counts as 1. */
+export const countedCost = (load: Load): number => load.cost - load.heldCost + load.heldTransactions;
+
 export function addLoad(load: Load, transactions: number, bytes: number, cost: number): void {
   load.transactions += transactions;
   load.bytes += bytes;

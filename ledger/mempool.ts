@@ -22,7 +22,15 @@ import {
 } from './admission.ts';
 import type { TransactionSource } from './build.ts';
 import { append, appendLink, type Link, type Linked, type LinkedList, remove } from './linked-list.ts';
-import { addLoad, isOver, type Load, MEMPOOL_LIMITS, type MempoolLimits, weightOf } from './mempool-limits.ts';
+import {
+  addLoad,
+  countedCost,
+  isOver,
+  type Load,
+  MEMPOOL_LIMITS,
+  type MempoolLimits,
+  weightOf,
+} from './mempool-limits.ts';
 import { memberOf } from './sender-cache.ts';
 import type { Address } from './types/address.ts';
 import { err, ok, type Result } from './types/errors.ts';
@@ -378,10 +386,10 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     get senders() {
       return queues.size;
     },
-    costBySender: sender => queues.get(sender)?.cost ?? 0,
+    costBySender: sender => countedCost(queues.get(sender) ?? NO_LOAD),
     memberOf: sender => queues.get(sender)?.memberLoad.member ?? null,
     remainingShare(member, max) {
-      const waiting = members.get(member)?.cost ?? 0;
+      const waiting = countedCost(members.get(member) ?? NO_LOAD);
       return max / (members.size + (waiting === 0 ? 1 : 0)) - waiting;
     },
     isVerified: id => all.get(id)?.isVerified === true,

@@ -10,7 +10,7 @@ import { summaryOf } from '../../ledger/types/transaction.ts';
 import { createFairShare } from '../fair-share.ts';
 import { canTrustMembers } from '../intake/client-signatures.ts';
 
-/** For each ms from a block until the view of the next times out. A core needs about a sixteenth of that time. */
+/** For each ms from a block until the view of the next times out. A core verifies about 10 in a ms. */
 const EXTRA_COST_PER_MS = 0.6;
 
 export interface SignatureBudgetPorts {

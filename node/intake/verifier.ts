@@ -38,6 +38,8 @@ const VERIFY_SCAN_MAX = 16 * VERIFY_SLICE;
  * the memory.
  */
 export const VERIFY_QUEUE_MAX = 40_000;
+/** A call with more cost becomes several jobs, because nothing of its priority overtakes a job that is due. */
+export const VERIFY_JOB_COST = 8 * VERIFY_SLICE;
 /**
  * How long the signatures of a client wait for their turn at most. Clients come last, and each has a share of the queue,
  * so its length does not bound that time. The client library must have time left to try again.
@@ -68,7 +70,7 @@ interface Job {
   readonly claims: readonly SignatureClaim[];
   readonly since: Millis;
   /** The virtual time by which it should be done. Queues are in this order, except that of proposals. */
-  due: number;
+  readonly due: number;
   /** Number of claims that are checked or being checked. */
   taken: number;
   readonly verdicts: SignatureVerdict[];
@@ -84,6 +86,23 @@ interface Taken {
   readonly cost: number;
 }
 
+interface Piece {
+  readonly claims: readonly SignatureClaim[];
+  readonly cost: number;
+}
+
+/** Splits claims into pieces, each of which ends when its cost has reached `upTo`. */
+function split(claims: readonly SignatureClaim[], upTo: number): Piece[] {
+  const pieces: Piece[] = [];
+  for (let at = 0; at < claims.length; ) {
+    const from = at;
+    let cost = 0;
+    while (at < claims.length && cost < upTo) cost += costOfSignature(claims[at++]!.key);
+    pieces.push({ claims: claims.slice(from, at), cost });
+  }
+  return pieces;
+}
+
 const claimOf = ({ job, at }: Taken): SignatureClaim => job.claims[at]!;
 
 function takeNext(job: Job): Taken {
@@ -96,7 +115,7 @@ export interface Verifier {
    * Returns a verdict for each claim, in order. Returns null if too many are waiting, so that the caller has to try
    * later, or if the verifier has stopped. `caller` is the party that sent the claims. The queue of a priority is
    * shared fairly among callers, and callers with few waiting claims come first: one that sends thousands, valid or
-   * not, delays only itself.
+   * not, delays the others by one job at a time.
    */
   verify(
     claims: readonly SignatureClaim[],
@@ -201,17 +220,33 @@ export function createVerifier({
     job.resolve(job.verdicts);
   }
 
-  function enqueue(job: Job): void {
-    const queue = queues[job.priority];
-    const share = shares[job.priority];
-    share.add(job.caller, job.left);
-    const due = virtualTime[job.priority] + share.usedBy(job.caller);
+  function enqueue(
+    { claims, cost }: Piece,
+    priority: Priority,
+    caller: unknown,
+  ): Promise<readonly SignatureVerdict[] | null> {
+    const queue = queues[priority];
+    shares[priority].add(caller, cost);
+    const due = virtualTime[priority] + shares[priority].usedBy(caller);
     // A new proposal goes to the front: what an earlier leader proposed may be anything, and must not delay the current
     // proposal.
     const lastBefore =
-      job.priority === 'proposal' ? -1 : queue.findLastIndex(each => each.due <= due || each.caller === job.caller);
-    job.due = Math.max(due, queue[lastBefore]?.due ?? 0);
+      priority === 'proposal' ? -1 : queue.findLastIndex(each => each.due <= due || each.caller === caller);
+    const { promise, resolve } = Promise.withResolvers<readonly SignatureVerdict[] | null>();
+    const job = {
+      priority,
+      caller,
+      claims,
+      since: performance.now(),
+      due: lastBefore < 0 ? due : Math.max(due, queue[lastBefore]!.due),
+      taken: 0,
+      verdicts: claims.map(() => false),
+      left: cost,
+      resolve,
+    };
+    unresolved.add(job);
     queue.splice(lastBefore + 1, 0, job);
+    return promise;
   }
 
   /** Gives up the claims of clients that have waited too long. Those that are being verified still get a verdict. */
@@ -263,26 +298,15 @@ export function createVerifier({
     verify(claims, priority, caller) {
       if (uncheckedTransactions && priority !== 'vote') return Promise.resolve(stopped ? null : claims.map(() => true));
       if (claims.length === 0) return Promise.resolve([]);
-      const cost = claims.reduce((sum, { key }) => sum + costOfSignature(key), 0);
+      const pieces = split(claims, priority === 'proposal' ? Number.POSITIVE_INFINITY : VERIFY_JOB_COST);
+      const cost = pieces.reduce((sum, each) => sum + each.cost, 0);
       if (stopped || cost > shares[priority].availableTo(caller, VERIFY_QUEUE_MAX)) return Promise.resolve(null);
-      const { promise, resolve } = Promise.withResolvers<readonly SignatureVerdict[] | null>();
-      const job = {
-        priority,
-        caller,
-        claims,
-        since: performance.now(),
-        due: 0,
-        taken: 0,
-        verdicts: claims.map(() => false),
-        left: cost,
-        resolve,
-      };
-      unresolved.add(job);
-      enqueue(job);
+      const answers = pieces.map(each => enqueue(each, priority, caller));
       // Claims for the threads wait until the end of this turn, to go in one batch with others.
       if (pooledPriorities.includes(priority)) scheduled ??= setImmediate(next);
       else if (!scheduled) slice();
-      return promise;
+      if (answers.length === 1) return answers[0]!;
+      return Promise.all(answers).then(all => (all.every(each => each !== null) ? all.flat() : null));
     },
     waiting: priority => waitingIn(priority ? [priority] : PRIORITIES),
     stop() {

@@ -157,7 +157,7 @@ describe('admission', () => {
     expect([waiting.ready, waiting.backlog]).toEqual([2, 2]);
   });
 
-  it('counts a transaction with two signatures twice, while it is held and after its release', () => {
+  it('counts a transaction with two signatures twice, except while it is held', () => {
     const waiting = pool();
     const [ready, held] = [pay(board), pay(board, { after: nothing })];
     const figures = () => [
@@ -165,7 +165,7 @@ describe('admission', () => {
       waiting.remainingShare(member('org2'), 10),
     ];
     for (const each of [ready, held]) admit(waiting, each);
-    expect(figures()).toEqual([2, 2, 4, 6]);
+    expect(figures()).toEqual([2, 2, 3, 7]);
     waiting.onBlockFinal(0, context, [nothing]);
     expect(figures()).toEqual([4, 4, 4, 6]);
     waiting.onBlockFinal(0, context, [ready.id, held.id]);

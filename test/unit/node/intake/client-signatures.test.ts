@@ -432,8 +432,10 @@ describe('a proposal', () => {
     const { id, header } = proposal(slow);
     held.keep({ id, header, transactions: Array(500).fill({ ...slow, signatures }) });
     performer.perform({ type: 'validate', block: id });
-    expect(await verdictOn(proposal(payment(bob)))).toBe(true);
-    expect(verifier.waiting('proposal')).toBeGreaterThan(0);
+    const before = verifier.waiting('proposal');
+    const verdict = verdictOn(proposal(payment(bob)));
+    expect(verifier.waiting('proposal')).toBe(before + 1);
+    expect(await verdict).toBe(true);
     verifier.stop();
   });
 

@@ -9,6 +9,7 @@ import {
   type Priority,
   type SignatureClaim,
   VERIFY_BACKLOG,
+  VERIFY_JOB_COST,
   VERIFY_QUEUE_MAX,
   VERIFY_SLICE,
   VERIFY_SLICE_SHORT,
@@ -122,6 +123,26 @@ describe('verifier', () => {
     expect(await verifier.verify([SLOW], 'client', 'slow')).toEqual([true]);
     expect(overtaking).toBeLessThan(3 * costOfSignature(SLOW.key) * callers.length);
     verifier.stop();
+  });
+
+  it('lets others in between when a large call has become due', async () => {
+    let [run, longestRun] = [0, 0];
+    const verifier = createVerifier({
+      verifyEach: claims =>
+        claims.map(each => {
+          run = each === SLOW ? run + costOfSignature(each.key) : 0;
+          longestRun = Math.max(longestRun, run);
+          return true;
+        }),
+    });
+    const stream = async () => {
+      while (await verifier.verify(many(VERIFY_SLICE), 'peer', 'small'));
+    };
+    const streams = [stream(), stream(), stream()];
+    await verifier.verify(Array(500).fill(SLOW), 'peer', 'large');
+    verifier.stop();
+    await Promise.all(streams);
+    expect(longestRun).toBeLessThanOrEqual(2 * VERIFY_JOB_COST);
   });
 
   it('keeps the order of a caller that has been served ahead of its turn', async () => {
