@@ -47,7 +47,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
   // builds and measures only its share of the blocks, so the members' quota is divided.
   const builders = () => (trustsMembers ? 1 : chain.head.validators.length);
   const quota = createExecutionQuota(chain, () => MEMBER_EXECUTION_SHARE / builders());
-  const eligible = withinQuota(withinSignatureBudget(pool, { params, certificate, pool }), quota);
+  const eligible = withinQuota(withinSignatureBudget(pool, { params, certificate }), quota);
 
   /** `isRetry`: the last attempt gave an empty block although transactions are waiting. */
   function build(effect: BuildEffect, isRetry = false): void {

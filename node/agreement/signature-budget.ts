@@ -17,24 +17,20 @@ export interface SignatureBudgetPorts {
   readonly params: Pick<Params, 'viewTimeoutMs' | 'blockIntervalMinMs'>;
   /** null under proof of work, which has no views and so needs no budget. */
   readonly certificate: CertificateRule | null;
-  readonly pool: Pick<Mempool, 'memberOf' | 'hasVerified'>;
 }
 
 /**
- * Wraps a transaction source. Once the budget of a block is used up, it postpones costly transactions, except within a
+ * Offers pooled transactions. Once the budget of a block is used up, it postpones costly transactions, except within a
  * member's equal share: otherwise one member with many accounts would keep those of the others out.
  */
-export function withinSignatureBudget(
-  source: TransactionSource,
-  { params, certificate, pool }: SignatureBudgetPorts,
-): TransactionSource {
-  if (certificate === null) return source;
+export function withinSignatureBudget(pool: Mempool, { params, certificate }: SignatureBudgetPorts): TransactionSource {
+  if (certificate === null) return pool;
   const budget = EXTRA_COST_PER_MS * (params.blockIntervalMinMs + params.viewTimeoutMs);
   const isOnlyVerifier = canTrustMembers(certificate);
   return {
     selectTransactions(take) {
       const used = createFairShare();
-      return source.selectTransactions(transaction => {
+      return pool.selectTransactions(transaction => {
         const { sender, signatureCost } = summaryOf(transaction);
         const extraCost = signatureCost - 1;
         if (extraCost === 0 || (isOnlyVerifier && pool.hasVerified(transaction))) return take(transaction);

@@ -46,7 +46,7 @@ function select(engine: string, waiting: readonly IdentifiedTransaction[], { isV
   const { certificate } = engines.get(engine)!.spec;
   const taken: IdentifiedTransaction[] = [];
   runToCompletion(
-    withinSignatureBudget(pool, { params, certificate, pool }).selectTransactions(each => {
+    withinSignatureBudget(pool, { params, certificate }).selectTransactions(each => {
       if (waiting.indexOf(each) < expired)
         return { type: 'skipped', reason: { code: 'EXPIRED', concerns: '', transaction: each.id } };
       taken.push(each);
