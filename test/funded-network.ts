@@ -31,7 +31,7 @@ interface FundedNetworkPlan extends Partial<Omit<NetworkPlan, 'chainId' | 'membe
   readonly baseUnits: bigint;
 }
 
-const newKey = (): SecretKey => ({ type: 'ed25519', secret: randomBytes(32) });
+export const newKey = (): SecretKey => ({ type: 'ed25519', secret: randomBytes(32) });
 
 /** Creates the files of a network on free ports, without starting its nodes. */
 export async function createFundedNetwork(

@@ -201,6 +201,12 @@ export async function stopNode(home: string): Promise<StopOutcome> {
   });
 }
 
+/** Kills the node of `home`, if it is running, without waiting for its end. */
+export function killNode(home: string): void {
+  const pid = runningPid(home);
+  if (pid !== null) signal(pid, 'SIGKILL');
+}
+
 /** Whether a process with this id exists, whoever owns it. */
 export function isRunning(pid: number): boolean {
   try {

@@ -1,13 +1,11 @@
 /**
  * Starts a network for benchmarks: real node processes from `network create` with default settings, and funded senders.
  */
-import { appendFileSync, readFileSync, rmSync } from 'node:fs';
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeHomes } from '../../cli/network/directory.ts';
 import type { AccountPlan } from '../../cli/network/plan.ts';
-import { runningPid, stopNode } from '../../cli/network/process.ts';
+import { killNode, runningPid, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc.ts';
 import type { Genesis } from '../../ledger/genesis.ts';
@@ -16,12 +14,10 @@ import { createFundedNetwork, type Sender } from '../funded-network.ts';
 import { addObserver } from '../observers.ts';
 import { type PeerProxy, startPeerProxy } from '../peer-proxy.ts';
 import { type Line, slowLines } from '../slow-lines.ts';
+import { createBenchDirectory } from './bench-directory.ts';
 
 const SENDER_BASE_UNITS = 1_000_000_000n;
 const UNCHECKED = '\n[bench]\nuncheckedSignatures = true\n';
-
-const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM'] as const;
-const EXIT_INTERRUPTED = 130;
 
 export interface BenchNode {
   readonly name: string;
@@ -73,36 +69,33 @@ export async function startBenchNetwork({
   isStopped = false,
   ...line
 }: BenchNetworkOptions): Promise<BenchNetwork> {
-  const parent = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
-  const directory = join(parent, 'net');
+  let homes: string[] = [];
   let proxy: PeerProxy | null = null;
+  const parent = createBenchDirectory(() => homes.forEach(killNode));
+  const directory = join(parent.path, 'net');
   const close = async () => {
-    for (const name of TERMINATION_SIGNALS) process.off(name, interrupted);
-    await Promise.all(nodeHomes(directory).map(each => stopNode(each.home)));
+    await Promise.all(homes.map(stopNode));
     proxy?.close();
-    rmSync(parent, { recursive: true, force: true });
+    parent.remove();
   };
-  // The nodes are detached processes, which would keep running after Ctrl-C.
-  const interrupted = (): void => void close().finally(() => process.exit(EXIT_INTERRUPTED));
-  for (const name of TERMINATION_SIGNALS) process.once(name, interrupted);
   const plan = { chainId: 'bench-transfers', genesisTime, engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
-  const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, moreAccounts });
-  for (const reachable of observers) await addObserver(directory, reachable);
-  const homes = nodeHomes(directory).map(each => each.home);
-  if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
   try {
+    const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, moreAccounts });
+    for (const reachable of observers) await addObserver(directory, reachable);
+    homes = nodeHomes(directory).map(each => each.home);
+    if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
     if (line.delayMs || line.megabits || observers.some(each => each < validators))
       proxy = await startPeerProxy(homes, slowLines(line));
     if (!isStopped) await withNodeOption(nodeOption, () => networkUp(directory));
+    const nodes = nodeHomes(directory).map(({ name, home, rpcUrl }) => ({
+      ...{ name, home, url: rpcUrl },
+      rpc: rpcClient({ urls: [rpcUrl] }),
+    }));
+    return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), close };
   } catch (error) {
     await close();
     throw error;
   }
-  const nodes = nodeHomes(directory).map(({ name, home, rpcUrl }) => ({
-    ...{ name, home, url: rpcUrl },
-    rpc: rpcClient({ urls: [rpcUrl] }),
-  }));
-  return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), close };
 }
 
 /** Runs `start` with an environment in which the processes that it starts get `option`. */

@@ -2,15 +2,16 @@
  * Signs transactions of a given size that each capture an EPCIS event of a new item: the large transactions of a supply
  * network.
  */
+
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
 import { capture } from '../../ledger/modules/supply/capture.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import type { ChainId, Millis } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import type { Sender } from '../funded-network.ts';
+import { VALID_MS } from './load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
 
-const VALID_MS = 9 * 60 * 1000;
 const CONTEXT = [
   'https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld',
   { example: 'https://ns.example.com/epcis/' },

@@ -21,6 +21,8 @@ export interface CpuTime {
   readonly helpers: ReadonlyMap<string, number>;
 }
 
+export const totalOf = ({ main, helpers }: CpuTime): number => helpers.values().reduce((sum, each) => sum + each, main);
+
 export function readCpuTime(pid: number): CpuTime {
   const times = new Map<string, number>();
   for (const thread of readdirSync(`/proc/${pid}/task`)) {

@@ -1,6 +1,6 @@
-import { mkdtemp, open, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { createBenchDirectory } from './bench-directory.ts';
 import { percentile } from './result.ts';
 
 const ROUNDS = 200;
@@ -12,8 +12,8 @@ const SYNCS_PER_BLOCK = 2;
  * Measures an append with fdatasync (`syncMs`), and from it the minimum time that the disk adds to a block (`blockMs`).
  */
 export async function fdatasyncLimit(): Promise<{ readonly syncMs: number; readonly blockMs: number }> {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
-  const file = await open(join(directory, 'log'), 'a');
+  const directory = createBenchDirectory();
+  const file = await open(join(directory.path, 'log'), 'a');
   try {
     const samples: number[] = [];
     for (let i = 0; i < ROUNDS; i++) {
@@ -26,6 +26,6 @@ export async function fdatasyncLimit(): Promise<{ readonly syncMs: number; reado
     return { syncMs, blockMs: SYNCS_PER_BLOCK * syncMs };
   } finally {
     await file.close();
-    await rm(directory, { recursive: true, force: true });
+    directory.remove();
   }
 }

@@ -1,12 +1,11 @@
 /** Runs an etcd cluster on loopback and puts load on it over gRPC. `etcd` must be on the PATH. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { type ClientHttp2Session, connect } from 'node:http2';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { pause } from '../../client/rpc.ts';
+import { createBenchDirectory } from './bench-directory.ts';
 
 export interface EtcdCluster {
   /** Client URL of the leader. */
@@ -33,12 +32,12 @@ export function etcdVersion(): string | null {
  * data.
  */
 export async function startEtcd(members: number): Promise<EtcdCluster> {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-bench-etcd-'));
   const ports = await choosePorts(0, members);
   const peers = ports.map(({ peer }) => `http://127.0.0.1:${peer}`);
   const urls = ports.map(({ rpc }) => `http://127.0.0.1:${rpc}`);
-  const children = ports.map((_, i) => {
-    const args = ['--name', `m${i}`, '--data-dir', join(directory, `m${i}`), '--log-level', 'error'];
+  const directory = createBenchDirectory(() => children.forEach(kill));
+  const children: ChildProcess[] = ports.map((_, i) => {
+    const args = ['--name', `m${i}`, '--data-dir', join(directory.path, `m${i}`), '--log-level', 'error'];
     args.push('--listen-peer-urls', peers[i]!, '--initial-advertise-peer-urls', peers[i]!);
     args.push('--listen-client-urls', urls[i]!, '--advertise-client-urls', urls[i]!);
     args.push('--initial-cluster', peers.map((url, at) => `m${at}=${url}`).join(','), '--initial-cluster-state', 'new');
@@ -46,7 +45,7 @@ export async function startEtcd(members: number): Promise<EtcdCluster> {
   });
   const close = async () => {
     await Promise.all(children.map(kill));
-    await rm(directory, { recursive: true, force: true });
+    directory.remove();
   };
   try {
     return { leaderUrl: await leaderOf(urls), urls, close };

@@ -1,4 +1,5 @@
 /** One member overloads the network with signatures, and another one measures how long its own transfers take. */
+
 import { usageError } from '../../cli/fault.ts';
 import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
 import { createTransactionBody, operationOf } from '../../client/transaction.ts';
@@ -13,6 +14,7 @@ import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, longestGap, watchBlocks } from './blocks.ts';
 import { verifyLimit } from './calibration.ts';
 import { measureCapacity } from './capacity.ts';
+import { VALID_MS } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { type LoadAnswers, offerLoad, SAMPLE_TIMEOUT_MS } from './open-loop-load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
@@ -39,7 +41,6 @@ const FACTOR = 3;
 /** Transfers of the other member, for each curve. Each is followed until it is final. */
 const SAMPLED_PER_SECOND = 10;
 const WARM_UP = { warmUp: 6_000, transactions: 6_000 };
-const VALID_MS = 9 * 60 * 1000;
 /** A much longer flood would outlast its transactions. */
 const SECONDS_MAX = 60;
 

@@ -3,10 +3,11 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { onTerminationSignal } from '../../cli/termination-signals.ts';
 import { toHex } from '../../ledger/types/bytes.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { observation, packCaptures } from './captures.ts';
-import { readCpuTime } from './cpu-time.ts';
+import { readCpuTime, totalOf } from './cpu-time.ts';
 import { runLoad } from './load.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 
@@ -75,6 +76,7 @@ async function capture({ nodes, senders }: BenchNetwork, count: number, onProgre
   execFileSync(process.execPath, [PROGRAM, 'wallet', 'import', 'line', '--secret-key'], { env, input, stdio: 'pipe' });
   const args = ['supply', 'gateway', '--wallet', 'line', '--port', '0', '--json'];
   const gateway = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const cancelCleanup = onTerminationSignal(() => gateway.kill('SIGKILL'));
   try {
     const lines = createInterface({ input: gateway.stdout })[Symbol.asyncIterator]();
     const nextLine = async () => {
@@ -83,10 +85,7 @@ async function capture({ nodes, senders }: BenchNetwork, count: number, onProgre
       return JSON.parse(value);
     };
     const { url } = await nextLine();
-    const processorTime = () => {
-      const { main, helpers } = readCpuTime(gateway.pid!);
-      return helpers.values().reduce((sum, each) => sum + each, main) / 1_000;
-    };
+    const processorTime = () => totalOf(readCpuTime(gateway.pid!)) / 1_000;
     const before = processorTime();
     const start = performance.now();
     let sent = 0;
@@ -112,6 +111,7 @@ async function capture({ nodes, senders }: BenchNetwork, count: number, onProgre
       processorMs: processorTime() - before,
     };
   } finally {
+    cancelCleanup();
     gateway.kill();
     await once(gateway, 'exit');
   }

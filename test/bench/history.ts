@@ -1,4 +1,5 @@
 /** Measures how long a node with a history of full blocks takes to read old transactions, and to start again. */
+
 import { randomInt } from 'node:crypto';
 import { dirname } from 'node:path';
 import { stopNode } from '../../cli/network/process.ts';
@@ -8,7 +9,7 @@ import { decodeTrusted } from '../../ledger/types/codec.ts';
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import { transaction } from '../../ledger/types/transaction.ts';
 import { startBenchNetwork } from './bench-network.ts';
-import { runLoad } from './load.ts';
+import { runLoad, VALID_MS } from './load.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 import { transferTemplates, UnsignedTransfers } from './unsigned-transfers.ts';
 
@@ -19,7 +20,6 @@ export interface HistoryOptions {
 }
 
 const SENDERS = 1_000;
-const VALID_MS = 9 * 60 * 1000;
 const TIMEOUT_MS = 480_000;
 const PAGE_ITEMS = 50;
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { measureOnEveryCore } from './calibration.ts';
 import type { LedgerLoopTask } from './ledger-loop.ts';
-import { runLoad } from './load.ts';
+import { runLoad, VALID_MS } from './load.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import { throughputResult } from './throughput-result.ts';
@@ -15,7 +15,6 @@ export interface KvOptions {
   readonly senders: number;
 }
 
-const VALID_MS = 9 * 60 * 1000;
 const TIMEOUT_MS = 180_000;
 
 /**

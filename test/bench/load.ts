@@ -9,7 +9,8 @@ import type { BenchNode } from './bench-network.ts';
 import { binaryClient } from './binary-client.ts';
 import { type Batch, filterBatch, type PackedTransactions } from './packed-transactions.ts';
 
-const VALID_MS = 9 * 60 * 1000;
+/** Nodes treat a transaction that is valid for more than ten minutes as signed offline. */
+export const VALID_MS = 9 * 60 * 1000;
 /** Maximum number of transactions per request. */
 export const REQUEST_TRANSACTIONS = 400;
 /**

@@ -4,6 +4,7 @@ import { put } from '../../ledger/modules/kv/put.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import type { Sender } from '../funded-network.ts';
+import { VALID_MS } from './load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
 
 export interface PutsPlan {
@@ -14,7 +15,6 @@ export interface PutsPlan {
 }
 
 const KEY_BYTES = 16;
-const VALID_MS = 9 * 60 * 1000;
 
 /** Returns the key of put number `at`. */
 export const keyOf = (prefix: string, at: number): string =>

@@ -96,7 +96,7 @@ async function measureQuorate(count: number, progress: BenchProgress) {
 /**
  * Waits for a leader. Clients submit to the leader, as with etcd: any other node would verify their signatures again.
  */
-async function leaderOf(nodes: readonly BenchNode[]): Promise<BenchNode> {
+export async function leaderOf(nodes: readonly BenchNode[]): Promise<BenchNode> {
   for (let waited = 0; waited < LEADER_TIMEOUT_MS; waited += POLL_MS) {
     const infos = await Promise.all(nodes.map(({ rpc }) => rpc.call('node_getInfo', {})));
     const at = infos.findIndex(info => info.ok && info.value.consensus.leader === info.value.validatorKey);

@@ -4,7 +4,8 @@ import { runningPid } from '../../cli/network/process.ts';
 import { pause } from '../../client/rpc.ts';
 import { BACKLOG_MIN } from '../../node/intake/throughput.ts';
 import { type BenchNode, startBenchNetwork } from './bench-network.ts';
-import { readCpuTime } from './cpu-time.ts';
+import { readCpuTime, totalOf } from './cpu-time.ts';
+import { VALID_MS } from './load.ts';
 import { type LoadProcess, startBareServer, startLoad } from './load-process.ts';
 import { allMetrics } from './node-metrics.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
@@ -22,7 +23,6 @@ export interface RpcOptions {
 }
 
 const SENDERS = 1_000;
-const VALID_MS = 9 * 60 * 1000;
 const SINGLE_CONNECTIONS = 32;
 const BATCH_CONNECTIONS = 4;
 /** Transactions per request: the maximum that a node accepts. */
@@ -136,8 +136,7 @@ async function measure(
 }
 
 function microsecondsOf({ home }: BenchNode): number {
-  const { main, helpers } = readCpuTime(runningPid(home)!);
-  return main + [...helpers.values()].reduce((sum, each) => sum + each, 0);
+  return totalOf(readCpuTime(runningPid(home)!));
 }
 
 async function waitUntilMempoolEmpty(server: BenchNode): Promise<void> {

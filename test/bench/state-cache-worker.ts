@@ -2,15 +2,13 @@
  * A worker process that loads a state larger than its cache, as a node does when it starts, applies blocks to it, and
  * reports the times.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { update } from '../../ledger/state/tree.ts';
 import { openStateCache } from '../../node/state/state-cache.ts';
 import { loadTree } from '../../node/state/state-loading.ts';
 import type { StateEntry } from '../../node/storage/state-store.ts';
 import { balances, changedBalances } from './balances.ts';
+import { createBenchDirectory } from './bench-directory.ts';
 import { percentile } from './result.ts';
 
 export interface StateCacheTask {
@@ -54,8 +52,8 @@ async function* pagesOf(keys: number): AsyncGenerator<readonly StateEntry[]> {
 }
 
 async function report({ keys, cacheBytes, updates, blocks }: StateCacheTask): Promise<StateCacheReport> {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-state-'));
-  const cache = await openStateCache(directory, cacheBytes, error => {
+  const directory = createBenchDirectory();
+  const cache = await openStateCache(directory.path, cacheBytes, error => {
     throw error;
   });
   const started = performance.now();
@@ -91,7 +89,7 @@ async function report({ keys, cacheBytes, updates, blocks }: StateCacheTask): Pr
   collectGarbage();
   const heapMb = process.memoryUsage().heapUsed / 2 ** 20;
   await cache.close();
-  rmSync(directory, { recursive: true });
+  directory.remove();
   const median = (values: readonly number[]): number => percentile(values, 0.5);
   return {
     ...{ read: median(times.read), update: median(times.update), wait: median(times.wait), all: median(times.all) },

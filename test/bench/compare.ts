@@ -1,0 +1,95 @@
+/**
+ * Compares the processor time for a transaction with that of another checkout:
+ * `node test/bench/compare.ts LOAD CHECKOUT [--json]`. A network of each runs at the same time, so that whatever else
+ * slows the machine down slows both. Linux only.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { table } from '../../cli/layout.ts';
+import { runningPid } from '../../cli/network/process.ts';
+import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
+import { type ComparedLoad, LOADS } from './compared-loads.ts';
+import { readCpuTime, totalOf } from './cpu-time.ts';
+import { runLoad } from './load.ts';
+import type { PackedTransactions } from './packed-transactions.ts';
+import { leaderOf } from './raft3.ts';
+import { rounded } from './result.ts';
+
+const WARM_UP_ROUNDS = 3;
+const ROUNDS = 10;
+const TIMEOUT_MS = 180_000;
+const THIS_CHECKOUT = join(import.meta.dirname, '../..');
+
+/** Processor time of all nodes, in microseconds. */
+interface Time {
+  readonly main: number;
+  readonly all: number;
+}
+
+const sumOf = (values: readonly number[]): number => values.reduce((sum, each) => sum + each, 0);
+
+const runIn = (checkout: string, ...args: readonly string[]) =>
+  promisify(execFile)(process.execPath, args, { cwd: checkout });
+
+function timeOf({ nodes }: BenchNetwork): Time {
+  const times = nodes.map(({ home }) => readCpuTime(runningPid(home)!));
+  return { main: sumOf(times.map(each => each.main)), all: sumOf(times.map(totalOf)) };
+}
+
+async function commit({ nodes, genesis }: BenchNetwork, transactions: PackedTransactions): Promise<void> {
+  const targets = genesis.consensus.engine === 'raft' ? [await leaderOf(nodes)] : nodes;
+  await runLoad(nodes, transactions, () => {}, TIMEOUT_MS, targets);
+}
+
+/** Each round waits for both networks, so that neither has the machine to itself for long. */
+async function runRounds(step: string, rounds: number, networks: readonly BenchNetwork[], load: ComparedLoad) {
+  for (let round = 1; round <= rounds; round++) {
+    process.stderr.write(`${step}: round ${round} of ${rounds}\n`);
+    const signed = networks.map(({ genesis, senders }) => load.sign(genesis.chainId, senders, load, () => {}));
+    await Promise.all(networks.map((each, i) => commit(each, signed[i]!)));
+  }
+}
+
+/** Returns the figures of each checkout by name. Times are for one transaction. */
+async function measure(load: ComparedLoad, checkouts: readonly string[]): Promise<Record<string, number>[]> {
+  const networks: BenchNetwork[] = [];
+  try {
+    for (const checkout of checkouts) {
+      process.stderr.write(`Starting the nodes of ${checkout}\n`);
+      // Without a current bundle a node would run its sources.
+      await runIn(checkout, 'bundle.ts');
+      const network = await startBenchNetwork({ ...load.network, isStopped: true });
+      networks.push(network);
+      await runIn(checkout, 'cli/quorate.js', 'network', 'up', dirname(network.nodes[0]!.home));
+    }
+    await runRounds('Warming up', WARM_UP_ROUNDS, networks, load);
+    const before = networks.map(timeOf);
+    await runRounds('Measuring', ROUNDS, networks, load);
+    const count = ROUNDS * load.count;
+    return networks.map(timeOf).map(({ all, main }, i) => ({
+      allThreadsMicroseconds: rounded((all - before[i]!.all) / count),
+      mainThreadsMicroseconds: rounded((main - before[i]!.main) / count),
+      peakMb: Math.max(...networks[i]!.memory().peakMb),
+    }));
+  } finally {
+    await Promise.all(networks.map(each => each.close()));
+  }
+}
+
+const [name = '', checkout, ...surplus] = process.argv.slice(2).filter(each => each !== '--json');
+const load = LOADS.get(name);
+if (!load || !checkout || surplus.length > 0 || !existsSync(join(checkout, 'node_modules'))) {
+  process.stderr.write(`usage: compare.ts ${[...LOADS.keys()].join('|')} CHECKOUT [--json]; run npm ci there first\n`);
+  process.exit(2);
+}
+const [other, own] = await measure(load, [resolve(checkout), THIS_CHECKOUT]);
+const rows = Object.entries(own!).map(([figure, value]) => ({
+  figure,
+  other: other![figure]!,
+  this: value,
+  ratio: rounded(value / other![figure]!, 3),
+}));
+const isJson = process.argv.includes('--json');
+process.stdout.write(`${isJson ? JSON.stringify(rows) : table(Object.keys(rows[0]!), rows.map(Object.values))}\n`);

@@ -1,0 +1,52 @@
+/** The loads under which `compare.ts` runs two versions. */
+import { publicKeyOf } from '#crypto';
+import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
+import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
+import { addAccount } from '../../ledger/modules/members/add-account.ts';
+import { ROLES } from '../../ledger/modules/operation.ts';
+import type { MemberId } from '../../ledger/types/ids.ts';
+import { encodeTransaction } from '../../ledger/types/transaction.ts';
+import { newKey } from '../funded-network.ts';
+import type { BenchNetworkOptions } from './bench-network.ts';
+import { packCaptures } from './captures.ts';
+import { signTransfer, VALID_MS } from './load.ts';
+import { pack, type Sign } from './packed-transactions.ts';
+import { packTransfers } from './packed-transfers.ts';
+import { packPuts } from './puts.ts';
+
+export interface ComparedLoad {
+  readonly network: BenchNetworkOptions;
+  /** Transactions of a round: a few seconds of work. */
+  readonly count: number;
+  readonly sign: Sign;
+}
+
+const NETWORK = { validators: 4, senders: 1_000 };
+const TRANSACTIONS_PER_NEW_ACCOUNT = 100;
+const managerKey = newKey();
+const manager: AccountPlan = { keys: [publicKeyOf(managerKey)], roles: ROLES };
+
+/** Transfers, among which a member keeps adding accounts. */
+const packOnboarding: Sign = (chainId, senders, { count }) => {
+  const validUntil = Date.now() + VALID_MS;
+  return pack(count, i => {
+    if (i % TRANSACTIONS_PER_NEW_ACCOUNT > 0) return encodeTransaction(signTransfer(chainId, senders, i, validUntil));
+    const holders = { threshold: 1, keys: [publicKeyOf(newKey())] };
+    const operations = [operationOf(addAccount, { member: 'org0' as MemberId, holders, roles: ['submit'] })];
+    const body = createTransactionBody({ chainId, sender: plannedAddress(manager), validUntil, operations });
+    return encodeTransaction(signTransaction(body, [managerKey]));
+  });
+};
+
+let putRounds = 0;
+const packNewKeys: Sign = (chainId, senders, { count }) =>
+  packPuts(chainId, senders, { count, valueBytes: 256, prefix: `r${putRounds++}-` });
+
+/** Named after the benchmark with the same load, if there is one. */
+export const LOADS: ReadonlyMap<string, ComparedLoad> = new Map([
+  ['tps', { network: NETWORK, count: 10_000, sign: packTransfers }],
+  ['kv', { network: { ...NETWORK, uncheckedSignatures: true }, count: 15_000, sign: packTransfers }],
+  ['raft3', { network: { ...NETWORK, validators: 3, engine: 'raft' }, count: 10_000, sign: packNewKeys }],
+  ['events', { network: { ...NETWORK, senders: 100 }, count: 2_000, sign: packCaptures(1_024) }],
+  ['onboarding', { network: { ...NETWORK, moreAccounts: [[manager]] }, count: 10_000, sign: packOnboarding }],
+]);

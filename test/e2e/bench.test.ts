@@ -1,0 +1,38 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { globSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it, onTestFinished } from 'vitest';
+import { rpcUrlOf } from '../../cli/network/directory.ts';
+import { isRunning, runningPid } from '../../cli/network/process.ts';
+import { readiness } from '../../cli/network/readiness.ts';
+import { LAUNCHER } from '../../cli/package-paths.ts';
+import { temporaryDirectory } from '../temporary-directory.ts';
+import { eventually } from '../wait-until.ts';
+
+it.each([
+  ['its terminal is closed', ['SIGHUP']],
+  ['it gets Ctrl-C from the terminal and again from npx', ['SIGINT', 'SIGINT']],
+] as const)('a benchmark leaves no node and no file behind if %s', async (_, signals) => {
+  const directory = temporaryDirectory();
+  const env = { ...process.env, TMPDIR: directory };
+  const bench = spawn(process.execPath, [LAUNCHER, 'bench', 'latency', '--validators', '1'], { env, stdio: 'ignore' });
+  const ended = once(bench, 'exit');
+  onTestFinished(() => void bench.kill());
+  const homes = () => globSync(join(directory, '*/net/node0/node.pid')).map(dirname);
+  await eventually('the node is started', () => homes().length > 0);
+  const url = rpcUrlOf(homes()[0]!);
+  await eventually('the node answers', async () => (await readiness(url)) !== null);
+  const pid = runningPid(homes()[0]!)!;
+  onTestFinished(() => void (isRunning(pid) && process.kill(pid, 'SIGKILL')));
+
+  for (const signal of signals) {
+    bench.kill(signal);
+    await sleep(10);
+  }
+
+  await ended;
+  expect(readdirSync(directory)).toEqual([]);
+  expect(await readiness(url)).toBeNull();
+});
