@@ -19,7 +19,7 @@ import { clipConcerns, createEventCollector } from './event-collector.ts';
 import { type Context, type Outcome, refuse, type Sender } from './modules/operation.ts';
 import { checkRulesKnown } from './modules/validators/rules.ts';
 import { storeOfflineId } from './offline-transactions.ts';
-import { affectsSenderCache, createSenderCache } from './sender-cache.ts';
+import { affectsSenderCache, senderCacheAfter } from './sender-cache.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import { assert } from './types/assert.ts';
@@ -173,10 +173,11 @@ export class BlockExecution {
       emit: collector.emit,
     };
     const receipt = applyOperations(state, context, operations, this.#failures);
-    // The parent's cache must match the parent's state. This block has changed a cached record, so it uses its own
-    // cache from here on.
-    if (state.wroteSince(checkpoint, affectsSenderCache))
-      this.#admission = { ...this.#admission, senders: createSenderCache() };
+    // The next transaction must see a changed record, and the states that share the cache must not.
+    if (state.wroteSince(checkpoint, affectsSenderCache)) {
+      const keys = state.keysSince(checkpoint).filter(affectsSenderCache);
+      this.#admission = { ...this.#admission, senders: senderCacheAfter(this.#admission.senders, keys) };
+    }
     return receipt;
   }
 

@@ -63,7 +63,7 @@ export function nextState(
     validators,
     history: appendHistory(parent.history, id),
     dedupWindow: extendDedupWindow(parent.dedupWindow, header.time, executed.ids),
-    senders: senderCacheAfter(parent.senders, executed.changes),
+    senders: senderCacheAfter(parent.senders, executed.changes.keys()),
     rulesVersion: executed.changes.has(RULES_VERSION_PATH) ? rulesVersionOf(tree) : parent.rulesVersion,
   };
 }

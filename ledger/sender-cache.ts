@@ -1,9 +1,10 @@
 /**
  * Cache of the sender records that admission needs. Each transaction needs its sender's record several times, and
- * records rarely change. The cache is passed on from block to block, on all branches, until a block changes an account
- * or a member.
+ * records rarely change. The cache is passed on from block to block, on all branches, until a block changes a member.
+ * Accounts that a block has changed are left out of it.
  */
-import { type Account, accounts, senderOf } from './modules/members/account.ts';
+import { ACCOUNT_PREFIX, type Account, accounts, senderOf } from './modules/members/account.ts';
+import { MEMBER_PREFIX } from './modules/members/member.ts';
 import type { Sender } from './modules/operation.ts';
 import { hasOfflineList, senderOfOfflineList } from './offline-transactions.ts';
 import type { StateReader } from './state/overlay.ts';
@@ -34,6 +35,10 @@ export interface SenderCache {
    * removed: its record could be read again from a state before that block, and the id would be overlooked after it.
    */
   readonly offlineSenders: Set<Address>;
+  /** Accounts that may differ between the states that share the cache. They have no record, and none may be removed. */
+  readonly changedAccounts: Set<Address>;
+  /** How often one of `changedAccounts` was read from a state. */
+  uncachedReads: number;
 }
 
 /**
@@ -41,13 +46,20 @@ export interface SenderCache {
  */
 const SENDERS_MAX = 20_000;
 
-export const createSenderCache = (): SenderCache => ({ records: new Map(), offlineSenders: new Set() });
+export const createSenderCache = (): SenderCache => ({
+  records: new Map(),
+  offlineSenders: new Set(),
+  changedAccounts: new Set(),
+  uncachedReads: 0,
+});
 
 export function cachedSenderState(cache: SenderCache, state: StateReader, address: Address): SenderState | null {
   const { records } = cache;
-  let senderState = records.get(address);
-  if (senderState === undefined) {
-    senderState = readSenderState(cache, state, address);
+  const cached = records.get(address);
+  if (cached !== undefined) return cached;
+  const senderState = readSenderState(cache, state, address);
+  if (cache.changedAccounts.has(address)) cache.uncachedReads++;
+  else {
     if (records.size >= SENDERS_MAX) records.clear();
     records.set(address, senderState);
   }
@@ -70,18 +82,26 @@ function readSenderState({ offlineSenders }: SenderCache, state: StateReader, ad
 /** Returns whether a write under `key` may change an account or a member. */
 export const affectsSenderCache = (key: string): boolean => key.startsWith('members/');
 
+/** Once reads of changed accounts have cost as much as filling a new cache would, that is cheaper: it can hold them. */
+const isWornOut = ({ records, uncachedReads }: SenderCache): boolean => uncachedReads > records.size;
+
 /**
- * Returns the cache for the state after a block that wrote `changes`: the same one, or an empty one if a cached record
- * may have changed or the cache is full of offline senders.
+ * Returns the cache for the state after writes under `keys`: the same one, or an empty one if a member has changed or
+ * the cache is worn out or full. `cache` stays valid for the states that have it.
  */
-export function senderCacheAfter(cache: SenderCache, changes: ReadonlyMap<string, unknown>): SenderCache {
-  if (cache.offlineSenders.size >= SENDERS_MAX) return createSenderCache();
-  for (const key of changes.keys()) {
-    if (affectsSenderCache(key)) return createSenderCache();
+export function senderCacheAfter(cache: SenderCache, keys: Iterable<string>): SenderCache {
+  const { records, offlineSenders, changedAccounts } = cache;
+  if (isWornOut(cache) || offlineSenders.size + changedAccounts.size >= SENDERS_MAX) return createSenderCache();
+  for (const key of keys) {
     const offlineSender = senderOfOfflineList(key);
-    if (offlineSender === null || cache.offlineSenders.has(offlineSender)) continue;
-    cache.offlineSenders.add(offlineSender);
-    cache.records.delete(offlineSender);
+    if (offlineSender !== null && !offlineSenders.has(offlineSender)) {
+      offlineSenders.add(offlineSender);
+      records.delete(offlineSender);
+    } else if (key.startsWith(ACCOUNT_PREFIX)) {
+      const address = key.slice(ACCOUNT_PREFIX.length) as Address;
+      changedAccounts.add(address);
+      records.delete(address);
+    } else if (key.startsWith(MEMBER_PREFIX)) return createSenderCache();
   }
   return cache;
 }

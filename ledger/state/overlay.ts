@@ -155,6 +155,11 @@ export class Overlay implements StateReader {
     return false;
   }
 
+  /** Returns the key of each write since `checkpoint`. */
+  keysSince(checkpoint: number): string[] {
+    return this.#undoCells.slice(checkpoint).map(each => each.key);
+  }
+
   /**
    * Returns whether at most eight writes, all of short values, were made since `checkpoint`. These have at most
    * {@link FEW_WRITES_BYTES_MAX}, so they need not be measured.

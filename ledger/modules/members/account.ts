@@ -36,9 +36,11 @@ export interface Account extends Holders {
   readonly suspended: boolean;
 }
 
+export const ACCOUNT_PREFIX = 'members/account/';
+
 export const accounts = entry(
   struct<Account>({ member: memberId, roles: roleSet, suspended: bool, ...holdersFields }),
-  (address: Address) => `members/account/${address}`,
+  (address: Address) => ACCOUNT_PREFIX + address,
 );
 
 /** Index of a member's accounts, for listing them. */

@@ -24,9 +24,11 @@ export interface Member {
   readonly validatorNodes: number;
 }
 
+export const MEMBER_PREFIX = 'members/member/';
+
 export const members = cachedEntry(
   struct<Member>({ name, roles: roleSet, administrators: uint(), nodes: uint(), validatorNodes: uint() }),
-  (id: MemberId) => `members/member/${id}`,
+  (id: MemberId) => MEMBER_PREFIX + id,
 );
 
 /** How many accounts can currently administer the network. */

@@ -2,14 +2,17 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkAgainstState, createAdmissionContext } from '../../../ledger/admission.ts';
 import type { BlockState } from '../../../ledger/block-state.ts';
-import { executeBlock } from '../../../ledger/execute.ts';
+import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
+import { accounts } from '../../../ledger/modules/members/account.ts';
+import { addAccount } from '../../../ledger/modules/members/add-account.ts';
+import { members } from '../../../ledger/modules/members/member.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
 import { updateMember } from '../../../ledger/modules/members/update-member.ts';
 import type { Role } from '../../../ledger/modules/operation.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-import { cachedSenderState, createSenderCache } from '../../../ledger/sender-cache.ts';
+import { cachedSenderState, createSenderCache, senderCacheAfter } from '../../../ledger/sender-cache.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
@@ -37,15 +40,20 @@ const SENDERS = [alice, clerk, manager, stranger];
 const DAY = 24 * 3_600_000;
 const roles = (...of: Role[]) => of;
 const pay = (amount = 1n) => op(transfer, { token: 'QRT', to: bob.address, amount });
+const rotate = () => op(rotateKeys, { holders: { threshold: 1, keys: [key(77)] } });
+const rename = () => op(updateMember, { member: member('org2'), name: 'Changed', roles: ROLES });
+const addStranger = () =>
+  op(addAccount, { member: member('org2'), holders: { threshold: 1, keys: stranger.keys }, roles: roles('submit') });
 const OPERATIONS: readonly (() => Operation)[] = [
   pay,
   () => pay(10_000n),
-  () => op(rotateKeys, { holders: { threshold: 1, keys: [key(77)] } }),
+  rotate,
+  addStranger,
   () => op(rotateKeys, { holders: { threshold: 1, keys: clerk.keys } }),
   () => op(updateAccount, { account: clerk.address, roles: roles('submit'), suspended: true }),
   () => op(updateAccount, { account: clerk.address, roles: roles('submit'), suspended: false }),
   () => op(updateMember, { member: member('org2'), name: 'Changed', roles: [] }),
-  () => op(updateMember, { member: member('org2'), name: 'Changed', roles: ROLES }),
+  rename,
 ];
 
 interface Step {
@@ -74,6 +82,13 @@ const signed = ({ sender, keys, operations, days }: Step) =>
 
 /** The same state with an empty cache. */
 const withEmptyCache = (state: BlockState): BlockState => ({ ...state, senders: createSenderCache() });
+
+/** The same state with a cache that has enough other records to be worth keeping. */
+function withBusyCache(state: BlockState): BlockState {
+  const senders = createSenderCache();
+  for (let i = 0; i < 50; i++) cachedSenderState(senders, state.tree, `qr1${i}` as Address);
+  return { ...state, senders };
+}
 
 const cachedStates = ({ senders, tree }: BlockState) =>
   SENDERS.map(({ address }) => cachedSenderState(senders, tree, address));
@@ -128,13 +143,55 @@ describe('the sender cache', () => {
     expect(most).toBe(20_000);
   });
 
-  it('is shared between blocks until a cached record changes', () => {
-    const first = applyTransactions(net.rules, net.start, [transaction(alice, [pay()])]).state;
-    expect(first.senders).toBe(net.start.senders);
-    const second = applyTransactions(net.rules, first, [transaction(clerk, [OPERATIONS[2]!()])]).state;
-    expect(second.senders).not.toBe(first.senders);
-    expect(cachedSenderState(second.senders, second.tree, clerk.address)?.account.keys).toEqual([key(77)]);
-    expect(cachedSenderState(first.senders, first.tree, clerk.address)?.account.keys).toEqual(clerk.keys);
+  it('has the accounts and roles of each state, whichever branches were executed or abandoned', () => {
+    const branch = fc.record({ parent: fc.nat(), steps: fc.array(step, { maxLength: 4 }), isKept: fc.boolean() });
+    const recordsOf = (state: BlockState) => cachedStates(state).map(each => [each?.account, each?.sender]);
+    fc.assert(
+      fc.property(fc.array(branch, { maxLength: 8 }), branches => {
+        const states = [withBusyCache(net.start)];
+        for (const { parent, steps, isKept } of branches) {
+          const state = states[parent % states.length]!;
+          const time = state.header.time + 100;
+          const execution = new BlockExecution(net.rules, state, time);
+          const valid = steps.map(signed).filter(each => execution.applyTransaction(each).ok);
+          if (isKept) states.unshift(applyTransactions(net.rules, state, valid, time).state);
+          for (const each of states) expect(recordsOf(each)).toEqual(recordsOf(withEmptyCache(each)));
+        }
+      }),
+      { numRuns: 150 },
+    );
+  });
+
+  it('keeps the records of others when accounts are added or changed, but not when a member is', () => {
+    const start = withBusyCache(net.start);
+    const [ofAlice] = cachedStates(start);
+    const block = [
+      transaction(clerk, [rotate()]),
+      transaction(manager, [addStranger()]),
+      transaction(stranger, [pay()]),
+    ];
+    const { state } = applyTransactions(net.rules, start, block);
+    expect(cachedStates(state)[0]).toBe(ofAlice);
+    const keysOf = (each: BlockState) => cachedStates(each).map(record => record?.account.keys);
+    expect(keysOf(state)).toEqual([alice.keys, [key(77)], manager.keys, stranger.keys]);
+    expect(keysOf(start)).toEqual([alice.keys, clerk.keys, manager.keys, undefined]);
+    expect(senderCacheAfter(state.senders, [members.path(member('org2'))]).records.size).toBe(0);
+  });
+
+  it('holds a changed account again once that was read more often than there are records', () => {
+    const { state } = applyTransactions(net.rules, withBusyCache(net.start), [transaction(clerk, [rotate()])]);
+    const read = ({ senders, tree }: BlockState) => cachedSenderState(senders, tree, clerk.address);
+    for (let i = 0; i < state.senders.records.size; i++) read(state);
+    expect(applyTransactions(net.rules, state, []).state.senders).toBe(state.senders);
+    read(state);
+    const next = applyTransactions(net.rules, state, []).state;
+    expect(read(next)).toBe(read(next));
+  });
+
+  it('does not grow with the accounts that abandoned blocks have changed', () => {
+    const cache = createSenderCache();
+    for (let i = 0; i < 25_000; i++) senderCacheAfter(cache, [accounts.path(`qr1${i}` as Address)]);
+    expect(cache.changedAccounts.size).toBe(20_000);
   });
 
   it('stays shared after an offline transaction, which is a duplicate only on its own branch', () => {
