@@ -7,7 +7,7 @@ import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 import { type AffinePoint, createAccumulator } from './edwards25519.ts';
 import { LIMB_SIZES, LIMBS, PRIME } from './field25519.ts';
-import { isZero, regroup } from './limbs.ts';
+import { columnOf, isZero, MATRIX_ROWS, regroup, transposeBits } from './limbs.ts';
 
 /** The base point B of RFC 8032. */
 const BASE: AffinePoint = {
@@ -25,9 +25,9 @@ const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
  */
 const DIGITS = 12;
 const DIGIT_BITS = 22;
-const DIGIT_SIZES = new Uint8Array(DIGITS).fill(DIGIT_BITS);
-const ORDER_DIGITS = Float64Array.from(DIGIT_SIZES, (size, i) =>
-  Number(BigInt.asUintN(size, ORDER >> BigInt(size * i))),
+const DIGIT_MASK = (1 << DIGIT_BITS) - 1;
+const ORDER_DIGITS = Int32Array.from({ length: DIGITS }, (_, i) =>
+  Number(BigInt.asUintN(DIGIT_BITS, ORDER >> BigInt(DIGIT_BITS * i))),
 );
 
 /**
@@ -37,20 +37,20 @@ const ORDER_DIGITS = Float64Array.from(DIGIT_SIZES, (size, i) =>
 interface Comb {
   /** Number of its first entry. */
   readonly entry: number;
-  /** It is for every `step`-th digit, from digit `start` on. */
+  /** It is for `teeth` digits, from digit `start` on. */
   readonly start: number;
-  readonly step: number;
+  readonly teeth: number;
 }
-const teethOf = ({ step }: Comb): number => DIGITS / step;
-/** Number of entries of a comb with this step. */
-const entriesOf = (step: number): number => 2 ** (DIGITS / step - 1);
+const entriesOf = (teeth: number): number => 1 << (teeth - 1);
 
 /** The base point has a large comb for all digits. A key has two smaller ones, which take 9 KB. */
-const BASE_COMB: Comb = { entry: 0, start: 0, step: 1 };
-const KEY_STEP = 2;
-const KEY_ENTRIES = KEY_STEP * entriesOf(KEY_STEP);
+const BASE_COMB: Comb = { entry: 0, start: 0, teeth: DIGITS };
+const KEY_TEETH = DIGITS / 2;
+const KEY_ENTRIES = 2 * entriesOf(KEY_TEETH);
+/** The combs that a check uses. */
+const COMBS = 3;
 /** Entries for the points of single digits, from which combs are made. */
-const DIGITS_AT = entriesOf(BASE_COMB.step);
+const DIGITS_AT = entriesOf(BASE_COMB.teeth);
 const KEYS_AT = DIGITS_AT + DIGITS;
 /** Points are turned into entries in batches. */
 const BATCH = 32;
@@ -62,24 +62,44 @@ export const CHECKS_MAX = 32;
 const SLOTS = CHECKS_AT + CHECKS_MAX;
 
 const BYTE_SIZES = new Uint8Array(32).fill(8);
-/** The lowest bit alone, then digits. */
-const HALVED_SIZES = Uint8Array.of(1, ...DIGIT_SIZES);
-const halved = new Float64Array(HALVED_SIZES.length);
-const scalar = new Float64Array(DIGITS);
 
-/** Writes the digits of a scalar below the order, which has 32 bytes. Returns false if it is not below the order. */
+/** Writes the digits of a scalar of 32 bytes as a transposed matrix. Returns false if it is not below the order. */
 function readDigits(bytes: Bytes, digits: Int32Array): boolean {
-  regroup(bytes, BYTE_SIZES, scalar, DIGIT_SIZES);
+  for (let i = 0, at = 0, rest = 0, bits = 0; i < MATRIX_ROWS; i++) {
+    for (; bits < DIGIT_BITS && at < bytes.length; bits += 8) rest |= bytes[at++]! << bits;
+    digits[i] = rest & DIGIT_MASK;
+    rest >>= DIGIT_BITS;
+    bits -= DIGIT_BITS;
+  }
   let highest = DIGITS - 1;
-  while (highest > 0 && scalar[highest] === ORDER_DIGITS[highest]) highest--;
-  if (scalar[highest]! >= ORDER_DIGITS[highest]!) return false;
+  while (highest > 0 && digits[highest] === ORDER_DIGITS[highest]) highest--;
+  if (digits[highest]! >= ORDER_DIGITS[highest]!) return false;
   // An even scalar becomes odd, without a different result, because the order is odd.
-  if (scalar[0]! % 2 === 0) for (let i = 0; i < DIGITS; i++) scalar[i]! += ORDER_DIGITS[i]!;
-  // The sum of ±2^i for n bits is 2u − 2^n + 1, where u has a one for each plus.
-  regroup(scalar, DIGIT_SIZES, halved, HALVED_SIZES);
-  for (let i = 0; i < DIGITS; i++) digits[i] = halved[i + 1]!;
-  digits[DIGITS - 1]! += 2 ** (DIGIT_BITS - 1);
+  if (digits[0]! % 2 === 0)
+    for (let i = 0, sum = 0; i < DIGITS; i++) {
+      sum = (sum >> DIGIT_BITS) + digits[i]! + ORDER_DIGITS[i]!;
+      digits[i] = sum & DIGIT_MASK;
+    }
+  // The sum of ±2^i for n bits is 2u − 2^n + 1, where u has a one for each plus. So u is ⌊(scalar + 2^n) / 2⌋.
+  for (let i = 0; i < DIGITS; i++) {
+    const nextBit = i + 1 < DIGITS ? digits[i + 1]! & 1 : 1;
+    digits[i] = (digits[i]! >> 1) | (nextBit << (DIGIT_BITS - 1));
+  }
+  transposeBits(digits);
   return true;
+}
+
+/** The entries of a check, by bit and then by comb: twice the number of the entry, plus 1 if it is subtracted. */
+const terms = new Int32Array(DIGIT_BITS * COMBS);
+
+/** Writes the terms of one comb. Does not branch on the bits, which the processor would guess wrong half of the time. */
+function chooseTerms(position: number, { entry, start, teeth }: Comb, digits: Int32Array): void {
+  for (let bit = 0; bit < DIGIT_BITS; bit++) {
+    const signs = columnOf(digits, bit) >> start;
+    // If the last point is negative, the entry with the opposite signs is subtracted.
+    const sign = ~(signs >> (teeth - 1)) & 1;
+    terms[COMBS * bit + position] = 2 * (entry + ((signs ^ -sign) & (entriesOf(teeth) - 1))) + sign;
+  }
 }
 
 function areEqual(a: Float64Array, b: Float64Array): boolean {
@@ -110,7 +130,7 @@ export interface KeyTables {
 /** Creates room for the tables of `keysMax` keys. */
 export function createKeyTables(keysMax: number): KeyTables {
   const sum = createAccumulator(SLOTS, KEYS_AT + keysMax * KEY_ENTRIES);
-  const [sDigits, kDigits] = [new Int32Array(DIGITS), new Int32Array(DIGITS)];
+  const [sDigits, kDigits] = [new Int32Array(MATRIX_ROWS), new Int32Array(MATRIX_ROWS)];
   const [x, y, expectedY] = [new Float64Array(LIMBS), new Float64Array(LIMBS), new Float64Array(LIMBS)];
   /** The R of each started check; null if the check has failed already. */
   const started: (Bytes | null)[] = [];
@@ -123,16 +143,16 @@ export function createKeyTables(keysMax: number): KeyTables {
 
   /** Saves a sum in a slot for each combination of signs of the points from `digit` down, and writes full batches. */
   function expand(comb: Comb, digit: number, written: number): number {
-    if (digit < 0) {
+    if (digit < comb.start) {
       sum.save(written % BATCH);
       if ((written + 1) % BATCH === 0) write(comb.entry + written + 1 - BATCH, BATCH);
       return written + 1;
     }
     sum.save(BATCH + digit);
-    for (const negative of [true, false]) {
+    for (const sign of [1, 0]) {
       sum.load(BATCH + digit);
-      sum.add(DIGITS_AT + digit, negative);
-      written = expand(comb, digit - comb.step, written);
+      sum.add(DIGITS_AT + digit, sign);
+      written = expand(comb, digit - 1, written);
     }
     return written;
   }
@@ -145,21 +165,20 @@ export function createKeyTables(keysMax: number): KeyTables {
     }
     write(DIGITS_AT, DIGITS);
     for (const comb of combs) {
-      const last = comb.start + (teethOf(comb) - 1) * comb.step;
+      const last = comb.start + comb.teeth - 1;
       sum.load(NEUTRAL_SLOT);
-      sum.add(DIGITS_AT + last, false);
-      expand(comb, last - comb.step, 0);
+      sum.add(DIGITS_AT + last, 0);
+      expand(comb, last - 1, 0);
     }
   }
 
-  /** Adds the entry for one bit of the comb's digits. */
-  function addBit(comb: Comb, digits: Int32Array, bit: number): void {
-    let signs = 0;
-    const teeth = teethOf(comb);
-    for (let i = 0; i < teeth; i++) signs |= ((digits[comb.start + i * comb.step]! >> bit) & 1) << i;
-    const entries = 1 << (teeth - 1);
-    if (signs & entries) sum.add(comb.entry + signs - entries, false);
-    else sum.add(comb.entry + entries - 1 - signs, true);
+  /** Computes the sum of {@link terms}, in which each bit counts twice as much as the one before. */
+  function addTerms(): void {
+    for (let at = 0; at < terms.length; at++) sum.prefetch(terms[at]! >> 1);
+    for (let at = terms.length - 1; at >= 0; at--) {
+      sum.add(terms[at]! >> 1, terms[at]! & 1);
+      if (at > 0 && at % COMBS === 0) sum.double();
+    }
   }
 
   function isEncoding(r: Bytes, slot: number): boolean {
@@ -176,19 +195,17 @@ export function createKeyTables(keysMax: number): KeyTables {
     put(place, { x: keyX, y: keyY }) {
       assert(place >= 0 && place < keysMax, 'no such place for tables');
       const entry = KEYS_AT + place * KEY_ENTRIES;
-      const [even, odd] = [
-        { entry, start: 0, step: KEY_STEP },
-        { entry: entry + entriesOf(KEY_STEP), start: 1, step: KEY_STEP },
-      ];
-      writeCombs({ x: PRIME - keyX, y: keyY }, [even, odd]);
+      const lower = { entry, start: 0, teeth: KEY_TEETH };
+      const upper = { entry: entry + entriesOf(KEY_TEETH), start: KEY_TEETH, teeth: KEY_TEETH };
+      writeCombs({ x: PRIME - keyX, y: keyY }, [lower, upper]);
       return (index, r, s, k) => {
         const isReduced = readDigits(s, sDigits) && readDigits(k, kDigits);
         sum.load(NEUTRAL_SLOT);
-        for (let bit = DIGIT_BITS - 1; isReduced && bit >= 0; bit--) {
-          if (bit < DIGIT_BITS - 1) sum.double();
-          addBit(BASE_COMB, sDigits, bit);
-          addBit(even, kDigits, bit);
-          addBit(odd, kDigits, bit);
+        if (isReduced) {
+          chooseTerms(0, BASE_COMB, sDigits);
+          chooseTerms(1, lower, kDigits);
+          chooseTerms(2, upper, kDigits);
+          addTerms();
         }
         sum.save(CHECKS_AT + index);
         started[index] = isReduced ? r : null;

@@ -170,8 +170,10 @@ export function writePointConstants(floats: Float64Array): void {
 export interface Accumulator {
   start(point: AffinePoint): void;
   double(): void;
-  /** Adds an entry, or subtracts it. */
-  add(entry: number, negative: boolean): void;
+  /** Adds an entry if the bit `sign` is 0, and subtracts it if that is 1. */
+  add(entry: number, sign: number): void;
+  /** Begins to load an entry into the processor's cache. Many can be on their way at once, unlike in additions. */
+  prefetch(entry: number): void;
   save(slot: number): void;
   load(slot: number): void;
   /**
@@ -214,7 +216,13 @@ export function createAccumulator(slots: number, entries: number): Accumulator {
       run.multiply(TZ, P, Q);
     },
     double: run.double,
-    add: (entry, negative) => run.add(entriesAt + entry * ENTRY_BYTES, negative ? NEGATE_SECOND : NEGATE_FIRST),
+    add: (entry, sign) =>
+      run.add(entriesAt + entry * ENTRY_BYTES, NEGATE_FIRST + sign * (NEGATE_SECOND - NEGATE_FIRST)),
+    prefetch(entry) {
+      const at = (entriesAt + entry * ENTRY_BYTES) >> 2;
+      // An entry lies in three cache lines. The sum is stored, or the compiler would leave out the reads.
+      p[0] = singles[at]! + singles[at + ENTRY_BYTES / 8]! + singles[at + ENTRY_BYTES / 4 - 1]!;
+    },
     save: slot => copy(XY, slotAt(slot), POINT_BYTES),
     load: slot => copy(slotAt(slot), XY, POINT_BYTES),
     normalise(first, count) {

@@ -2,6 +2,8 @@
 
 /** Powers of two, to shift numbers of up to 53 bits. JavaScript's shifts are limited to 32. */
 const POWERS = Float64Array.from({ length: 64 }, (_, i) => 2 ** i);
+/** Multiplying by these is exact, and faster than dividing. */
+const INVERSE_POWERS = POWERS.map(each => 1 / each);
 
 /**
  * Writes an integer to `to` in limbs of other sizes, which are given in bits. The new limbs are not negative. Those of
@@ -22,7 +24,7 @@ export function regroup(
       rest += from[at]! * POWERS[bits]!;
       bits += fromSizes[at++]!;
     }
-    const above = Math.floor(rest / POWERS[size]!);
+    const above = Math.floor(rest * INVERSE_POWERS[size]!);
     to[i] = rest - above * POWERS[size]!;
     rest = above;
     bits -= size;
@@ -34,3 +36,24 @@ export function isZero(number: Float64Array): boolean {
   for (let i = 0; i < number.length; i++) if (number[i] !== 0) return false;
   return true;
 }
+
+/** Rows of the matrix of {@link transposeBits}. */
+export const MATRIX_ROWS = 16;
+
+/**
+ * Transposes a matrix of bits with 32 columns in place, so that {@link columnOf} can read it. Swaps ever smaller blocks
+ * of both halves at once (Warren, "Hacker's Delight", §7-3).
+ */
+export function transposeBits(rows: Int32Array): void {
+  for (let size = MATRIX_ROWS / 2, mask = 0x00ff00ff; size > 0; size >>= 1, mask ^= mask << size)
+    for (let block = 0; block < MATRIX_ROWS; block += 2 * size)
+      for (let row = block; row < block + size; row++) {
+        const difference = ((rows[row]! >> size) ^ rows[row + size]!) & mask;
+        rows[row]! ^= difference << size;
+        rows[row + size]! ^= difference;
+      }
+}
+
+/** Returns the number whose bit i is the bit that row i had in this column, before the matrix was transposed. */
+export const columnOf = (transposed: Int32Array, column: number): number =>
+  (transposed[column % MATRIX_ROWS]! >> (column & MATRIX_ROWS)) & 0xffff;

@@ -179,7 +179,9 @@ describe('tables of a key', () => {
   test('refuse an S that is not below the order', () => {
     const r = BASE.multiply(5n).toBytes();
     expect(isValid(0, r, 5n, 0n)).toBe(true);
-    expect(isValid(0, r, 5n + Fn.ORDER, 0n)).toBe(false);
+    for (let s = 5n + Fn.ORDER; s < 2n ** 256n; s += Fn.ORDER) expect(isValid(0, r, s, 0n)).toBe(false);
+    for (const bit of [253n, 254n, 255n]) expect(isValid(0, r, 5n + 2n ** bit, 0n)).toBe(false);
+    expect([0n, Fn.ORDER].map(s => isValid(0, keys[0]!.negate().toBytes(), s, 1n))).toEqual([true, false]);
   });
 
   test('have room for a limited number of keys', () => {
