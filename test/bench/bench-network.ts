@@ -14,7 +14,7 @@ import { createFundedNetwork, type Sender } from '../funded-network.ts';
 import { addObserver } from '../observers.ts';
 import { type PeerProxy, startPeerProxy } from '../peer-proxy.ts';
 import { type Line, slowLines } from '../slow-lines.ts';
-import { createBenchDirectory } from './bench-directory.ts';
+import { createBenchDirectory } from './cleanup.ts';
 
 const SENDER_BASE_UNITS = 1_000_000_000n;
 const UNCHECKED = '\n[bench]\nuncheckedSignatures = true\n';

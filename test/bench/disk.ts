@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createBenchDirectory } from './bench-directory.ts';
+import { createBenchDirectory } from './cleanup.ts';
 import { percentile } from './result.ts';
 
 const ROUNDS = 200;

@@ -5,7 +5,7 @@ import { type ClientHttp2Session, connect } from 'node:http2';
 import { join } from 'node:path';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { pause } from '../../client/rpc.ts';
-import { createBenchDirectory } from './bench-directory.ts';
+import { createBenchDirectory, killOnEarlyEnd } from './cleanup.ts';
 
 export interface EtcdCluster {
   /** Client URL of the leader. */
@@ -35,13 +35,13 @@ export async function startEtcd(members: number): Promise<EtcdCluster> {
   const ports = await choosePorts(0, members);
   const peers = ports.map(({ peer }) => `http://127.0.0.1:${peer}`);
   const urls = ports.map(({ rpc }) => `http://127.0.0.1:${rpc}`);
-  const directory = createBenchDirectory(() => children.forEach(kill));
-  const children: ChildProcess[] = ports.map((_, i) => {
+  const directory = createBenchDirectory();
+  const children = ports.map((_, i) => {
     const args = ['--name', `m${i}`, '--data-dir', join(directory.path, `m${i}`), '--log-level', 'error'];
     args.push('--listen-peer-urls', peers[i]!, '--initial-advertise-peer-urls', peers[i]!);
     args.push('--listen-client-urls', urls[i]!, '--advertise-client-urls', urls[i]!);
     args.push('--initial-cluster', peers.map((url, at) => `m${at}=${url}`).join(','), '--initial-cluster-state', 'new');
-    return spawn('etcd', args, { stdio: 'ignore' });
+    return killOnEarlyEnd(spawn('etcd', args, { stdio: 'ignore' }));
   });
   const close = async () => {
     await Promise.all(children.map(kill));

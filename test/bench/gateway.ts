@@ -3,10 +3,10 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { onTerminationSignal } from '../../cli/termination-signals.ts';
 import { toHex } from '../../ledger/types/bytes.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { observation, packCaptures } from './captures.ts';
+import { killOnEarlyEnd } from './cleanup.ts';
 import { readCpuTime, totalOf } from './cpu-time.ts';
 import { runLoad } from './load.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
@@ -76,7 +76,7 @@ async function capture({ nodes, senders }: BenchNetwork, count: number, onProgre
   execFileSync(process.execPath, [PROGRAM, 'wallet', 'import', 'line', '--secret-key'], { env, input, stdio: 'pipe' });
   const args = ['supply', 'gateway', '--wallet', 'line', '--port', '0', '--json'];
   const gateway = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  const cancelCleanup = onTerminationSignal(() => gateway.kill('SIGKILL'));
+  killOnEarlyEnd(gateway);
   try {
     const lines = createInterface({ input: gateway.stdout })[Symbol.asyncIterator]();
     const nextLine = async () => {
@@ -111,7 +111,6 @@ async function capture({ nodes, senders }: BenchNetwork, count: number, onProgre
       processorMs: processorTime() - before,
     };
   } finally {
-    cancelCleanup();
     gateway.kill();
     await once(gateway, 'exit');
   }

@@ -8,7 +8,7 @@ import { openStateCache } from '../../node/state/state-cache.ts';
 import { loadTree } from '../../node/state/state-loading.ts';
 import type { StateEntry } from '../../node/storage/state-store.ts';
 import { balances, changedBalances } from './balances.ts';
-import { createBenchDirectory } from './bench-directory.ts';
+import { createBenchDirectory } from './cleanup.ts';
 import { percentile } from './result.ts';
 
 export interface StateCacheTask {

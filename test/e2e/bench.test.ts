@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { rpcUrlOf } from '../../cli/network/directory.ts';
@@ -17,13 +18,19 @@ it.each([
 ] as const)('a benchmark leaves no node and no file behind if %s', async (_, signals) => {
   const directory = temporaryDirectory();
   const env = { ...process.env, TMPDIR: directory };
-  const bench = spawn(process.execPath, [LAUNCHER, 'bench', 'latency', '--validators', '1'], { env, stdio: 'ignore' });
+  const bench = spawn(process.execPath, [LAUNCHER, 'bench', 'latency', '--validators', '1'], {
+    env,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  const errors = text(bench.stderr);
   const ended = once(bench, 'exit');
   onTestFinished(() => void bench.kill());
+  const whileRunning = (what: string, condition: () => boolean | Promise<boolean>) =>
+    eventually(what, async () => (bench.exitCode === null ? condition() : expect.fail(await errors)));
   const homes = () => globSync(join(directory, '*/net/node0/node.pid')).map(dirname);
-  await eventually('the node is started', () => homes().length > 0);
+  await whileRunning('the node is started', () => homes().length > 0);
   const url = rpcUrlOf(homes()[0]!);
-  await eventually('the node answers', async () => (await readiness(url)) !== null);
+  await whileRunning('the node answers', async () => (await readiness(url)) !== null);
   const pid = runningPid(homes()[0]!)!;
   onTestFinished(() => void (isRunning(pid) && process.kill(pid, 'SIGKILL')));
 
@@ -32,7 +39,7 @@ it.each([
     await sleep(10);
   }
 
-  await ended;
+  expect(await ended).toEqual([null, signals[0]]);
   expect(readdirSync(directory)).toEqual([]);
-  expect(await readiness(url)).toBeNull();
+  await expect(fetch(url)).rejects.toThrow('fetch failed');
 });
