@@ -79,8 +79,9 @@ function readSenderState({ offlineSenders }: SenderCache, state: StateReader, ad
   return { account, sender, mayHaveOfflineIds, submitKey };
 }
 
-/** Returns whether a write under `key` may change an account or a member. */
-export const affectsSenderCache = (key: string): boolean => key.startsWith('members/');
+/** Returns whether a write under `key` changes an account or a member. */
+export const affectsSenderCache = (key: string): boolean =>
+  key.startsWith(ACCOUNT_PREFIX) || key.startsWith(MEMBER_PREFIX);
 
 /** Once reads of changed accounts have cost as much as filling a new cache would, that is cheaper: it can hold them. */
 const isWornOut = ({ records, uncachedReads }: SenderCache): boolean => uncachedReads > records.size;

@@ -11,6 +11,7 @@ import { BlockExecution } from '../ledger/execute.ts';
 import type { Genesis } from '../ledger/genesis.ts';
 import type { Mempool } from '../ledger/mempool.ts';
 import { MEMPOOL_LIMITS } from '../ledger/mempool-limits.ts';
+import { createSenderCache } from '../ledger/sender-cache.ts';
 import { err } from '../ledger/types/errors.ts';
 import type { Hash, Height, Millis, NodeId, PublicKey, TransactionId } from '../ledger/types/ids.ts';
 import type { Agreement } from './agreement/agreement.ts';
@@ -203,7 +204,9 @@ export function submitter({ rules, chain, pool, intake, waiters, now }: Submitte
         return err(
           fault('BUSY', 'simulations for this member have taken too much time lately', { data: { retryAfterMs } }),
         );
-      const execution = new BlockExecution(rules, chain.head, nextBlockTime(chain.head, now));
+      // An account that a simulation changes must not be left out of the cache of real blocks.
+      const parent = { ...chain.head, senders: createSenderCache() };
+      const execution = new BlockExecution(rules, parent, nextBlockTime(parent, now));
       const recorded = executionQuota.runMetered(checked.value, each => execution.applyTransaction(each));
       return recorded.ok ? recorded : err(intake.explain(checked.value, recorded.error));
     },

@@ -82,7 +82,10 @@ function changeAdministratorCount(state: ModuleState, id: MemberId, change: numb
 
 const NO_ROLES: RoleSet = [];
 
-/** Returns the account as a sender, with the roles that its member has too. A suspended account has none. */
+/**
+ * Returns the account as a sender, with the roles that its member has too. A suspended account has none. Must read
+ * nothing but the member: `sender-cache.ts` keeps the result until that or the account changes.
+ */
 export function senderOf(state: StateReader, address: Address, account: Account): Sender {
   const memberRoles = account.suspended ? NO_ROLES : (members.get(state, account.member)?.roles ?? NO_ROLES);
   const isShared = (role: Role): boolean => memberRoles.includes(role);

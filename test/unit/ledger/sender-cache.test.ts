@@ -15,8 +15,10 @@ import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import { cachedSenderState, createSenderCache, senderCacheAfter } from '../../../ledger/sender-cache.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
+import { ok } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
+import { type SubmitterPorts, submitter } from '../../../node/rpc-adapters.ts';
 import {
   alice,
   applyTransactions,
@@ -186,6 +188,15 @@ describe('the sender cache', () => {
     read(state);
     const next = applyTransactions(net.rules, state, []).state;
     expect(read(next)).toBe(read(next));
+  });
+
+  it('is not affected by a simulation', async () => {
+    const head = withEmptyCache(net.start);
+    const intake = { check: async () => ok(transaction(clerk, [rotate()])) };
+    const ports = { rules: net.rules, chain: { head }, intake, now: () => GENESIS_TIME + 100 };
+    const simulated = await submitter(ports as unknown as SubmitterPorts).simulate(new Uint8Array(), null);
+    expect(simulated).toMatchObject(ok({ succeeded: true }));
+    expect(head.senders.changedAccounts.size).toBe(0);
   });
 
   it('does not grow with the accounts that abandoned blocks have changed', () => {
