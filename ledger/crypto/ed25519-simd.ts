@@ -47,7 +47,7 @@ const entriesOf = (teeth: number): number => 1 << (teeth - 1);
 const BASE_COMB: Comb = { entry: 0, start: 0, teeth: DIGITS };
 const KEY_TEETH = DIGITS / 2;
 const KEY_ENTRIES = 2 * entriesOf(KEY_TEETH);
-/** The combs that a check uses. */
+/** Number of combs that a check uses. */
 const COMBS = 3;
 /** Entries for the points of single digits, from which combs are made. */
 const DIGITS_AT = entriesOf(BASE_COMB.teeth);
@@ -63,7 +63,10 @@ const SLOTS = CHECKS_AT + CHECKS_MAX;
 
 const BYTE_SIZES = new Uint8Array(32).fill(8);
 
-/** Writes the digits of a scalar of 32 bytes as a transposed matrix. Returns false if it is not below the order. */
+/**
+ * Fills a matrix with the digits of a scalar of 32 bytes, with a one for each plus, and transposes it. Returns false if
+ * the scalar is not below the order.
+ */
 function readDigits(bytes: Bytes, digits: Int32Array): boolean {
   for (let i = 0, at = 0, rest = 0, bits = 0; i < MATRIX_ROWS; i++) {
     for (; bits < DIGIT_BITS && at < bytes.length; bits += 8) rest |= bytes[at++]! << bits;
@@ -92,13 +95,16 @@ function readDigits(bytes: Bytes, digits: Int32Array): boolean {
 /** The entries of a check, by bit and then by comb: twice the number of the entry, plus 1 if it is subtracted. */
 const terms = new Int32Array(DIGIT_BITS * COMBS);
 
-/** Writes the terms of one comb. Does not branch on the bits, which the processor would guess wrong half of the time. */
+/**
+ * Writes the terms of the comb at `position` among those of a check. Does not branch on the bits, which the processor
+ * would guess wrong half of the time.
+ */
 function chooseTerms(position: number, { entry, start, teeth }: Comb, digits: Int32Array): void {
   for (let bit = 0; bit < DIGIT_BITS; bit++) {
-    const signs = columnOf(digits, bit) >> start;
+    const pluses = columnOf(digits, bit) >> start;
     // If the last point is negative, the entry with the opposite signs is subtracted.
-    const sign = ~(signs >> (teeth - 1)) & 1;
-    terms[COMBS * bit + position] = 2 * (entry + ((signs ^ -sign) & (entriesOf(teeth) - 1))) + sign;
+    const sign = ~(pluses >> (teeth - 1)) & 1;
+    terms[COMBS * bit + position] = 2 * (entry + ((pluses ^ -sign) & (entriesOf(teeth) - 1))) + sign;
   }
 }
 
@@ -172,7 +178,7 @@ export function createKeyTables(keysMax: number): KeyTables {
     }
   }
 
-  /** Computes the sum of {@link terms}, in which each bit counts twice as much as the one before. */
+  /** Sums up {@link terms}, those for bit i of the digits 2^i times. The current point must be the neutral one. */
   function addTerms(): void {
     for (let at = 0; at < terms.length; at++) sum.prefetch(terms[at]! >> 1);
     for (let at = terms.length - 1; at >= 0; at--) {
@@ -184,6 +190,7 @@ export function createKeyTables(keysMax: number): KeyTables {
   function isEncoding(r: Bytes, slot: number): boolean {
     sum.read(slot, x, y);
     const sign = regroup(r, BYTE_SIZES, expectedY, LIMB_SIZES);
+    // Like libsodium, refuses the neutral point even if the equation holds.
     return sign === x[0]! % 2 && areEqual(y, expectedY) && !isZero(x);
   }
 

@@ -220,7 +220,8 @@ export function createAccumulator(slots: number, entries: number): Accumulator {
       run.add(entriesAt + entry * ENTRY_BYTES, NEGATE_FIRST + sign * (NEGATE_SECOND - NEGATE_FIRST)),
     prefetch(entry) {
       const at = (entriesAt + entry * ENTRY_BYTES) >> 2;
-      // An entry lies in three cache lines. The sum is stored, or the compiler would leave out the reads.
+      // An entry lies in three cache lines. The compiler would leave out the reads unless their sum is stored, and P
+      // holds nothing between operations.
       p[0] = singles[at]! + singles[at + ENTRY_BYTES / 8]! + singles[at + ENTRY_BYTES / 4 - 1]!;
     },
     save: slot => copy(XY, slotAt(slot), POINT_BYTES),

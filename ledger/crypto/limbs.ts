@@ -37,12 +37,12 @@ export function isZero(number: Float64Array): boolean {
   return true;
 }
 
-/** Rows of the matrix of {@link transposeBits}. */
+/** Rows of the matrix of {@link transposeBits}: a column has to fill half of a word. */
 export const MATRIX_ROWS = 16;
 
 /**
- * Transposes a matrix of bits with 32 columns in place, so that {@link columnOf} can read it. Swaps ever smaller blocks
- * of both halves at once (Warren, "Hacker's Delight", §7-3).
+ * Transposes a matrix of bits with 32 columns in place: word i gets column i in its lower half, and column i + 16 in its
+ * upper one. Swaps ever smaller blocks of both halves at once (Warren, "Hacker's Delight", §7-3).
  */
 export function transposeBits(rows: Int32Array): void {
   for (let size = MATRIX_ROWS / 2, mask = 0x00ff00ff; size > 0; size >>= 1, mask ^= mask << size)
