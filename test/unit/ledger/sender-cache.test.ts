@@ -5,7 +5,6 @@ import type { BlockState } from '../../../ledger/block-state.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
 import { accounts } from '../../../ledger/modules/members/account.ts';
 import { addAccount } from '../../../ledger/modules/members/add-account.ts';
-import { members } from '../../../ledger/modules/members/member.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
 import { updateMember } from '../../../ledger/modules/members/update-member.ts';
@@ -37,13 +36,16 @@ import {
 
 const net = createTestLedger(json => {
   json.limits = { offlineTransactionsMax: 2 };
+  // Others cannot change the roles of a member that has a validator.
+  json.validators = json.validators.filter(each => each.member !== 'org2');
 });
 const SENDERS = [alice, clerk, manager, stranger];
 const DAY = 24 * 3_600_000;
 const roles = (...of: Role[]) => of;
 const pay = (amount = 1n) => op(transfer, { token: 'QRT', to: bob.address, amount });
 const rotate = () => op(rotateKeys, { holders: { threshold: 1, keys: [key(77)] } });
-const rename = () => op(updateMember, { member: member('org2'), name: 'Changed', roles: ROLES });
+const setMemberRoles = (to: readonly Role[]) =>
+  op(updateMember, { member: member('org2'), name: 'Changed', roles: to });
 const addStranger = () =>
   op(addAccount, { member: member('org2'), holders: { threshold: 1, keys: stranger.keys }, roles: roles('submit') });
 const OPERATIONS: readonly (() => Operation)[] = [
@@ -54,8 +56,8 @@ const OPERATIONS: readonly (() => Operation)[] = [
   () => op(rotateKeys, { holders: { threshold: 1, keys: clerk.keys } }),
   () => op(updateAccount, { account: clerk.address, roles: roles('submit'), suspended: true }),
   () => op(updateAccount, { account: clerk.address, roles: roles('submit'), suspended: false }),
-  () => op(updateMember, { member: member('org2'), name: 'Changed', roles: [] }),
-  rename,
+  () => setMemberRoles([]),
+  () => setMemberRoles(ROLES),
 ];
 
 interface Step {
@@ -164,7 +166,7 @@ describe('the sender cache', () => {
     );
   });
 
-  it('keeps the records of others when accounts are added or changed, but not when a member is', () => {
+  it('keeps the records of others when accounts are added or changed', () => {
     const start = withBusyCache(net.start);
     const [ofAlice] = cachedStates(start);
     const block = [
@@ -177,7 +179,15 @@ describe('the sender cache', () => {
     const keysOf = (each: BlockState) => cachedStates(each).map(record => record?.account.keys);
     expect(keysOf(state)).toEqual([alice.keys, [key(77)], manager.keys, stranger.keys]);
     expect(keysOf(start)).toEqual([alice.keys, clerk.keys, manager.keys, undefined]);
-    expect(senderCacheAfter(state.senders, [members.path(member('org2'))]).records.size).toBe(0);
+  });
+
+  it('refuses the accounts of a member that has left, from the next transaction on and only on that branch', () => {
+    const start = withBusyCache(net.start);
+    const [leaving, sent] = [transaction(alice, [setMemberRoles([])]), transaction(clerk, [pay()])];
+    cachedStates(start);
+    expect(() => applyTransactions(net.rules, start, [leaving, sent])).toThrow('NOT_AUTHORISED');
+    const { state } = applyTransactions(net.rules, start, [leaving]);
+    expect([state, start].map(each => refusalAt(state.header.time + 1, each, sent))).toEqual(['NOT_AUTHORISED', null]);
   });
 
   it('holds a changed account again once that was read more often than there are records', () => {
