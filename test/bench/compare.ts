@@ -21,6 +21,7 @@ import { runLoad } from './load.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
 import { leaderOf } from './raft3.ts';
 import { rounded } from './result.ts';
+import { sum } from './statistics.ts';
 
 const WARM_UP_ROUNDS = 3;
 const ROUNDS = 10;
@@ -33,8 +34,6 @@ interface Time {
   readonly all: number;
 }
 
-const sumOf = (values: readonly number[]): number => values.reduce((sum, each) => sum + each, 0);
-
 async function runIn(checkout: string, ...args: readonly string[]): Promise<void> {
   const running = promisify(execFile)(process.execPath, args, { cwd: checkout });
   killOnEarlyEnd(running.child);
@@ -43,7 +42,7 @@ async function runIn(checkout: string, ...args: readonly string[]): Promise<void
 
 function timeOf({ nodes }: BenchNetwork): Time {
   const times = nodes.map(({ home }) => readCpuTime(runningPid(home)!));
-  return { main: sumOf(times.map(each => each.main)), all: sumOf(times.map(totalOf)) };
+  return { main: sum(times.map(each => each.main)), all: sum(times.map(totalOf)) };
 }
 
 async function commit({ nodes, genesis }: BenchNetwork, transactions: PackedTransactions): Promise<void> {

@@ -12,6 +12,7 @@ import { runLoad } from './load.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import { classifyStack, IDLE } from './stack-classifier.ts';
+import { sum } from './statistics.ts';
 
 export interface ProfileOptions {
   readonly transactions: number;
@@ -96,5 +97,3 @@ async function samplesOf(profiler: CpuProfiler): Promise<Map<string, number>> {
 const add = (parts: Map<string, number>, part: string, microseconds: number): void => {
   parts.set(part, (parts.get(part) ?? 0) + microseconds);
 };
-
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -1,12 +1,14 @@
+export const sum = (values: readonly number[]): number => values.reduce((total, each) => total + each, 0);
+
 /**
  * Returns the slope of the least-squares line through the points; 0 if there are fewer than two different values of x.
  */
 export function slope(points: readonly (readonly [x: number, y: number])[]): number {
   const mean = (coordinate: (point: readonly [number, number]) => number) =>
-    points.reduce((sum, point) => sum + coordinate(point), 0) / points.length;
+    points.reduce((total, point) => total + coordinate(point), 0) / points.length;
   const x = mean(point => point[0]);
   const y = mean(point => point[1]);
-  const spread = points.reduce((sum, point) => sum + (point[0] - x) ** 2, 0);
+  const spread = points.reduce((total, point) => total + (point[0] - x) ** 2, 0);
   if (points.length < 2 || spread === 0) return 0;
-  return points.reduce((sum, point) => sum + (point[0] - x) * (point[1] - y), 0) / spread;
+  return points.reduce((total, point) => total + (point[0] - x) * (point[1] - y), 0) / spread;
 }

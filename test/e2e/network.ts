@@ -5,7 +5,7 @@ import { expect, type TestContext } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { nodeHomes } from '../../cli/network/directory.ts';
 import type { NetworkPlan } from '../../cli/network/plan.ts';
-import { logPath, runningPid, spawnNode, stopNode } from '../../cli/network/process.ts';
+import { killNode, logPath, runningPid, spawnNode, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import type { Block, MethodName, Methods } from '../../client/api.ts';
 import { type Rpc, rpcClient } from '../../client/rpc.ts';
@@ -100,7 +100,7 @@ function testNode({ name, home, rpcUrl }: { name: string; home: string; rpcUrl: 
  */
 function cleanUpAfter({ onTestFinished, task }: TestContext, directory: string): void {
   const killAll = () => {
-    for (const { home } of homesOf(directory)) signal(runningPid(home), 'SIGKILL');
+    for (const { home } of homesOf(directory)) killNode(home);
   };
   process.once('exit', killAll);
   onTestFinished(async () => {
