@@ -88,9 +88,10 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
   }
 
   function outcomeOf(id: TransactionId, taken: IdentifiedTransaction | null): Admission {
+    // Nothing in the pool is final, and the store must not be asked for each new id: `Store.transactionPosition`.
+    if (pool.has(id)) return { type: 'admitted', id };
     const final = ports.finalReceipt(id);
     if (final !== null) return { type: 'final', final };
-    if (pool.has(id)) return { type: 'admitted', id };
     const context = ports.admissionContext();
     if (wasRecorded(rules, context, id)) return { type: 'refused', fault: withoutReceipt(id) };
     if (taken === null) return { type: 'admitted', id };

@@ -242,8 +242,10 @@ function get(chain: ChainReader, pool: PoolReader): Method {
     errors: ['NOT_FOUND'],
     handler({ id }) {
       const included = chain.included(id as TransactionId);
-      const recorded = included ?? chain.transaction(id as TransactionId);
-      const transaction = recorded?.transaction ?? pool.get(id as TransactionId);
+      const pooled = pool.get(id as TransactionId);
+      // Nothing in the pool is final, and the store must not be asked for each new id: `Store.transactionPosition`.
+      const recorded = included ?? (pooled ? null : chain.transaction(id as TransactionId));
+      const transaction = recorded?.transaction ?? pooled;
       if (!transaction) return err(notFoundFault(`no transaction ${id} here`, chain.oldestHeight));
       return ok({
         status: included ? 'included' : recorded ? 'final' : 'pending',

@@ -118,6 +118,10 @@ export interface Store
   blockBytes(at: Height | BlockId): Bytes | null;
   certificate(height: Height): Certificate | null;
   receipts(height: Height): readonly Receipt[] | null;
+  /**
+   * Ask the pool first. Every hundred or so ids that are old or unknown make LevelDB merge a table into the next level
+   * (seek compaction), so a look-up for each new transaction would rewrite the whole index again and again.
+   */
   transactionPosition(id: TransactionId): TransactionPosition | null;
   /** null if it is turned off. */
   readonly history: AccountHistory | null;

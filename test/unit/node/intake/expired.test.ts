@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
@@ -129,6 +129,17 @@ describe('a client that submits an expired payment', () => {
     // The node has dropped the transaction, and no longer knows until when it was valid.
     expect(codeOf(await api.wait(late.id, 1, new AbortController().signal, null))).toBe('admitted');
   });
+});
+
+it('a transaction that is waited for is looked up in the store only once it has left the pool', async () => {
+  const finalReceipt = vi.fn(() => FINAL);
+  const { api, record } = node({ finalReceipt }, time + 1);
+  const wait = async () => codeOf(await api.wait(late.id, 1, new AbortController().signal, null));
+  await api.submit([encodeTransaction(late)], null);
+  expect(await wait()).toBe('admitted');
+  expect(finalReceipt).not.toHaveBeenCalled();
+  await record(time + 1, [late]);
+  expect(await wait()).toBe('final');
 });
 
 describe('a recorded transaction', () => {

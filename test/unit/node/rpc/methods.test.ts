@@ -170,6 +170,15 @@ describe('tx', () => {
     expect((await rpc.call('mempool_getStatus')).oldestSince).toBeNull();
   });
 
+  test('get does not search the store for a transaction in the pool', async () => {
+    const id = await rpc.call('tx_submit', [base64Of(transferOf('alice', 'bob', 1_001n))]);
+    using search = vi.spyOn(rpc.ledger.chain, 'transaction');
+    expect(await rpc.call('tx_get', [id])).toMatchObject({ status: 'pending' });
+    expect(search).not.toHaveBeenCalled();
+    rpc.ledger.record();
+    expect(await rpc.call('tx_get', [id])).toMatchObject({ status: 'final' });
+  });
+
   test('submit returns DUPLICATE with the receipt for a final transaction', async () => {
     const error = await rpc.refused('tx_submit', [base64Of(transferOf('alice', 'bob', 5n))]);
     expect(error).toMatchObject({
