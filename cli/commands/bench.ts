@@ -68,7 +68,11 @@ export function registerBench(program: Command): void {
     .option('--transactions <n>', 'number of transactions', integer(1, 10_000_000))
     .option('--validators <n>', 'number of validators; for growth, of the largest network', integer(1, VALIDATORS_MAX))
     .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
-    .option('--keys <n>', 'number of entries in the state; for accounts, of accounts', integer(10_000, 20_000_000))
+    .option(
+      '--keys <n>',
+      'number of state entries; for accounts, of accounts; for large-index, of ids',
+      integer(10_000, 20_000_000),
+    )
     .option('--clients <n>', 'number of subscribers, or of clients that want a lock', integer(1, 400))
     .option('--blocks <n>', 'number of blocks, for long-chain and benchmarks of the state', integer(1, 1_000_000))
     .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))

@@ -6,6 +6,7 @@ import { put } from '../../ledger/modules/kv/put.ts';
 import { slowLines } from '../slow-lines.ts';
 import { startBenchNetwork } from './bench-network.ts';
 import { finalHeight } from './blocks.ts';
+import { measureCalls } from './calls.ts';
 import { runLoad } from './load.ts';
 import { keyOf, packPuts } from './puts.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
@@ -43,7 +44,7 @@ export async function benchLibrary(options: LibraryOptions, progress: BenchProgr
       unwrap(await sendOperations(through, senders[i % senders.length]!, [operationOf(put, payload)]));
     };
     const repeat = (step: string, times: number, callers: number, call: (i: number) => Promise<unknown>) =>
-      measure(times, callers, call, done => progress(step, done, times));
+      measureCalls(times, callers, call, done => progress(step, done, times));
     const drain = async (step: string, times: number, stream: AsyncGenerator<unknown, void>) =>
       (await repeat(step, times, 1, () => stream.next()).finally(() => stream.return())).perSecond;
 
@@ -70,27 +71,6 @@ export async function benchLibrary(options: LibraryOptions, progress: BenchProgr
     line.close();
     await network.close();
   }
-}
-
-/** Returns the rate of the calls, and the processor time of this process for each. */
-async function measure(
-  times: number,
-  callers: number,
-  call: (i: number) => Promise<unknown>,
-  onProgress: (done: number) => void,
-) {
-  const [start, cpu] = [performance.now(), process.cpuUsage()];
-  let [begun, done] = [0, 0];
-  const caller = async () => {
-    while (begun < times) {
-      await call(begun++);
-      onProgress(++done);
-    }
-  };
-  await Promise.all(Array.from({ length: callers }, caller));
-  const { user, system } = process.cpuUsage(cpu);
-  const perSecond = Math.round((1_000 * times) / (performance.now() - start));
-  return { perSecond, microseconds: Math.round((user + system) / times) };
 }
 
 /** Returns another URL for a node, to and from which data takes `delayMs`. */

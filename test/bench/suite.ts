@@ -8,6 +8,7 @@ import { benchGateway } from './gateway.ts';
 import { benchGrowth } from './growth.ts';
 import { benchHistory } from './history.ts';
 import { benchKv } from './kv.ts';
+import { benchLargeIndex } from './large-index.ts';
 import { benchLatency } from './latency.ts';
 import { benchLibrary } from './library.ts';
 import { benchLock } from './lock.ts';
@@ -177,6 +178,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { transactions: 1_000_000, seconds: 3 },
     short: null,
     run: ({ transactions, seconds }, progress) => benchHistory({ transactions, seconds }, progress),
+  }),
+  'large-index': bench({
+    about: 'processor time and disk writes for a transfer of an application, after millions of other transactions',
+    defaults: { transactions: 60_000, keys: 10_000_000 },
+    short: null,
+    run: benchLargeIndex,
   }),
   subscribers: bench({
     about: 'processor time of a node whose subscribers each wait for one account, item or key',
