@@ -3,6 +3,12 @@ import type { ServerResponse } from 'node:http';
 import type { CallContext } from './method.ts';
 import type { Quota } from './quota.ts';
 
+/** A request is cancelled when the server closes, or the caller disconnects before it has received the response. */
+interface Cancellation {
+  isCancelled(response: ServerResponse): boolean;
+  createSignal(response: ServerResponse): AbortSignal;
+}
+
 /** A class, because an object literal with accessors would take longer to create than many calls take. */
 export class HttpContext implements CallContext {
   readonly caller: unknown;
@@ -10,17 +16,16 @@ export class HttpContext implements CallContext {
   readonly subscriptions = null;
   readonly #quota: Quota;
   readonly #response: ServerResponse;
-  readonly #closing: AbortSignal;
+  readonly #cancellation: Cancellation;
   #signal: AbortSignal | null = null;
   #reservedBytes = 0;
 
-  /** `closing` is aborted when the server closes. */
-  constructor(quota: Quota, response: ServerResponse, closing: AbortSignal) {
+  constructor(quota: Quota, response: ServerResponse, cancellation: Cancellation) {
     this.caller = quota.caller;
     this.charge = quota.charge;
     this.#quota = quota;
     this.#response = response;
-    this.#closing = closing;
+    this.#cancellation = cancellation;
   }
 
   tryReserve(bytes: number): boolean {
@@ -32,21 +37,33 @@ export class HttpContext implements CallContext {
   }
 
   get isCancelled(): boolean {
-    return this.#closing.aborted || (this.#response.destroyed && !this.#response.writableFinished);
+    return this.#cancellation.isCancelled(this.#response);
   }
 
   get signal(): AbortSignal {
-    this.#signal ??= AbortSignal.any([this.#closing, abortWhenDisconnected(this.#response)]);
+    this.#signal ??= this.#cancellation.createSignal(this.#response);
     return this.#signal;
   }
 }
 
-/** Returns a signal that is aborted when the caller disconnects before it has received its response. */
-function abortWhenDisconnected(response: ServerResponse): AbortSignal {
-  const disconnected = new AbortController();
-  if (response.destroyed) disconnected.abort();
-  response.once('close', () => {
-    if (!response.writableFinished) disconnected.abort();
+/** `closing` is aborted when the server closes. */
+export function createCancellation(closing: AbortSignal): Cancellation {
+  // Not `AbortSignal.any`: it takes 10 to 20 µs, and its weak references keep each signal until a major collection.
+  const pending = new Set<AbortController>();
+  closing.addEventListener('abort', () => {
+    for (const each of pending) each.abort();
   });
-  return disconnected.signal;
+  return {
+    isCancelled: response => closing.aborted || (response.destroyed && !response.writableFinished),
+    createSignal(response) {
+      if (closing.aborted || response.destroyed) return AbortSignal.abort();
+      const controller = new AbortController();
+      pending.add(controller);
+      response.once('close', () => {
+        pending.delete(controller);
+        if (!response.writableFinished) controller.abort();
+      });
+      return controller.signal;
+    },
+  };
 }

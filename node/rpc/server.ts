@@ -13,7 +13,7 @@ import { BODY_BYTES_MAX, type ContextOf, serveCalls } from './api-routes.ts';
 import { callerOf } from './caller.ts';
 import { serveEpcis } from './epcis.ts';
 import { fault } from './errors.ts';
-import { HttpContext } from './http-context.ts';
+import { createCancellation, HttpContext } from './http-context.ts';
 import { handleClientError, sendError } from './http-response.ts';
 import type { Dispatcher } from './json-rpc.ts';
 import type { Method } from './method.ts';
@@ -114,7 +114,8 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   });
   protect(app, options, ports.reporter);
   const quotaOf = createQuotas(options);
-  const contextOf: ContextOf = (request, reply) => new HttpContext(quotaOf(request.socket), reply.raw, closing);
+  const cancellation = createCancellation(closing);
+  const contextOf: ContextOf = (request, reply) => new HttpContext(quotaOf(request.socket), reply.raw, cancellation);
   const dispatcher: Dispatcher = {
     ...ports.reporter,
     methods: new Map(ports.methods.map(each => [each.name, each])),
