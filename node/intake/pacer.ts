@@ -98,6 +98,9 @@ export function createPacer(uplink: Uplink): Pacer {
   let isStopped = false;
   let patienceMs = 0;
   let fullAt = Number.NEGATIVE_INFINITY;
+  /** What is left of the room that was found at `spareAt`. Finding it for each transaction would take too long. */
+  let spareBytes = 0;
+  let spareAt = Number.NEGATIVE_INFINITY;
 
   const isFull = (): boolean => performance.now() - fullAt < FULL_MS;
   const usable = ({ quorum, all }: Room): number => (patienceMs > 0 && isFull() ? all : quorum);
@@ -157,8 +160,17 @@ export function createPacer(uplink: Uplink): Pacer {
       const queue = queues.get(caller);
       return queue ? OVERLOAD_BYTES / queues.size - queue.bytes : OVERLOAD_BYTES / (queues.size + 1);
     },
-    fitting: transactions =>
-      isStopped || queues.size > 0 ? 0 : countWithin(transactions, each => each.size, usable(uplink.room())),
+    fitting(transactions) {
+      if (isStopped || queues.size > 0) return 0;
+      const [bytes, now] = [totalSize(transactions), performance.now()];
+      if (bytes > spareBytes || now - spareAt >= POLL_MS) {
+        spareBytes = usable(uplink.room());
+        spareAt = now;
+      }
+      const count = countWithin(transactions, each => each.size, spareBytes);
+      spareBytes -= bytes;
+      return count;
+    },
     async waitForRoom(caller, transactions, since) {
       if (isStopped) return 0;
       const { promise, resolve } = Promise.withResolvers<number>();

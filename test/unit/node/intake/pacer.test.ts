@@ -36,6 +36,17 @@ it.each([
   expect(setup(bytes).pacer.fitting(transactions(5))).toBe(count);
 });
 
+it('the room is read again when it is used up, and soon in any case', () => {
+  const { pacer, room } = setup(0);
+  const fittingWith = (quorum: number): number => {
+    room.quorum = quorum;
+    return pacer.fitting(transactions(1));
+  };
+  expect([2 * 1_024, 0, 0, 100 * 1_024].map(fittingWith)).toEqual([1, 1, 0, 1]);
+  vi.advanceTimersByTime(SOON_MS);
+  expect(fittingWith(0)).toBe(0);
+});
+
 it('callers share the room equally, however many requests they have, and nobody overtakes them', async () => {
   const { pacer, room, granted, wait } = setup(0);
   for (const [caller, count] of [
