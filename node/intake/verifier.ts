@@ -16,6 +16,7 @@ import { assert } from '../../ledger/types/assert.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { costOfSignature } from '../../ledger/types/signature-cost.ts';
 import { createFairShare, type FairShare } from '../fair-share.ts';
+import { lowerBound } from '../lower-bound.ts';
 import type { VerificationPool } from './verification-pool.ts';
 
 /** Signatures verified before the event loop runs again while many wait: some 1.7 ms. */
@@ -55,6 +56,13 @@ assert(VERIFY_SHARE * VERIFY_SLICE_SHORT >= 1, 'the least urgent signatures woul
 export type Priority = 'vote' | 'proposal' | 'peer' | 'client';
 /** From most to least urgent. */
 const PRIORITIES: readonly Priority[] = ['vote', 'proposal', 'peer', 'client'];
+
+const byPriority = <T>(create: () => T): Record<Priority, T> => ({
+  vote: create(),
+  proposal: create(),
+  peer: create(),
+  client: create(),
+});
 
 export interface SignatureClaim extends Claim {
   /** Whether the verdict is no longer needed. Read when the claim's turn comes; undefined means that it is needed. */
@@ -147,20 +155,17 @@ export function createVerifier({
   pool = null,
   verifyEach = verifySignatures,
 }: VerifierOptions = {}): Verifier {
-  const queues: Readonly<Record<Priority, Job[]>> = { vote: [], proposal: [], peer: [], client: [] };
-  const shares: Readonly<Record<Priority, FairShare>> = {
-    vote: createFairShare(),
-    proposal: createFairShare(),
-    peer: createFairShare(),
-    client: createFairShare(),
-  };
+  const queues = byPriority<Job[]>(() => []);
+  const shares = byPriority(createFairShare);
+  /** The newest job of each caller, until it is resolved. The caller's next job must not overtake it. */
+  const newest = byPriority(() => new Map<unknown, Job>());
   /** A single signature can cost more than the share of a slice. The excess is deducted from the next shares. */
-  const overdrawn: Record<Priority, number> = { vote: 0, proposal: 0, peer: 0, client: 0 };
+  const overdrawn = byPriority(() => 0);
   /**
    * As in fair queueing: the cost that each caller would have had verified if they took turns. Small jobs overtake a
    * large one only until it is due. The clock runs at half speed, so that newcomers rarely find overdue jobs.
    */
-  const virtualTime: Record<Priority, number> = { vote: 0, proposal: 0, peer: 0, client: 0 };
+  const virtualTime = byPriority(() => 0);
   const unresolved = new Set<Job>();
   const localPriorities: readonly Priority[] = pool ? ['vote'] : PRIORITIES;
   const pooledPriorities = PRIORITIES.filter(priority => !localPriorities.includes(priority));
@@ -217,6 +222,7 @@ export function createVerifier({
     shares[job.priority].add(job.caller, -cost);
     if (job.left > 0) return;
     unresolved.delete(job);
+    if (newest[job.priority].get(job.caller) === job) newest[job.priority].delete(job.caller);
     job.resolve(job.verdicts);
   }
 
@@ -227,25 +233,26 @@ export function createVerifier({
   ): Promise<readonly SignatureVerdict[] | null> {
     const queue = queues[priority];
     shares[priority].add(caller, cost);
-    const due = virtualTime[priority] + shares[priority].usedBy(caller);
+    const earliest = newest[priority].get(caller)?.due ?? 0;
+    const due = Math.max(earliest, virtualTime[priority] + shares[priority].usedBy(caller));
     // A new proposal goes to the front: what an earlier leader proposed may be anything, and must not delay the current
     // proposal.
-    const lastBefore =
-      priority === 'proposal' ? -1 : queue.findLastIndex(each => each.due <= due || each.caller === caller);
+    const position = priority === 'proposal' ? 0 : lowerBound(queue.length, at => queue[at]!.due <= due);
     const { promise, resolve } = Promise.withResolvers<readonly SignatureVerdict[] | null>();
     const job = {
       priority,
       caller,
       claims,
       since: performance.now(),
-      due: lastBefore < 0 ? due : Math.max(due, queue[lastBefore]!.due),
+      due,
       taken: 0,
       verdicts: claims.map(() => false),
       left: cost,
       resolve,
     };
     unresolved.add(job);
-    queue.splice(lastBefore + 1, 0, job);
+    newest[priority].set(caller, job);
+    queue.splice(position, 0, job);
     return promise;
   }
 

@@ -3,6 +3,7 @@
  * step, during which the state does not change; the database can list keys only asynchronously. There are a few keys
  * for each recorded event, so they are compressed, and outside of the JavaScript heap.
  */
+import { lowerBound } from '../lower-bound.ts';
 import { KeyChunk } from './key-chunk.ts';
 
 /** Keys are ASCII text. Those that only limit a list can be any text. */
@@ -15,18 +16,6 @@ export interface OrderedKeys {
   list(prefix: string, after: string | null, limit: number): string[];
   /** Returns the last `limit` keys (at least 1) that begin with `prefix` and come before `before`, descending. */
   listBack(prefix: string, before: string | null, limit: number): string[];
-}
-
-/** Binary search: returns the first of `length` positions for which `isBefore` is false. */
-function lowerBound(length: number, isBefore: (position: number) => boolean): number {
-  let low = 0;
-  let high = length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 export function orderedKeys(): OrderedKeys {

@@ -1,0 +1,11 @@
+/** Binary search: returns the first of `length` positions for which `isBefore` is false. */
+export function lowerBound(length: number, isBefore: (position: number) => boolean): number {
+  let low = 0;
+  let high = length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
