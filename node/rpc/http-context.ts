@@ -1,5 +1,6 @@
 /** What a call over HTTP can use: see {@link CallContext}. */
 import type { ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import type { CallContext } from './method.ts';
 import type { Quota } from './quota.ts';
 
@@ -30,8 +31,8 @@ export class HttpContext implements CallContext {
 
   tryReserve(bytes: number): boolean {
     // Nothing would ever release what is reserved for a caller that has disconnected.
-    if (this.#response.destroyed || !this.#quota.tryReserve(bytes)) return false;
-    if (this.#reservedBytes === 0) this.#response.once('close', () => this.#quota.release(this.#reservedBytes));
+    if (isClosed(this.#response) || !this.#quota.tryReserve(bytes)) return false;
+    if (this.#reservedBytes === 0) onceClosed(this.#response, () => this.#quota.release(this.#reservedBytes));
     this.#reservedBytes += bytes;
     return true;
   }
@@ -54,16 +55,45 @@ export function createCancellation(closing: AbortSignal): Cancellation {
     for (const each of pending) each.abort();
   });
   return {
-    isCancelled: response => closing.aborted || (response.destroyed && !response.writableFinished),
+    isCancelled: response => closing.aborted || (isClosed(response) && !response.writableFinished),
     createSignal(response) {
-      if (closing.aborted || response.destroyed) return AbortSignal.abort();
+      if (closing.aborted || isClosed(response)) return AbortSignal.abort();
       const controller = new AbortController();
       pending.add(controller);
-      response.once('close', () => {
+      onceClosed(response, () => {
         pending.delete(controller);
         if (!response.writableFinished) controller.abort();
       });
       return controller.signal;
     },
   };
+}
+
+const isClosed = (response: ServerResponse): boolean => response.destroyed || response.req.socket.destroyed;
+
+const listenersByConnection = new WeakMap<Socket, Set<() => void>>();
+
+/** A set, because a connection can have thousands of requests, and an emitter searches its listeners to remove one. */
+function closeListenersOf(socket: Socket): Set<() => void> {
+  const known = listenersByConnection.get(socket);
+  if (known) return known;
+  const listeners = new Set<() => void>();
+  listenersByConnection.set(socket, listeners);
+  socket.once('close', () => {
+    for (const listener of listeners) listener();
+  });
+  return listeners;
+}
+
+/**
+ * Calls `listener` once, when an open response or its connection closes. Older versions of Node, such as 24.11, never
+ * close the responses to pipelined requests whose connection is gone.
+ */
+function onceClosed(response: ServerResponse, listener: () => void): void {
+  const listeners = closeListenersOf(response.req.socket);
+  const close = () => {
+    if (listeners.delete(close)) listener();
+  };
+  listeners.add(close);
+  response.once('close', close);
 }
