@@ -62,6 +62,7 @@ export function createFinality({ chain, store, cache, pool, finalityWaiters, now
     const writes = finals.map(block => {
       const committed = { ...block, certificate: certificate?.block === block.block.id ? certificate : null };
       const stored = store.commit(committed);
+      // In the same tick: the API relies on no transaction in the pool being final.
       notify(committed);
       return stored;
     });

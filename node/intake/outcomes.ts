@@ -88,7 +88,7 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
   }
 
   function outcomeOf(id: TransactionId, taken: IdentifiedTransaction | null): Admission {
-    // Nothing in the pool is final, and the store must not be asked for each new id: `Store.transactionPosition`.
+    // The pool comes first: ids that the store does not have make it rewrite its index.
     if (pool.has(id)) return { type: 'admitted', id };
     const final = ports.finalReceipt(id);
     if (final !== null) return { type: 'final', final };

@@ -168,6 +168,7 @@ export function createPacer(uplink: Uplink): Pacer {
         spareAt = now;
       }
       const count = countWithin(transactions, each => each.size, spareBytes);
+      // Negative if not all fit, so that the room is found anew after the rest was sent.
       spareBytes -= bytes;
       return count;
     },

@@ -243,7 +243,7 @@ function get(chain: ChainReader, pool: PoolReader): Method {
     handler({ id }) {
       const included = chain.included(id as TransactionId);
       const pooled = pool.get(id as TransactionId);
-      // Nothing in the pool is final, and the store must not be asked for each new id: `Store.transactionPosition`.
+      // The pool comes first: ids that the store does not have make it rewrite its index.
       const recorded = included ?? (pooled ? null : chain.transaction(id as TransactionId));
       const transaction = recorded?.transaction ?? pooled;
       if (!transaction) return err(notFoundFault(`no transaction ${id} here`, chain.oldestHeight));

@@ -34,7 +34,9 @@ const QUIET_BYTES = 64 * 1024;
  * transactions. The limit is that time with an empty index.
  */
 export async function benchLargeIndex(options: LargeIndexOptions, progress: BenchProgress): Promise<BenchResult> {
-  const empty = await measureNode({ ...options, keys: 0 }, progress);
+  const empty = await measureNode({ ...options, keys: 0 }, (step, ...rest) =>
+    progress(`${step} (empty index)`, ...rest),
+  );
   const large = await measureNode(options, progress);
   const [value, limit] = [large.allThreadsMicroseconds, empty.allThreadsMicroseconds];
   return {
@@ -56,7 +58,7 @@ async function measureNode({ transactions: count, keys }: LargeIndexOptions, pro
     const load = async (step: string) => {
       const { perSecond } = await measureCalls(count, CALLERS, pay, done => progress(step, done, count));
       await waitForCompactions(pid, progress);
-      return { perSecond, cpu: readCpuTime(pid), bytes: bytesWritten(pid) };
+      return { perSecond, cpu: readCpuTime(pid), bytes: bytesWritten(pid, 'write_bytes') };
     };
     const before = await load('Warming up');
     const after = await load('Committing');
@@ -65,7 +67,7 @@ async function measureNode({ transactions: count, keys }: LargeIndexOptions, pro
       perSecond: after.perSecond,
       allThreadsMicroseconds: rounded((totalOf(after.cpu) - totalOf(before.cpu)) / count),
       mainThreadMicroseconds: rounded((after.cpu.main - before.cpu.main) / count),
-      bytesWritten: Math.round((after.bytes - before.bytes) / count),
+      diskBytesEach: Math.round((after.bytes - before.bytes) / count),
     };
   } finally {
     await close();
@@ -93,15 +95,15 @@ async function fillIndex(home: string, count: number, progress: BenchProgress): 
   }
 }
 
-/** Returns the bytes that a process has written to disks: see proc_pid_io(5). */
-const bytesWritten = (pid: number): number =>
-  Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);
+/** Returns the bytes that a process has written to disks (`write_bytes`) or anywhere (`wchar`): see proc_pid_io(5). */
+const bytesWritten = (pid: number, counter: 'write_bytes' | 'wchar'): number =>
+  Number(new RegExp(`^${counter}: (\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);
 
 async function waitForCompactions(pid: number, progress: BenchProgress): Promise<void> {
   progress('Waiting for the database', 0, 1);
   for (;;) {
-    const before = bytesWritten(pid);
+    const before = bytesWritten(pid, 'wchar');
     await pause(QUIET_MS);
-    if (bytesWritten(pid) - before < QUIET_BYTES) return;
+    if (bytesWritten(pid, 'wchar') - before < QUIET_BYTES) return;
   }
 }
