@@ -1,5 +1,6 @@
 import type { Header } from '../ledger/types/header.ts';
 import type { Height, Millis } from '../ledger/types/ids.ts';
+import { lowerBound } from './lower-bound.ts';
 
 export interface HeaderSource {
   /** Returns the header of a final block that is kept. */
@@ -11,11 +12,5 @@ export interface HeaderSource {
  * binary search: block times ascend.
  */
 export function heightAtTime({ header }: HeaderSource, time: Millis, low: Height, high: Height): Height {
-  let [first, end] = [low, high];
-  while (first < end) {
-    const middle = Math.floor((first + end) / 2);
-    if (header(middle)!.header.time < time) first = middle + 1;
-    else end = middle;
-  }
-  return first;
+  return low + lowerBound(high - low, offset => header(low + offset)!.header.time < time);
 }

@@ -3,7 +3,7 @@ export function lowerBound(length: number, isBefore: (position: number) => boole
   let low = 0;
   let high = length;
   while (low < high) {
-    const middle = (low + high) >>> 1;
+    const middle = Math.floor((low + high) / 2);
     if (isBefore(middle)) low = middle + 1;
     else high = middle;
   }

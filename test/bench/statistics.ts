@@ -5,10 +5,10 @@ export const sum = (values: readonly number[]): number => values.reduce((total, 
  */
 export function slope(points: readonly (readonly [x: number, y: number])[]): number {
   const mean = (coordinate: (point: readonly [number, number]) => number) =>
-    points.reduce((total, point) => total + coordinate(point), 0) / points.length;
+    sum(points.map(coordinate)) / points.length;
   const x = mean(point => point[0]);
   const y = mean(point => point[1]);
-  const spread = points.reduce((total, point) => total + (point[0] - x) ** 2, 0);
+  const spread = sum(points.map(point => (point[0] - x) ** 2));
   if (points.length < 2 || spread === 0) return 0;
-  return points.reduce((total, point) => total + (point[0] - x) * (point[1] - y), 0) / spread;
+  return sum(points.map(point => (point[0] - x) * (point[1] - y))) / spread;
 }
