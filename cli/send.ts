@@ -260,7 +260,8 @@ const interrupted = ({ id }: IdentifiedTransaction, hint: string): Fault => ({
   data: { transaction: id },
 });
 
-async function explainFault(
+/** Explains why a transaction has no receipt. `hint` says what to do if its outcome is unknown. */
+export async function explainFault(
   context: Context,
   signed: IdentifiedTransaction,
   fault: Fault,

@@ -33,6 +33,10 @@ export const newTicket = (key: string, height: Height): string =>
 /** What follows the prefix of a ticket. */
 const TICKET_NAME = /^\d{16}-[0-9a-f]{16}$/;
 
+/** Whether a key has the form of a ticket, of any lock. */
+export const isTicketKey = (key: string): boolean =>
+  TICKET_NAME.test(/^(?:[^/]+\/)?\.waiting\/[0-9a-f]{32}\/(.+)$/.exec(key)?.[1] ?? '');
+
 /** What a node knows of a lock and its waiters. */
 export interface Queue {
   /** The time of the network. The local clock may be wrong. */

@@ -1,5 +1,5 @@
 /** Reads lists that nodes return in pages. */
-import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
+import { err, type Fault, FaultError, ok, type Result, unwrap } from '../ledger/types/errors.ts';
 import type { MethodName, Methods, PageRequest } from './api.ts';
 import type { Rpc } from './rpc.ts';
 
@@ -62,4 +62,27 @@ export async function joinPages<P extends { readonly items: readonly unknown[]; 
     if (cursor === null || items.length >= itemsMax) return ok({ ...page.value, items });
   }
   return err({ code: 'BAD_ANSWER', message: 'the pages of a list do not end', hint: 'ask another node' });
+}
+
+/**
+ * Yields the items of a list of any length, page by page. A page can be empty. Throws the fault of the first call that
+ * fails, or BAD_ANSWER if the cursor does not advance.
+ */
+export async function* eachPage<M extends PagedMethod>(
+  rpc: Rpc,
+  method: M,
+  params: Omit<Methods[M]['params'], keyof PageRequest>,
+): AsyncGenerator<readonly Item<M>[], void> {
+  let request: PageRequest = { limit: PAGE_ITEMS };
+  // Cursors are opaque. Keeping that of page 1, 2, 4, 8… finds a cycle of any length (Brent's algorithm).
+  let earlier: string | undefined;
+  for (let count = 1; ; count++) {
+    const { items, next } = unwrap(await rpc.call(method, { ...params, ...request } as Methods[M]['params']));
+    if (next === request.cursor || next === earlier)
+      throw new FaultError({ code: 'BAD_ANSWER', message: 'the pages of a list repeat', hint: 'ask another node' });
+    yield items;
+    if (next === null) return;
+    if (Number.isInteger(Math.log2(count))) earlier = next;
+    request = { ...request, cursor: next };
+  }
 }

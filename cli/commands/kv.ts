@@ -23,6 +23,7 @@ import { writeStateProof } from '../proof.ts';
 import { type SendOptions, type SigningContext, sendAction, withSendOptions } from '../send.ts';
 import { readAccountNames } from '../wallet-store.ts';
 import { registerKvLock } from './kv-lock.ts';
+import { registerKvPrune } from './kv-prune.ts';
 import { registerKvWatch } from './kv-watch.ts';
 
 interface ChangeOptions extends SendOptions {
@@ -41,6 +42,7 @@ export function registerKv(program: Command): void {
   registerKvWatch(kv);
   registerProof(kv);
   registerChanges(kv);
+  registerKvPrune(kv);
   registerKvLock(kv);
 }
 

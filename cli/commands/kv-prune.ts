@@ -1,0 +1,97 @@
+import type { Command } from 'commander';
+import { isTicketKey } from '../../client/lock-place.ts';
+import { eachPage } from '../../client/pages.ts';
+import { submitUntilFinal } from '../../client/submit.ts';
+import { operationOf } from '../../client/transaction.ts';
+import type { Wallet } from '../../client/wallet/wallet.ts';
+import { remove } from '../../ledger/modules/kv/delete.ts';
+import { ABSENT } from '../../ledger/modules/kv/key-value.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
+import { contextOf } from '../context.ts';
+import { parseKvKey } from '../parse.ts';
+import { PASSPHRASE_OPTION } from '../passphrase.ts';
+import { refusalOf } from '../refusal.ts';
+import {
+  buildSigned,
+  explainFault,
+  prepareSend,
+  type SendOptions,
+  type SigningContext,
+  timeoutOption,
+} from '../send.ts';
+import { openWallet } from '../wallet-store.ts';
+
+/** Progress is reported in lines, this far apart: a bar would need the number of keys in advance. */
+const PROGRESS_MS = 5_000;
+/** The refusals of a key that was deleted, or written again, after it was listed. */
+const CHANGED_CODES: readonly string[] = ['UNKNOWN_KEY', 'CONDITION_FAILED'];
+
+export function registerKvPrune(kv: Command): void {
+  kv.command('prune [prefix]')
+    .description('delete expired keys: all, or those with a prefix')
+    .requiredOption('--wallet <name>', 'any account that may submit transactions')
+    .option(...PASSPHRASE_OPTION)
+    .addOption(timeoutOption())
+    .addHelpText('after', '\nExample:\n  quorate kv prune --wallet org0')
+    .action(async (text: string | undefined, options: SendOptions, command: Command) => {
+      const prefix = text === undefined ? '' : parseKvKey(text);
+      const { context, chainInfo } = await prepareSend(contextOf(command), options);
+      const wallet = await openWallet(context.home, options.wallet, options);
+      const deleted = await prune({ ...context, options, chainInfo }, wallet, prefix);
+      context.output.answer({ deleted }, () => deletedText(deleted));
+    });
+}
+
+const deletedText = (count: number): string => `deleted ${count} expired ${count === 1 ? 'key' : 'keys'}`;
+
+/** Returns the number of keys that it has deleted. */
+async function prune(context: SigningContext, wallet: Wallet, prefix: string): Promise<number> {
+  const { rpc, output, chainInfo } = context;
+  const pagesAfter = (after: string) =>
+    eachPage(rpc, 'kv_list', { expired: true, ...(prefix && { prefix }), ...(after && { after }) });
+  let pages = pagesAfter('');
+  /** Listed, and not yet deleted: at most a transaction and a page. */
+  const keys: string[] = [];
+  let deleted = 0;
+  let notedAt = performance.now();
+  for (;;) {
+    if (performance.now() - notedAt >= PROGRESS_MS) {
+      output.note(`${deletedText(deleted)} so far`);
+      notedAt = performance.now();
+    }
+    const page = keys.length < chainInfo.limits.operationsMax ? await pages.next() : null;
+    if (page?.done === false) {
+      keys.push(...page.value.map(each => each.key).filter(key => key.startsWith(prefix) && !isTicketKey(key)));
+      continue;
+    }
+    if (keys.length === 0) return deleted;
+    const outcome = await deleteFirst(context, wallet, keys);
+    if ('count' in outcome) deleted += keys.splice(0, outcome.count).length;
+    // List the rest again. If it is gone, too, each of its keys would cost another refused transaction.
+    else pages = pagesAfter(keys.splice(outcome.changedIndex)[0]!);
+  }
+}
+
+/** Deletes as many of `keys` as fit into one transaction, or none if one of those has changed. */
+async function deleteFirst(
+  context: SigningContext,
+  wallet: Wallet,
+  keys: readonly string[],
+): Promise<{ readonly count: number } | { readonly changedIndex: number }> {
+  const { rpc, options, chainInfo } = context;
+  const { operationsMax, transactionBytesMax } = chainInfo.limits;
+  // An expired key counts as absent. Without the condition, a key that was written again could be deleted.
+  const operations = keys.slice(0, operationsMax).map(key => operationOf(remove, { key, condition: ABSENT }));
+  let signed = buildSigned(wallet, chainInfo, options, operations);
+  while (signed.size > transactionBytesMax && operations.length > 1) {
+    operations.pop();
+    signed = buildSigned(wallet, chainInfo, options, operations);
+  }
+  const sent = await submitUntilFinal(rpc, signed, { timeoutMs: options.timeout });
+  if (!sent.ok)
+    throw new FaultError(await explainFault(context, signed, sent.error, 'run the same command again, which is safe'));
+  const { succeeded, code, operation } = sent.value;
+  if (succeeded) return { count: operations.length };
+  if (CHANGED_CODES.includes(code)) return { changedIndex: operation };
+  throw await refusalOf(sent.value, operations, rpc);
+}
