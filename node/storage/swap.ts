@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { FaultError } from '../../ledger/types/errors.ts';
+import { createExtentAllocator } from './extents.ts';
 import { diskFault } from './fault.ts';
 import { openTemporaryFile } from './temporary-file.ts';
 
@@ -19,24 +20,19 @@ export interface SwapPointer {
 
 /** Strings must be binary strings, with one character for each byte. */
 export interface Swap {
-  /** Size of the file, including freed slots. */
+  /** Size of the file, including freed space. */
   readonly bytes: number;
   write(lists: readonly (readonly string[])[]): Promise<SwapPointer[]>;
   /** Reads a list. Synchronous, because execution reads the state synchronously. */
   read(pointer: SwapPointer): string[];
-  /** Frees the slot of a list, which may then be overwritten. */
+  /** Frees the space of a list, which may then be overwritten. */
   free(pointer: SwapPointer): void;
   close(): Promise<void>;
 }
 
 const LENGTH_BYTES = 4;
-/** The smallest slot: the block size of most disks. */
-const SLOT_BYTES_MIN = 4_096;
-/**
- * Number of slot sizes between a size and its double. Up to a fifth of a slot is wasted, and freed slots fit slightly
- * smaller lists too.
- */
-const SLOT_SIZES_PER_DOUBLING = 4;
+/** A new buffer is longer than needed by this factor, so that slightly longer lists fit too. */
+const BUFFER_GROWTH = 1.25;
 
 /** Creates the swap file. It and all its methods fail with DISK_FULL, SWAP_READ_FAILED or SWAP_WRITE_FAILED. */
 export async function openSwap(directory: string): Promise<Swap> {
@@ -45,18 +41,9 @@ export async function openSwap(directory: string): Promise<Swap> {
   const file = await openTemporaryFile(directory, 'swap').catch((error: unknown) => {
     throw fault('SWAP_WRITE_FAILED', error);
   });
-  /** Offsets of the free slots, by slot size. */
-  const freeSlots = new Map<number, number[]>();
-  let fileBytes = 0;
+  const extents = createExtentAllocator();
   const writeBuffer = reusableBuffer();
   const readBuffer = reusableBuffer();
-
-  function takeSlot(slotBytes: number): number {
-    const freeOffset = freeSlots.get(slotBytes)?.pop();
-    if (freeOffset !== undefined) return freeOffset;
-    fileBytes += slotBytes;
-    return fileBytes - slotBytes;
-  }
 
   async function put(bytes: Bytes, at: number): Promise<void> {
     try {
@@ -69,22 +56,21 @@ export async function openSwap(directory: string): Promise<Swap> {
 
   return {
     get bytes() {
-      return fileBytes;
+      return extents.size;
     },
     async write(lists) {
-      const sizes = lists.map(bytesOf);
-      const buffer = writeBuffer.take(sizes.reduce((sum, size) => sum + size, 0));
+      const buffer = writeBuffer.take(lists.reduce((sum, strings) => sum + bytesOf(strings), 0));
       let end = 0;
       // The callbacks can share `end`, because each runs up to its `await` without interruption.
       const pointers = await Promise.all(
-        lists.map(async (strings, i) => {
+        lists.map(async strings => {
           const from = end;
           for (const each of strings) {
             end = buffer.writeUInt32LE(each.length, end);
             end += buffer.write(each, end, 'latin1');
           }
           const bytes = buffer.subarray(from, end);
-          const pointer = { offset: takeSlot(slotBytesFor(sizes[i]!)), bytes: bytes.length, checksum: crc32(bytes) };
+          const pointer = { offset: extents.allocate(bytes.length), bytes: bytes.length, checksum: crc32(bytes) };
           await put(bytes, pointer.offset);
           return pointer;
         }),
@@ -116,12 +102,7 @@ export async function openSwap(directory: string): Promise<Swap> {
       readBuffer.give(buffer);
       return strings;
     },
-    free({ offset: at, bytes }) {
-      const slotBytes = slotBytesFor(bytes);
-      const offsets = freeSlots.get(slotBytes);
-      if (offsets) offsets.push(at);
-      else freeSlots.set(slotBytes, [at]);
-    },
+    free: ({ offset, bytes }) => extents.free(offset, bytes),
     close: () => file.close(),
   };
 }
@@ -131,7 +112,8 @@ function reusableBuffer(): { take(bytes: number): Buffer; give(buffer: Buffer): 
   let spare: Buffer | null = null;
   return {
     take(bytes) {
-      const buffer = spare !== null && spare.length >= bytes ? spare : Buffer.allocUnsafeSlow(slotBytesFor(bytes));
+      const buffer =
+        spare !== null && spare.length >= bytes ? spare : Buffer.allocUnsafeSlow(Math.ceil(BUFFER_GROWTH * bytes));
       spare = null;
       return buffer;
     },
@@ -143,12 +125,3 @@ function reusableBuffer(): { take(bytes: number): Buffer; give(buffer: Buffer): 
 
 const bytesOf = (strings: readonly string[]): number =>
   strings.reduce((sum, each) => sum + LENGTH_BYTES + each.length, 0);
-
-/** Returns the slot size for a list of `bytes`. There are few sizes, so that new lists find freed slots. */
-function slotBytesFor(bytes: number): number {
-  let doubling = SLOT_BYTES_MIN;
-  while (2 * doubling < bytes) doubling *= 2;
-  if (bytes <= doubling) return doubling;
-  const step = doubling / SLOT_SIZES_PER_DOUBLING;
-  return Math.ceil(bytes / step) * step;
-}

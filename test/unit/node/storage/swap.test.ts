@@ -51,6 +51,19 @@ describe('the swap', () => {
     expect(bytes).toBeLessThan(1.3 * (sizes.reduce((sum, size) => sum + size) + 4_096));
   });
 
+  it('stays below twice its content while all lists grow together', async () => {
+    const { swap } = await scene();
+    const pointers: SwapPointer[] = [];
+    for (let length = 4_000; length < 64_000; length *= 1.1) {
+      for (let i = 0; i < 50; i++) {
+        const old = pointers[i];
+        pointers[i] = (await swap.write([['x'.repeat(length * (1 + i / 200))]]))[0]!;
+        if (old) swap.free(old);
+      }
+      expect(swap.bytes).toBeLessThan(2 * pointers.reduce((sum, each) => sum + each.bytes, 0));
+    }
+  });
+
   it('uses an unnamed file, which disappears when it is closed', async () => {
     const { swap, directory } = await scene();
     await swap.write([['something']]);
