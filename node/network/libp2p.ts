@@ -74,6 +74,12 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
     if (stream.status === 'open' || stream.status === 'closing') stream.addEventListener('close', () => resolve());
     else resolve();
   });
+  const waiting: (() => void)[] = [];
+  function wake(): void {
+    for (const resolve of waiting.splice(0)) resolve();
+  }
+  stream.addEventListener('drain', wake);
+  stream.addEventListener('close', wake);
   return {
     closed,
     get writable() {
@@ -91,8 +97,8 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
       // The library's own promise is not used here: once resolved, it stays resolved for all later calls.
       if (stream.writeStatus !== 'writable') return closed;
       if (!stream.writableNeedsDrain) return;
-      const drain = new Promise<void>(resolve => stream.addEventListener('drain', () => resolve(), { once: true }));
-      await Promise.race([drain, closed]);
+      // A race with `closed` would keep some memory for each wait, for as long as the stream lives.
+      await new Promise<void>(resolve => waiting.push(resolve));
     },
     read({ bytes, end }) {
       let ended = false;

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import os, { type NetworkInterfaceInfo } from 'node:os';
+import { queryObjects } from 'node:v8';
 import type { Libp2p } from '@libp2p/interface';
 import { noise } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
@@ -91,6 +92,28 @@ it('aborts and reports a stream whose reader throws, and keeps the other streams
   good.send(utf8('data'));
   await eventually('the other stream is read', () => read.length === 1);
   expect(read).toEqual([utf8('data')]);
+});
+
+it('keeps nothing of a wait for the write buffer, and ends one when the stream ends', async () => {
+  const WAITS = 1_000;
+  const reader = await startTransport('reader', {
+    stream: (_protocol, stream) => stream.read({ bytes: () => {}, end: () => {} }),
+  });
+  const { promise: connected, resolve } = Promise.withResolvers<Connection>();
+  await (await startTransport('writer', { connected: resolve })).dial(reader.addresses()[0]!);
+  const stream = await (await connected).open(PROTOCOL);
+  function fillAndWait(): Promise<void> {
+    while (stream.writable) stream.send(new Uint8Array(64 * 1024));
+    return stream.drained();
+  }
+  const promises = () => queryObjects(Promise, { format: 'count' });
+  const before = promises();
+  await Promise.all(Array.from({ length: WAITS }, fillAndWait));
+  await wait(0);
+  expect(promises() - before).toBeLessThan(WAITS / 2);
+  const waiting = fillAndWait();
+  stream.abort('ended');
+  await waiting;
 });
 
 it('knows its public addresses, which libp2p does not report before they are verified', async () => {
