@@ -50,6 +50,8 @@ export interface Blobs {
    * pointers to them.
    */
   removeBelow(series: BlobSeries, height: Height): Promise<void>;
+  /** Whether {@link removeBelow} would remove a file. */
+  hasFilesBelow(series: BlobSeries, height: Height): Promise<boolean>;
   read(series: BlobSeries, height: Height, pointer: BlobPointer): Bytes;
 }
 
@@ -136,9 +138,15 @@ export function openBlobs(path: string): Blobs {
     return pointers;
   }
 
-  async function removeBefore({ name: series }: BlobSeries, first: string): Promise<void> {
-    for (const name of await readdir(directory))
-      if (name.startsWith(`${series}-`) && name < first) await rm(join(directory, name));
+  /** Returns the files of a series whose numbers are lower than `number`. */
+  async function filesBefore(series: BlobSeries, number: number): Promise<string[]> {
+    const first = nameOf(series, number);
+    const names = existsSync(directory) ? await readdir(directory) : [];
+    return names.filter(name => name.startsWith(`${series.name}-`) && name < first);
+  }
+
+  async function removeBefore(series: BlobSeries, number: number): Promise<void> {
+    for (const name of await filesBefore(series, number)) await rm(join(directory, name));
   }
 
   return {
@@ -154,13 +162,12 @@ export function openBlobs(path: string): Blobs {
     trim: () =>
       guarded(async () => {
         for (const { series, height } of newFiles)
-          await removeBefore(series, nameOf(series, Math.max(0, numberOf(series, height) + 1 - series.filesMax)));
+          await removeBefore(series, Math.max(0, numberOf(series, height) + 1 - series.filesMax));
         newFiles = [];
       }),
-    removeBelow: (series, height) =>
-      guarded(async () => {
-        if (existsSync(directory)) await removeBefore(series, nameOf(series, numberOf(series, height)));
-      }),
+    removeBelow: (series, height) => guarded(() => removeBefore(series, numberOf(series, height))),
+    hasFilesBelow: (series, height) =>
+      guarded(async () => (await filesBefore(series, numberOf(series, height))).length > 0),
     read(series, height, { offset: at, length, checksum }) {
       const file = join(directory, nameOf(series, numberOf(series, height)));
       try {

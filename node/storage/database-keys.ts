@@ -22,7 +22,7 @@ export const BUCKET = {
   transaction: 6,
   /** state key → value, of the final state */
   state: 7,
-  /** height → the state values that the block at that height replaced */
+  /** height → the state values that the block at that height replaced; and a sentinel: state-store.ts */
   undo: 8,
   /** prefix of a chunk → its digest: the chunks of an incomplete snapshot that are stored already */
   chunk: 9,

@@ -12,6 +12,7 @@ import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { summaryOf } from '../../ledger/types/transaction.ts';
+import { runInSlices } from '../scheduler.ts';
 import { BUCKET, heightInKey, idKey, newestFirstKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
 import { type Level, type LevelBatch, PAGE_ENTRIES_MAX } from './level.ts';
@@ -90,6 +91,12 @@ export function* postingsOf({ transactions }: IdentifiedBlock, receipts: readonl
   }
   return found;
 }
+
+/** Runs {@link postingsOf} in slices, between which the rest of the process runs. */
+export const computePostings = (block: IdentifiedBlock, receipts: readonly Receipt[]): Promise<Postings> =>
+  new Promise((onDone, reject) => {
+    runInSlices({ steps: postingsOf(block, receipts), isWanted: () => true, onDone }).catch(reject);
+  });
 
 export function putPostings(batch: LevelBatch, height: Height, found: Postings): void {
   for (const [name, list] of found) batch.put(keyOf(name, height), encode(postings, list));

@@ -96,11 +96,12 @@ export interface Level {
   write(fill: (batch: LevelBatch) => void, sync?: boolean): Promise<void>;
   /** Makes everything written so far durable. */
   flush(): Promise<void>;
-  /**
-   * Frees the disk space of blocks below `height`, whose bodies and receipts must have been deleted before the last
-   * {@link flush}.
-   */
-  reclaim(height: Height): Promise<void>;
+  /** Removes the blob files of blocks below `height`, whose bodies and receipts must have been deleted. */
+  removeBlobs(height: Height): Promise<void>;
+  /** Returns the bytes that a range of keys takes in LevelDB's tables, including deleted entries. */
+  approximateSize(from: Bytes, until: Bytes): Promise<number>;
+  /** Frees the space of deleted entries in a range of keys. Other merges of tables wait meanwhile: keep it short. */
+  compact(from: Bytes, until: Bytes): Promise<void>;
   /** Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key. */
   page(prefix: Bytes, after: Bytes | null, limit: number): Promise<(readonly [key: Bytes, value: Bytes])[]>;
   /** Returns the lowest key that begins with `prefix`; null if there is none. */
@@ -239,8 +240,9 @@ async function prepareDirectory(path: string): Promise<boolean> {
   return isNew;
 }
 
+/** The library has these methods under Node.js only, and therefore does not declare them. */
 type OpenDatabase = Database<Uint8Array, Uint8Array> & {
-  /** The library has this method under Node.js only, and therefore does not declare it. */
+  approximateSize(start: Bytes, end: Bytes): Promise<number>;
   compactRange(start: Bytes, end: Bytes): Promise<void>;
 };
 
@@ -298,14 +300,17 @@ async function emptyLogFiles(database: OpenDatabase, path: string): Promise<void
 
 function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
   const blobs = openBlobs(path);
-  const fault = (error: unknown): FaultError => levelFault(path, error);
   const readFault = (error: unknown): FaultError => levelReadFault(path, error);
+  const flush = (): Promise<void> => emptyLogFiles(database, path).catch(fail);
 
+  function fail(error: unknown): never {
+    throw levelFault(path, error);
+  }
   function createBatch(): ChainedBatch {
     try {
       return database.batch() as ChainedBatch;
     } catch (error) {
-      throw fault(error);
+      return fail(error);
     }
   }
   function read(key: Bytes, options: ReadOptions): Bytes | null {
@@ -367,20 +372,21 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
         fill(sealed);
         const long = sealed.long.length > 0 ? await blobs.append(sealed.long) : [];
         for (const [{ key }, pointer] of long) sealed.putPointer(key, pointer);
-        await batch.write({ sync }).catch((error: unknown) => {
-          throw fault(error);
-        });
+        await batch.write({ sync }).catch(fail);
         if (long.length > 0) await blobs.trim();
       } finally {
         await batch.close();
         retainHiddenClass(batch);
       }
     },
-    flush: () =>
-      emptyLogFiles(database, path).catch((error: unknown) => {
-        throw fault(error);
-      }),
-    reclaim: height => blobs.removeBelow(HISTORY, height),
+    flush,
+    async removeBlobs(height) {
+      if (!(await blobs.hasFilesBelow(HISTORY, height))) return;
+      await flush();
+      await blobs.removeBelow(HISTORY, height);
+    },
+    approximateSize: (from, until) => database.approximateSize(from, until).catch(fail),
+    compact: (from, until) => database.compactRange(from, until).catch(fail),
     async page(prefix, after, limit) {
       const range = { ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix) };
       const entries = await database

@@ -2,7 +2,7 @@
  * Deletes old blocks while the node runs: their transactions and receipts, and the index entries for them. Headers and
  * certificates stay, as they prove that later blocks belong to the chain.
  */
-import { setImmediate, setTimeout } from 'node:timers/promises';
+import { setTimeout } from 'node:timers/promises';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
@@ -10,8 +10,9 @@ import type { Receipt } from '../../ledger/types/receipt.ts';
 import { heightAtTime } from '../height-at-time.ts';
 import { pruneHistory } from './account-history.ts';
 import { type BlockStore, pruneBlock, prunePositions } from './block-store.ts';
+import { createCompactor } from './compaction.ts';
 import { BUCKET, heightOf } from './database-keys.ts';
-import { type Postings, postingsOf, prunePostings } from './event-index.ts';
+import { computePostings, type Postings, prunePostings } from './event-index.ts';
 import { isDamage } from './fault.ts';
 import type { Level, LevelBatch } from './level.ts';
 import { OLDEST_KEPT, putMeta, readMeta, SNAPSHOT_BASE } from './metadata.ts';
@@ -23,13 +24,16 @@ export interface RetentionOptions {
   readonly keptBlocks?: number;
   /** Blocks are deleted in steps of at least this many, because each step has to be made durable first. */
   readonly stepBlocks?: number;
+  /**
+   * Deleted bodies, and likewise receipts, are freed in ranges of this size. Each range also costs a merge of the newest
+   * tables, and the node cannot stop during one.
+   */
+  readonly compactionBytes?: number;
 }
 
 export interface Retention {
   /** The lowest height that is kept. */
   readonly oldest: Height;
-  /** Everything to be deleted below this height is gone from the database. */
-  readonly prunedBelow: Height;
   /**
    * Must be called after blocks were written to the database, with the last of them. Resolves when everything that is
    * due has been deleted.
@@ -41,12 +45,18 @@ export interface Retention {
 
 const KEPT_BLOCKS = 20_000;
 const STEP_BLOCKS = 1_000;
+const COMPACTION_BYTES = 64 * 1024 * 1024;
 /** How many times per step of new blocks the age of old ones is checked. */
 const CHECKS_PER_STEP = 10;
 /** Time limit for reading the blocks that are deleted in one write. */
 const SLICE_MS = 5;
 /** Pause after each write, as a multiple of the time that it took. */
 const PAUSE_FACTOR = 4;
+/**
+ * Pauses are cut short so that blocks are deleted this many times as fast as they were made. Otherwise a busy node would
+ * write more than it deletes, until its disk is full.
+ */
+const SPEED_MIN = 2;
 
 /** A block with index entries. */
 interface IndexedBlock {
@@ -73,7 +83,7 @@ function ignoreDamage(error: unknown): null {
 export async function createRetention(
   level: Level,
   blocks: BlockStore,
-  { keptMs, keptBlocks = KEPT_BLOCKS, stepBlocks = STEP_BLOCKS }: RetentionOptions,
+  { keptMs, keptBlocks = KEPT_BLOCKS, stepBlocks = STEP_BLOCKS, compactionBytes = COMPACTION_BYTES }: RetentionOptions,
 ): Promise<Retention> {
   const first = await level.firstKey(Uint8Array.of(BUCKET.body));
   let deletedBelow = first === null ? 0 : heightOf(first);
@@ -81,9 +91,16 @@ export async function createRetention(
   // write that deletes nothing.
   const firstStored = readMeta(level, SNAPSHOT_BASE) === null ? 0 : deletedBelow;
   let oldest = readMeta(level, OLDEST_KEPT)?.from ?? firstStored;
+  /** The time of the block below `deletedBelow`, if it was read. */
+  let deletedTime: Millis | null = null;
   let nextCheckHeight = 0;
   let running = Promise.resolve();
   const stopped = new AbortController();
+  const compactors = [BUCKET.body, BUCKET.receipts].map(bucket => createCompactor(level, bucket, compactionBytes));
+
+  async function sleep(ms: Millis): Promise<void> {
+    if (ms > 0) await setTimeout(ms, undefined, { signal: stopped.signal }).catch(() => {});
+  }
 
   /**
    * Returns the lowest height to keep. Block times ascend, so a binary search finds it. The age is measured from a
@@ -118,11 +135,7 @@ export async function createRetention(
     const block = blocks.block(height);
     const receipts = blocks.receipts(height);
     if (block === null || receipts === null) return null;
-    const reading = postingsOf(block, receipts);
-    let step = reading.next();
-    // A block can have thousands of events, each of which is decoded here.
-    for (; !step.done; step = reading.next()) await setImmediate();
-    return { block, receipts, postings: step.value };
+    return { block, receipts, postings: await computePostings(block, receipts) };
   }
 
   async function deletePruned(): Promise<void> {
@@ -138,17 +151,32 @@ export async function createRetention(
         }
       });
       deletedBelow += pruned.length;
-      const pauseMs = PAUSE_FACTOR * (performance.now() - began);
-      await setTimeout(pauseMs, undefined, { signal: stopped.signal }).catch(() => {});
+      await pause(performance.now() - began, pruned.at(-1)?.block.header.time ?? null);
     }
+    if (deletedBelow > 0) await freeSpace();
+  }
+
+  /** Leaves time for other work, after `tookMs` were spent on deleting the blocks up to the block time `time`. */
+  async function pause(tookMs: Millis, time: Millis | null): Promise<void> {
+    const madeInMs = time === null || deletedTime === null ? Number.POSITIVE_INFINITY : time - deletedTime;
+    deletedTime = time;
+    await sleep(Math.min(PAUSE_FACTOR * tookMs, madeInMs / SPEED_MIN - tookMs));
+  }
+
+  async function freeSpace(): Promise<void> {
+    await level.removeBlobs(deletedBelow);
+    for (const compactNext of compactors)
+      while (!stopped.signal.aborted) {
+        const began = performance.now();
+        if (!(await compactNext(deletedBelow))) break;
+        // LevelDB has put off its own merges, and stalls writes if they fall too far behind.
+        await sleep(performance.now() - began);
+      }
   }
 
   return {
     get oldest() {
       return oldest;
-    },
-    get prunedBelow() {
-      return deletedBelow;
     },
     advance(last) {
       if (last.height >= nextCheckHeight && !stopped.signal.aborted) {

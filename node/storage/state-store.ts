@@ -1,7 +1,6 @@
 /** Stores the final state by key, and the values that the last final blocks replaced in it. */
 import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
-import type { Bytes } from '../../ledger/types/bytes.ts';
-import { fromUtf8 } from '../../ledger/types/bytes.ts';
+import { type Bytes, EMPTY, fromUtf8 } from '../../ledger/types/bytes.ts';
 import { bytes, type Codec, decode, encode, option, text } from '../../ledger/types/codec.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { BUCKET, heightKey, textKey } from './database-keys.ts';
@@ -59,6 +58,17 @@ export function putState(batch: LevelBatch, diffs: readonly StateDiff[]): void {
     if (value === null) batch.delete(at);
     else batch.put(at, value);
   }
+}
+
+/** Sorts between the state and the undo records. */
+const SENTINEL = Uint8Array.of(BUCKET.undo);
+
+/**
+ * Makes sure that an entry follows the state. A list ends at the first key after it that is not deleted, so a list of the
+ * last keys would otherwise step over a deleted undo record for every block.
+ */
+export async function putStateSentinel(level: Level): Promise<void> {
+  if (level.get(SENTINEL) === null) await level.write(batch => batch.put(SENTINEL, EMPTY));
 }
 
 function lastValues(diffs: readonly StateDiff[]): StateValues {

@@ -9,7 +9,8 @@
  * - database: `level.ts`, with long values in `blobs.ts`. `database-keys.ts` says what it contains. On it `metadata.ts`,
  *   `block-store.ts` with `lazy-list.ts`, `state-store.ts` and `block-history.ts`, and two indexes,
  *   `account-history.ts` and `event-index.ts`. `index-comparison.ts` finds damage in the indexes.
- * - between the two: `write-behind.ts`. `retention.ts` deletes old blocks, `snapshot-stage.ts` replaces the database.
+ * - between the two: `write-behind.ts`. `retention.ts` deletes old blocks and frees their space with `compaction.ts`.
+ *   `snapshot-stage.ts` replaces the database.
  */
 import { join } from 'node:path';
 import type { Write } from '../../consensus/core.ts';
@@ -21,7 +22,6 @@ import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Hash, Height, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import { runInSlices } from '../scheduler.ts';
 import { type AccountHistory, applyHistorySetting, openAccountHistory, putHistory } from './account-history.ts';
 import { type BlockHistory, openBlockHistory, putFrontier } from './block-history.ts';
 import {
@@ -32,7 +32,7 @@ import {
   type TransactionPosition,
 } from './block-store.ts';
 import { makeDirectory } from './directory.ts';
-import { type EventIndex, openEventIndex, type Postings, postingsOf, putPostings } from './event-index.ts';
+import { computePostings, type EventIndex, openEventIndex, type Postings, putPostings } from './event-index.ts';
 import { diskFault } from './fault.ts';
 import { compareIndexes, type IndexComparison } from './index-comparison.ts';
 import { type Level, openLevel } from './level.ts';
@@ -54,7 +54,14 @@ import { recentBlocks, recentValues } from './recent-blocks.ts';
 import { type BlockRef, createLogRecovery, type DecidedBlock, type Recovered, withoutDecisions } from './recovery.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
-import { openStateStore, putState, type StateEntry, type StateValues, stateEntries } from './state-store.ts';
+import {
+  openStateStore,
+  putState,
+  putStateSentinel,
+  type StateEntry,
+  type StateValues,
+  stateEntries,
+} from './state-store.ts';
 import { readUnusedKey, type UnusedKey } from './unused-key.ts';
 import { type LogOptions, readLog, startLog, type WriteAheadLog } from './write-ahead-log.ts';
 import { createWriteBehind, type UnwrittenBlock } from './write-behind.ts';
@@ -240,6 +247,7 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
   });
   try {
     if (level.isNew) await setUpDatabase(level, genesisId);
+    await putStateSentinel(level);
     const historyFrom = await applyHistorySetting(level, options.accountHistory);
     const history = historyFrom === null ? null : openAccountHistory(level, historyFrom, oldest);
     const events = await openEventIndex(level, oldest);
@@ -252,18 +260,6 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     await log.close().catch(() => {});
     throw error;
   }
-}
-
-/** Computes the event index entries of blocks, in slices between which the rest of the process runs. */
-async function postingsByHeight(blocks: readonly UnwrittenBlock[]): Promise<ReadonlyMap<Height, Postings>> {
-  const result = new Map<Height, Postings>();
-  for (const { block, receipts } of blocks)
-    await runInSlices({
-      steps: postingsOf(block, receipts),
-      isWanted: () => true,
-      onDone: postings => void result.set(block.header.height, postings),
-    });
-  return result;
 }
 
 interface Parts {
@@ -296,7 +292,9 @@ async function startStore(parts: Parts): Promise<Store> {
     log,
     async write(taken) {
       const { id, header } = taken.at(-1)!.block;
-      const postings = await postingsByHeight(taken);
+      const postings = new Map<Height, Postings>();
+      for (const { block, receipts } of taken)
+        postings.set(block.header.height, await computePostings(block, receipts));
       await level.write(batch => {
         for (const each of taken) putBlock(batch, each);
         if (history !== null) for (const { block, receipts } of taken) putHistory(batch, block, receipts);
@@ -324,10 +322,8 @@ async function startStore(parts: Parts): Promise<Store> {
     const needed = written < logState.base ? log.first : log.newest;
     const height = Math.max(written, 0);
     const { frontier } = blockHistory;
-    const { prunedBelow } = retention;
     await log.sync();
     await level.flush();
-    await level.reclaim(prunedBelow);
     await level.write(batch => {
       putMeta(batch, CHECKPOINT, { height });
       putFrontier(batch, frontier);

@@ -1,8 +1,9 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
+import timers, { setImmediate } from 'node:timers/promises';
 import { Level } from 'level';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
 import { openBlockStore } from '../../../../node/storage/block-store.ts';
@@ -12,6 +13,9 @@ import { putMeta, SNAPSHOT_BASE } from '../../../../node/storage/metadata.ts';
 import { createRetention, type Retention, type RetentionOptions } from '../../../../node/storage/retention.ts';
 import type { Store } from '../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
+import { inspect } from '../../ledger/modules/supply/event-builders.ts';
+import { FOREIGN } from '../../ledger/modules/supply/ids.ts';
+import { storedEvents } from '../../ledger/modules/supply/stored-events.ts';
 import { type Chain, makeChain } from './chain.ts';
 import { open } from './fixtures.ts';
 
@@ -45,16 +49,24 @@ async function countsOf(directory: string): Promise<Record<string, number>> {
 }
 
 /** Deletes everything that is due, and returns the lowest height that is kept. */
-async function clear(directory: string, { blocks }: Chain, options: RetentionOptions): Promise<Height> {
+async function clear(directory: string, { blocks }: Pick<Chain, 'blocks'>, options: RetentionOptions): Promise<Height> {
   const level = await openLevel(join(directory, 'level'));
   const store = openBlockStore(level, () => retention.oldest);
   const retention: Retention = await createRetention(level, store, options);
   await retention.advance(blocks.at(-1)!.header);
-  await level.flush();
-  await level.reclaim(retention.prunedBelow);
   await level.close();
-  expect(retention.prunedBelow).toBe(retention.oldest);
   return retention.oldest;
+}
+
+/** Returns the arguments of all calls of a timer until the test ends. */
+function callsOf(timer: 'setTimeout' | 'setImmediate'): unknown[][] {
+  const spy = vi.spyOn(timers, timer);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+  return spy.mock.calls;
 }
 
 it('deletes everything of old blocks except headers and certificates', async () => {
@@ -66,6 +78,45 @@ it('deletes everything of old blocks except headers and certificates', async () 
     ...{ header: COUNT, height: COUNT, certificate: COUNT - 1 },
     ...{ body: left, receipts: left, transaction: left, history: left },
   });
+});
+
+it('frees the space of small blocks, also of those that were deleted before the start', async () => {
+  const large = makeChain(COUNT, { transactions: 1, payloadBytes: 10_000 });
+  const directory = await stored(large);
+  const path = join(directory, 'level');
+  const size = () => readdirSync(path).reduce((sum, name) => sum + statSync(join(path, name)).size, 0);
+  const before = size();
+  const compactionBytes = 1_000_000;
+  await clear(directory, large, { ...STEP, keptMs: 0, keptBlocks: COUNT / 2, compactionBytes });
+  expect(size()).toBeLessThan(0.7 * before);
+  const oldest = await clear(directory, large, { ...STEP, keptMs: 0, keptBlocks: COUNT / 8 });
+  await clear(directory, large, { keptMs: Number.POSITIVE_INFINITY, compactionBytes });
+  expect(size()).toBeLessThan(0.3 * before);
+  expect((await countsOf(directory)).body).toBe(COUNT - oldest);
+});
+
+it('pauses for at most half the time in which the blocks were made', async () => {
+  const busy = makeChain(400, { transactions: 100 });
+  const directory = await stored(busy);
+  const calls = callsOf('setTimeout');
+  const deleted = await clear(directory, busy, { ...STEP, keptMs: 0, keptBlocks: 0 });
+  // Before the first pause, no earlier block time is known.
+  const [first, ...pauses] = calls.map(([ms]) => Number(ms));
+  expect(first).toBeGreaterThan(0);
+  expect(pauses.reduce((sum, ms) => sum + ms, 0)).toBeLessThan(deleted / 2);
+});
+
+it('deletes the index entries of events without waiting for the event loop after each', async () => {
+  const directory = temporaryDirectory();
+  const ledger = await storedEvents(directory);
+  const events = Array.from({ length: 300 }, (_, i) => inspect(1, [FOREIGN(i + 1)]));
+  expect(new Set(await ledger.capture([events, [], []]))).toEqual(new Set(['ok']));
+  const blocks = [ledger.store.block(3)!];
+  await ledger.close();
+  const calls = callsOf('setImmediate');
+  await clear(directory, { blocks }, { keptMs: 0, keptBlocks: 0, stepBlocks: 1 });
+  expect(calls.length).toBeLessThan(events.length);
+  expect((await countsOf(directory)).event).toBe(0);
 });
 
 it('deletes blocks without receipts, as after a snapshot, and blocks that a power failure has partly restored', async () => {
@@ -141,12 +192,22 @@ it('removes a blob file once all its values are deleted', async () => {
   });
   const files = () => readdirSync(join(directory, 'blobs'));
   expect(files()).toEqual(['blocks-0000000000', 'blocks-0000000001']);
-  await level.reclaim(first);
+  await level.removeBlobs(first);
   expect(files()).toHaveLength(2);
-  await level.reclaim(last);
+  await level.removeBlobs(last);
   expect(files()).toEqual(['blocks-0000000001']);
   expect(level.get(heightKey(BUCKET.body, last))).toHaveLength(BLOB_BYTES_MIN);
   await level.close();
+});
+
+it('removes blob files without waiting for more blocks', async () => {
+  const long = makeChain(4_300, { transactions: 0 });
+  const directory = await stored(long);
+  const level = await openLevel(join(directory, 'level'));
+  await level.write(batch => batch.put(heightKey(BUCKET.body, 1), new Uint8Array(BLOB_BYTES_MIN)));
+  await level.close();
+  await clear(directory, long, { ...STEP, keptMs: 0, keptBlocks: 0 });
+  expect(readdirSync(join(directory, 'level', 'blobs'))).toEqual([]);
 });
 
 it('a store serves only blocks that are kept, also after a restart with another setting', async () => {
