@@ -42,6 +42,8 @@ export function registerKvPrune(kv: Command): void {
     });
 }
 
+const badAnswer = (message: string) => new FaultError({ code: 'BAD_ANSWER', message, hint: 'ask another node' });
+
 const deletedText = (count: number): string => `deleted ${count} expired ${count === 1 ? 'key' : 'keys'}`;
 
 /** Returns the number of keys that it has deleted. */
@@ -49,7 +51,9 @@ async function prune(context: SigningContext, wallet: Wallet, prefix: string): P
   const { rpc, output, chainInfo } = context;
   const pagesAfter = (after: string) =>
     eachPage(rpc, 'kv_list', { expired: true, ...(prefix && { prefix }), ...(after && { after }) });
-  let pages = pagesAfter('');
+  /** Keys have to ascend, or a node could have the same ones signed again and again. */
+  let last = '';
+  let pages = pagesAfter(last);
   /** Listed, and not yet deleted: at most a transaction and a page. */
   const keys: string[] = [];
   let deleted = 0;
@@ -61,14 +65,21 @@ async function prune(context: SigningContext, wallet: Wallet, prefix: string): P
     }
     const page = keys.length < chainInfo.limits.operationsMax ? await pages.next() : null;
     if (page?.done === false) {
-      keys.push(...page.value.map(each => each.key).filter(key => key.startsWith(prefix) && !isTicketKey(key)));
+      for (const { key } of page.value) {
+        if (key <= last) throw badAnswer('the keys of a list are not in order');
+        last = key;
+        if (key.startsWith(prefix) && !isTicketKey(key)) keys.push(key);
+      }
       continue;
     }
     if (keys.length === 0) return deleted;
     const outcome = await deleteFirst(context, wallet, keys);
     if ('count' in outcome) deleted += keys.splice(0, outcome.count).length;
-    // List the rest again. If it is gone, too, each of its keys would cost another refused transaction.
-    else pages = pagesAfter(keys.splice(outcome.changedIndex)[0]!);
+    else {
+      // List the rest again. If it is gone, too, each of its keys would cost another refused transaction.
+      last = keys.splice(outcome.changedIndex)[0]!;
+      pages = pagesAfter(last);
+    }
   }
 }
 
@@ -92,6 +103,7 @@ async function deleteFirst(
     throw new FaultError(await explainFault(context, signed, sent.error, 'run the same command again, which is safe'));
   const { succeeded, code, operation } = sent.value;
   if (succeeded) return { count: operations.length };
+  if (operations[operation] === undefined) throw badAnswer('a receipt names an operation that does not exist');
   if (CHANGED_CODES.includes(code)) return { changedIndex: operation };
   throw await refusalOf(sent.value, operations, rpc);
 }

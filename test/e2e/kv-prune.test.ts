@@ -44,7 +44,7 @@ async function send(operations: readonly Operation[]): Promise<void> {
 }
 
 /** Returns the URL of a proxy of the node, which awaits `onPage` before it passes on an answer of `kv_list`. */
-async function startProxy(onPage: (page: { next: string | null }) => unknown): Promise<string> {
+async function startProxy(onPage: (page: { items: unknown[]; next: string | null }) => unknown): Promise<string> {
   const server = createServer(async (request, response) => {
     const body = await text(request);
     const answer = JSON.parse(await (await fetch(network.urls[0]!, { method: 'POST', body })).text());
@@ -81,6 +81,14 @@ it('skips keys that are written again or deleted after they were listed', async 
   expect(pages).toBe(3);
   expect(await listed({ prefix: 'race/' })).toEqual([keys[7]]);
   expect(await listed({ prefix: 'race/', expired: true })).toEqual([]);
+});
+
+it('refuses a node that lists a deleted key again and again', async () => {
+  await send(puts(['gone/1'], 0));
+  const items = unwrap(await everyItem(rpc, 'kv_list', { prefix: 'gone/', expired: true }));
+  await send([operationOf(remove, { key: 'gone/1', condition: null })]);
+  const url = await startProxy(page => page.items.push(...items));
+  expect(await expectRefusal(prune(url, 'org0', 'gone/'))).toBe('BAD_ANSWER');
 });
 
 it.each([1, 3])('refuses cursors that repeat with a period of %i', async period => {
