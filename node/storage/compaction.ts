@@ -28,7 +28,7 @@ export function createCompactor(level: Level, bucket: Bucket, rangeBytes: number
       else tooLow = middle;
     }
     await level.compact(heightKey(bucket, from), heightKey(bucket, until));
-    // Even if an open view has kept the entries: otherwise the same range would be compacted without end.
+    // Whether or not it has shrunk, so that no range is compacted without end.
     from = until;
     return true;
   };

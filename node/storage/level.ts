@@ -12,7 +12,9 @@ import { decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { retainHiddenClass } from '../../ledger/types/hidden-class.ts';
 import type { Height } from '../../ledger/types/ids.ts';
+import { createFairMutex } from '../scheduler.ts';
 import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
+import { withSnapshot } from './brief-snapshot.ts';
 import { BUCKET, type Bucket, heightOf } from './database-keys.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
 import { diskFault, storeDamaged } from './fault.ts';
@@ -113,12 +115,17 @@ export interface Level {
   scan(prefix: Bytes): AsyncGenerator<(readonly [key: Bytes, value: Bytes])[]>;
   /** Same as {@link scan} for a bucket whose keys are text, and faster. Yields the keys without their bucket. */
   scanTexts(bucket: Bucket): AsyncGenerator<(readonly [key: string, value: Bytes])[]>;
-  /** Returns a consistent view of the database as it is now. Old data stays on the disk until the view is closed. */
-  view(): LevelView;
+  /**
+   * Returns a bucket whose keys are text as it is now, and what `inspect` reads from the database at the same moment.
+   * `inspect` must not keep its argument. Old data stays on the disk until the view is closed.
+   */
+  view<T>(bucket: Bucket, inspect: (level: Pick<Level, 'path' | 'get'>) => T): LevelView<T>;
   close(): Promise<void>;
 }
 
-export interface LevelView extends Pick<Level, 'path' | 'get' | 'scanTexts'> {
+interface LevelView<T> {
+  readonly inspected: T;
+  readonly pages: ReturnType<Level['scanTexts']>;
   close(): Promise<void>;
 }
 
@@ -280,6 +287,12 @@ export async function openLevel(path: string): Promise<Level> {
   }
 }
 
+async function compact(database: OpenDatabase, from: Bytes, until: Bytes): Promise<void> {
+  await database.compactRange(from, until);
+  // LevelDB does not say whether that failed, but then refuses all writes.
+  await database.del(KEY_END);
+}
+
 const FLUSH_ATTEMPTS_MAX = 100;
 
 /**
@@ -290,9 +303,7 @@ const FLUSH_ATTEMPTS_MAX = 100;
 async function emptyLogFiles(database: OpenDatabase, path: string): Promise<void> {
   const files = (await readdir(path)).filter(name => /^\d+\.log$/.test(name));
   for (let attempt = 0; attempt < FLUSH_ATTEMPTS_MAX; attempt++) {
-    await database.compactRange(KEY_END, KEY_END);
-    // LevelDB does not say whether that failed, but then refuses all writes.
-    await database.del(KEY_END);
+    await compact(database, KEY_END, KEY_END);
     if (!(await readdir(path)).some(name => files.includes(name))) return;
   }
   throw new Error(`LevelDB does not remove ${files.join(', ')}`);
@@ -301,7 +312,9 @@ async function emptyLogFiles(database: OpenDatabase, path: string): Promise<void
 function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
   const blobs = openBlobs(path);
   const readFault = (error: unknown): FaultError => levelReadFault(path, error);
-  const flush = (): Promise<void> => emptyLogFiles(database, path).catch(fail);
+  // Inside LevelDB, a compaction that waits for another would hold one of the few threads that the log needs too.
+  const inTurn = createFairMutex();
+  const flush = (): Promise<void> => inTurn('flush', () => emptyLogFiles(database, path)).catch(fail);
 
   function fail(error: unknown): never {
     throw levelFault(path, error);
@@ -345,14 +358,28 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
     }
   }
 
-  async function* scanTexts(bucket: Bucket, options: ReadOptions): AsyncGenerator<(readonly [string, Bytes])[]> {
-    const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
-    // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
-    yield* pages(database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, ...options }), (key, sealed) => [
-      key.slice(1),
-      tryUnseal(key, sealed) ?? damaged(path, bucket),
-    ]);
-  }
+  const view: Level['view'] = (bucket, inspect) =>
+    withSnapshot(database, snapshot => {
+      const inspected = inspect({ path, get: key => read(key, { snapshot }) });
+      const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
+      const iterator = database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, snapshot });
+      // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
+      const convert = (key: string, sealed: Bytes) =>
+        [key.slice(1), tryUnseal(key, sealed) ?? damaged(path, bucket)] as const;
+      return { inspected, pages: pages(iterator, convert), close: () => iterator.close() };
+    });
+
+  const iterate = (prefix: Bytes, after: Bytes | null, options: { limit: number } | typeof SCAN_OPTIONS) =>
+    withSnapshot(database, snapshot =>
+      database.iterator({ ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix), ...options, snapshot }),
+    );
+
+  const sealedPage = (prefix: Bytes, after: Bytes | null, limit: number) =>
+    iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) })
+      .all()
+      .catch(error => {
+        throw readFault(error);
+      });
 
   return {
     path,
@@ -386,41 +413,17 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       await blobs.removeBelow(HISTORY, height);
     },
     approximateSize: (from, until) => database.approximateSize(from, until).catch(fail),
-    compact: (from, until) => database.compactRange(from, until).catch(fail),
-    async page(prefix, after, limit) {
-      const range = { ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix) };
-      const entries = await database
-        .iterator({ ...range, limit: Math.min(limit, PAGE_ENTRIES_MAX) })
-        .all()
-        .catch(error => {
-          throw readFault(error);
-        });
-      return entries.map(([key, sealed]) => [key, unseal(path, key, sealed)] as const);
-    },
-    async firstKey(prefix) {
-      const range = { gte: prefix, lt: prefixEnd(prefix), limit: 1 };
-      const keys = await database
-        .keys(range)
-        .all()
-        .catch(error => {
-          throw readFault(error);
-        });
-      return keys[0] ?? null;
-    },
+    compact: (from, until) => inTurn('compact', () => compact(database, from, until)).catch(fail),
+    page: async (prefix, after, limit) =>
+      (await sealedPage(prefix, after, limit)).map(([key, sealed]) => [key, unseal(path, key, sealed)] as const),
+    firstKey: async prefix => (await sealedPage(prefix, null, 1))[0]?.[0] ?? null,
     async *scan(prefix) {
-      const iterator = database.iterator({ gte: prefix, lt: prefixEnd(prefix), ...SCAN_OPTIONS });
-      yield* pages(iterator, (key, sealed) => [key, unseal(path, key, sealed)] as const);
+      yield* pages(iterate(prefix, null, SCAN_OPTIONS), (key, sealed) => [key, unseal(path, key, sealed)] as const);
     },
-    scanTexts: bucket => scanTexts(bucket, {}),
-    view() {
-      const snapshot = database.snapshot();
-      return {
-        path,
-        get: key => read(key, { snapshot }),
-        scanTexts: bucket => scanTexts(bucket, { snapshot }),
-        close: () => snapshot.close(),
-      };
+    async *scanTexts(bucket) {
+      yield* view(bucket, () => {}).pages;
     },
+    view,
     async close() {
       await database.close();
       openDirectories.delete(resolve(path));

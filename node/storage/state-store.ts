@@ -5,7 +5,7 @@ import { bytes, type Codec, decode, encode, option, text } from '../../ledger/ty
 import type { Height } from '../../ledger/types/ids.ts';
 import { BUCKET, heightKey, textKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
-import { type Level, type LevelBatch, type LevelView, UNDO_BLOCKS } from './level.ts';
+import { type Level, type LevelBatch, UNDO_BLOCKS } from './level.ts';
 import { scratchAllocator } from './scratch.ts';
 
 const VALUE_BYTES_MAX = 16 * 1024 * 1024;
@@ -95,9 +95,8 @@ function keyOf({ path }: { readonly path: string }, key: Bytes): string {
   return name;
 }
 
-/** Yields the whole state of a database or a view of it, in order of key bytes and in pages. */
-export const stateEntries = (level: Level | LevelView): AsyncGenerator<readonly StateEntry[]> =>
-  level.scanTexts(BUCKET.state);
+/** Yields the whole state of a database, in order of key bytes and in pages. */
+export const stateEntries = (level: Level): AsyncGenerator<readonly StateEntry[]> => level.scanTexts(BUCKET.state);
 
 export function openStateStore(level: Level): StateStore {
   return {

@@ -31,6 +31,7 @@ import {
   type StoredHeader,
   type TransactionPosition,
 } from './block-store.ts';
+import { BUCKET } from './database-keys.ts';
 import { makeDirectory } from './directory.ts';
 import { computePostings, type EventIndex, openEventIndex, type Postings, putPostings } from './event-index.ts';
 import { diskFault } from './fault.ts';
@@ -54,14 +55,7 @@ import { recentBlocks, recentValues } from './recent-blocks.ts';
 import { type BlockRef, createLogRecovery, type DecidedBlock, type Recovered, withoutDecisions } from './recovery.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
-import {
-  openStateStore,
-  putState,
-  putStateSentinel,
-  type StateEntry,
-  type StateValues,
-  stateEntries,
-} from './state-store.ts';
+import { openStateStore, putState, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
 import { readUnusedKey, type UnusedKey } from './unused-key.ts';
 import { type LogOptions, readLog, startLog, type WriteAheadLog } from './write-ahead-log.ts';
 import { createWriteBehind, type UnwrittenBlock } from './write-behind.ts';
@@ -164,7 +158,7 @@ export interface Store
 
 export interface StateView {
   readonly final: BlockRef;
-  /** Yields every entry, in pages and in order of key. */
+  /** Yields every entry, in pages and in order of key. Can be read once. */
   entries(): AsyncIterable<readonly StateEntry[]>;
   close(): Promise<void>;
 }
@@ -469,10 +463,9 @@ async function startStore(parts: Parts): Promise<Store> {
       return state.list(prefix, after, limit);
     },
     stateView() {
-      const view = level.view();
-      const at = readMeta(view, FINAL);
-      if (at !== null) return { final: at, entries: () => stateEntries(view), close: view.close };
-      void view.close();
+      const { inspected: final, pages, close } = level.view(BUCKET.state, view => readMeta(view, FINAL));
+      if (final !== null) return { final, entries: () => pages, close };
+      void close();
       return null;
     },
     undo: height => writeBehind.at(height)?.undo ?? state.undo(height),

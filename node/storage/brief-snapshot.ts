@@ -1,0 +1,25 @@
+/**
+ * No snapshot of LevelDB may stay open, not even the one that the library takes for each iterator: it can bring back an
+ * overwritten value (docs/decisions/0040-no-leveldb-snapshots.md).
+ */
+
+interface Snapshot {
+  ref(): void;
+  unref(): void;
+  close(): Promise<void>;
+}
+
+/**
+ * Calls `use` with a snapshot that is released when it returns. Iterators that it has created stay valid and consistent,
+ * because they keep their tables. Nothing else may use the snapshot afterwards.
+ */
+export function withSnapshot<S extends Snapshot, T>(database: { snapshot(): S }, use: (snapshot: S) => T): T {
+  const snapshot = database.snapshot();
+  // Otherwise the library refuses to advance an iterator whose snapshot is closed.
+  snapshot.ref = snapshot.unref = () => {};
+  try {
+    return use(snapshot);
+  } finally {
+    void snapshot.close();
+  }
+}
