@@ -43,8 +43,8 @@ export interface Retention {
   stop(): Promise<void>;
 }
 
-const KEPT_BLOCKS = 20_000;
-const STEP_BLOCKS = 1_000;
+export const KEPT_BLOCKS = 20_000;
+export const STEP_BLOCKS = 1_000;
 const COMPACTION_BYTES = 64 * 1024 * 1024;
 /** How many times per step of new blocks the age of old ones is checked. */
 const CHECKS_PER_STEP = 10;

@@ -37,6 +37,14 @@ export const observation = (time: Millis, note: string): Uint8Array =>
     }),
   );
 
+/** Signs the capture of an {@link observation} at `time`. */
+export function signCapture(chainId: ChainId, { address, key }: Sender, time: Millis, note: string) {
+  const operations = [operationOf(capture, { type: 'event', event: observation(time, note), ignoreFields: [] })];
+  return signTransaction(createTransactionBody({ chainId, sender: address, validUntil: time + VALID_MS, operations }), [
+    key,
+  ]);
+}
+
 /** Returns the item that an encoded transaction of {@link packCaptures} observes. */
 export const itemIn = (transaction: Buffer): string =>
   /urn:epc:id:sgtin:[\d.]+/.exec(transaction.toString('latin1'))![0];
@@ -53,14 +61,7 @@ export function packCaptures(bytes: number) {
     onProgress: (done: number) => void,
   ): PackedTransactions => {
     const now = Date.now();
-    const signed = (at: number, note: string) => {
-      const { address, key } = senders[at % senders.length]!;
-      const operations = [operationOf(capture, { type: 'event', event: observation(now, note), ignoreFields: [] })];
-      return signTransaction(
-        createTransactionBody({ chainId, sender: address, validUntil: now + VALID_MS, operations }),
-        [key],
-      );
-    };
+    const signed = (at: number, note: string) => signCapture(chainId, senders[at % senders.length]!, now, note);
     const note = 'x'.repeat(Math.max(0, bytes - signed(0, '').size));
     return pack(count, i => {
       if (i % 500 === 499) onProgress(i + 1);

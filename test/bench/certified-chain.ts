@@ -1,10 +1,13 @@
 /** Writes final blocks straight into the data of a stopped node, for chains that would take too long to agree on. */
 import { join } from 'node:path';
 import { publicKeyOf, sign } from '#crypto';
+import { sourceOf } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import { compareText } from '../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT, type Certificate, votePayload } from '../../ledger/types/certificate.ts';
 import type { IdentifiedHeader } from '../../ledger/types/header.ts';
+import type { Height, Millis } from '../../ledger/types/ids.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { loadHome } from '../../node/home.ts';
 import { loadKey } from '../../node/keys.ts';
 import { resumeChain } from '../../node/state/resume.ts';
@@ -17,6 +20,24 @@ export function withChain<T>(home: string, use: (chain: Chain, store: Store) => 
   return withStore(opened, async (store, cache) =>
     use(await resumeChain(opened.genesis, store, cache, () => {}), store),
   );
+}
+
+/** Gives the first of a new network's validators the blocks 1 to `count`. */
+export function writeBlocks(
+  nodes: readonly { readonly home: string }[],
+  count: number,
+  contentOf: (height: Height, parentTime: Millis) => { time: Millis; transactions: IdentifiedTransaction[] },
+): Promise<void> {
+  const certify = certifier(nodes.map(each => each.home));
+  return withChain(nodes[0]!.home, async (chain, store) => {
+    for (let height = 1; height <= count; height++) {
+      const { id: parent, header, validators } = chain.final;
+      const { time, transactions } = contentOf(height, header.time);
+      const proposer = validators[height % validators.length]!.key;
+      const { block } = chain.build(sourceOf(transactions), { parent, time, proposer, seal: header.seal })!;
+      await store.commit({ ...chain.adopt(block.id, height)[0]!, certificate: certify(block) });
+    }
+  });
 }
 
 /** Returns a function that certifies a block with the least quorum of validators. `homes` are those of all of them. */

@@ -1,3 +1,4 @@
+import { lstatSync, readdirSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createBenchDirectory } from './cleanup.ts';
@@ -28,4 +29,13 @@ export async function fdatasyncLimit(): Promise<{ readonly syncMs: number; reado
     await file.close();
     directory.remove();
   }
+}
+
+/** Returns the disk usage of a file, or of a directory with all that it contains. */
+export function diskBytes(path: string): number {
+  // The database may delete a file after the directory was read.
+  const status = lstatSync(path, { throwIfNoEntry: false });
+  if (status === undefined) return 0;
+  const own = status.blocks * 512;
+  return status.isDirectory() ? readdirSync(path).reduce((sum, name) => sum + diskBytes(join(path, name)), own) : own;
 }

@@ -3,12 +3,10 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { usageError } from '../../cli/fault.ts';
 import { stopNode } from '../../cli/network/process.ts';
-import { sourceOf } from '../../ledger/build.ts';
-import { identify } from '../../ledger/crypto/ids.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { catchUp } from './catch-up.ts';
-import { certifier, withChain } from './certified-chain.ts';
+import { writeBlocks } from './certified-chain.ts';
 import { signTransfer } from './load.ts';
 import { executionLimit } from './replay.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
@@ -33,7 +31,14 @@ export async function benchLongChain(options: LongChainOptions, progress: BenchP
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs, genesisTime, isStopped: true });
   try {
     const [full, replaying, loading] = network.nodes as [BenchNode, BenchNode, BenchNode];
-    await writeBlocks(network, blocks, height => progress('Creating blocks', height, blocks));
+    await writeBlocks(network.nodes, blocks, (height, parentTime) => {
+      progress('Creating blocks', height, blocks);
+      const time = parentTime + BLOCK_INTERVAL_MS;
+      return {
+        time,
+        transactions: [signTransfer(network.genesis.chainId, network.senders, height, time + BLOCK_INTERVAL_MS)],
+      };
+    });
     const restart = await catchUp(full, blocks, TIMEOUT_MS, () => {});
     const replay = await fill(replaying, blocks, blocks, height => progress('Replayed', height, blocks));
     if (replay.firstHeight >= blocks)
@@ -55,22 +60,6 @@ export async function benchLongChain(options: LongChainOptions, progress: BenchP
   } finally {
     await network.close();
   }
-}
-
-/** Gives the first node `count` blocks with one transfer each. */
-function writeBlocks({ genesis, nodes, senders }: BenchNetwork, count: number, onHeight: (height: Height) => void) {
-  const certify = certifier(nodes.map(each => each.home));
-  return withChain(nodes[0]!.home, async (chain, store) => {
-    for (let height = 1; height <= count; height++) {
-      const { id: parent, header, validators } = chain.final;
-      const time = header.time + BLOCK_INTERVAL_MS;
-      const source = sourceOf([identify(signTransfer(genesis.chainId, senders, height, time + BLOCK_INTERVAL_MS))]);
-      const proposer = validators[height % validators.length]!.key;
-      const { block } = chain.build(source, { parent, time, proposer, seal: header.seal })!;
-      await store.commit({ ...chain.adopt(block.id, height)[0]!, certificate: certify(block) });
-      onHeight(height);
-    }
-  });
 }
 
 /** Runs a node until it has the chain. It is stopped then, because a quorum that runs would add blocks. */

@@ -1,10 +1,10 @@
-import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { pause } from '../../client/rpc.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { countTransactions, finalHeight } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { stolenSeconds } from './cpu-time.ts';
+import { diskBytes } from './disk.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad, type Sample } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
@@ -152,11 +152,3 @@ export function p99ByMinute(samples: readonly Sample[], durationMs: number): rea
 
 /** Returns the disk usage of each node's data directory in bytes. */
 const diskOf = ({ nodes }: BenchNetwork): readonly number[] => nodes.map(({ home }) => diskBytes(join(home, 'data')));
-
-function diskBytes(path: string): number {
-  // The database may delete a file after the directory was read.
-  const status = lstatSync(path, { throwIfNoEntry: false });
-  if (status === undefined) return 0;
-  const own = status.blocks * 512;
-  return status.isDirectory() ? readdirSync(path).reduce((sum, name) => sum + diskBytes(join(path, name)), own) : own;
-}

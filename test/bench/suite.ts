@@ -20,6 +20,7 @@ import { benchOverload } from './overload.ts';
 import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
 import type { Bench, BenchSizes } from './result.ts';
+import { benchRetention } from './retention.ts';
 import { benchRpc } from './rpc.ts';
 import { benchSlowDisk } from './slow-disk.ts';
 import { benchSnapshot } from './snapshot.ts';
@@ -184,6 +185,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { transactions: 60_000, keys: 10_000_000 },
     short: null,
     run: benchLargeIndex,
+  }),
+  retention: bench({
+    about: 'old supply-chain events that a validator deletes per second while it records new ones',
+    defaults: { seconds: 90 },
+    short: null,
+    run: benchRetention,
   }),
   subscribers: bench({
     about: 'processor time of a node whose subscribers each wait for one account, item or key',
