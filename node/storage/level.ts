@@ -7,6 +7,7 @@ import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Level as Database } from 'level';
+import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -117,7 +118,7 @@ export interface Level {
   scanTexts(bucket: Bucket): AsyncGenerator<(readonly [key: string, value: Bytes])[]>;
   /**
    * Returns a bucket whose keys are text as it is now, and what `inspect` reads from the database at the same moment.
-   * `inspect` must not keep its argument. Old data stays on the disk until the view is closed.
+   * `inspect` must be short and synchronous. Old data stays on the disk until the view is closed.
    */
   view<T>(bucket: Bucket, inspect: (level: Pick<Level, 'path' | 'get'>) => T): LevelView<T>;
   close(): Promise<void>;
@@ -359,8 +360,12 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
   }
 
   const view: Level['view'] = (bucket, inspect) =>
-    withSnapshot(database, snapshot => {
-      const inspected = inspect({ path, get: key => read(key, { snapshot }) });
+    withSnapshot(database, (snapshot, isOpen) => {
+      function get(key: Bytes): Bytes | null {
+        assert(isOpen(), 'a snapshot is read after its release');
+        return read(key, { snapshot });
+      }
+      const inspected = inspect({ path, get });
       const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
       const iterator = database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, snapshot });
       // A key that is not UTF-8 is decoded to another one, and does not match its checksum.

@@ -43,3 +43,10 @@ it.each<[string, (level: Level) => Pages | Promise<Pages>]>([
   expect(read.length).toBeGreaterThan(KEYS.length / 2);
   expect(read).toEqual(read.map(() => OLD));
 });
+
+it('refuses a read from the snapshot of a view after its release', async () => {
+  const level = await openLevel(temporaryDirectory());
+  onTestFinished(() => level.close());
+  const { inspected: kept } = level.view(BUCKET.state, reader => reader);
+  expect(() => kept.get(BODY)).toThrow('after its release');
+});
