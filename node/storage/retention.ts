@@ -93,6 +93,8 @@ export async function createRetention(
   let oldest = readMeta(level, OLDEST_KEPT)?.from ?? firstStored;
   /** The time of the block below `deletedBelow`, if it was read. */
   let deletedTime: Millis | null = null;
+  /** Begins at 0, because the last run may have stopped before it freed what it had deleted. */
+  let freedBelow = 0;
   let nextCheckHeight = 0;
   let running = Promise.resolve();
   const stopped = new AbortController();
@@ -153,7 +155,7 @@ export async function createRetention(
       deletedBelow += pruned.length;
       await pause(performance.now() - began, pruned.at(-1)?.block.header.time ?? null);
     }
-    if (deletedBelow > 0) await freeSpace();
+    if (deletedBelow > freedBelow) await freeSpace();
   }
 
   /** Leaves time for other work, after `tookMs` were spent on deleting the blocks up to the block time `time`. */
@@ -164,6 +166,7 @@ export async function createRetention(
   }
 
   async function freeSpace(): Promise<void> {
+    freedBelow = deletedBelow;
     await level.removeBlobs(deletedBelow);
     for (const compactNext of compactors)
       while (!stopped.signal.aborted) {

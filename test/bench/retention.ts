@@ -1,6 +1,7 @@
 /** Measures whether a node under load deletes old blocks faster than they were made, and gets their space back. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DAY_MS } from '../../ledger/types/timestamp.ts';
 import { KEPT_BLOCKS, STEP_BLOCKS } from '../../node/storage/retention.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { packCaptures, signCapture } from './captures.ts';
@@ -16,7 +17,6 @@ const EVENTS_PER_SECOND = 400;
 const EVENTS_PER_BLOCK = 8;
 /** Makes an old event take 4 KB, so that its block is stored in LevelDB and not in a blob file. */
 const PADDING = 'x'.repeat(3_500);
-const DAY_MS = 86_400_000;
 const START_TIMEOUT_MS = 300_000;
 
 /**

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
 import { openBlockStore } from '../../../../node/storage/block-store.ts';
-import { BUCKET, heightKey } from '../../../../node/storage/database-keys.ts';
+import { BUCKET, heightKey, heightOf } from '../../../../node/storage/database-keys.ts';
 import { BLOB_BYTES_MIN, openLevel } from '../../../../node/storage/level.ts';
 import { putMeta, SNAPSHOT_BASE } from '../../../../node/storage/metadata.ts';
 import { createRetention, type Retention, type RetentionOptions } from '../../../../node/storage/retention.ts';
@@ -54,7 +54,9 @@ async function clear(directory: string, { blocks }: Pick<Chain, 'blocks'>, optio
   const store = openBlockStore(level, () => retention.oldest);
   const retention: Retention = await createRetention(level, store, options);
   await retention.advance(blocks.at(-1)!.header);
+  const first = await level.firstKey(Uint8Array.of(BUCKET.body));
   await level.close();
+  expect(heightOf(first!)).toBe(retention.oldest);
   return retention.oldest;
 }
 
