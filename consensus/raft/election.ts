@@ -57,7 +57,8 @@ function canLead(state: State): boolean {
 
 /**
  * Runs when no leader was heard from for an election timeout. It first asks whether an election could be won
- * (pre-vote), so that the term of an isolated server does not keep growing.
+ * (pre-vote), so that the term of an isolated server does not keep growing. Nor does its timeout: it may be the only
+ * server that can win when the others return, and grants that come late count for the next pre-vote.
  */
 export function onElectionTimeout(state: State): void {
   state.leader = null;
@@ -70,7 +71,6 @@ export function onElectionTimeout(state: State): void {
     state.campaign = { stage: 'pre', granted: new Set([state.self!]) };
     send(state, 'all', { type: 'pre-vote', term: term + 1, logTerm: last.term, lastHeight: last.height, height });
   }
-  state.attempts++;
   armElection(state);
 }
 
@@ -84,6 +84,7 @@ function startElection(state: State, transfer: boolean): void {
   const { self, term } = state;
   state.vote = self;
   state.role = 'candidate';
+  state.attempts++;
   state.campaign = { stage: 'vote', granted: new Set([self!]) };
   const last = positionOf(state);
   send(state, 'all', { type: 'vote-request', term, logTerm: last.term, lastHeight: last.height, transfer });

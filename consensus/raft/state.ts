@@ -63,7 +63,7 @@ export interface State extends VotingState<Message> {
   /** When the leader was last heard from. If this server is the leader: when it was elected. */
   leaderContactAt: Millis;
   campaign: Campaign | null;
-  /** Failed campaigns since the last message from a leader. */
+  /** Elections that this server has started since the last message from a leader. Pre-votes do not count. */
   attempts: number;
 
   /** Leader: the acks for each height of its log in this term. */

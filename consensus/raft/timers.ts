@@ -12,7 +12,7 @@ export const leaseMs = ({ viewTimeoutMs }: Params): Millis => viewTimeoutMs;
 
 /**
  * Returns a random election timeout between one and two base timeouts, so that few servers campaign at the same time
- * (section 5.2). The base doubles, up to a limit, with each failed campaign, so that the timeout eventually exceeds any
+ * (section 5.2). The base doubles, up to a limit, with each failed election, so that the timeout eventually exceeds any
  * network delay.
  */
 export function electionTimeoutMs(params: Params, attempts: number, generator: Rng): Millis {

@@ -124,6 +124,19 @@ describe('raft', () => {
     expect(run(world, 20_000, () => world.replicas.slice(0, 2).every(each => tip(each).height > height))).toBe(true);
   });
 
+  it.each([40, 44, 48])('elects a leader within a few base timeouts after %d s without a majority', seconds => {
+    const world = startWithLeader();
+    const survivor = leaderOf(world);
+    const followers = world.replicas.filter(each => each !== survivor);
+    for (const each of followers) crash(world, each);
+    // With this block in its log, only the survivor can win.
+    submitTo(world, [survivor]);
+    run(world, seconds * 1000);
+    const { height } = tip(survivor);
+    start(world, followers[0]!);
+    expect(run(world, 2500, () => tip(survivor).height > height)).toBe(true);
+  });
+
   it('makes progress when replies take longer than the initial timeout', () => {
     const world = startWithLeader();
     const height = commonHeight(world);

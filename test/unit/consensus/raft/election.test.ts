@@ -40,18 +40,25 @@ describe('a follower', () => {
     expect(node.core.status()).toMatchObject({ phase: 'leader', leader: B, view: 1, voting: true });
   });
 
-  it('waits a random time between one and two timeouts, longer after each failed campaign, up to a limit (5.2)', () => {
+  it('waits a random time between one and two timeouts, longer after each failed election, up to a limit (5.2)', () => {
     const delays = Array.from({ length: 20 }, (_, seed) => delayOf(startCore({ seed: BigInt(seed) }), 'election')!);
     expect(Math.min(...delays)).toBeGreaterThanOrEqual(1000);
     expect(Math.max(...delays)).toBeLessThan(2000);
     expect(new Set(delays).size).toBeGreaterThan(15);
     const node = startCore();
-    const later = Array.from({ length: 10 }, () => {
+    const later = Array.from({ length: 10 }, (_, term) => {
       passTime(node, 20_000, 'election');
+      deliver(node, C, vote(term + 1, true, true));
       return delayOf(node, 'election')!;
     });
     expect(later.slice(4).every(each => each >= 8000 && each < 16_000)).toBe(true);
-    deliver(node, A, append(1, []));
+    deliver(node, A, append(10, []));
+    expect(delayOf(node, 'election')).toBeLessThan(2000);
+  });
+
+  it('waits no longer after pre-votes that nobody answers', () => {
+    const node = startCore();
+    for (let i = 0; i < 5; i++) passTime(node, 20_000, 'election');
     expect(delayOf(node, 'election')).toBeLessThan(2000);
   });
 
