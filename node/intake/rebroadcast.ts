@@ -55,13 +55,18 @@ export interface Rebroadcast {
 
 /**
  * Once in each {@link REBROADCAST_MS}, looks for transactions that were next in line the time before and are still
- * waiting. Broadcasts them, less and less often; or the whole pool if half of the validators are newly connected.
+ * waiting. Broadcasts them, less and less often; or the whole pool if half of the validators are newly connected, or if
+ * the last broadcast has shown that the leader lacks it.
  */
 export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroadcast {
   const { now, pacer } = ports;
   let stopped = false;
   /** The transactions that were next in line at the last tick, each with how often peers have sent it again since. */
   let nextInLine = new Map<TransactionId, { readonly transaction: IdentifiedTransaction; repeats: number }>();
+  /** The batch behind those. */
+  let secondInLine: Batch = [];
+  /** What the last broadcast contained, and what had waited behind it for a tick and was left out. */
+  let probe: { readonly sent: Batch; readonly withheld: Batch } = { sent: [], withheld: [] };
   let batchSentAt = Number.NEGATIVE_INFINITY;
   /** When the last complete transmission of the pool began. */
   let poolSentAt = Number.NEGATIVE_INFINITY;
@@ -90,6 +95,15 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     return later.length > 0 && 2 * later.length >= ages.length;
   }
 
+  /**
+   * Whether blocks have taken exactly what was sent again. That they took it proves nothing by itself: a network that
+   * is merely slow does so too, but does not stop there.
+   */
+  function hasProbeShownLoss(): boolean {
+    const { sent, withheld } = probe;
+    return withheld.length > 0 && !sent.some(isWaiting) && withheld.every(isWaiting);
+  }
+
   /** Shares the line like one more client. Returns false if that or the verifier is too busy. */
   async function sendPool(): Promise<boolean> {
     for (const batch of nextBatches(pool, Number.POSITIVE_INFINITY)) {
@@ -107,14 +121,16 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
 
   async function tick(): Promise<void> {
     const stuck = [...nextInLine.values()].filter(each => isWaiting(each.transaction));
-    const [batch = []] = nextBatches(pool, 1);
+    const withheld = secondInLine.filter(isWaiting);
+    const [batch = [], second = []] = nextBatches(pool, 2);
+    secondInLine = second;
     nextInLine = new Map(batch.map(transaction => [transaction.id, { transaction, repeats: 0 }]));
     const [time, since] = [now(), pool.oldestWaitingSince()];
     if (since === null || stuck.length === 0) return;
     const waitedMs = time - since;
     // On a full line transactions are late rather than lost.
     if (waitedMs < (pacer.isFull() ? REBROADCAST_MS_MAX : REBROADCAST_MS)) return;
-    if (time >= poolDueAt && hasReconnectedSince(Math.max(since, poolSentAt))) {
+    if (time >= poolDueAt && (hasProbeShownLoss() || hasReconnectedSince(Math.max(since, poolSentAt)))) {
       poolDueAt = Number.POSITIVE_INFINITY;
       if (await sendPool()) poolSentAt = time;
       poolDueAt = now() + REBROADCAST_MS_MAX;
@@ -124,7 +140,8 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     const due = waitedMs < REBROADCAST_MS_MAX ? stuck.filter(each => each.repeats < REPEATS_MAX) : stuck;
     if (due.length === 0 || time - batchSentAt < Math.min(waitedMs / 2, REBROADCAST_MS_MAX)) return;
     batchSentAt = time;
-    publish((await validOf(due.map(each => each.transaction))) ?? []);
+    probe = { sent: due.map(each => each.transaction), withheld };
+    publish((await validOf(probe.sent)) ?? []);
   }
 
   const timer = setInterval(() => tick().catch(ports.fatal), REBROADCAST_MS);

@@ -139,6 +139,29 @@ it('the whole pool is sent once when half of the validators have connected since
   expect(sender.sent.flatMap(each => (each.second === 24 ? each.ids : []))).toEqual(idsOf(waiting));
 });
 
+it.each([
+  ['is sent when blocks take the repeated transactions and no others', 4, [4]],
+  ['is not sent when blocks take others too', 5, []],
+  ['is not sent when blocks take only some of the repeated transactions', 3, []],
+])('the whole pool %s', async (_, recorded, expected) => {
+  const waiting = quarters(40);
+  const sender = node(waiting);
+  await seconds(2);
+  sender.record(waiting.slice(0, recorded));
+  await seconds(60);
+  expect(poolSeconds(sender, waiting)).toEqual(expected);
+});
+
+it('a leader that takes one batch at a time gets the pool only now and then', async () => {
+  const waiting = quarters(100);
+  const sender = node(waiting);
+  for (let batch = 0; batch < 9; batch++) {
+    await seconds(2);
+    sender.record(waiting.slice(4 * batch, 4 * batch + 4));
+  }
+  expect(poolSeconds(sender, waiting)).toEqual([4]);
+});
+
 it('validators that keep reconnecting get the pool only now and then', async () => {
   const waiting = quarters(10);
   const sender = node(waiting);
