@@ -50,6 +50,12 @@ const SYNC_RANGES_MAX = 6;
  */
 const RELAYED_BLOCKS_MAX = 100;
 
+/**
+ * A range extends this far beyond the target, to include what the peer decides until it gets the request. Without that,
+ * a distant node is behind again at the end of each range, for as long as the network is busy.
+ */
+export const SYNC_EXTRA_BLOCKS = 128;
+
 /** The greatest height that is proven or claimed; null if it is not above `height`. */
 export function targetOf({ provenHeight, claimedHeights }: SyncState, height: Height): Height | null {
   let highest = provenHeight;
@@ -69,7 +75,7 @@ export function requestRanges(state: SyncState): void {
   }
   const from = view.height + 1;
   const countMax = state.shortRangePeers.has(peer) ? SYNC_SHORT_RANGE_BLOCKS_MAX : SYNC_RANGE_BLOCKS_MAX;
-  const count = Math.min(targetOf(state, view.height)! - from + 1, countMax);
+  const count = Math.min(targetOf(state, view.height)! - view.height + SYNC_EXTRA_BLOCKS, countMax);
   const request = startRequest(state, peer, { type: 'range', from, count });
   state.ranges = [...state.ranges, { request, from, count, delivered: 0, block: null }];
 }

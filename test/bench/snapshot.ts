@@ -20,7 +20,7 @@ import { catchUp } from './catch-up.ts';
 import { certifier, withChain } from './certified-chain.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface SnapshotOptions extends Line {
+export interface SnapshotOptions extends Pick<Line, 'delayMs' | 'megabits'> {
   readonly keys: number;
 }
 

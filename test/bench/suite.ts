@@ -19,6 +19,7 @@ import { benchOutage } from './outage.ts';
 import { benchOverload } from './overload.ts';
 import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
+import { benchRejoin } from './rejoin.ts';
 import type { Bench, BenchSizes } from './result.ts';
 import { benchRetention } from './retention.ts';
 import { benchRpc } from './rpc.ts';
@@ -108,6 +109,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { transactions: 30, validators: VALIDATORS, seconds: 10, delayMs: 0 },
     short: null,
     run: benchObserver,
+  }),
+  rejoin: bench({
+    about: 'time from submission to finality at a distant node, before and after it has fallen behind once',
+    defaults: { validators: VALIDATORS, seconds: 10, delayMs: 75 },
+    short: null,
+    run: benchRejoin,
   }),
   soak: bench({
     about: 'memory growth, latency and disk usage over a long time at half load',

@@ -9,7 +9,7 @@ import { offerLoad } from './open-loop-load.ts';
 import { packPuts } from './puts.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface UplinkOptions extends Required<Line> {
+export interface UplinkOptions extends Required<Pick<Line, 'delayMs' | 'megabits'>> {
   readonly validators: number;
   readonly seconds: number;
 }

@@ -1,9 +1,12 @@
 /**
- * Block sync between simulated nodes: every attack, on a node that returns and can reach only Byzantine peers at first.
+ * Block sync between simulated nodes: every attack, on a node that returns and can reach only Byzantine peers at first,
+ * and the way back to the head of a busy network.
  */
 import { describe, expect, it } from 'vitest';
+import { certifyingEngines } from './engine-profiles.ts';
 import { linkKey } from './network.ts';
 import { crash, start, submit, tip } from './replica.ts';
+import { startWorld, submitTo } from './scenario.ts';
 import { SYNC_ATTACKS } from './sync-attacks.ts';
 import { newWorld, run, startAll, type World } from './world.ts';
 
@@ -79,3 +82,29 @@ describe('a node that syncs from Byzantine peers alone', () => {
     },
   );
 });
+
+it.each(certifyingEngines)(
+  'a distant node that has fallen behind a busy network gets out of block sync: %s',
+  engine => {
+    const world = startWorld({ engine, powers: FOUR, observers: 1 });
+    const distant = world.replicas.at(-1)!;
+    world.network.latencyMs = (from, to) => ([from, to].includes(distant.slot) ? 75 : 1);
+    function keepBusy(ms: number): void {
+      for (let passed = 0; passed < ms; passed += 25) {
+        submitTo(world, world.replicas.slice(0, -1));
+        run(world, 25);
+      }
+    }
+    run(world, 3_000);
+    crash(world, distant);
+    keepBusy(1_000);
+    start(world, distant);
+    keepBusy(2_000);
+    const sent = new Set<string>();
+    world.onPacketSent = (_, { type }) => void sent.add(type);
+    const { height } = tip(distant);
+    keepBusy(500);
+    expect(tip(distant).height).toBeGreaterThan(height + 10);
+    expect([...sent]).not.toContain('question');
+  },
+);

@@ -126,7 +126,7 @@ describe('block sync', () => {
   it('replaces a peer that sends single valid blocks with a faster one', async () => {
     const { sync, height, askedPeers, keys, failures } = startSync({ a: oneBlock, b: honest(), c: oneBlock });
     for (const key of keys) sync.setPeerHeight(key, 1_150);
-    await eventually('the ledger has reached the target height', () => height() === 1_150);
+    await eventually('the ledger has reached the target height', () => height() >= 1_150);
     expect(askedPeers.filter(each => each === 'a')).toHaveLength(1);
     expect(askedPeers.filter(each => each === 'c').length).toBeLessThan(2);
     expect(failures).toEqual([]);
@@ -139,7 +139,7 @@ describe('block sync', () => {
     };
     const { sync, height, keys, failures } = startSync({ earlier });
     sync.setPeerHeight(keys[0]!, 1_150);
-    await eventually('the ledger has reached the target height', () => height() === 1_150);
+    await eventually('the ledger has reached the target height', () => height() >= 1_150);
     expect(failures).toEqual([]);
   });
 
@@ -158,14 +158,14 @@ describe('block sync', () => {
     const { sync, height, failures, keys } = startSync({ [name]: liars[name]!, honest: honest() });
     // Only the dishonest peer should have the height, so it is asked first.
     sync.syncTo(600, [keys[0]!]);
-    await eventually('the ledger has reached the target height', () => height() === 600);
+    await eventually('the ledger has reached the target height', () => height() >= 600);
     expect(failures).toEqual([`${name} lied`]);
   });
 
   it('syncs although every peer disconnects in the middle of each response', async () => {
     const { sync, height, keys } = startSync({ a: disconnectingAfter(7), b: disconnectingAfter(20), c: refusing });
     sync.syncTo(100, keys);
-    await eventually('the ledger has reached the target height', () => height() === 100);
+    await eventually('the ledger has reached the target height', () => height() >= 100);
   });
 
   it('asks a second peer when the first is silent, and prefers it from then on', async () => {
@@ -214,8 +214,8 @@ describe('block sync', () => {
     const { sync, state, height, failures, keys } = startSync({ a: honest() });
     sync.syncTo(40, keys);
     await eventually('some blocks are applied', () => height() >= 5);
-    state.head = CHAIN_BLOCKS[Math.min(height() + 3, 40)]!;
-    await eventually('all blocks are applied', () => height() === 40);
+    state.head = CHAIN_BLOCKS[height() + 3]!;
+    await eventually('all blocks are applied', () => height() >= 40);
     expect(failures).toEqual([]);
   });
 
@@ -395,7 +395,7 @@ describe('over the network', () => {
     });
     running.push(sync);
     sync.setPeerHeight(server.key, 1_199);
-    await eventually('synced', () => state.head.header.height === 1_199);
+    await eventually('synced', () => state.head.header.height >= 1_199);
     expect(await sync.fetch(blockId(CHAIN_BLOCKS[7]!.header), [server.key])).toEqual([identified(CHAIN_BLOCKS[7]!)]);
   });
 });

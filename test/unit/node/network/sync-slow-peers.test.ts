@@ -84,7 +84,7 @@ function catchUp({ peers, bytesPerMs = 10_000, blockBytes = 500, blocks = HEIGHT
     if (effect.type === 'ask' && effect.question.type === 'range') {
       const { from, count } = effect.question;
       const fitting = Math.ceil(SYNC_RANGE_BYTES / blockBytes);
-      const truth = Array.from({ length: Math.min(count, fitting) }, (_, i) => ({
+      const truth = Array.from({ length: Math.min(count, fitting, blocks - from + 1) }, (_, i) => ({
         ...{ height: from + i, bytes: blockBytes, atMs: 0 },
       }));
       const peer = peers.find(each => each.key === effect.peer)!;

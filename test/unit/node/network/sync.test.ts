@@ -11,7 +11,12 @@ import type { RequestFailure } from '../../../../node/network/requests.ts';
 import { type ApplyVerdict, createSync, type SyncEffect, type SyncEvent } from '../../../../node/network/sync.ts';
 import { FETCH_HEDGE_MS, FETCHES_MAX } from '../../../../node/network/sync-fetch.ts';
 import { branch, certifiedBlock } from '../../../../node/network/sync-messages.ts';
-import { SYNC_HEDGE_MS, SYNC_HEDGE_MS_MAX, SYNC_RETRY_MS } from '../../../../node/network/sync-range.ts';
+import {
+  SYNC_EXTRA_BLOCKS,
+  SYNC_HEDGE_MS,
+  SYNC_HEDGE_MS_MAX,
+  SYNC_RETRY_MS,
+} from '../../../../node/network/sync-range.ts';
 import {
   SYNC_BYTES_PER_MS_MIN,
   SYNC_FRAME_TIMEOUT_MS,
@@ -24,6 +29,10 @@ const BLOCKS = chainOf(SYNC_RANGE_BLOCKS_MAX + 1);
 const FORK = chainOf(20, 1);
 
 const frameOf = (each: Block): Bytes => encode(certifiedBlock, { block: each, certificate: null });
+
+/** The length of a range without the blocks beyond the target. One of the greatest length has no room for those. */
+const neededOf = (count: number): number =>
+  [SYNC_RANGE_BLOCKS_MAX, SYNC_SHORT_RANGE_BLOCKS_MAX].includes(count) ? count : count - SYNC_EXTRA_BLOCKS;
 
 /**
  * A sync machine at height 0 with the named peers. Effects come back as short texts, such as `ask a 1+5`: request 5
@@ -41,7 +50,7 @@ function harness(...names: string[]) {
       case 'ask': {
         last = effect.request;
         const { question } = effect;
-        const what = question.type === 'range' ? `${question.from}+${question.count}` : question.type;
+        const what = question.type === 'range' ? `${question.from}+${neededOf(question.count)}` : question.type;
         return `ask ${nameOf(effect.peer)} ${what}`;
       }
       case 'next':
@@ -140,7 +149,7 @@ describe('the choice of the peer to request a range from', () => {
     expect(sync.wait(SYNC_RETRY_MS)).toEqual(['ask b 1+30']);
   });
 
-  it('requests one range at a time, of bounded length, up to the height known when the request starts', () => {
+  it('requests one range at a time, of bounded length, for the height known when the request starts', () => {
     const sync = harness('a', 'b');
     expect(sync.proven(SYNC_RANGE_BLOCKS_MAX + 38, 'a')).toEqual([`ask a 1+${SYNC_RANGE_BLOCKS_MAX}`]);
     expect([sync.proven(SYNC_RANGE_BLOCKS_MAX + 48, 'b'), sync.claimed('b', SYNC_RANGE_BLOCKS_MAX + 58)]).toEqual([
@@ -249,9 +258,10 @@ describe('a peer that sends invalid data is banned', () => {
   it('for a response with more blocks than requested', () => {
     const sync = harness('liar', 'b');
     sync.proven(3, 'liar');
-    sync.proven(5, 'b');
-    sync.deliver(3);
-    expect(sync.frame(frameOf(BLOCKS[4]!))).toEqual(['cancel', 'liar lied', 'ask b 4+2']);
+    const last = 3 + SYNC_EXTRA_BLOCKS;
+    sync.proven(last + 2, 'b');
+    sync.deliver(last);
+    expect(sync.frame(frameOf(BLOCKS[last + 1]!))).toEqual(['cancel', 'liar lied', `ask b ${last + 1}+2`]);
   });
 
   it('for a response with too many bytes', () => {
@@ -383,11 +393,11 @@ describe('a range whose peer is slow', () => {
    */
   function hedged() {
     const sync = harness('a', 'b', 'c');
-    sync.proven(400);
+    sync.proven(300);
     const a = sync.last;
     sync.step({ type: 'received', request: a, bytes: SYNC_HEDGE_MS_MAX * SYNC_BYTES_PER_MS_MIN });
     expect(sync.wait(SYNC_HEDGE_MS - 1)).toEqual([]);
-    expect(sync.wait(1)).toEqual(['ask b 1+400']);
+    expect(sync.wait(1)).toEqual(['ask b 1+300']);
     return { sync, a, b: sync.last };
   }
   const block = (height: number): Bytes => frameOf(BLOCKS[height]!);
@@ -395,10 +405,10 @@ describe('a range whose peer is slow', () => {
   it('is requested from a second peer; the first request is cancelled once the second is ahead', () => {
     const { sync, a, b } = hedged();
     expect(sync.frame(block(1), a)).toEqual(['apply 1']);
-    expect(sync.verdict('ok')).toEqual(['progress 1/400', 'next']);
+    expect(sync.verdict('ok')).toEqual(['progress 1/300', 'next']);
     expect(sync.frame(block(1), b)).toEqual(['next']);
     expect(sync.frame(block(2), b)).toEqual(['apply 2']);
-    expect(sync.verdict('ok')).toEqual(['progress 2/400', 'cancel', 'next']);
+    expect(sync.verdict('ok')).toEqual(['progress 2/300', 'cancel', 'next']);
     expect(sync.frame(block(2), a)).toEqual([]);
   });
 
@@ -406,19 +416,19 @@ describe('a range whose peer is slow', () => {
     const { sync, a } = hedged();
     sync.view.now += SYNC_HEDGE_MS;
     sync.frame(block(1), a);
-    expect(sync.verdict('ok')).toEqual(['progress 1/400', 'cancel', 'next']);
+    expect(sync.verdict('ok')).toEqual(['progress 1/300', 'cancel', 'next']);
     expect(sync.wait(2 * SYNC_HEDGE_MS - 1)).toEqual([]);
-    expect(sync.wait(1)).toEqual(['ask c 2+399']);
+    expect(sync.wait(1)).toEqual(['ask c 2+299']);
   });
 
   it('is requested from a third peer after twice the delay, and never from a second node of the same member', () => {
     const sync = harness('a', 'a too', 'b', 'b too', 'c');
-    sync.proven(400);
+    sync.proven(300);
     sync.received(SYNC_HEDGE_MS_MAX * SYNC_BYTES_PER_MS_MIN);
-    expect(sync.wait(SYNC_HEDGE_MS)).toEqual(['ask b 1+400']);
+    expect(sync.wait(SYNC_HEDGE_MS)).toEqual(['ask b 1+300']);
     sync.received(SYNC_HEDGE_MS_MAX * SYNC_BYTES_PER_MS_MIN);
     expect(sync.wait(2 * SYNC_HEDGE_MS - 1)).toEqual([]);
-    expect(sync.wait(1)).toEqual(['ask c 1+400']);
+    expect(sync.wait(1)).toEqual(['ask c 1+300']);
     sync.received(SYNC_HEDGE_MS_MAX * SYNC_BYTES_PER_MS_MIN);
     expect(sync.wait(4 * SYNC_HEDGE_MS)).toEqual([]);
   });
@@ -428,14 +438,14 @@ describe('a range whose peer is slow', () => {
       const { sync, a, b } = hedged();
       expect(sync.frame(block(1), a)).toEqual(['apply 1']);
       expect(sync.frame(block(1), b)).toEqual([]);
-      const after = { ok: ['progress 1/400', 'next', 'next'], bad: ['cancel', 'a lied', 'apply 1'] };
+      const after = { ok: ['progress 1/300', 'next', 'next'], bad: ['cancel', 'a lied', 'apply 1'] };
       expect(sync.verdict(verdict).slice(0, 3)).toEqual(after[verdict]);
     }
   });
 
   it('keeps the slow request when the parallel ones fail', () => {
     const { sync, a, b } = hedged();
-    expect(sync.ended(null, b)).toEqual(['ask c 1+400']);
+    expect(sync.ended(null, b)).toEqual(['ask c 1+300']);
     expect(sync.frame(block(7))).toEqual(['cancel', 'c lied']);
     expect(sync.frame(block(1), a)).toEqual(['apply 1']);
   });
@@ -444,16 +454,16 @@ describe('a range whose peer is slow', () => {
     const { sync, a } = hedged();
     sync.frame(block(1), a);
     sync.verdict('ok');
-    expect(sync.ended(null, a)).toEqual(['cancel', 'ask b 2+399']);
+    expect(sync.ended(null, a)).toEqual(['cancel', 'ask b 2+299']);
   });
 
   it('asks the nodes of a member that was overtaken last, even if they should have the blocks', () => {
     const sync = harness('a', 'a too', 'b');
-    sync.proven(400, 'a', 'a too');
+    sync.proven(300, 'a', 'a too');
     sync.wait(SYNC_HEDGE_MS);
     expect(sync.frame(block(1))).toEqual(['apply 1']);
-    expect(sync.verdict('ok')).toEqual(['progress 1/400', 'cancel', 'next']);
-    expect(sync.ended()).toEqual(['ask b 2+399']);
+    expect(sync.verdict('ok')).toEqual(['progress 1/300', 'cancel', 'next']);
+    expect(sync.ended()).toEqual(['ask b 2+299']);
   });
 
   it('is not requested from another peer while sync is paused or once the ledger has its blocks', () => {
