@@ -24,7 +24,9 @@ export function registerDisclose(supply: Command): void {
     .addHelpText('after', '\nExample:\n  quorate supply disclose 8f4ffe9d… --fields shop:price --out price.jsonl')
     .action((events: string[], { fields, out }: DiscloseOptions, command: Command) => {
       const { home, output } = contextOf(command);
-      const chosen = events.map(text => chosenOf(home, eventUri(text), fields));
+      const eventIDs = events.map(eventUri);
+      const kept = findDisclosures(home, eventIDs);
+      const chosen = eventIDs.map(eventID => chosenOf(kept.get(eventID) ?? throwNotKept(home, eventID), fields));
       writeOutputFile(out, chosen.map(each => `${JSON.stringify(each)}\n`).join(''), 0o600);
       const shown = chosen.flatMap(({ eventID, disclosures }) =>
         disclosures.map(text => ({ eventID, ...parseDisclosure(text)! })),
@@ -41,13 +43,15 @@ export function registerDisclose(supply: Command): void {
     });
 }
 
-function chosenOf(home: string, eventID: string, fields: readonly string[]): EventDisclosures {
-  const all = findDisclosures(home, eventID);
-  if (all === null)
-    throw usageError(
-      `nothing is kept in ${home} that was concealed in event ${eventID}`,
-      'set --home to the directory with which it was concealed; quorate supply events shows the ids of events',
-    );
+function throwNotKept(home: string, eventID: string): never {
+  throw usageError(
+    `nothing is kept in ${home} that was concealed in event ${eventID}`,
+    'set --home to the directory with which it was concealed; quorate supply events shows the ids of events',
+  );
+}
+
+function chosenOf(all: EventDisclosures, fields: readonly string[]): EventDisclosures {
+  const { eventID } = all;
   const names = disclosedNames(all);
   const missing = fields.filter(name => !names.includes(name));
   if (missing.length > 0)

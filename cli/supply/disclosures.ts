@@ -98,13 +98,16 @@ export function createConcealer(fields: readonly string[], home: string): Concea
   };
 }
 
-/** Finds what was concealed in an event; null if this home directory has no disclosures of it. */
-export function findDisclosures(home: string, eventID: string): EventDisclosures | null {
+/** Finds what was concealed in events, by their ids. Leaves out those of which this home directory has no disclosures. */
+export function findDisclosures(home: string, eventIDs: readonly string[]): ReadonlyMap<string, EventDisclosures> {
+  const missing = new Set(eventIDs);
+  const found = new Map<string, EventDisclosures>();
   for (const name of listDirectory(disclosuresFolder(home))) {
-    const found = readKept(join(disclosuresFolder(home), name)).find(each => each.eventID === eventID);
-    if (found) return found;
+    if (missing.size === 0) break;
+    for (const each of readKept(join(disclosuresFolder(home), name)))
+      if (missing.delete(each.eventID)) found.set(each.eventID, each);
   }
-  return null;
+  return found;
 }
 
 /** Reads a file with disclosures that somebody has handed on. */

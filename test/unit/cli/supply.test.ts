@@ -571,7 +571,7 @@ describe('capture', () => {
     const known = await rpc.call('supply_getEvents', { epc: serials[4_321]! });
     const [{ eventID }] = unwrap(known).items as unknown as [{ eventID: string }];
     expect(unwrap(known).items).toHaveLength(1);
-    const given = findDisclosures(keep, eventID)!;
+    const given = findDisclosures(keep, [eventID]).get(eventID)!;
     expect(unwrap(await revealFields(rpc, given)).fields).toMatchObject([{ value: 7 }]);
     expect((await post({ ...event, action: 'TAKE' })).status).toBe(400);
     await gateway.close();
