@@ -131,16 +131,16 @@ export async function captureDocuments(
   documents: readonly SplitDocument[],
   ports: CapturePorts,
 ): Promise<readonly CaptureResult[]> {
-  const { parts, notices } = partsOf(documents, ports.chainInfo.limits.eventBytesMax);
-  const results = new Map<Part['index'], EventResult>();
+  const together = await readTogether(documents, ports);
+  const parts = together.flatMap(each => each.parts);
+  const readable = together.flatMap(each => each.readable);
+  const declared = together.flatMap(each => each.declared);
+  const results = new Map(together.flatMap(each => [...each.refused]));
   const finish: Finish = ({ index }, result) => {
     results.set(index, result);
     ports.onProgress?.(results.size, parts.length);
   };
-  ports.onProgress?.(0, parts.length);
-  const { readable, declared } = await readEvents(parts, ports, finish);
-  if (documents.length > 1 && declared[0] !== undefined)
-    return captureDocuments(documents.slice(0, Math.max(1, declared[0].document)), ports);
+  ports.onProgress?.(results.size, parts.length);
   const byTime = readable.toSorted(
     (a, b) => a.document - b.document || a.event.time - b.event.time || a.index - b.index,
   );
@@ -183,19 +183,19 @@ export async function captureDocuments(
   await finishRepeated(unsent.filter(each => outcomeOf(each) === 'alreadyRecorded'));
   const stuck = [stuckDeclaration, stuckEvent].filter(part => part !== null);
   const isRecorded = (each: Part): boolean => ['recorded', 'alreadyRecorded'].includes(outcomeOf(each));
-  const tried = notices.slice(0, stuck[0] && stuck[0].document + 1);
+  const tried = together.slice(0, stuck[0] && stuck[0].document + 1);
   const recorded = tried.map((_, i) => others.filter(each => each.document === i && isRecorded(each)));
   const warnings = await shipmentWarnings(
     ports.nodes[0]!,
     recorded.map(list => list.map(({ event }) => event)),
   );
-  return tried.map((ofDocument, i) => {
+  return tried.map(({ notices }, i) => {
     const isIn = ({ document }: Part): boolean => document === i;
     const events = parts.filter(isIn).map(({ index }) => results.get(index)!);
     return {
       events,
       counts: countsOf(events),
-      notices: [...ofDocument, ...warnings[i]!],
+      notices: [...notices, ...warnings[i]!],
       firstUnrecorded: stuck.filter(isIn).map(({ index }) => results.get(index)!),
     };
   });
@@ -224,19 +224,33 @@ const HINTS: Readonly<Record<string, string>> = {
     'an event with the same content is recorded under that eventID, and the two count as one: if it happened twice, give this one a more precise eventTime, or a field of your own that tells them apart',
 };
 
-function partsOf(documents: readonly SplitDocument[], eventBytesMax: number) {
+/** Reads the first documents that can be captured together. Looks at no more than one of the others. */
+async function readTogether(documents: readonly SplitDocument[], ports: CapturePorts) {
+  const together = [];
+  let count = 0;
+  for (const [i, document] of documents.entries()) {
+    // Many short documents would hold up the process like a long one.
+    if (i > 0) await setImmediate();
+    const { parts, notices } = partsOf(document, i, count, ports.chainInfo.limits.eventBytesMax);
+    count += parts.length;
+    ports.onProgress?.(0, count);
+    const read = { parts, notices, ...(await readEvents(parts, ports)) };
+    if (read.declared.length > 0) return i === 0 ? [read] : together;
+    together.push(read);
+  }
+  return together;
+}
+
+function partsOf({ events, notices }: SplitDocument, document: number, firstIndex: number, eventBytesMax: number) {
   const parts: Part[] = [];
-  const notices = documents.map(({ events, notices: ofDocument }, document) => {
-    const divided = events.flatMap((event, i) => {
-      const chunks = chunkEvent(event, eventBytesMax);
-      for (const split of chunks) parts.push({ index: parts.length, document, position: i + 1, split });
-      return chunks.length === 1
-        ? []
-        : `event ${i + 1} names more items than fit into one (${eventBytesMax} bytes), and was divided into ${chunks.length} events, each with its own eventID`;
-    });
-    return [...ofDocument, ...divided];
+  const divided = events.flatMap((event, i) => {
+    const chunks = chunkEvent(event, eventBytesMax);
+    for (const split of chunks) parts.push({ index: firstIndex + parts.length, document, position: i + 1, split });
+    return chunks.length === 1
+      ? []
+      : `event ${i + 1} names more items than fit into one (${eventBytesMax} bytes), and was divided into ${chunks.length} events, each with its own eventID`;
   });
-  return { parts, notices };
+  return { parts, notices: [...notices, ...divided] };
 }
 
 /** How long events are read before the rest of the process has its turn. A long document takes seconds. */
@@ -246,7 +260,8 @@ const TURN_MS = 20;
  * Reads the events, and refuses those that no node would accept. `declared` are the events that are declared an error,
  * even if the declaration itself cannot be read.
  */
-async function readEvents(parts: readonly Part[], { chainInfo }: CapturePorts, finish: Finish) {
+async function readEvents(parts: readonly Part[], { chainInfo }: CapturePorts) {
+  const refused = new Map<Part['index'], EventResult>();
   const readable: Readable[] = [];
   const declared: (DeclaredError & Part)[] = [];
   const { eventBytesMax } = chainInfo.limits;
@@ -265,17 +280,17 @@ async function readEvents(parts: readonly Part[], { chainInfo }: CapturePorts, f
       const { code, concerns } = event.error;
       const [, unit] = /\.uom: (.*)$/s.exec(concerns) ?? [];
       const hint = unit === undefined ? refusalHint(code) : unitHint(unit);
-      finish(part, failed({ position, event: null }, code, concerns, null, hint));
+      refused.set(part.index, failed({ position, event: null }, code, concerns, null, hint));
     }
     // Refuse it here: no node would accept it, and all later events would wait for it.
     else if (json.length > eventBytesMax)
-      finish(
-        part,
+      refused.set(
+        part.index,
         failed({ position, event: event.value }, 'EVENT_TOO_LARGE', `${json.length} of ${eventBytesMax} bytes`),
       );
     else readable.push({ ...part, event: event.value });
   }
-  return { readable, declared };
+  return { readable, declared, refused };
 }
 
 /** Records events one after the other. Returns the first that did not get into a block; null if all did. */

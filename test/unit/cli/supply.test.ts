@@ -226,6 +226,26 @@ describe('capture', () => {
     expect(ends).toEqual(['turn', 'captured']);
   });
 
+  it('reads no documents beyond the first with an error declaration', async () => {
+    const errorDeclaration = { declarationTime: '2026-01-06T00:00:00Z' };
+    const reads: number[] = [];
+    const documents = [false, false, true, true, false].map((isError, i) => {
+      const seen = observed(`urn:epc:id:sgtin:4012345.011111.D${i}`, '2026-01-05T08:00:00Z');
+      const document = unwrap(parseDocument(documentOf({ ...seen, ...(isError && { errorDeclaration }) })));
+      return {
+        ...document,
+        get events() {
+          reads.push(i);
+          return document.events;
+        },
+      };
+    });
+    const counts = [];
+    for (const from of [0, 2, 3, 4]) counts.push((await captureAll(documents.slice(from))).length);
+    expect(counts).toEqual([2, 1, 1, 1]);
+    expect(reads).toEqual([0, 1, 2, 2, 3, 4]);
+  });
+
   it('says how to write a unit that is not a code', async () => {
     const quantityList = [{ epcClass: LOT, quantity: 10, uom: 'kg' }];
     expect((await capture(documentOf({ ...commissioned, quantityList }))).events).toMatchObject([
