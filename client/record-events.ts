@@ -8,13 +8,14 @@ import type { Address } from '../ledger/types/address.ts';
 import { err, type Fault } from '../ledger/types/errors.ts';
 import { OPERATIONS_MAX } from '../ledger/types/transaction.ts';
 import type { FinalReceipt } from './api.ts';
+import { refusalText } from './refusals.ts';
 import type { Rpc } from './rpc.ts';
 import { type SendOptions, sendOperations } from './send.ts';
 import { operationOf } from './transaction.ts';
 
 export interface RecordedEvents<T> {
   readonly recorded: ReadonlySet<T>;
-  /** The events that the ledger refused. */
+  /** The events that the ledger refused, or that were not sent because it could not read them. */
   readonly refused: ReadonlyMap<T, Fault>;
   /** Why the other events were not sent, or have no known outcome; null if they only wait for one that was refused. */
   readonly fault: Fault | null;
@@ -39,6 +40,8 @@ interface Waiting<T> {
   readonly json: Uint8Array;
   /** What the event names. */
   readonly ids: readonly string[];
+  /** Why it is refused without being sent; null if the ledger decides. */
+  readonly fault: Fault | null;
 }
 
 /**
@@ -54,10 +57,12 @@ export async function recordEvents<T extends object>(
   events: readonly T[],
   options: Omit<SendOptions, 'once'> = {},
 ): Promise<RecordedEvents<T>> {
+  const all = events.map(toWaiting);
   const recorded = new Set<T>();
-  const refused = new Map<T, Fault>();
-  let waiting = events.map(toWaiting);
+  const faults = new Map(all.flatMap(each => (each.fault === null ? [] : [[each, each.fault] as const])));
+  let { waiting } = holdBack(all, faults);
   let countMax = OPERATIONS_MAX;
+  let [halvings, successesSince] = [0, 0];
   while (waiting.length > 0) {
     const batch = firstOf(waiting, countMax);
     const sent = batch.some(({ json }) => json.length > EVENT_BYTES_MAX)
@@ -66,21 +71,24 @@ export async function recordEvents<T extends object>(
     if (sent.ok) {
       for (const { event } of batch) recorded.add(event);
       waiting = waiting.slice(batch.length);
+      // Try more again, but ever more rarely: all events may be alike, and the ledger keeps what it refuses.
+      if (++successesSince > halvings) countMax = Math.min(2 * countMax, OPERATIONS_MAX);
       continue;
     }
     const { code, data } = sent.error;
     const isTooMuch = TOO_MUCH.includes(code);
     if (isTooMuch && batch.length > 1) {
       countMax = Math.floor(batch.length / 2);
+      [halvings, successesSince] = [halvings + 1, 0];
       continue;
     }
     const receipt = data?.receipt as FinalReceipt | undefined;
-    if (receipt === undefined && !isTooMuch) return { recorded, refused, fault: sent.error };
-    const index = receipt?.operation ?? 0;
-    refused.set(batch[index]!.event, sent.error);
-    waiting = [...waiting.slice(0, index), ...independentOf(batch[index]!, waiting.slice(index + 1))];
+    if (receipt === undefined && !isTooMuch)
+      return { recorded, refused: holdBack(all, faults).refused, fault: sent.error };
+    faults.set(batch[receipt?.operation ?? 0]!, sent.error);
+    waiting = holdBack(waiting, faults).waiting;
   }
-  return { recorded, refused, fault: null };
+  return { recorded, refused: holdBack(all, faults).refused, fault: null };
 }
 
 const operationFor = ({ json: event }: Waiting<unknown>) =>
@@ -89,10 +97,19 @@ const operationFor = ({ json: event }: Waiting<unknown>) =>
 function toWaiting<T extends object>(event: T): Waiting<T> {
   const json = new TextEncoder().encode(JSON.stringify(event));
   const read = readEvent(json, [], EVENT_BYTES_MAX);
+  if (read.ok) return { event, json, ids: [...namedBy(read.value)], fault: null };
   // Later events depend on one that cannot be read, too.
   const objects = Object.entries(event).filter(([name]) => OBJECTS.test(name));
-  return { event, json, ids: read.ok ? [...namedBy(read.value)] : urisIn(Object.fromEntries(objects)) };
+  // A long event is sent by itself anyway, and may be refused for its length first.
+  const fault = json.length > BYTES_MAX ? null : unreadableFault(read.error.code, read.error.concerns);
+  return { event, json, ids: urisIn(Object.fromEntries(objects)), fault };
 }
+
+const unreadableFault = (code: string, concerns: string): Fault => ({
+  code,
+  message: `the ledger would refuse the event: ${refusalText(code)}${concerns === '' ? '' : ` (${concerns})`}`,
+  hint: 'it was not sent: correct it',
+});
 
 function urisIn(value: unknown): readonly string[] {
   if (typeof value === 'string') return value.includes(':') ? [canonicalUri(value)] : [];
@@ -109,12 +126,21 @@ function firstOf<T>(waiting: readonly Waiting<T>[], countMax: number): readonly 
   return end === -1 ? waiting : waiting.slice(0, end);
 }
 
-/** Leaves out the later events that name the same things as the refused one, or as another that is left out. */
-function independentOf<T>(refused: Waiting<T>, later: readonly Waiting<T>[]): Waiting<T>[] {
-  const held = new Set(refused.ids);
-  return later.filter(({ ids }) => {
-    if (!ids.some(id => held.has(id))) return true;
-    for (const id of ids) held.add(id);
+/**
+ * Divides events into those that have a fault and those that can be sent. Leaves out the ones that name the same things
+ * as an earlier one that has a fault, or is left out.
+ */
+function holdBack<T>(events: readonly Waiting<T>[], faults: ReadonlyMap<Waiting<T>, Fault>) {
+  const held = new Set<string>();
+  const refused = new Map<T, Fault>();
+  const waiting = events.filter(each => {
+    if (!each.ids.some(id => held.has(id))) {
+      const fault = faults.get(each);
+      if (fault === undefined) return true;
+      refused.set(each.event, fault);
+    }
+    for (const id of each.ids) held.add(id);
     return false;
   });
+  return { waiting, refused };
 }

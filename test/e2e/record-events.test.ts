@@ -1,10 +1,12 @@
 import { expect, it } from 'vitest';
 import { recordEvents } from '../../client/record-events.ts';
+import type { Rpc } from '../../client/rpc.ts';
 import { sendOperations } from '../../client/send.ts';
 import { startTestNetwork } from '../../client/testing.ts';
 import { operationOf } from '../../client/transaction.ts';
+import { parseTransactionFile } from '../../client/transaction-file.ts';
 import { addPrefix } from '../../ledger/modules/members/add-prefix.ts';
-import { unwrap } from '../../ledger/types/errors.ts';
+import { err, unwrap } from '../../ledger/types/errors.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
 
 const START = Date.now() - 60 * 60 * 1_000;
@@ -71,4 +73,38 @@ it('records events in order, and holds back those that depend on a refused one',
     [unreadable, 'BAD_ID'],
     [longest, 'TRANSACTION_TOO_LARGE'],
   ]);
+});
+
+it('needs few transactions although some events are malformed, or too much', async () => {
+  const { rpc, createAccount, administrator } = await startTestNetwork();
+  unwrap(
+    await sendOperations(rpc, administrator, [
+      operationOf(addPrefix, { member: 'org0' as MemberId, digits: '9521001' }),
+    ]),
+  );
+  const device = await createAccount(1n);
+  /** `sizes` are the numbers of events in the transactions, of which the first `tooMuch` are not accepted. */
+  async function record(events: readonly object[], tooMuch = 0) {
+    const sizes = new Map<string, number>();
+    const node: Rpc = {
+      ...rpc,
+      async call(method, params, options) {
+        if ('tx' in params) {
+          sizes.set(params.tx, unwrap(parseTransactionFile(params.tx)).body.operations.length);
+          if (sizes.size <= tooMuch) return err({ code: 'TRANSACTION_TOO_LARGE', message: '', hint: '' });
+        }
+        return rpc.call(method, params, options);
+      },
+    };
+    const { refused } = await recordEvents(node, device, events);
+    return { sizes: [...sizes.values()], codes: [...refused.values()].map(({ code }) => code) };
+  }
+  const malformed = { epcList: ['pallet'] };
+  const mixed = Array.from({ length: 20 }, (_, i) => scan('commissioning', i, i, i % 5 === 4 ? malformed : {}));
+  expect.soft(await record(mixed)).toEqual({ sizes: [16], codes: new Array(4).fill('BAD_ID') });
+  const held = await record([scan('storing', 50, 50), scan('storing', 50, 51, { eventTime: 'x' })]);
+  expect(held.codes, 'a malformed event waits like any other').toEqual(['NOT_COMMISSIONED']);
+
+  const many = Array.from({ length: 225 }, (_, i) => scan('commissioning', 100 + i, i));
+  expect((await record(many, 2)).sizes).toEqual([100, 50, 25, 25, 25, 50, 100]);
 });
