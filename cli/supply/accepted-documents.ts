@@ -17,6 +17,8 @@ const WRITES_MAX = 64;
 /** The latest refused documents, which are removed when there are more, so that they do not fill the disk. */
 const REFUSED_KEPT = 1_000;
 const REFUSED_BYTES_KEPT = 256 * 1024 * 1024;
+/** By which part of these bounds the folder grows before it is listed again. No request is answered meanwhile. */
+const REFUSED_EXCESS_RATIO = 0.1;
 
 export interface AcceptedDocument {
   readonly captureID: string;
@@ -41,6 +43,7 @@ export interface AcceptedDocuments {
 export function openAcceptedDocuments(folder: string): AcceptedDocuments {
   const refused = join(folder, 'refused');
   mkdirSync(refused, { recursive: true, mode: 0o700 });
+  const onRefused = createPruner(refused);
   const fromName = (name: string): readonly AcceptedDocument[] => {
     const [, time, captureID] = NAME.exec(name) ?? [];
     if (captureID === undefined) return [];
@@ -64,7 +67,7 @@ export function openAcceptedDocuments(folder: string): AcceptedDocuments {
         refuse() {
           const target = join(refused, name);
           renameSync(path, target);
-          removeOldest(refused);
+          onRefused(file.size);
           return target;
         },
       },
@@ -110,6 +113,21 @@ export function openAcceptedDocuments(folder: string): AcceptedDocuments {
       last = last.then(writeWaiting);
       return added.promise;
     },
+  };
+}
+
+/**
+ * Returns a function to call with the length of each new file of the folder. It removes the oldest files the first time,
+ * and then now and again. It keeps no list of them, because people change and delete those that they repair.
+ */
+function createPruner(folder: string): (length: number) => void {
+  let [filesLeft, bytesLeft] = [0, 0];
+  return length => {
+    filesLeft -= 1;
+    bytesLeft -= length;
+    if (filesLeft > 0 && bytesLeft > 0) return;
+    removeOldest(folder);
+    [filesLeft, bytesLeft] = [REFUSED_EXCESS_RATIO * REFUSED_KEPT, REFUSED_EXCESS_RATIO * REFUSED_BYTES_KEPT];
   };
 }
 

@@ -1,6 +1,15 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -15,6 +24,7 @@ import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
 import { waitUntil } from '../../wait-until.ts';
+import { countFileCalls } from './file-calls.ts';
 import { PROGRAM, runCli } from './run.ts';
 
 const root = temporaryDirectory();
@@ -254,6 +264,21 @@ it('keeps the latest thousand refused documents', async () => {
   (await openAcceptedDocuments(folder).add(utf8('[]'))).refuse();
   const names = readdirSync(join(folder, 'refused')).sort();
   expect([names.length, names[0]]).toEqual([1_000, '1766000000001-old.jsonld']);
+});
+
+it.each([
+  [201, 0],
+  [5, 16 * 1024 * 1024],
+])('lists the refused documents three times for %i more of %i bytes', async (count, length) => {
+  const folder = join(root, `listed-${count}`);
+  mkdirSync(folder);
+  for (let i = 0; i < count; i++) {
+    const path = join(folder, `${1_766_000_000_000 + i}-new.jsonld`);
+    writeFileSync(path, '');
+    truncateSync(path, length);
+  }
+  const { left } = openAcceptedDocuments(folder);
+  expect(await countFileCalls('readdirSync', folder, () => left.map(each => each.refuse()))).toBe(3);
 });
 
 it('refuses a document that nothing has cured within a day, also if the gateway was started again', async () => {
