@@ -1,8 +1,8 @@
 /** Creates the statement of an account: opening balance, movements and closing balance, as far as a node knows them. */
 import { readAccount } from '../client/account-stream.ts';
-import type { ReceiptEvent } from '../client/api.ts';
+import type { HistoryItem, ReceiptEvent } from '../client/api.ts';
 import { balanceDirection, withIdempotencyNames } from '../client/balance-change.ts';
-import { firstItems } from '../client/pages.ts';
+import { firstItems, joinPages } from '../client/pages.ts';
 import { isTransient, type Rpc } from '../client/rpc.ts';
 import { fromBase64 } from '../client/transaction-file.ts';
 import { publicKeyText } from '../ledger/crypto/keys.ts';
@@ -10,7 +10,7 @@ import { holdingOf, holdings } from '../ledger/modules/tokens/token.ts';
 import { checkRulesKnown } from '../ledger/modules/validators/rules.ts';
 import { RULES_VERSION_MAX } from '../ledger/rules-version.ts';
 import type { Address } from '../ledger/types/address.ts';
-import { FaultError, unwrap } from '../ledger/types/errors.ts';
+import { FaultError, ok, unwrap } from '../ledger/types/errors.ts';
 import type { Millis, PublicKey } from '../ledger/types/ids.ts';
 import { toDisplayValue, unitsOfNode } from './display-values.ts';
 import { eventDescription } from './event-text.ts';
@@ -86,7 +86,12 @@ export async function statementOf(
   const tokenOf = ({ attributes }: ReceiptEvent): string => attributes.token ?? stakingUnit?.symbol ?? '';
   // Fetch the balances before the height: tokens that the account receives after this call appear in events.
   const { balances } = unwrap(await readAccount(rpc, address));
-  const { items, height, oldest } = await historySince(rpc, address, period.since);
+  /** By token, what all events after the period have changed. */
+  const laterChanges = new Map<string, Holding>();
+  const { items, height, oldest } = await historyOf(rpc, address, period.since, to, event => {
+    const [token, change] = [tokenOf(event), changeOf(address, event)];
+    if (change !== null) laterChanges.set(token, add(laterChanges.get(token) ?? NOTHING, 1n, change));
+  });
 
   const [start, end] = [await timeAfter(rpc, Math.max(0, oldest - 1)), await timeAfter(rpc, height)];
   if (to <= start && oldest <= 1) {
@@ -106,34 +111,30 @@ export async function statementOf(
       hint: 'use --rpc with a node that keeps more',
     });
 
-  const relevant = items.flatMap(({ events }) => events.filter(each => directionsOf(address, each) !== null));
-  const symbols = new Set(balances.map(each => each.token).concat(relevant.map(tokenOf)));
+  const relevant = items.flatMap(({ events }) => events.filter(each => changeOf(address, each) !== null));
+  const symbols = new Set(balances.map(each => each.token).concat(relevant.map(tokenOf), [...laterChanges.keys()]));
   const tokens = only === undefined ? [...symbols].sort() : [only];
   const held = await holdingsAt(rpc, address, tokens, height);
+  for (const [token, holding] of held) held.set(token, add(holding, -1n, laterChanges.get(token) ?? NOTHING));
+  const closing = new Map(held);
+  const shown = relevant.filter(each => held.has(tokenOf(each)) && hasLine(address, each));
   const dealNames = await namesOfDeals(
     [rpc, ...otherLedgers],
-    relevant.flatMap(({ attributes }) => attributes.deal ?? []),
+    shown.flatMap(({ attributes }) => attributes.deal ?? []),
   );
-  let closing: typeof held | null = null;
   const movements: Movement[] = [];
   for (const { events, time, transaction } of items) {
-    if (Date.parse(time) < to) closing ??= new Map(held);
     for (const [event, name] of withIdempotencyNames(events).toReversed()) {
-      const [token, directions] = [tokenOf(event), directionsOf(address, event)];
+      const [token, change] = [tokenOf(event), changeOf(address, event)];
       const holding = held.get(token);
-      if (holding === undefined || directions === null) continue;
-      const units = BigInt(event.attributes.amount!);
-      const { balance } = holding;
-      const { balance: sign } = directions;
-      const before = (part: keyof Holding): bigint => holding[part] - BigInt(directions[part]) * units;
-      held.set(token, { balance: before('balance'), setAside: before('setAside'), staked: before('staked') });
-      // Burnt stake has a line although it was not part of the balance: nothing else explains the loss.
-      if (closing === null || (sign === 0 && event.kind !== 'staking.burnt')) continue;
+      if (holding === undefined || change === null) continue;
+      held.set(token, add(holding, -1n, change));
+      if (!hasLine(address, event)) continue;
       const what =
         event.kind === 'tokens.transferred'
           ? 'payment'
-          : eventDescription((await toDisplayValue(event, unitOf)) as ReceiptEvent, sign);
-      const amount = BigInt(sign) * units;
+          : eventDescription((await toDisplayValue(event, unitOf)) as ReceiptEvent, balanceDirection(address, event));
+      const [amount, balance] = [change.balance, holding.balance];
       const counterparty = counterpartyOf(address, event);
       const reference = dealNames.get(event.attributes.deal ?? '') ?? name ?? '';
       movements.push({ time, amount, token, balance, what, counterparty, reference, transaction });
@@ -141,7 +142,7 @@ export async function statementOf(
   }
   const totals = tokens.map(async token => {
     const { decimals } = unwrap(await rpc.call('token_get', { token }));
-    const [first, last] = [held.get(token)!, (closing ?? held).get(token)!];
+    const [first, last] = [held.get(token)!, closing.get(token)!];
     const setAside = { opening: first.setAside, closing: last.setAside };
     const staked = { opening: first.staked, closing: last.staked };
     return { token, decimals, opening: first.balance, closing: last.balance, setAside, staked };
@@ -158,19 +159,36 @@ export async function statementOf(
 
 /**
  * Fetches everything that concerned an account from `since` up to the present height, the newest first. `oldest` is the
- * first height whose history the node still has.
+ * first height whose history the node still has. Events from `to` on are only passed to `onLater`: there may be years of
+ * them.
  */
-async function historySince(rpc: Rpc, address: Address, since: string | undefined) {
+async function historyOf(
+  rpc: Rpc,
+  address: Address,
+  since: string | undefined,
+  to: Millis,
+  onLater: (event: ReceiptEvent) => void,
+) {
   const params = { address, ...(since === undefined ? {} : { since }) };
-  const { items } = unwrap(await firstItems(rpc, 'account_getHistory', params, Number.POSITIVE_INFINITY));
-  const top = items[0];
+  function withoutLater(items: readonly HistoryItem[]): readonly HistoryItem[] {
+    for (const { time, events } of items) if (Date.parse(time) >= to) events.forEach(onLater);
+    return items.filter(({ time }) => Date.parse(time) < to);
+  }
+  let top: HistoryItem | undefined;
+  const { items } = unwrap(
+    await joinPages(async request => {
+      const page = unwrap(await rpc.call('account_getHistory', { ...params, ...request }));
+      top ??= page.items[0];
+      return ok({ ...page, items: withoutLater(page.items) });
+    }),
+  );
   const { finalHeight } = unwrap(await rpc.call('chain_getStatus', {}));
   const height = Math.max(finalHeight, top?.height ?? 0);
   // Reading the history may take long, but nodes know balances only at the latest blocks. So fetch what was added
   // meanwhile, up to a height that is still recent.
   const laterParams = { ...params, ...(top && { since: top.time }), height };
   const later = unwrap(await firstItems(rpc, 'account_getHistory', laterParams, Number.POSITIVE_INFINITY));
-  const all = [...later.items.filter(each => top === undefined || each.height > top.height), ...items];
+  const all = [...withoutLater(later.items.filter(each => top === undefined || each.height > top.height)), ...items];
   return { items: all.filter(each => each.height >= later.oldestHeight), height, oldest: later.oldestHeight };
 }
 
@@ -233,13 +251,27 @@ const SET_ASIDE: Readonly<Record<string, number>> = { 'deals.setAside': 1, 'deal
 const STAKED: Readonly<Record<string, number>> = { 'staking.bonded': 1, 'staking.withdrawn': -1, 'staking.burnt': -1 };
 
 /** Returns how an event changed each part of what `account` has, or null if it changed nothing. */
-function directionsOf(account: Address, event: ReceiptEvent): Readonly<Record<keyof Holding, number>> | null {
+function changeOf(account: Address, event: ReceiptEvent): Holding | null {
   const balance = balanceDirection(account, event);
   const { kind, attributes } = event;
   const setAside = (attributes.from === account && SET_ASIDE[kind]) || 0;
   const staked = (attributes.account === account && STAKED[kind]) || 0;
-  return balance === 0 && setAside === 0 && staked === 0 ? null : { balance, setAside, staked };
+  if (balance === 0 && setAside === 0 && staked === 0) return null;
+  const units = BigInt(attributes.amount!);
+  return { balance: BigInt(balance) * units, setAside: BigInt(setAside) * units, staked: BigInt(staked) * units };
 }
+
+const NOTHING: Holding = { balance: 0n, setAside: 0n, staked: 0n };
+
+const add = (holding: Holding, sign: 1n | -1n, change: Holding): Holding => ({
+  balance: holding.balance + sign * change.balance,
+  setAside: holding.setAside + sign * change.setAside,
+  staked: holding.staked + sign * change.staked,
+});
+
+/** Burnt stake has a line although it was not part of the balance: nothing else explains the loss. */
+const hasLine = (account: Address, event: ReceiptEvent): boolean =>
+  balanceDirection(account, event) !== 0 || event.kind === 'staking.burnt';
 
 function counterpartyOf(account: Address, { attributes }: ReceiptEvent): string {
   const { from, to, validator } = attributes;

@@ -1,5 +1,8 @@
 /** Tests statements from a node that makes blocks meanwhile, or that does not have the whole history. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { statementOf } from '../../../cli/statement.ts';
+import type { HistoryItem } from '../../../client/api.ts';
+import { type Rpc, rpcClient } from '../../../client/rpc.ts';
 import { toBase64 } from '../../../client/transaction-file.ts';
 import { holdings } from '../../../ledger/modules/tokens/token.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
@@ -107,6 +110,46 @@ it('begins later, with a note, if the node does not have the whole history', asy
   expect((await statement('--since', at(4.001))).stderr).toBe('');
   expect((await statement('--since', at(4))).stderr).toMatch(/^note: /);
   expect((await statement('--until', at(3))).stderr).toMatch(/^error: PRUNED: /);
+});
+
+it('looks up no deals that it does not show', async () => {
+  [final, from, deals] = [9, 1, { 3: 'deals.setAside', 6: 'deals.paid' }];
+  const before = node.calls.length;
+  expect((await statement('--until', at(3), '--json')).json().tokens).toMatchObject([
+    { token: 'EUR', closing: '7' },
+    { token: 'QRT', closing: '2' },
+  ]);
+  expect((await statement('--since', at(5))).code).toBe(0);
+  expect((await statement('--token', 'QRT')).code).toBe(0);
+  deals = {};
+  expect(node.calls.slice(before).filter(each => each.method === 'tx_get')).toHaveLength(0);
+});
+
+it('is done with the events after its period before it fetches the next page', async () => {
+  [final, from] = [40, 1];
+  const rpc = rpcClient({ urls: [node.url] });
+  const kept = new Set<number>();
+  const call: Rpc['call'] = async (method, params) => {
+    const answer = await rpc.call(method, params);
+    const calls = node.calls.length;
+    if (method !== 'account_getHistory' || !answer.ok) return answer;
+    for (const item of (answer.value as { items: readonly HistoryItem[] }).items) {
+      const { events, height } = item;
+      Object.defineProperty(item, 'events', {
+        get() {
+          if (node.calls.length > calls) kept.add(height);
+          return events;
+        },
+      });
+    }
+    return answer;
+  };
+  const { tokens } = await statementOf({ ...rpc, call }, me as Address, { until: at(4) });
+  expect(tokens).toMatchObject([{ opening: 0n, closing: 5n }]);
+  expect(
+    [...kept].filter(height => height <= 40),
+    'without blocks that were made meanwhile',
+  ).toEqual([3, 2]);
 });
 
 it('lists payments of deals under the name of the offer, and what is set aside at the beginning and at the end', async () => {
