@@ -17,7 +17,7 @@ import type { Address } from '../ledger/types/address.ts';
 import { type Fault, FaultError, type Result, unwrap } from '../ledger/types/errors.ts';
 import type { ChainInfo } from './chain-info.ts';
 import type { Context } from './context.ts';
-import { toJsonValue } from './display-values.ts';
+import { toJsonValue, type UnitOf, unitsOfNode } from './display-values.ts';
 import { usageError } from './fault.ts';
 import { table } from './layout.ts';
 import { roundRobinClients } from './nodes.ts';
@@ -164,9 +164,10 @@ async function pay(
   } finally {
     release();
   }
+  const unitOf = unitsOfNode(rpc);
   const results: Payment[] = [];
   for (const [transaction, payment] of sent)
-    results.push({ ...payment, transaction, ...(await outcomeOf(payment, outcomes.get(transaction), rpc)) });
+    results.push({ ...payment, transaction, ...(await outcomeOf(payment, outcomes.get(transaction), rpc, unitOf)) });
   return results;
 }
 
@@ -174,6 +175,7 @@ async function outcomeOf(
   { operations }: Payment,
   outcome: Result<FinalReceipt, Fault> | undefined,
   rpc: Rpc,
+  unitOf: UnitOf,
 ): Promise<Partial<Payment>> {
   if (outcome === undefined) return { outcome: 'unknown' };
   if (!outcome.ok) {
@@ -189,7 +191,7 @@ async function outcomeOf(
     return { outcome: 'paidBefore', transaction: completed.value.transaction };
   return {
     outcome: 'refused',
-    error: completed?.ok === false ? completed.error : await refusalOf(outcome.value, operations, rpc),
+    error: completed?.ok === false ? completed.error : await refusalOf(outcome.value, operations, rpc, unitOf),
   };
 }
 

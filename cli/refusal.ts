@@ -85,13 +85,14 @@ export async function refusalOf(
   receipt: FinalReceipt,
   operations: readonly Operation[],
   rpc: Rpc,
+  unitOf = unitsOfNode(rpc),
 ): Promise<FaultError> {
   const { code, operation, transaction, height } = receipt;
   const refused = operations[operation];
   const kind = refused?.kind ?? 'operation';
   const token = refused && (await tokenSetAside(rpc, refused, operations));
   const fields = { ...(refused && fieldsOf(refused)), ...(token && { token }), code, concerns: receipt.concerns };
-  const shown = (await toDisplayValue(fields, unitsOfNode(rpc))) as typeof fields;
+  const shown = (await toDisplayValue(fields, unitOf)) as typeof fields;
   const name = idempotencyKeysIn(operations.slice(0, operation)).at(-1)?.name;
   const reason = await reasonOf(rpc, shown);
   const concerns = reason !== null || shown.concerns === '' ? '' : ` (${shown.concerns})`;

@@ -3,6 +3,7 @@ import { type RevealedEvent, revealFields } from '../../client/reveal.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { type Context, contextOf } from '../context.ts';
 import { fieldTable, printable } from '../layout.ts';
+import { lookUpAll } from '../lookups.ts';
 import { disclosedEvent, readDisclosures } from '../supply/disclosures.ts';
 import { stepText } from '../supply/format.ts';
 
@@ -15,8 +16,7 @@ export function registerReveal(supply: Command): void {
 }
 
 async function reveal(file: string, { rpc, output }: Context): Promise<void> {
-  const events: RevealedEvent[] = [];
-  for (const given of readDisclosures(file)) events.push(unwrap(await revealFields(rpc, given)));
+  const events = await lookUpAll(readDisclosures(file), async given => unwrap(await revealFields(rpc, given)));
   const shown = events.map(({ event, fields, ...recorded }) => ({ ...disclosedEvent(event, fields), ...recorded }));
   output.answer({ events: shown }, () => events.map(revealedText).join('\n\n'));
 }

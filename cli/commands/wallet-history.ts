@@ -8,6 +8,7 @@ import { contextOf } from '../context.ts';
 import { type Fields, toDisplayValue, type UnitOf, unitsOfNode } from '../display-values.ts';
 import { eventDescription } from '../event-text.ts';
 import { pairsText, table } from '../layout.ts';
+import { lookUpAll } from '../lookups.ts';
 import { fetchNewestItems } from '../newest-items.ts';
 import { integer } from '../parse.ts';
 import { type Period, withPeriodOptions } from '../period.ts';
@@ -35,9 +36,7 @@ export function registerWalletHistory(wallet: Command): void {
         { address, ...period },
         limit,
       );
-      const unitOf = unitsOfNode(rpc);
-      const rows: string[][] = [];
-      if (!output.json) for (const each of items) rows.push(...(await rowsOf(each, address, rpc, unitOf)));
+      const rows = output.json ? [] : await historyRows(items, address, rpc);
       output.answer({ address, items, next, oldestHeight }, () =>
         rows.length === 0
           ? `no transactions of ${address}`
@@ -46,10 +45,22 @@ export function registerWalletHistory(wallet: Command): void {
     });
 }
 
+async function historyRows(items: readonly HistoryItem[], address: Address, rpc: Rpc): Promise<string[][]> {
+  const unitOf = unitsOfNode(rpc);
+  const refused = items.filter(each => !each.succeeded);
+  const reasons = new Map(
+    await lookUpAll(refused, async each => [each, await refusalText(each, rpc, unitOf)] as const),
+  );
+  const rows: string[][] = [];
+  for (const each of items)
+    if (each.succeeded) rows.push(...(await rowsOf(each, address, unitOf)));
+    else rows.push([each.time, '', reasons.get(each)!, each.transaction]);
+  return rows;
+}
+
 /** Returns a line for each event of a transaction that concerns the account. The amounts add up to its balance. */
-async function rowsOf(item: HistoryItem, address: Address, rpc: Rpc, unitOf: UnitOf): Promise<string[][]> {
-  const { time, transaction, succeeded } = item;
-  if (!succeeded) return [[time, '', await refusalText(item, rpc, unitOf), transaction]];
+async function rowsOf(item: HistoryItem, address: Address, unitOf: UnitOf): Promise<string[][]> {
+  const { time, transaction } = item;
   const events = (await toDisplayValue(item.events, unitOf)) as typeof item.events;
   return withIdempotencyNames(events).map(([event, name]) => {
     const sign = balanceDirection(address, event);

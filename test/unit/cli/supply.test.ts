@@ -42,6 +42,7 @@ import { BUCKET } from '../../../node/storage/database-keys.ts';
 import { type LevelBatch, openLevel } from '../../../node/storage/level.ts';
 import { verifyStore } from '../../../node/store-verification.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
+import { countRequests } from './requests.ts';
 import { runCli, spawnCli } from './run.ts';
 
 const root = temporaryDirectory();
@@ -551,6 +552,12 @@ describe('capture', () => {
     expect(revealed.stdout).toMatch(/\ndisclosed\n {2}https:\/\/example\.com\/price {2}12\.5\n$/);
     expect(revealed.stdout).toMatch(/ by orchard\n/);
     expect(revealed.stdout).not.toMatch(/buyer|Ann/);
+    const many = join(root, 'many-disclosed');
+    writeFileSync(many, readFileSync(disclosed!, 'utf8').repeat(20));
+    const { openMax } = await countRequests('state_get', async () => {
+      expect((await runCli(['supply', 'reveal', many, '--rpc', url, '--json'])).json().events).toHaveLength(20);
+    });
+    expect(openMax, 'several events are fetched at a time').toBe(8);
     await runCli(['tx', 'proof', transaction!, '--out', proof!, '--rpc', url]);
     const verify = ['verify', proof!, '--genesis', join(home, 'genesis.json'), '--disclosures', disclosed!, '--json'];
     expect((await runCli(verify)).json().disclosed).toMatchObject([

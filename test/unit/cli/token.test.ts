@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { RPC_URL_DEFAULT } from '../../../cli/context.ts';
@@ -7,6 +8,7 @@ import { networkUp } from '../../../cli/network/up.ts';
 import { parseKey } from '../../../cli/parse.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
+import { countRequests } from './requests.ts';
 import { runCli } from './run.ts';
 
 /** A network that begins without tokens. The tests build on one another. */
@@ -178,4 +180,20 @@ it('creates a token for accounts of certain members', async () => {
   expect((await run('token', 'show', 'SHARE')).stdout).toMatch(
     /^terms +forced transfers, listed members only\nmembers +south$/m,
   );
+});
+
+it('explains many refused payments without a round trip after the other for each', async () => {
+  await outcome('freeze', 'EUR', 'south', '--wallet', 'north');
+  const file = join(home, 'fees.csv');
+  const lines = Array.from({ length: 20 }, (_, i) => `${addresses.north},0.01,EUR,fee-${i}`);
+  writeFileSync(file, `to,amount,token,name\n${lines.join('\n')}`);
+  const units = await countRequests('token_get', async () => {
+    expect((await run('wallet', 'send', 'south', '--file', file)).stderr).toContain('20 of 20 payments were refused');
+  });
+  expect.soft(units.total, 'to read the file, and to explain').toBe(2);
+  const transactions = await countRequests('tx_get', async () => {
+    const { stdout } = await run('wallet', 'history', 'south');
+    expect(new Set(stdout.match(/refused: ACCOUNT_FROZEN: .+0\.01 EUR.* for fee-\d+/g)).size).toBe(20);
+  });
+  expect(transactions).toEqual({ total: 20, openMax: 8 });
 });
