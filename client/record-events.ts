@@ -62,7 +62,7 @@ export async function recordEvents<T extends object>(
   const faults = new Map(all.flatMap(each => (each.fault === null ? [] : [[each, each.fault] as const])));
   let { waiting } = holdBack(all, faults);
   let countMax = OPERATIONS_MAX;
-  let [halvings, successesSince] = [0, 0];
+  let [successes, successesToGrow] = [0, 2];
   while (waiting.length > 0) {
     const batch = firstOf(waiting, countMax);
     const sent = batch.some(({ json }) => json.length > EVENT_BYTES_MAX)
@@ -72,14 +72,15 @@ export async function recordEvents<T extends object>(
       for (const { event } of batch) recorded.add(event);
       waiting = waiting.slice(batch.length);
       // Try more again, but ever more rarely: all events may be alike, and the ledger keeps what it refuses.
-      if (++successesSince > halvings) countMax = Math.min(2 * countMax, OPERATIONS_MAX);
+      if (++successes >= successesToGrow) countMax = Math.min(2 * countMax, OPERATIONS_MAX);
       continue;
     }
     const { code, data } = sent.error;
     const isTooMuch = TOO_MUCH.includes(code);
     if (isTooMuch && batch.length > 1) {
       countMax = Math.floor(batch.length / 2);
-      [halvings, successesSince] = [halvings + 1, 0];
+      if (successes >= successesToGrow) successesToGrow *= 4;
+      successes = 0;
       continue;
     }
     const receipt = data?.receipt as FinalReceipt | undefined;

@@ -106,5 +106,5 @@ it('needs few transactions although some events are malformed, or too much', asy
   expect(held.codes, 'a malformed event waits like any other').toEqual(['NOT_COMMISSIONED']);
 
   const many = Array.from({ length: 225 }, (_, i) => scan('commissioning', 100 + i, i));
-  expect((await record(many, 2)).sizes).toEqual([100, 50, 25, 25, 25, 50, 100]);
+  expect((await record(many, 2)).sizes).toEqual([100, 50, 25, 25, 50, 100, 25]);
 });
