@@ -18,7 +18,7 @@ import { watchDisk } from './disk-watch.ts';
 import { openEvidence } from './evidence.ts';
 import { createFinalityWaiters } from './finality-waiters.ts';
 import { clearFault, genesisTimeFault, type Home, loadHome, saveFault } from './home.ts';
-import { verifyPooled } from './intake/client-signatures.ts';
+import { canTrustMembers, verifyPooled } from './intake/client-signatures.ts';
 import { createIntake } from './intake/intake.ts';
 import { createPacer } from './intake/pacer.ts';
 import { createPeerIntake } from './intake/peer-intake.ts';
@@ -310,6 +310,11 @@ async function compose(
   const rebroadcast = startRebroadcast(pool, {
     now,
     connectionAges: () => agreement.network.validatorPeers().map(each => performance.now() - each.since),
+    leaderConnectionAge() {
+      const { leader } = agreement.status();
+      const peer = agreement.network.validatorPeers().find(each => each.hello.validator?.key === leader);
+      return peer && canTrustMembers(spec.certificate) ? performance.now() - peer.since : null;
+    },
     verify: transactions => verifyPooled(pool, verifier, transactions, 'peer'),
     publish: batch => agreement.network.rebroadcast(batch),
     pacer,

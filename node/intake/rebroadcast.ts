@@ -37,6 +37,8 @@ export interface RebroadcastPorts {
   now(): Millis;
   /** For how long each of the connected validators has been connected. */
   connectionAges(): readonly Millis[];
+  /** The same for the leader. null if it is not connected, or if validators take turns, so that one matters little. */
+  leaderConnectionAge(): Millis | null;
   /**
    * Verifies the transactions that were not verified here yet. Returns the ids of the invalid ones, or null if the
    * verifier is busy.
@@ -55,18 +57,15 @@ export interface Rebroadcast {
 
 /**
  * Once in each {@link REBROADCAST_MS}, looks for transactions that were next in line the time before and are still
- * waiting. Broadcasts them, less and less often; or the whole pool if half of the validators are newly connected, or if
- * the last broadcast has shown that the leader lacks it.
+ * waiting. Broadcasts them, less and less often; or the whole pool if the leader or half of the validators are newly
+ * connected.
  */
 export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroadcast {
   const { now, pacer } = ports;
   let stopped = false;
   /** The transactions that were next in line at the last tick, each with how often peers have sent it again since. */
   let nextInLine = new Map<TransactionId, { readonly transaction: IdentifiedTransaction; repeats: number }>();
-  /** The batch behind those. */
-  let secondInLine: Batch = [];
-  /** What the last broadcast contained, and what had waited behind it for a tick and was left out. */
-  let probe: { readonly sent: Batch; readonly withheld: Batch } = { sent: [], withheld: [] };
+  let sentBatch: Batch = [];
   let batchSentAt = Number.NEGATIVE_INFINITY;
   /** When the last complete transmission of the pool began. */
   let poolSentAt = Number.NEGATIVE_INFINITY;
@@ -86,23 +85,19 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
   }
 
   /**
-   * Whether half of the connected validators may have missed what this node sent at that time. A connection counts only
-   * after a tick, in which the others can follow.
+   * Whether the leader or half of the connected validators may have missed what this node sent at that time. A
+   * connection counts only after a tick, in which the others can follow.
    */
   function hasReconnectedSince(time: Millis): boolean {
+    const isLater = (age: Millis | null): boolean => age !== null && age >= REBROADCAST_MS && age < now() - time;
     const ages = ports.connectionAges();
-    const later = ages.filter(each => each >= REBROADCAST_MS && each < now() - time);
-    return later.length > 0 && 2 * later.length >= ages.length;
+    const later = ages.filter(isLater);
+    return isLater(ports.leaderConnectionAge()) || (later.length > 0 && 2 * later.length >= ages.length);
   }
 
-  /**
-   * Whether blocks have taken exactly what was sent again. That they took it proves nothing by itself: a network that
-   * is merely slow does so too, but does not stop there.
-   */
-  function hasProbeShownLoss(): boolean {
-    const { sent, withheld } = probe;
-    return withheld.length > 0 && !sent.some(isWaiting) && withheld.every(isWaiting);
-  }
+  /** There is no pause once the last batch is recorded: transactions that were lost together are all equally old. */
+  const pauseMs = (waitedMs: Millis): Millis =>
+    pacer.isFull() || sentBatch.some(isWaiting) ? Math.min(waitedMs / 2, REBROADCAST_MS_MAX) : 0;
 
   /** Shares the line like one more client. Returns false if that or the verifier is too busy. */
   async function sendPool(): Promise<boolean> {
@@ -121,16 +116,14 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
 
   async function tick(): Promise<void> {
     const stuck = [...nextInLine.values()].filter(each => isWaiting(each.transaction));
-    const withheld = secondInLine.filter(isWaiting);
-    const [batch = [], second = []] = nextBatches(pool, 2);
-    secondInLine = second;
+    const [batch = []] = nextBatches(pool, 1);
     nextInLine = new Map(batch.map(transaction => [transaction.id, { transaction, repeats: 0 }]));
     const [time, since] = [now(), pool.oldestWaitingSince()];
     if (since === null || stuck.length === 0) return;
     const waitedMs = time - since;
     // On a full line transactions are late rather than lost.
     if (waitedMs < (pacer.isFull() ? REBROADCAST_MS_MAX : REBROADCAST_MS)) return;
-    if (time >= poolDueAt && (hasProbeShownLoss() || hasReconnectedSince(Math.max(since, poolSentAt)))) {
+    if (time >= poolDueAt && hasReconnectedSince(Math.max(since, poolSentAt))) {
       poolDueAt = Number.POSITIVE_INFINITY;
       if (await sendPool()) poolSentAt = time;
       poolDueAt = now() + REBROADCAST_MS_MAX;
@@ -138,10 +131,10 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     }
     // Dishonest peers may have repeated them to this node alone.
     const due = waitedMs < REBROADCAST_MS_MAX ? stuck.filter(each => each.repeats < REPEATS_MAX) : stuck;
-    if (due.length === 0 || time - batchSentAt < Math.min(waitedMs / 2, REBROADCAST_MS_MAX)) return;
+    if (due.length === 0 || time - batchSentAt < pauseMs(waitedMs)) return;
     batchSentAt = time;
-    probe = { sent: due.map(each => each.transaction), withheld };
-    publish((await validOf(probe.sent)) ?? []);
+    sentBatch = due.map(each => each.transaction);
+    publish((await validOf(sentBatch)) ?? []);
   }
 
   const timer = setInterval(() => tick().catch(ports.fatal), REBROADCAST_MS);

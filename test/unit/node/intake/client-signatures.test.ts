@@ -703,6 +703,7 @@ it('a waiting transaction with an invalid signature is dropped instead of being 
     pacer: unpaced(),
     now: () => NOW + REBROADCAST_MS,
     connectionAges: () => [],
+    leaderConnectionAge: () => null,
     verify: each => verifyPooled(pool, verifier, each, 'peer'),
     publish: batch => published.push(batch),
     fatal: error => expect.fail(String(error)),

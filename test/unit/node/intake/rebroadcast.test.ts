@@ -38,6 +38,7 @@ function node(waiting: readonly IdentifiedTransaction[], ports: Partial<Rebroadc
     pacer: unpaced(),
     now: Date.now,
     connectionAges: () => connectedAt.map(each => Date.now() - each),
+    leaderConnectionAge: () => null,
     verify: async () => new Set(),
     publish(batch) {
       const packed = packTransactions(decodeTrusted(transactionBatch, batch));
@@ -94,6 +95,19 @@ it('broadcasts do not become rarer as long as they help', async () => {
   expect(sent.map(each => each.ids)).toEqual(lost.slice(0, -1).map(each => [each.id]));
 });
 
+it.each([
+  ['do not become rarer as long as they help', false, [2, 4, 6, 8, 10]],
+  ['stay rare while the line is full', true, [16, 32]],
+])('broadcasts of transactions that were lost together %s', async (_, isFull, expected) => {
+  const lost = quarters(20);
+  const { sent, record } = node(lost, { pacer: { ...unpaced(), isFull: () => isFull } });
+  for (let second = 0; second < 32; second++) {
+    await seconds(1);
+    record(lost.filter(({ id }) => sent.at(-1)?.ids.includes(id)));
+  }
+  expect(sent.map(each => each.second)).toEqual(expected);
+});
+
 it('of twenty nodes that have the same transaction, two broadcast it in each second', async () => {
   const waiting = quarters(1);
   const nodes = [];
@@ -139,27 +153,14 @@ it('the whole pool is sent once when half of the validators have connected since
   expect(sender.sent.flatMap(each => (each.second === 24 ? each.ids : []))).toEqual(idsOf(waiting));
 });
 
-it.each([
-  ['is sent when blocks take the repeated transactions and no others', 4, [4]],
-  ['is not sent when blocks take others too', 5, []],
-  ['is not sent when blocks take only some of the repeated transactions', 3, []],
-])('the whole pool %s', async (_, recorded, expected) => {
-  const waiting = quarters(40);
-  const sender = node(waiting);
-  await seconds(2);
-  sender.record(waiting.slice(0, recorded));
+it('the whole pool is sent once when only the leader has connected since it began to wait', async () => {
+  const waiting = quarters(10);
+  let connectedAt = 0;
+  const sender = node(waiting, { leaderConnectionAge: () => Date.now() - connectedAt });
+  await seconds(20.5);
+  connectedAt = Date.now();
   await seconds(60);
-  expect(poolSeconds(sender, waiting)).toEqual(expected);
-});
-
-it('a leader that takes one batch at a time gets the pool only now and then', async () => {
-  const waiting = quarters(100);
-  const sender = node(waiting);
-  for (let batch = 0; batch < 9; batch++) {
-    await seconds(2);
-    sender.record(waiting.slice(4 * batch, 4 * batch + 4));
-  }
-  expect(poolSeconds(sender, waiting)).toEqual([4]);
+  expect(poolSeconds(sender, waiting)).toEqual([22]);
 });
 
 it('validators that keep reconnecting get the pool only now and then', async () => {

@@ -36,7 +36,7 @@ const neededOf = (count: number): number =>
 
 /**
  * A sync machine at height 0 with the named peers. Effects come back as short texts, such as `ask a 1+5`: request 5
- * blocks from height 1 from peer `a`. Peers whose names begin with the same word belong to the same member.
+ * needed blocks from height 1 from peer `a`. Peers whose names begin with the same word belong to the same member.
  */
 function harness(...names: string[]) {
   const members = new Map(names.map(each => [keyOf(each), keyOf(each.split(' ')[0]!)]));
