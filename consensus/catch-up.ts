@@ -4,6 +4,7 @@
  */
 import type { Height, Millis, NodeId } from '../ledger/types/ids.ts';
 import type { ValidatorSet } from '../ledger/types/validator.ts';
+import { signersPower, type VoteCertificate } from './certificate.ts';
 import type { Params } from './core.ts';
 import type { VotingState } from './state.ts';
 import { setTimer } from './state-machine.ts';
@@ -74,4 +75,36 @@ export function recordFinalHeight(state: VotingState, from: NodeId, height: Heig
   const { self, finalHeights: finals } = state;
   if (from === self || !isValidator(state, from)) return;
   if (height > (finals.get(from) ?? -1)) finals.set(from, height);
+}
+
+/** Decisions for heights that are not open yet. Their signatures are verified, but not that they are a quorum there. */
+export type EarlyDecisions = Map<Height, VoteCertificate>;
+
+const EARLY_HEIGHTS_MAX = 4;
+
+/**
+ * Keeps the decisions of the next few heights above `open`, and the latest few. Block sync delivers those in between.
+ * Nobody repeats a decision, so a node that had dropped the latest would need block sync again as soon as that ends.
+ */
+export function keepEarlyDecision(
+  early: EarlyDecisions,
+  open: Height,
+  height: Height,
+  decision: VoteCertificate,
+): void {
+  early.set(height, decision);
+  // Not the highest few: anyone can name a height that never opens.
+  for (const each of early.keys())
+    if (each > open + EARLY_HEIGHTS_MAX && Math.abs(each - height) >= EARLY_HEIGHTS_MAX) early.delete(each);
+}
+
+/** Returns the decision for the height that has just opened, if its validators made it, and forgets lower ones. */
+export function takeEarlyDecision(
+  { head, validators, quorum }: VotingState,
+  early: EarlyDecisions,
+): VoteCertificate | null {
+  const open = head.header.height + 1;
+  const decision = early.get(open);
+  for (const height of early.keys()) if (height <= open) early.delete(height);
+  return decision && signersPower(validators, decision.signatures) >= quorum ? decision : null;
 }

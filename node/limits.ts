@@ -239,6 +239,8 @@ export const VERDICT_RETRY_MS = 20;
  * A validator that has paused for a few blocks then has them all, and need not wait for the last one.
  */
 export const UNSOLICITED_HEIGHTS_MAX = 4;
+/** Up to here, a peer's latest blocks are stored unexamined. Without it, those of peers that have left stay for ever. */
+export const DEFERRED_HEIGHTS_MAX = 128;
 
 // Clients
 

@@ -51,7 +51,7 @@ import { onAccept, onBeat, onPrepare, processProposal, replayEarly, sendAccepted
 import { EXTRA_HEIGHTS_SKIPPED } from './amnesia.ts';
 import { catchUp, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
-import { decide, onAccepted, onDecision } from './learner.ts';
+import { decide, onAccepted, onDecision, replayEarlyDecision } from './learner.ts';
 import { abandonBallot, armElection, drawBackoff, endBallot, hasLeader, nextProposalAt } from './lease.ts';
 import { claimsOf, type Message, signed } from './messages.ts';
 import {
@@ -131,6 +131,7 @@ function initial(deps: CoreDeps, now: Millis, resume: Resume): State {
     backoffMs: 0,
     renewedAt: 0,
     early: new Map(),
+    earlyDecisions: new Map(),
     leaderChanges: 0,
   };
   openHeight(state);
@@ -201,6 +202,7 @@ function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
     else drawBackoff(state, 2 * quarterTimeoutMs(state));
   }
   replayEarly(state);
+  replayEarlyDecision(state);
 }
 
 function claims({ instance, chainId }: State, message: Message) {
@@ -226,6 +228,7 @@ function status(state: State): Status {
       (ownBallot?.promises.size ?? 0) +
       state.headers.size +
       state.early.size +
+      state.earlyDecisions.size +
       state.timers.size,
   };
 }

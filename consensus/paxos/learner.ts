@@ -4,7 +4,7 @@
 
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
-import { isValidator, recordFinalHeight } from '../catch-up.ts';
+import { isValidator, keepEarlyDecision, recordFinalHeight, takeEarlyDecision } from '../catch-up.ts';
 import { observeMessage } from '../failure-detector.ts';
 import { acceptDecision, markDecided } from '../instance.ts';
 import { send } from '../state-machine.ts';
@@ -56,6 +56,14 @@ export function decide(state: State): void {
 /** Processes a decision from a peer. Its signatures also show that their signers are alive. */
 export function onDecision(state: State, from: NodeId, message: Decision): void {
   if (from === state.self || !acceptDecision(state, from, message)) return;
-  for (const { signer } of message.signatures)
-    if (isValidator(state, signer)) observeMessage(state, signer, message.height, 0);
+  const { height, view, block, signatures } = message;
+  for (const { signer } of signatures) if (isValidator(state, signer)) observeMessage(state, signer, height, 0);
+  const { earlyDecisions, instance } = state;
+  if (height > instance.height) keepEarlyDecision(earlyDecisions, instance.height, height, { view, block, signatures });
+}
+
+/** Accepts a decision that arrived early for the height that has just opened. */
+export function replayEarlyDecision(state: State): void {
+  const decision = takeEarlyDecision(state, state.earlyDecisions);
+  if (decision !== null) markDecided(state, decision);
 }

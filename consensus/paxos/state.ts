@@ -2,7 +2,7 @@
 
 import type { Header } from '../../ledger/types/header.ts';
 import type { BlockId, Height, Millis, NodeId } from '../../ledger/types/ids.ts';
-import { isValidator } from '../catch-up.ts';
+import { type EarlyDecisions, isValidator } from '../catch-up.ts';
 import { type BaseInstance, baseInstance, cacheHeader } from '../instance.ts';
 import type { HeightState } from '../state.ts';
 import type { Votes } from '../votes.ts';
@@ -70,6 +70,7 @@ export interface State extends HeightState<Message> {
 
   /** The latest `accept` message of each validator for the next height. */
   readonly early: Map<NodeId, Accept>;
+  readonly earlyDecisions: EarlyDecisions;
   leaderChanges: number;
 }
 

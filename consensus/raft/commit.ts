@@ -7,12 +7,13 @@ import { assert } from '../../ledger/types/assert.ts';
 import { CRASH_ACK } from '../../ledger/types/certificate.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { Height, NodeId } from '../../ledger/types/ids.ts';
+import { keepEarlyDecision, takeEarlyDecision } from '../catch-up.ts';
 import { certificateOf, signersPower, sortSigners, type VoteCertificate } from '../certificate.ts';
 import { send } from '../state-machine.ts';
 import { fetchBlock, recordFinalHeight } from './catch-up.ts';
 import type { Decision } from './messages.ts';
 import { ensureValidated } from './replication.ts';
-import { EARLY_HEIGHTS_MAX, type State } from './state.ts';
+import type { State } from './state.ts';
 import { termOf } from './term.ts';
 
 /**
@@ -36,7 +37,7 @@ function decide(state: State, decision: VoteCertificate): void {
 }
 
 /**
- * Processes a decision from a peer: accepts it for the open height, or keeps it for one of the next few heights. Also
+ * Processes a decision from a peer: accepts it for the open height, or keeps it for a later one. Also
  * records the sender's final height. Decisions for past heights are ignored.
  */
 export function onDecision(state: State, from: NodeId, message: Decision): void {
@@ -46,7 +47,7 @@ export function onDecision(state: State, from: NodeId, message: Decision): void 
   recordFinalHeight(state, from, height);
   const decision = { view: term, block, signatures };
   if (height > open) {
-    if (height <= open + EARLY_HEIGHTS_MAX) state.early.set(height, decision);
+    keepEarlyDecision(state.early, open, height, decision);
   } else if (state.decision === null && signersPower(state.validators, signatures) >= state.quorum) {
     decide(state, decision);
   }
@@ -54,10 +55,8 @@ export function onDecision(state: State, from: NodeId, message: Decision): void 
 
 /** Accepts a decision that arrived early for the height that has just opened. */
 export function replayEarly(state: State): void {
-  const open = state.head.header.height + 1;
-  const early = state.early.get(open);
-  for (const height of state.early.keys()) if (height <= open) state.early.delete(height);
-  if (early !== undefined && signersPower(state.validators, early.signatures) >= state.quorum) decide(state, early);
+  const early = takeEarlyDecision(state, state.early);
+  if (early !== null) decide(state, early);
 }
 
 /** Hands the decided block to the ledger as soon as this node has it and has executed it. */

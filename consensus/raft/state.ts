@@ -5,6 +5,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { BlockId, Height, Millis, NodeId } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
+import type { EarlyDecisions } from '../catch-up.ts';
 import type { VoteCertificate } from '../certificate.ts';
 import type { Config, JobId } from '../core.ts';
 import type { VotingState } from '../state.ts';
@@ -33,11 +34,6 @@ export const HEADERS_MAX = 2 * LOG_ENTRIES_MAX;
  * append.
  */
 export const VERDICTS_MAX = 4 * LOG_ENTRIES_MAX;
-/**
- * For how many heights above the open one decisions are kept. A node that is further behind gets the blocks by block
- * sync.
- */
-export const EARLY_HEIGHTS_MAX = 4;
 
 export interface Campaign {
   /** `pre`: asks whether this server could win an election. `vote`: asks for votes in the current term. */
@@ -83,8 +79,7 @@ export interface State extends VotingState<Message> {
   decision: VoteCertificate | null;
   /** Whether the ledger was told to adopt the decided block. */
   adopted: boolean;
-  /** Decisions for the next few heights, kept until these open. */
-  readonly early: Map<Height, VoteCertificate>;
+  readonly early: EarlyDecisions;
 
   /** Headers of blocks that this node has and that are not in its log. */
   readonly headers: Map<BlockId, Header>;

@@ -21,10 +21,17 @@ export interface CompactBlocks {
    * - `mismatch`: the leaves do not match the header, or contain a transaction twice. No honest peer sends such a
    *   block.
    * - `incomplete`: transactions are missing. The block is kept until they arrive.
-   * - `excess`: the block was not examined, because the peer has sent too many since the last {@link prune}. A block
+   * - `excess`: the block was only deferred, because the peer has sent too many since the last {@link prune}. A block
    *   that this node has requested does not count, unless it is already stored as incomplete.
    */
   offer(compact: CompactBlock, from: PublicKey): IdentifiedBlock | 'mismatch' | 'incomplete' | 'excess';
+  /**
+   * Stores a block without examining it, among the latest few of its peer. A node that is behind needs these when block
+   * sync ends. If it had to request them, it would be behind again by the time they arrive.
+   */
+  defer(compact: CompactBlock, from: PublicKey): void;
+  /** Returns a deferred block that this node has now requested, if it is complete. Otherwise like {@link offer}. */
+  examineDeferred(id: BlockId): IdentifiedBlock | null;
   /**
    * New transactions have arrived. Calls `take` for each block that they complete, with the peer that sent the block.
    */
@@ -62,6 +69,7 @@ export function createCompactBlocks(
   isRequested: (id: BlockId) => boolean,
 ): CompactBlocks {
   const blocks = new Map<BlockId, Incomplete>();
+  const deferred = new Map<PublicKey, readonly { readonly id: BlockId; readonly compact: CompactBlock }[]>();
   /** How many unrequested or repeated blocks each peer has sent since the last {@link CompactBlocks.prune}. */
   const offeredCount = new Map<PublicKey, number>();
   /**
@@ -122,31 +130,58 @@ export function createCompactBlocks(
     return count >= UNSOLICITED_BLOCKS_PER_PEER_MAX;
   }
 
+  function examine(
+    id: BlockId,
+    { header, leaves }: CompactBlock,
+    from: PublicKey,
+  ): IdentifiedBlock | 'mismatch' | 'incomplete' {
+    if (rootOfLeaves(leaves) !== header.transactionsRoot) return 'mismatch';
+    if (blocks.has(id)) return 'incomplete';
+    const ids = new Set<TransactionId>();
+    const hashes = hexDigests(leaves);
+    const count = hashes.length / 2;
+    const found = new Array<IdentifiedTransaction | null>(count);
+    const missing: Incomplete['missing'] = new Map();
+    for (let index = 0; index < count; index++) {
+      const each = hashes[2 * index]!;
+      const signaturesHash = hashes[2 * index + 1]!;
+      ids.add(each);
+      found[index] = lookUp(each, signaturesHash);
+      if (found[index] === null) missing.set(each, { index, signaturesHash });
+    }
+    if (ids.size < count) return 'mismatch';
+    const block: Incomplete = { id, header, from, found, missing };
+    if (missing.size === 0) return assemble(block);
+    keep(block);
+    return 'incomplete';
+  }
+
+  function defer(compact: CompactBlock, from: PublicKey): void {
+    const latest = [...(deferred.get(from) ?? []), { id: blockId(compact.header), compact }];
+    deferred.set(from, latest.slice(-UNSOLICITED_BLOCKS_PER_PEER_MAX));
+  }
+
   return {
-    offer({ header, leaves }, from) {
-      const id = blockId(header);
+    offer(compact, from) {
+      const id = blockId(compact.header);
       // Check the count first: hashing the leaves takes up to ten milliseconds, while a peer can make any number of
       // headers.
-      if ((!isRequested(id) || blocks.has(id)) && isExcess(from)) return 'excess';
-      if (rootOfLeaves(leaves) !== header.transactionsRoot) return 'mismatch';
-      if (blocks.has(id)) return 'incomplete';
-      const ids = new Set<TransactionId>();
-      const hashes = hexDigests(leaves);
-      const count = hashes.length / 2;
-      const found = new Array<IdentifiedTransaction | null>(count);
-      const missing: Incomplete['missing'] = new Map();
-      for (let index = 0; index < count; index++) {
-        const each = hashes[2 * index]!;
-        const signaturesHash = hashes[2 * index + 1]!;
-        ids.add(each);
-        found[index] = lookUp(each, signaturesHash);
-        if (found[index] === null) missing.set(each, { index, signaturesHash });
+      if ((isRequested(id) && !blocks.has(id)) || !isExcess(from)) return examine(id, compact, from);
+      defer(compact, from);
+      return 'excess';
+    },
+    defer,
+    examineDeferred(id) {
+      if (blocks.has(id)) return null;
+      for (const [from, latest] of deferred) {
+        const found = latest.find(each => each.id === id);
+        if (found === undefined) continue;
+        // Only one copy is examined, however many peers have sent one with wrong leaves.
+        const block = examine(id, found.compact, from);
+        if (block === 'mismatch') deferred.delete(from);
+        return typeof block === 'string' ? null : block;
       }
-      if (ids.size < count) return 'mismatch';
-      const block: Incomplete = { id, header, from, found, missing };
-      if (missing.size === 0) return assemble(block);
-      keep(block);
-      return 'incomplete';
+      return null;
     },
     complete(transactions, take) {
       if (awaiting.size === 0) return;
@@ -170,6 +205,8 @@ export function createCompactBlocks(
     },
     prune(head) {
       offeredCount.clear();
+      for (const [from, latest] of deferred)
+        if (latest.every(each => each.compact.header.height <= head)) deferred.delete(from);
       for (const block of blocks.values()) if (block.header.height <= head) drop(block);
     },
   };

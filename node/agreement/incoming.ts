@@ -11,7 +11,7 @@ import type { Header } from '../../ledger/types/header.ts';
 import type { Height, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, LEAF_BYTES } from '../../ledger/types/transaction.ts';
 import type { Verifier } from '../intake/verifier.ts';
-import { UNSOLICITED_HEIGHTS_MAX } from '../limits.ts';
+import { DEFERRED_HEIGHTS_MAX, UNSOLICITED_HEIGHTS_MAX } from '../limits.ts';
 import type { Peer } from '../network/network.ts';
 import type { Verdict } from '../network/transport.ts';
 import type { CompactBlocks } from './compact-blocks.ts';
@@ -98,9 +98,13 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
       if (publisher === 'peer') ports.proposed(from.key, header);
       // A valid block has no more transactions than this. A larger one would only use memory and time.
       if (leaves.length / LEAF_BYTES > chain.rules.limits.blockTransactionsMax) return 'reject';
-      if (header.height <= final.height || header.height > head + UNSOLICITED_HEIGHTS_MAX) return 'ignore';
+      if (header.height <= final.height || header.height > head + DEFERRED_HEIGHTS_MAX) return 'ignore';
       // Only validators propose blocks. A block of another node would take up a slot and be executed in vain.
       if (!isValidator(chain.final, header.proposer)) return 'ignore';
+      if (header.height > head + UNSOLICITED_HEIGHTS_MAX) {
+        compacts.defer(decoded.value, from.key);
+        return 'ignore';
+      }
       const block = compacts.offer(decoded.value, from.key);
       if (block === 'mismatch') return 'reject';
       // Blocks above the peer's quota are not relayed, because no honest proposer makes that many.

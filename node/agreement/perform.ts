@@ -220,7 +220,7 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
   }
 
   async function fetch(id: BlockId, from: readonly NodeId[]): Promise<void> {
-    let block = held.getOrWant(id);
+    let block = held.getOrWant(id) ?? compacts.examineDeferred(id);
     for (let tries = 0; !block && tries < BODY_FETCHES_MAX; tries++) {
       if (tries > 0) await sleep(BODY_WAIT_MS, null, UNREF);
       // If the block has arrived, the engine was informed. If its height is final, the engine does not need it.

@@ -276,6 +276,16 @@ describe('Paxos Made Simple 2.3, learning', () => {
     expect(node.core.status()).toMatchObject({ height: 2, phase: 'accepted' });
   });
 
+  it.each([
+    ['holds when its height opens', setOf(A, B, C), 'decided'],
+    ['is dropped if its signers are no majority at its height', five, 'waiting'],
+  ])('a decision that comes early %s', (_, validators, phase) => {
+    const node = startCore();
+    deliver(node, A, decision(1, blockBy(A, 0, X), [A, C]));
+    apply(node, X, validators);
+    expect(node.core.status()).toMatchObject({ height: 2, phase });
+  });
+
   it('a node starts block sync at once if it is far behind, and after a delay if it is one height behind', () => {
     const node = startCore();
     takeEffects(node);

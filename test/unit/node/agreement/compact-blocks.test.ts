@@ -167,6 +167,29 @@ describe('a compact block', () => {
     expect(compacts.offer(falsified, ANN)).toBe('mismatch');
   });
 
+  it('can be examined later if it is among the latest of a peer that has sent too many', () => {
+    const { compacts, admit, block } = setup();
+    const proposed = Array.from({ length: 2 * UNSOLICITED_BLOCKS_PER_PEER_MAX + 1 }, () => block(1));
+    for (const each of proposed) {
+      each.transactions.forEach(admit);
+      compacts.offer(compactOf(each), ANN);
+    }
+    const examineAll = () => proposed.flatMap(({ id }) => compacts.examineDeferred(id) ?? []);
+    expect(examineAll()).toEqual(proposed.slice(-UNSOLICITED_BLOCKS_PER_PEER_MAX));
+    compacts.prune(1);
+    expect(examineAll()).toEqual([]);
+  });
+
+  it('that was deferred must match its header, and waits for missing transactions like any other', () => {
+    const { compacts, complete, completed, block } = setup();
+    const proposed = block();
+    compacts.defer({ ...compactOf(proposed), leaves: EMPTY }, ANN);
+    compacts.defer(compactOf(proposed), BEN);
+    expect([compacts.examineDeferred(proposed.id), compacts.examineDeferred(proposed.id)]).toEqual([null, null]);
+    complete(...proposed.transactions);
+    expect(completed).toEqual([[proposed.id, BEN]]);
+  });
+
   it('displaces the oldest unrequested one of its peer if that has too many incomplete blocks', () => {
     const { compacts, wanted, block } = setup();
     const [requested, other] = [block(1), block(1)];

@@ -4,8 +4,10 @@ import type { Message } from '../../../../consensus/bft/messages.ts';
 import type { Claim } from '../../../../consensus/certificate.ts';
 import type { Event } from '../../../../consensus/core.ts';
 import { pbft } from '../../../../consensus/pbft/core.ts';
+import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
+import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
 import { rootOfLeaves } from '../../../../ledger/transactions-root.ts';
 import { type Bytes, EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
@@ -18,6 +20,7 @@ import { createCompactBlocks } from '../../../../node/agreement/compact-blocks.t
 import { createEnvelopes } from '../../../../node/agreement/envelope.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
 import { createIncoming, type IncomingPorts, PARENT_WAIT_MS } from '../../../../node/agreement/incoming.ts';
+import { createPerformer, type PerformPorts } from '../../../../node/agreement/perform.ts';
 import { createVerifier, type Priority } from '../../../../node/intake/verifier.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX, UNSOLICITED_HEIGHTS_MAX } from '../../../../node/limits.ts';
 import type { Peer } from '../../../../node/network/network.ts';
@@ -54,12 +57,13 @@ function setup() {
   const posted: Height[] = [];
   const held = createHeldBlocks();
   const pool = createMempool(net.rules);
+  const compacts = createCompactBlocks(pool, () => null, held.isWanted);
   const incoming = createIncoming({
     envelopes: { open: () => 'malformed' } as unknown as IncomingPorts<never>['envelopes'],
     ...{
       verifier: createVerifier(),
       held,
-      compacts: createCompactBlocks(pool, () => null, held.isWanted),
+      compacts,
       chain: net.chain,
     },
     post: event => event.type === 'block' && posted.push(event.header.height),
@@ -68,7 +72,7 @@ function setup() {
     proposed: (peer, { height }) => proposed.push([peer, height]),
   });
   const peer = { key: key(7) } as Peer;
-  return { incoming, limits: net.rules.limits, bodies, ids, siblings, claims, proposed, posted, held, peer };
+  return { incoming, compacts, limits: net.rules.limits, bodies, ids, siblings, claims, proposed, posted, held, peer };
 }
 
 function headerOf(body: Bytes): Header {
@@ -85,6 +89,21 @@ describe('a compact block from a peer', () => {
     expect(held.getOrWant(ids[1]!)).toBeNull();
     expect(incoming.receiveBlock(bodies[1]!, peer, 'anyone')).toBe('accept');
     expect(posted).toEqual([2]);
+  });
+
+  it('that came too early reaches the engine without a request', () => {
+    const { incoming, compacts, held, bodies, ids, peer } = setup();
+    incoming.receiveBlock(bodies.at(-1)!, peer, 'peer');
+    const post = vi.fn();
+    const ports: Partial<PerformPorts<unknown>> = {
+      module: engines.get('raft')!,
+      params: ENGINE_PARAMS_DEFAULT,
+      compacts,
+      held,
+      post,
+    };
+    createPerformer(ports as PerformPorts<unknown>).perform({ type: 'fetch', block: ids.at(-1)!, from: [] });
+    expect(post.mock.calls).toMatchObject([[{ type: 'block', id: ids.at(-1) }]]);
   });
 
   it('is not relayed if its peer sends too many', () => {

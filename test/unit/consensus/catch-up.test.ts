@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest';
+import { type EarlyDecisions, keepEarlyDecision } from '../../../consensus/catch-up.ts';
+import type { VoteCertificate } from '../../../consensus/certificate.ts';
+
+it.each([
+  ['those of the next heights and the latest', [2, 3, 4, 5, 6, 7, 8, 9, 10, 11], [2, 3, 4, 5, 8, 9, 10, 11]],
+  ['the latest although they overtake each other', [20, 22, 21], [20, 22, 21]],
+  ['none for heights that never open, once real ones arrive', [900, 901, 902, 903, 20], [20]],
+])('of early decisions, a node keeps %s', (_, heights, kept) => {
+  const early: EarlyDecisions = new Map();
+  for (const height of heights) keepEarlyDecision(early, 1, height, {} as VoteCertificate);
+  expect([...early.keys()]).toEqual(kept);
+});
