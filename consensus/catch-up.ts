@@ -85,6 +85,7 @@ const EARLY_HEIGHTS_MAX = 4;
 /**
  * Keeps the decisions of the next few heights above `open`, and the latest few. Block sync delivers those in between.
  * Nobody repeats a decision, so a node that had dropped the latest would need block sync again as soon as that ends.
+ * The signers must be a quorum of the current validators: otherwise anyone could displace decisions.
  */
 export function keepEarlyDecision(
   early: EarlyDecisions,
@@ -93,9 +94,9 @@ export function keepEarlyDecision(
   decision: VoteCertificate,
 ): void {
   early.set(height, decision);
-  // Not the highest few: anyone can name a height that never opens.
+  const latest = Math.max(...early.keys());
   for (const each of early.keys())
-    if (each > open + EARLY_HEIGHTS_MAX && Math.abs(each - height) >= EARLY_HEIGHTS_MAX) early.delete(each);
+    if (each > open + EARLY_HEIGHTS_MAX && each <= latest - EARLY_HEIGHTS_MAX) early.delete(each);
 }
 
 /** Returns the decision for the height that has just opened, if its validators made it, and forgets lower ones. */

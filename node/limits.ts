@@ -235,11 +235,11 @@ export const STALL_HEARTBEATS = 3;
 /** How soon the validation of a block is retried after the verifier was full. */
 export const VERDICT_RETRY_MS = 20;
 /**
- * How far above the head an unrequested block is kept. Without it, peers fill the memory with blocks of the far future.
- * A validator that has paused for a few blocks then has them all, and need not wait for the last one.
+ * How far above the head an unrequested block is examined. Without it, peers fill the memory with blocks of the far
+ * future. A validator that has paused for a few blocks then has them all, and need not wait for the last one.
  */
 export const UNSOLICITED_HEIGHTS_MAX = 4;
-/** Up to here, a peer's latest blocks are stored unexamined. Without it, those of peers that have left stay for ever. */
+/** How far above the head a block is stored unexamined. Without it, those of peers that have left stay for ever. */
 export const DEFERRED_HEIGHTS_MAX = 128;
 
 // Clients

@@ -45,12 +45,10 @@ export function onDecision(state: State, from: NodeId, message: Decision): void 
   const open = state.head.header.height + 1;
   if (height < open) return;
   recordFinalHeight(state, from, height);
+  if (signersPower(state.validators, signatures) < state.quorum) return;
   const decision = { view: term, block, signatures };
-  if (height > open) {
-    keepEarlyDecision(state.early, open, height, decision);
-  } else if (state.decision === null && signersPower(state.validators, signatures) >= state.quorum) {
-    decide(state, decision);
-  }
+  if (height > open) keepEarlyDecision(state.early, open, height, decision);
+  else if (state.decision === null) decide(state, decision);
 }
 
 /** Accepts a decision that arrived early for the height that has just opened. */

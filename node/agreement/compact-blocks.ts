@@ -30,7 +30,7 @@ export interface CompactBlocks {
    * sync ends. If it had to request them, it would be behind again by the time they arrive.
    */
   defer(compact: CompactBlock, from: PublicKey): void;
-  /** Returns a deferred block that this node has now requested, if it is complete. Otherwise like {@link offer}. */
+  /** Returns a deferred block that this node has now requested. An incomplete one is kept for {@link complete}. */
   examineDeferred(id: BlockId): IdentifiedBlock | null;
   /**
    * New transactions have arrived. Calls `take` for each block that they complete, with the peer that sent the block.
@@ -205,8 +205,11 @@ export function createCompactBlocks(
     },
     prune(head) {
       offeredCount.clear();
-      for (const [from, latest] of deferred)
-        if (latest.every(each => each.compact.header.height <= head)) deferred.delete(from);
+      for (const [from, latest] of deferred) {
+        const remaining = latest.filter(each => each.compact.header.height > head);
+        if (remaining.length > 0) deferred.set(from, remaining);
+        else deferred.delete(from);
+      }
       for (const block of blocks.values()) if (block.header.height <= head) drop(block);
     },
   };

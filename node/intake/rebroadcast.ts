@@ -18,9 +18,9 @@ import { transactionBatch } from '../network/transaction-batches.ts';
 import type { Pacer } from './pacer.ts';
 
 /**
- * How long a transaction waits before it is broadcast again. The pause between two broadcasts is half the age of the
- * oldest one, up to the second value. Without that, a node that has fallen behind fills a slow line with transactions
- * that the others have recorded long ago, and its requests for their blocks time out for ever.
+ * How long a transaction waits before it is broadcast again. The pause after a broadcast that has not helped is half
+ * the age of the oldest one, up to the second value. Without that, a node that has fallen behind fills a slow line with
+ * transactions that the others have recorded long ago, and its requests for their blocks time out for ever.
  */
 export const REBROADCAST_MS = 1_000;
 const REBROADCAST_MS_MAX = 16_000;

@@ -5,7 +5,7 @@ import type { VoteCertificate } from '../../../consensus/certificate.ts';
 it.each([
   ['those of the next heights and the latest', [2, 3, 4, 5, 6, 7, 8, 9, 10, 11], [2, 3, 4, 5, 8, 9, 10, 11]],
   ['the latest although they overtake each other', [20, 22, 21], [20, 22, 21]],
-  ['none for heights that never open, once real ones arrive', [900, 901, 902, 903, 20], [20]],
+  ['the latest although old ones are replayed', [50, 51, 2, 20], [50, 51, 2]],
 ])('of early decisions, a node keeps %s', (_, heights, kept) => {
   const early: EarlyDecisions = new Map();
   for (const height of heights) keepEarlyDecision(early, 1, height, {} as VoteCertificate);

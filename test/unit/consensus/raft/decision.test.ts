@@ -77,11 +77,20 @@ describe('a decision', () => {
     expect(takeMessages(node)).toEqual(['adopt Y in 1 by 02']);
   });
 
+  it('of the next height is not displaced by one without a majority', () => {
+    const node = named(startCore());
+    replicate(node, A, 1, [X, Y]);
+    deliver(node, A, decision(1, Y, [A, C]));
+    deliver(node, E, decision(1, Y, [E]));
+    apply(node, X);
+    expect(takeMessages(node)).toContain('adopt Y in 1 by 02');
+  });
+
   it('of the next height is checked against the validators of that height', () => {
     const node = named(startCore());
     replicate(node, A, 1, [X, Y]);
-    deliver(node, A, decision(1, Y, [A]));
-    apply(node, X);
+    deliver(node, A, decision(1, Y, [A, C]));
+    apply(node, X, setOf(A, B, C, D));
     expect(takeMessages(node).filter(each => each.startsWith('adopt'))).toEqual([]);
   });
 
