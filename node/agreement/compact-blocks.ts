@@ -156,8 +156,8 @@ export function createCompactBlocks(
     return 'incomplete';
   }
 
-  function defer(compact: CompactBlock, from: PublicKey): void {
-    const latest = [...(deferred.get(from) ?? []), { id: blockId(compact.header), compact }];
+  function defer(id: BlockId, compact: CompactBlock, from: PublicKey): void {
+    const latest = [...(deferred.get(from) ?? []), { id, compact }];
     deferred.set(from, latest.slice(-UNSOLICITED_BLOCKS_PER_PEER_MAX));
   }
 
@@ -167,10 +167,10 @@ export function createCompactBlocks(
       // Check the count first: hashing the leaves takes up to ten milliseconds, while a peer can make any number of
       // headers.
       if ((isRequested(id) && !blocks.has(id)) || !isExcess(from)) return examine(id, compact, from);
-      defer(compact, from);
+      defer(id, compact, from);
       return 'excess';
     },
-    defer,
+    defer: (compact, from) => defer(blockId(compact.header), compact, from),
     examineDeferred(id) {
       if (blocks.has(id)) return null;
       for (const [from, latest] of deferred) {
