@@ -10,7 +10,7 @@ import { SYNC_BRANCH_BLOCKS_MAX, SYNC_RANGE_BLOCKS_MAX, SYNC_RANGE_MS } from '..
 import type { RequestFailure } from '../../../../node/network/requests.ts';
 import { createSyncClient, type SyncClient, type SyncClientOptions } from '../../../../node/network/sync-client.ts';
 import { branch, certifiedBlock, type SyncQuestion, syncQuestion } from '../../../../node/network/sync-messages.ts';
-import { SYNC_HEDGE_MS } from '../../../../node/network/sync-range.ts';
+import { SYNC_EXTRA_BLOCKS, SYNC_HEDGE_MS } from '../../../../node/network/sync-range.ts';
 import { answerSync, type SnapshotSource } from '../../../../node/network/sync-server.ts';
 import { createScheduler } from '../../../../node/scheduler.ts';
 import { eventually } from '../../../wait-until.ts';
@@ -54,11 +54,11 @@ const garbage: Answer = async function* () {
 const huge: Answer = async function* () {
   yield err('RESPONSE_TOO_LARGE');
 };
-/** Disconnects after some blocks. */
+/** Has the blocks up to height 100, and disconnects after some of them. */
 const disconnectingAfter = (after: number): Answer =>
   async function* (question, signal) {
     let sent = 0;
-    for await (const frame of honestFrames(CHAIN_BLOCKS, question, signal)) {
+    for await (const frame of honestFrames(CHAIN_BLOCKS.slice(0, 101), question, signal)) {
       if (sent++ === after) return yield err('REQUEST_CUT');
       yield frame;
     }
@@ -126,7 +126,7 @@ describe('block sync', () => {
   it('replaces a peer that sends single valid blocks with a faster one', async () => {
     const { sync, height, askedPeers, keys, failures } = startSync({ a: oneBlock, b: honest(), c: oneBlock });
     for (const key of keys) sync.setPeerHeight(key, 1_150);
-    await eventually('the ledger has reached the target height', () => height() >= 1_150);
+    await eventually('the ledger has reached the target height', () => height() === 1_150 + SYNC_EXTRA_BLOCKS);
     expect(askedPeers.filter(each => each === 'a')).toHaveLength(1);
     expect(askedPeers.filter(each => each === 'c').length).toBeLessThan(2);
     expect(failures).toEqual([]);
@@ -139,7 +139,7 @@ describe('block sync', () => {
     };
     const { sync, height, keys, failures } = startSync({ earlier });
     sync.setPeerHeight(keys[0]!, 1_150);
-    await eventually('the ledger has reached the target height', () => height() >= 1_150);
+    await eventually('the ledger has reached the target height', () => height() === 1_150 + SYNC_EXTRA_BLOCKS);
     expect(failures).toEqual([]);
   });
 
@@ -158,14 +158,14 @@ describe('block sync', () => {
     const { sync, height, failures, keys } = startSync({ [name]: liars[name]!, honest: honest() });
     // Only the dishonest peer should have the height, so it is asked first.
     sync.syncTo(600, [keys[0]!]);
-    await eventually('the ledger has reached the target height', () => height() >= 600);
+    await eventually('the ledger has reached the target height', () => height() === 600 + SYNC_EXTRA_BLOCKS);
     expect(failures).toEqual([`${name} lied`]);
   });
 
   it('syncs although every peer disconnects in the middle of each response', async () => {
     const { sync, height, keys } = startSync({ a: disconnectingAfter(7), b: disconnectingAfter(20), c: refusing });
     sync.syncTo(100, keys);
-    await eventually('the ledger has reached the target height', () => height() >= 100);
+    await eventually('the ledger has reached the target height', () => height() === 100);
   });
 
   it('asks a second peer when the first is silent, and prefers it from then on', async () => {
@@ -214,8 +214,8 @@ describe('block sync', () => {
     const { sync, state, height, failures, keys } = startSync({ a: honest() });
     sync.syncTo(40, keys);
     await eventually('some blocks are applied', () => height() >= 5);
-    state.head = CHAIN_BLOCKS[height() + 3]!;
-    await eventually('all blocks are applied', () => height() >= 40);
+    state.head = CHAIN_BLOCKS[Math.min(height() + 3, 40 + SYNC_EXTRA_BLOCKS)]!;
+    await eventually('all blocks are applied', () => height() === 40 + SYNC_EXTRA_BLOCKS);
     expect(failures).toEqual([]);
   });
 
@@ -395,7 +395,7 @@ describe('over the network', () => {
     });
     running.push(sync);
     sync.setPeerHeight(server.key, 1_199);
-    await eventually('synced', () => state.head.header.height >= 1_199);
+    await eventually('synced', () => state.head.header.height === 1_199 + SYNC_EXTRA_BLOCKS);
     expect(await sync.fetch(blockId(CHAIN_BLOCKS[7]!.header), [server.key])).toEqual([identified(CHAIN_BLOCKS[7]!)]);
   });
 });
