@@ -46,7 +46,7 @@ export async function catchUp(
         };
       }
     }
-    if (child.exitCode !== null) throw new Error(`${name} exited: see ${logPath(home)}`);
+    if ((child.exitCode ?? child.signalCode) !== null) throw new Error(`${name} exited: see ${logPath(home)}`);
     await pause(POLL_MS, signal);
   }
 }

@@ -7,6 +7,7 @@ import { benchFlood } from './flood.ts';
 import { benchGateway } from './gateway.ts';
 import { benchGrowth } from './growth.ts';
 import { benchHistory } from './history.ts';
+import { benchJoin } from './join.ts';
 import { benchKv } from './kv.ts';
 import { benchLargeIndex } from './large-index.ts';
 import { benchLatency } from './latency.ts';
@@ -147,6 +148,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { keys: 1_000_000, delayMs: 0, megabits: 0 },
     short: null,
     run: benchSnapshot,
+  }),
+  join: bench({
+    about: 'time in which a new node joins a busy network with a large state, and the time to finality meanwhile',
+    defaults: { keys: 1_000_000, validators: VALIDATORS, delayMs: 0 },
+    short: null,
+    run: benchJoin,
   }),
   state: bench({
     about: 'time to update the state tree, per key, in blocks of 1,000 updates',
