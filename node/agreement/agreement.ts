@@ -22,7 +22,7 @@ import type { Home } from '../home.ts';
 import type { Room } from '../intake/pacer.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import type { Verifier } from '../intake/verifier.ts';
-import { SNAPSHOT_CLAIM_PAUSE_MS, SNAPSHOT_PAUSE_MS_MAX, STALL_HEARTBEATS } from '../limits.ts';
+import { STALL_HEARTBEATS } from '../limits.ts';
 import type { Log } from '../log.ts';
 import { createLogThrottle } from '../log-throttle.ts';
 import { openAddressBook } from '../network/address-book.ts';
@@ -32,11 +32,9 @@ import { createPeerExchange } from '../network/peer-exchange.ts';
 import { createSyncClient, type SyncClient } from '../network/sync-client.ts';
 import { describeValidators, isQuorumAlone } from '../readiness.ts';
 import { openSigner } from '../signer/signer.ts';
-import { createSnapshotSync } from '../snapshot/snapshot-sync.ts';
 import { executeNextSuccession } from '../state/resume.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import type { StateVersions } from '../state/state-versions.ts';
-import { discardStage } from '../storage/snapshot-stage.ts';
 import type { Store } from '../storage/store.ts';
 import { createBlockCompletion } from './block-completion.ts';
 import { createBlockImport } from './block-import.ts';
@@ -57,7 +55,7 @@ import { setUpNetwork } from './network-setup.ts';
 import { createOutages } from './outages.ts';
 import { createPendingWork } from './pending-work.ts';
 import { configOf, createPerformer, otherValidators } from './perform.ts';
-import { snapshotFetcher, snapshotOffer } from './snapshots.ts';
+import { snapshotOffer, snapshotSync } from './snapshots.ts';
 import { roomOfValidators, trackAbsent } from './validator-room.ts';
 import { type WeakQuorumMax, weakQuorumMax } from './weak-quorum.ts';
 
@@ -362,26 +360,14 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     },
     progress: ({ height, target }) => log.debug({ height, target }, 'catching up'),
     peerFailed({ peer, outcome, at }) {
+      if (outcome === 'empty') sync.blocksMissing();
       const claim = forkDetector.claimOf(peer);
       const reason = claim === null ? outcome : `claims ${claim}`;
       if (shouldLog(`${peer} ${reason}`)) log.warn({ peer, outcome: reason, at }, 'a peer failed during block sync');
     },
     fatal,
   });
-  const sync = createSnapshotSync({
-    blocks: blockSync,
-    headStartMs: SNAPSHOT_CLAIM_PAUSE_MS,
-    pauseMsMax: SNAPSHOT_PAUSE_MS_MAX,
-    replayBlocksMax: rule === null ? null : home.config.sync.replayBlocksMax,
-    height: () => chain.final.header.height,
-    // Otherwise the network would lose its history, one outage of a node after the other.
-    keepsBlocks: () =>
-      store.hasCaughtUp && ports.clock.now() - chain.final.header.time <= home.config.storage.retention,
-    fetchSnapshot: snapshotFetcher(ports, network.request),
-    discardUnfinished: () => discardStage(home.dataDirectory),
-    fetched: ports.restart,
-    fatal,
-  });
+  const sync = snapshotSync(ports, blockSync, network.request);
   /**
    * Starts block sync towards the height that a peer claims. Without certificates a downloaded block proves nothing, so
    * engines that make none fetch and compare blocks themselves.

@@ -7,17 +7,26 @@ import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
+import { SNAPSHOT_AGE_MS_MAX, SNAPSHOT_CLAIM_PAUSE_MS, SNAPSHOT_PAUSE_MS_MAX } from '../limits.ts';
 import type { Network } from '../network/network.ts';
+import type { SyncClient } from '../network/sync-client.ts';
 import { diskSpace } from '../preflight.ts';
 import { fetchSnapshot } from '../snapshot/snapshot-fetch.ts';
 import { createSnapshotOffer, type SnapshotOffer } from '../snapshot/snapshot-offer.ts';
-import type { SnapshotSearch, SnapshotSyncPorts } from '../snapshot/snapshot-sync.ts';
+import {
+  createSnapshotSync,
+  type SnapshotSearch,
+  type SnapshotSync,
+  type SnapshotSyncPorts,
+} from '../snapshot/snapshot-sync.ts';
 import { isDamage } from '../storage/fault.ts';
-import { withStage } from '../storage/snapshot-stage.ts';
+import { discardStage, withStage } from '../storage/snapshot-stage.ts';
 import type { AgreementPorts } from './agreement.ts';
 
 /** Disk space that a snapshot leaves free. Without it, a peer's request could fill the disk, which stops the node. */
 export const SNAPSHOT_DISK_FREE_BYTES = 1024 * 1024 * 1024;
+/** The greatest age of an offered snapshot, and as long again for its download. */
+const RECENT_SNAPSHOT_MS = 2 * SNAPSHOT_AGE_MS_MAX;
 
 type OfferPorts = Pick<AgreementPorts, 'home' | 'module' | 'store' | 'versions' | 'log' | 'reportDamage'>;
 type FetchPorts = Pick<AgreementPorts, 'home' | 'networkId' | 'module' | 'chain' | 'log'>;
@@ -51,6 +60,26 @@ export function snapshotOffer({ home, module, store, versions, log, reportDamage
       },
     })
   );
+}
+
+/** Wraps block sync, so that a node that is far behind starts from a snapshot instead. */
+export function snapshotSync(ports: AgreementPorts, blocks: SyncClient, request: Network['request']): SnapshotSync {
+  const { home, module, chain, store, clock } = ports;
+  const behindMs = () => clock.now() - chain.final.header.time;
+  return createSnapshotSync({
+    blocks,
+    headStartMs: SNAPSHOT_CLAIM_PAUSE_MS,
+    pauseMsMax: SNAPSHOT_PAUSE_MS_MAX,
+    replayBlocksMax: module.spec.certificate === null ? null : home.config.sync.replayBlocksMax,
+    height: () => chain.final.header.height,
+    // Otherwise the network would lose its history, one outage of a node after the other.
+    keepsBlocks: () => store.hasCaughtUp && behindMs() <= home.config.storage.retention,
+    hasRecentSnapshot: () => !store.hasCaughtUp && store.oldest > 0 && behindMs() <= RECENT_SNAPSHOT_MS,
+    fetchSnapshot: snapshotFetcher(ports, request),
+    discardUnfinished: () => discardStage(home.dataDirectory),
+    fetched: ports.restart,
+    fatal: ports.fatal,
+  });
 }
 
 /**

@@ -34,6 +34,11 @@ import type { SnapshotStage } from '../storage/snapshot-stage.ts';
 const SNAPSHOT_POLL_MS = 250;
 const SNAPSHOT_CREATION_MS_MAX = 600_000;
 /**
+ * How long a peer may take to create a snapshot before one more is asked. Each peer that is asked creates one, which
+ * slows it down, and the whole network if a quorum needs it.
+ */
+export const SNAPSHOT_HEDGE_MS = 60_000;
+/**
  * How long a snapshot is fetched from one peer before another member's is tried. Without it, a peer that sends one
  * header a response keeps this node from asking the others.
  */
@@ -127,21 +132,32 @@ export async function fetchSnapshot(ports: SnapshotFetchPorts): Promise<Height |
   const lastTurnOf = (id: PublicKey | MemberId): number => lastTurns.get(id) ?? 0;
   let wastedMs = 0;
   let deadline = performance.now() + SNAPSHOT_CREATION_MS_MAX;
-  for (let turn = 1; performance.now() < deadline; turn++) {
+  /** The last peer that began to create a snapshot, while it does so. */
+  let awaited: { readonly key: PublicKey; readonly until: Millis } | null = null;
+
+  function candidates(): readonly PublicKey[] {
     const peers = ports.peers().filter(each => !excluded.has(each));
+    const isWaiting = awaited !== null && peers.includes(awaited.key) && performance.now() < awaited.until;
+    return isWaiting ? peers.filter(each => lastTurns.has(each)) : peers;
+  }
+
+  for (let turn = 1; performance.now() < deadline; turn++) {
+    const peers = candidates();
     const [key] = peers.toSorted(
       (a, b) => lastTurnOf(memberOf(a)) - lastTurnOf(memberOf(b)) || lastTurnOf(a) - lastTurnOf(b),
     );
     if (key === undefined) return null;
+    const isFirstTurn = !lastTurns.has(key);
     lastTurns.set(key, turn).set(memberOf(key), turn);
     const since = performance.now();
     const outcome = await fetchFrom(ports, { key, leftMs: SNAPSHOT_PEER_TIMEOUT_MS + wastedMs, since, processing: 0 });
     if (signal.aborted) return null;
     if (typeof outcome === 'number') return outcome;
+    if (outcome !== 'making' || isFirstTurn) deadline = performance.now() + SNAPSHOT_CREATION_MS_MAX;
     if (outcome !== 'making') {
       wastedMs += performance.now() - since;
-      deadline = performance.now() + SNAPSHOT_CREATION_MS_MAX;
-    }
+      if (awaited?.key === key) awaited = null;
+    } else if (isFirstTurn) awaited = { key, until: since + SNAPSHOT_HEDGE_MS };
     if (outcome === 'stalled') stalls.set(key, (stalls.get(key) ?? 0) + 1);
     if (outcome === 'low' || outcome === 'lied' || stalls.get(key) === SNAPSHOT_STALLS_MAX) excluded.add(key);
     else await sleep(SNAPSHOT_POLL_MS / peers.length, undefined, { signal, ref: false }).catch(() => {});

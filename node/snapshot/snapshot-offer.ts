@@ -7,7 +7,6 @@ import type { Genesis } from '../../ledger/genesis.ts';
 import { buildFinality } from '../../ledger/proof/build.ts';
 import { manifest } from '../../ledger/snapshot.ts';
 import { type Chunk, type CutState, chunkFinder, cutTree } from '../../ledger/state/outline.ts';
-import type { Tree } from '../../ledger/state/tree.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { encode } from '../../ledger/types/codec.ts';
@@ -64,7 +63,7 @@ interface Snapshot {
   readonly height: Height;
   readonly manifest: Bytes;
   readonly madeAt: Millis;
-  /** When the last response that was read from the file ended. */
+  /** When a peer last downloaded a part of it. */
   usedAt: Millis;
   /** The number of responses that are currently read from the file. */
   readers: number;
@@ -96,6 +95,12 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
     const { file } = current;
     current = null;
     await file.close();
+  }
+
+  /** Headers and blocks are not in the file, but a download that is interrupted needs the same manifest again. */
+  function asPartOfSnapshot<T>(part: T): T {
+    if (current !== null) current.usedAt = now();
+    return part;
   }
 
   async function renew(): Promise<void> {
@@ -142,8 +147,8 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
         if (snapshot !== current && snapshot.readers === 0) await snapshot.file.close();
       }
     },
-    header: height => ports.store.header(height),
-    blockBytes: height => ports.store.blockBytes(height),
+    header: height => asPartOfSnapshot(ports.store.header(height)),
+    blockBytes: height => asPartOfSnapshot(ports.store.blockBytes(height)),
     async close() {
       closed = true;
       clearInterval(expiryTimer);
@@ -227,24 +232,26 @@ interface Plan {
   readonly chunks: readonly Chunk[];
 }
 
-/**
- * Creates the manifest. This is a separate function so that no reference to the state tree remains while the chunks are
- * written. Otherwise all nodes that are replaced in the tree meanwhile would stay in memory.
- */
 async function createPlan(
   versions: StateVersions,
   evidence: ReturnType<typeof certifiedEvidence>,
   height: Height,
 ): Promise<Plan | null> {
-  const tree = await versions.at(height);
-  const proof = tree && (await evidence(height));
-  const cut = tree && (await cutIntoChunks(tree));
-  if (!proof?.ok || !cut) return null;
+  const cut = await cutIntoChunks(versions, height);
+  if (cut === null) return null;
+  const proof = await evidence(height);
+  if (!proof.ok) return null;
   const bytes = encode(manifest, { finality: buildFinality(proof.value), state: cut.outline });
   return bytes.length > NETWORK_MESSAGE_BYTES_MAX ? null : { manifest: bytes, chunks: cut.chunks };
 }
 
-async function cutIntoChunks(tree: Tree): Promise<CutState | null> {
+/**
+ * No reference to the state tree may outlive this function. The later steps take minutes, and all nodes that are replaced
+ * in the tree meanwhile would stay in memory.
+ */
+async function cutIntoChunks(versions: StateVersions, height: Height): Promise<CutState | null> {
+  const tree = await versions.at(height);
+  if (tree === null) return null;
   for (const bytesMax of SNAPSHOT_CHUNK_BYTES) {
     const cut = await runForClient(cutTree(tree, bytesMax));
     if (cut !== null) return cut;

@@ -40,6 +40,11 @@ export interface SnapshotSyncPorts {
   height(): Height;
   /** Whether this node has to keep its blocks, which a snapshot would replace. */
   keepsBlocks(): boolean;
+  /**
+   * Whether this node has just started from a snapshot. A busy network gets far ahead during the download of a large
+   * one, and would do so again during that of the next.
+   */
+  hasRecentSnapshot(): boolean;
   /** Downloads a snapshot. Resolves to false if that was not possible. */
   fetchSnapshot(search: SnapshotSearch): Promise<boolean>;
   /** Deletes what an unfinished download has left on the disk. */
@@ -52,6 +57,8 @@ export interface SnapshotSyncPorts {
 export interface SnapshotSync extends Omit<SyncClient, 'target' | 'stop' | 'pause' | 'resume'> {
   /** This node's ledger is up to date: an unfinished download will not be continued. */
   caughtUp(): void;
+  /** A peer has none of the next blocks, so that replaying may be impossible. */
+  blocksMissing(): void;
   /** Resolves when the download has stopped writing to the disk. */
   stop(): Promise<void>;
 }
@@ -72,9 +79,12 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   let headStartTimer: NodeJS.Timeout | undefined;
   /** Until it fires, a download may pause block sync. null: it may not. */
   let pauseLimitTimer: NodeJS.Timeout | null = null;
+  let areBlocksMissing = false;
+
+  const prefersReplay = (): boolean => ports.keepsBlocks() || (ports.hasRecentSnapshot() && !areBlocksMissing);
 
   const isFar = (height: Height): boolean =>
-    replayBlocksMax !== null && height > ports.height() + replayBlocksMax && !ports.keepsBlocks();
+    replayBlocksMax !== null && height > ports.height() + replayBlocksMax && !prefersReplay();
 
   const peersFarAhead = (): PublicKey[] =>
     [...claims.entries()]
@@ -140,6 +150,9 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   return {
     caughtUp() {
       if (hasUnfinished) running ??= discardUnfinished().catch(ports.fatal);
+    },
+    blocksMissing() {
+      areBlocksMissing = true;
     },
     syncTo(height, from) {
       // A withheld height is not lost: the peers will report it again.

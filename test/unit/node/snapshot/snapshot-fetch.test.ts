@@ -7,10 +7,12 @@ import { chunkFinder } from '../../../../ledger/state/outline.ts';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
+import type { PublicKey } from '../../../../ledger/types/ids.ts';
 import { SNAPSHOT_CHUNK_ENTRIES_MAX, SNAPSHOT_FETCHES } from '../../../../node/limits.ts';
 import { chunkEntries, headersBelow, type SyncQuestion } from '../../../../node/network/sync-messages.ts';
 import type { SnapshotSource } from '../../../../node/network/sync-server.ts';
 import {
+  SNAPSHOT_HEDGE_MS,
   SNAPSHOT_PEER_TIMEOUT_MS,
   SNAPSHOT_RESPONSE_MS,
   SNAPSHOT_STALLS_MAX,
@@ -294,6 +296,34 @@ test('does not wait for the other responses of a peer once one of them is a lie'
   const peers = { liar: { source: honest(10), tamper }, other: { source: honest(10) } };
   const { height, failures } = await run(temporaryDirectory(), peers);
   expect([height, failures]).toEqual([10, [{ peer: 'liar', outcome: 'lied', what: 'chunk' }]]);
+});
+
+test.each<[string, Record<string, string>, string]>([
+  ['only that one is asked', { a: 'creates creates', b: '' }, 'a a a'],
+  ['one more is asked if it takes too long', { a: 'creates delays creates', b: 'creates', c: '' }, 'a a b a b'],
+  ['the next is asked at once if it disconnects', { a: 'leaves', b: '' }, 'a b'],
+  ['the next is asked at once if it fails', { a: 'creates fails', b: '' }, 'a a b'],
+  ['one that has failed is asked again, as its chunks may be stored', { a: 'fails', b: 'creates', c: '' }, 'a b a'],
+])('while a peer creates its snapshot, %s', async (_, scripts, order) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const connected = new Set(Object.keys(scripts));
+  const peers = Object.entries(scripts).map(([name, script]) => {
+    const steps = script.split(' ');
+    const tamper: Tamper = (_, frame) => {
+      const step = steps.shift();
+      if (!step) return frame;
+      if (step === 'delays') vi.advanceTimersByTime(SNAPSHOT_HEDGE_MS);
+      if (step === 'leaves') connected.delete(name);
+      return step === 'fails' ? 'cut' : 'end';
+    };
+    return [name, { source: honest(10), tamper }];
+  });
+  const { height, requests } = await run(temporaryDirectory(), Object.fromEntries(peers), () => ({
+    peers: () => [...connected] as PublicKey[],
+  }));
+  const asked = requests.flatMap(([peer, { type }]) => (type === 'manifest' ? peer : []));
+  expect([height, asked.join(' ')]).toEqual([10, order]);
 });
 
 test('continues the search while a peer creates its snapshot, although other peers abort every response', async () => {

@@ -63,6 +63,7 @@ function setup(state?: ChunkEntries) {
       return { id: blockId(found), header: found };
     },
     certificate: () => of.certificate,
+    blockBytes: () => null,
     listState: async () => [],
   };
   const failures: unknown[] = [];
@@ -158,16 +159,17 @@ it('does not retry at every request if no snapshot can be created', async () => 
   await offer.close();
 });
 
-it('holds no reference to the state tree while it writes, so that replaced nodes can be collected', async () => {
-  const { disk, offer, versions } = setup();
+it('holds no reference to the state tree while it proves and writes, so that replaced nodes can be collected', async () => {
+  const { disk, store, offer, versions } = setup();
   const isKept: boolean[] = [];
   disk.written = async () => {
     await setImmediate();
     collectGarbage();
     isKept.push(versions[0]!.deref() !== undefined);
   };
+  store.listState = () => disk.written().then(() => []);
   await waitUntil(() => offer.manifest() !== null);
-  expect(isKept).toEqual([false]);
+  expect(isKept).toEqual([false, false]);
   await offer.close();
 });
 
@@ -184,6 +186,21 @@ it.skipIf(!LINUX)('frees the disk space of a snapshot that is not read any more'
   while (openFiles(directory).length > 0) await setImmediate();
   await offer.close();
 });
+
+it.each(['header', 'blockBytes'] as const)(
+  'keeps a snapshot while a peer reads what follows its state: %s',
+  async part => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { offer, advance } = setup();
+    while (offer.manifest() === null) await setImmediate();
+    advance(SNAPSHOT_AGE_MS + 1);
+    offer[part](1);
+    vi.advanceTimersByTime(SNAPSHOT_IDLE_MS);
+    expect(offer.manifest()).not.toBeNull();
+    await offer.close();
+  },
+);
 
 it('can be closed while it prepares a snapshot, which takes minutes for a long chain', async () => {
   const { store, offer, failures } = setup();

@@ -14,7 +14,7 @@ afterEach(() => void vi.useRealTimers());
 function setup(at: Height, replayBlocksMax: number | null = REPLAY_BLOCKS_MAX) {
   const calls: (readonly [what: string, height?: Height])[] = [];
   const searches: (SnapshotSearch & { end(isFetched: boolean): Promise<void> })[] = [];
-  const ledger = { height: at, isKept: false };
+  const ledger = { height: at, isKept: false, isFromSnapshot: false };
   let fetched = 0;
   let discarded = 0;
   const sync = createSnapshotSync({
@@ -33,6 +33,7 @@ function setup(at: Height, replayBlocksMax: number | null = REPLAY_BLOCKS_MAX) {
     pauseMsMax: PAUSE_MS_MAX,
     height: () => ledger.height,
     keepsBlocks: () => ledger.isKept,
+    hasRecentSnapshot: () => ledger.isFromSnapshot,
     fetchSnapshot(search) {
       const { promise, resolve } = Promise.withResolvers<boolean>();
       search.signal.addEventListener('abort', () => resolve(false));
@@ -146,8 +147,19 @@ it('a peer that provided no snapshot is not asked again for a while, and its blo
 it('a node that has to keep its blocks replays the others, however far behind it is', () => {
   const { sync, calls, searches, ledger } = setup(5);
   ledger.isKept = true;
+  sync.blocksMissing();
   sync.setPeerHeight(far!, 1_000_000);
   expect([calls, searches.length]).toEqual([[[far, 1_000_000]], 0]);
+});
+
+it('a node that has just started from a snapshot replays the rest, unless a peer lacks those blocks', () => {
+  const { sync, calls, searches, ledger } = setup(500);
+  ledger.isFromSnapshot = true;
+  sync.setPeerHeight(far!, 1_000);
+  expect([searches, calls]).toEqual([[], [[far, 1_000]]]);
+  sync.blocksMissing();
+  sync.setPeerHeight(far!, 1_001);
+  expect(searches).toHaveLength(1);
 });
 
 it('does not search without certificates, and aborts a download when the node stops', async () => {
