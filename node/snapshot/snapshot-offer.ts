@@ -6,8 +6,8 @@ import type { FileHandle } from 'node:fs/promises';
 import type { Genesis } from '../../ledger/genesis.ts';
 import { buildFinality } from '../../ledger/proof/build.ts';
 import { manifest } from '../../ledger/snapshot.ts';
-import { type Chunk, type CutState, chunkFinder, cutTree } from '../../ledger/state/outline.ts';
-import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
+import { type Chunk, type CutState, cutTree } from '../../ledger/state/outline.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
@@ -16,20 +16,16 @@ import {
   SNAPSHOT_AGE_MS,
   SNAPSHOT_AGE_MS_MAX,
   SNAPSHOT_CHUNK_BYTES,
-  SNAPSHOT_FRAME_BYTES,
   SNAPSHOT_RESPONSE_BYTES_MAX,
 } from '../limits.ts';
-import { chunkEntries } from '../network/sync-messages.ts';
 import type { SnapshotSource } from '../network/sync-server.ts';
 import { certifiedEvidence } from '../prover.ts';
-import { peerScheduler, runForClient } from '../scheduler.ts';
+import { runForClient } from '../scheduler.ts';
 import type { StateVersions } from '../state/state-versions.ts';
-import type { StateEntry } from '../storage/state-store.ts';
 import type { Store } from '../storage/store.ts';
 import { openTemporaryFile } from '../storage/temporary-file.ts';
+import { lengthOf, type Piece, readChunks, writeChunks } from './chunk-file.ts';
 
-/** Entries buffered in memory while the state is sorted into chunks; above it they are written to the disk. */
-const SNAPSHOT_BUFFER_BYTES = 32 * 1024 * 1024;
 /** Pause after a snapshot could not be created. Without it, every request would start another attempt. */
 export const SNAPSHOT_RETRY_MS = 60_000;
 /** How long after the last read a snapshot counts as being read. Deleting it would make its readers start again. */
@@ -51,12 +47,6 @@ export interface SnapshotOfferPorts {
   now(): Millis;
   /** The snapshot could not be created. */
   failed(error: unknown): void;
-}
-
-/** A part of a chunk in the file. It contains complete entries, and fits into a message. */
-interface Piece {
-  readonly at: number;
-  readonly length: number;
 }
 
 interface Snapshot {
@@ -138,8 +128,7 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
       if (snapshot?.height !== height) return;
       snapshot.readers++;
       try {
-        for (const chunk of chunksOfResponse(snapshot.pieces.slice(index, index + count)))
-          for (const message of messagesOf(chunk)) yield await readPieces(snapshot.file, message);
+        yield* readChunks(snapshot.file, [...chunksOfResponse(snapshot.pieces.slice(index, index + count))]);
       } finally {
         snapshot.readers--;
         snapshot.usedAt = now();
@@ -161,8 +150,6 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
   };
 }
 
-const lengthOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { length }) => sum + length, 0);
-
 /** Yields the first chunk, and as many of the following ones as fit into a response with it. */
 function* chunksOfResponse(chunks: Snapshot['pieces']): Generator<readonly Piece[], void> {
   let bytes = 0;
@@ -171,32 +158,6 @@ function* chunksOfResponse(chunks: Snapshot['pieces']): Generator<readonly Piece
     if (i > 0 && bytes > SNAPSHOT_RESPONSE_BYTES_MAX) return;
     yield pieces;
   }
-}
-
-/** Groups the pieces of a chunk into messages. The chunks of a large state have many pieces of a few kilobytes. */
-function messagesOf(pieces: readonly Piece[]): Piece[][] {
-  const messages: Piece[][] = [];
-  let room = 0;
-  for (const piece of pieces) {
-    if (piece.length > room) {
-      messages.push([]);
-      room = SNAPSHOT_FRAME_BYTES;
-    }
-    messages.at(-1)!.push(piece);
-    room -= piece.length;
-  }
-  return messages;
-}
-
-/** Reads one piece at a time, because the log shares the threads that do it. */
-async function readPieces(file: FileHandle, pieces: readonly Piece[]): Promise<Bytes> {
-  const bytes = new Uint8Array(lengthOf(pieces));
-  let offset = 0;
-  for (const { at, length } of pieces) {
-    await file.read(bytes, offset, length, at);
-    offset += length;
-  }
-  return bytes;
 }
 
 /** Writes the current state to a file. Resolves to null if no snapshot can be created at the moment. */
@@ -214,7 +175,8 @@ async function createSnapshot(
     const plan = height > 0 ? await Promise.race([createPlan(versions, evidence, height), abandoned]) : null;
     if (plan === null) return null;
     const file = await openTemporaryFile(dataDirectory, 'snapshot');
-    const pieces = await writeChunks(file, plan.chunks, view.entries(), isClosed, checkSpace).catch(
+    const append = (run: Bytes) => checkSpace(run.length).then(() => file.writeFile(run));
+    const pieces = await writeChunks(plan.chunks, takeUntil(view.entries(), isClosed), append).catch(
       async (error: unknown) => {
         // Release the disk space. Otherwise each failed attempt would use up more of it.
         await file.close();
@@ -259,59 +221,9 @@ async function cutIntoChunks(versions: StateVersions, height: Height): Promise<C
   return null;
 }
 
-/** An upper bound for the two length fields of an encoded entry. */
-const ENTRY_OVERHEAD_BYTES = 16;
-
-/**
- * Writes the state entries to the file, sorted by chunk. `pages` gives them in the order of the database, so they are
- * collected in memory and written in runs: a chunk can have several pieces. Returns the pieces of each chunk.
- */
-async function writeChunks(
-  file: FileHandle,
-  chunks: readonly Chunk[],
-  pages: AsyncIterable<readonly StateEntry[]>,
-  isClosed: () => boolean,
-  checkSpace: SnapshotOfferPorts['checkSpace'],
-): Promise<Piece[][]> {
-  const chunkOf = chunkFinder(chunks);
-  const pieces: Piece[][] = chunks.map(() => []);
-  let collected = chunks.map((): StateEntry[] => []);
-  const sizes = new Float64Array(chunks.length);
-  let bytes = 0;
-  let end = 0;
-
-  /** Encoding takes long enough to delay votes, so it yields between chunks. */
-  async function flush(): Promise<void> {
-    const encoded: Bytes[] = [];
-    for (const [index, entries] of collected.entries()) {
-      if (entries.length === 0) continue;
-      while (peerScheduler.shouldYield()) await peerScheduler.nextSlice();
-      const piece = encode(chunkEntries, entries);
-      pieces[index]!.push({ at: end, length: piece.length });
-      end += piece.length;
-      encoded.push(piece);
-    }
-    collected = chunks.map(() => []);
-    sizes.fill(0);
-    bytes = 0;
-    const run = concatBytes(...encoded);
-    await checkSpace(run.length);
-    await file.writeFile(run);
+async function* takeUntil<T>(items: AsyncIterable<T>, isOver: () => boolean): AsyncGenerator<T> {
+  for await (const item of items) {
+    if (isOver()) return;
+    yield item;
   }
-
-  for await (const page of pages) {
-    if (isClosed()) break;
-    for (const entry of page) {
-      const index = chunkOf(entry[0]);
-      // A character of the key takes three bytes at most.
-      const size = ENTRY_OVERHEAD_BYTES + 3 * entry[0].length + entry[1].length;
-      if (sizes[index]! + size > SNAPSHOT_FRAME_BYTES) await flush();
-      collected[index]!.push(entry);
-      sizes[index]! += size;
-      bytes += size;
-    }
-    if (bytes > SNAPSHOT_BUFFER_BYTES) await flush();
-  }
-  await flush();
-  return pieces;
 }
