@@ -29,6 +29,7 @@ const HINTS: Readonly<Record<string, string>> = {
   SUPPLY_TOO_LARGE: 'mint less: a supply is below 2^128 base units',
   ACCOUNT_NOT_FROZEN: 'there is nothing to do: the account can send and receive the token',
   TOO_MANY_CHANGES: 'send this operation in a transaction of its own; if it is alone already, split it',
+  TOO_MUCH_WORK: 'send fewer operations in a transaction; if this one is alone already, name fewer things in it',
   UNKNOWN_KEY: 'see quorate kv list',
   DEAL_OVER: 'it has expired, or was settled: see quorate deal show, and ask for a new offer',
   DEAL_TOO_LONG: 'let it expire within 30 days',

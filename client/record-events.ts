@@ -24,7 +24,12 @@ export interface RecordedEvents<T> {
 /** Bound on the events of one transaction. Without it, long events would make a request that no node reads. */
 const BYTES_MAX = 64 * 1024;
 /** The events are too much for one transaction, but may fit into several. */
-const TOO_MUCH: readonly string[] = ['TRANSACTION_TOO_LARGE', 'TOO_MANY_OPERATIONS', 'RECEIPT_TOO_LARGE'];
+const TOO_MUCH: readonly string[] = [
+  'TRANSACTION_TOO_LARGE',
+  'TOO_MANY_OPERATIONS',
+  'RECEIPT_TOO_LARGE',
+  'TOO_MUCH_WORK',
+];
 
 /** No operation has space for the event. */
 const TOO_LONG: Fault = {

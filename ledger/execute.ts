@@ -20,6 +20,7 @@ import { type Context, type Outcome, refuse, type Sender } from './modules/opera
 import { checkRulesKnown } from './modules/validators/rules.ts';
 import { storeOfflineId } from './offline-transactions.ts';
 import { affectsSenderCache, senderCacheAfter } from './sender-cache.ts';
+import { AccessLimitError, type Work } from './state/meter.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import { assert } from './types/assert.ts';
@@ -172,13 +173,22 @@ export class BlockExecution {
       successors: this.#successors,
       emit: collector.emit,
     };
+    // Only the operations count: what admission reads depends on the cache of senders.
+    state.meter.start(rulesVersion >= ACCESSES_LIMITED ? BASE_ACCESSES + payloadBytesOf(operations) : null);
     const receipt = applyOperations(state, context, operations, this.#failures);
+    state.meter.stop();
     // The next transaction must see a changed record, and the states that share the cache must not.
     if (state.wroteSince(checkpoint, affectsSenderCache)) {
       const keys = state.keysSince(checkpoint).filter(affectsSenderCache);
       this.#admission = { ...this.#admission, senders: senderCacheAfter(this.#admission.senders, keys) };
     }
     return receipt;
+  }
+
+  /** The work of the transaction that {@link applyTransaction} has just recorded. */
+  lastWork(): Work {
+    const { accesses, changes } = this.#state.meter;
+    return { accesses, changes };
   }
 
   finish(): ExecutionResult {
@@ -203,6 +213,21 @@ retainHiddenClass(
  * the same time.
  */
 const collector = createEventCollector();
+
+/** The version of the rules from which on the accesses of a transaction are limited. */
+const ACCESSES_LIMITED = 3;
+/**
+ * How often a transaction may read or write the state, plus once for each byte of its payloads. The limits below see
+ * only what a finished operation has changed: without this one, a short transaction could run for minutes. It must be
+ * enough to move one container, whatever other members have stated about the contents.
+ */
+const BASE_ACCESSES = 200_000;
+
+function payloadBytesOf(operations: readonly DecodedOperation[]): number {
+  let bytes = 0;
+  for (let i = 0; i < operations.length; i++) bytes += operations[i]!.payloadBytes;
+  return bytes;
+}
 
 /**
  * State entries that an operation may change without being counted: a fixed number, plus one for each
@@ -256,12 +281,14 @@ function applyOperations(
     // Most operations write only a few entries. That is cheap to detect, whereas measuring the changes is not.
     if (outcome.ok && !state.hasFewWritesSince(before)) {
       const changes = state.changesSince(before);
+      state.meter.changes += changes.entries;
       counted += countedChanges(changes, operation);
       if (counted > COUNTED_CHANGES_MAX) outcome = refuse('TOO_MANY_CHANGES', `${counted} entries`);
       else if (writesTooMuch(changes, operation)) outcome = refuse('TOO_MANY_CHANGES', `${changes.writtenBytes} bytes`);
     }
     if (outcome.ok) continue;
     state.rollback(start);
+    state.meter.changes = 0;
     const concerns = clipConcerns(outcome.concerns);
     return { transaction, succeeded: false, operation: index, code: outcome.code, concerns, events: [] };
   }
@@ -279,6 +306,7 @@ function applyOne(context: Context, { operation, payload }: DecodedOperation, fa
     return operation.apply(context, payload);
   } catch (error) {
     if (error instanceof FaultError) throw error;
+    if (error instanceof AccessLimitError) return refuse('TOO_MUCH_WORK');
     const { kind } = operation;
     failures.push({ transaction: context.transaction, kind, error });
     return refuse('MODULE_FAILED', kind);

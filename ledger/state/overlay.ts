@@ -3,6 +3,7 @@ import { InvariantError } from '../types/assert.ts';
 import { type Bytes, equalBytes } from '../types/bytes.ts';
 import { type Codec, decodeTrusted, encode } from '../types/codec.ts';
 import { retainHiddenClass } from '../types/hidden-class.ts';
+import { Meter } from './meter.ts';
 
 /** Length of a key, which is ASCII text. Longer keys could neither be stored nor proven. */
 export const STATE_KEY_BYTES_MAX = 1_024;
@@ -97,6 +98,8 @@ class Cell {
  * writing it.
  */
 export class Overlay implements StateReader {
+  /** Shared with the overlays on top of this one: work counts even if it is discarded. */
+  readonly meter: Meter;
   readonly #base: StateReader;
   readonly #cells = new Map<string, Cell>();
   /** The last two cells accessed. A transfer reads two accounts and writes both soon after. */
@@ -111,6 +114,7 @@ export class Overlay implements StateReader {
   /** Creates an empty overlay. `base` must not change while it is used. */
   constructor(base: StateReader) {
     this.#base = base;
+    this.meter = base instanceof Overlay ? base.meter : new Meter();
   }
 
   get(key: string): Bytes | null {
@@ -205,6 +209,7 @@ export class Overlay implements StateReader {
   }
 
   #cellOf(key: string): Cell {
+    this.meter.countAccess();
     if (this.#newer?.key === key) return this.#newer;
     if (this.#older?.key === key) return this.#older;
     this.#older = this.#newer;

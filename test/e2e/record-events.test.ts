@@ -84,14 +84,14 @@ it('needs few transactions although some events are malformed, or too much', asy
   );
   const device = await createAccount(1n);
   /** `sizes` are the numbers of events in the transactions, of which the first `tooMuch` are not accepted. */
-  async function record(events: readonly object[], tooMuch = 0) {
+  async function record(events: readonly object[], tooMuch = 0, code = 'TRANSACTION_TOO_LARGE') {
     const sizes = new Map<string, number>();
     const node: Rpc = {
       ...rpc,
       async call(method, params, options) {
         if ('tx' in params) {
           sizes.set(params.tx, unwrap(parseTransactionFile(params.tx)).body.operations.length);
-          if (sizes.size <= tooMuch) return err({ code: 'TRANSACTION_TOO_LARGE', message: '', hint: '' });
+          if (sizes.size <= tooMuch) return err({ code, message: '', hint: '' });
         }
         return rpc.call(method, params, options);
       },
@@ -107,4 +107,5 @@ it('needs few transactions although some events are malformed, or too much', asy
 
   const many = Array.from({ length: 225 }, (_, i) => scan('commissioning', 100 + i, i));
   expect((await record(many, 2)).sizes).toEqual([100, 50, 25, 25, 50, 100, 25]);
+  expect((await record(many.slice(0, 10), 1, 'TOO_MUCH_WORK')).sizes).toEqual([10, 5, 5]);
 });

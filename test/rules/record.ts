@@ -14,7 +14,15 @@ import { fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import { type Operation, transaction } from '../../ledger/types/transaction.ts';
 import { acceptedBytes, largestNumbers } from './accepted-payloads.ts';
-import { type Ledger, type RecordedPayload, type Recording, replay, type Step, startLedger } from './step.ts';
+import {
+  accessesOf,
+  type Ledger,
+  type RecordedPayload,
+  type Recording,
+  replay,
+  type Step,
+  startLedger,
+} from './step.ts';
 
 /** How many blocks to keep for each combination of operations and result in the tests of one name. */
 const BLOCKS_EACH = 4;
@@ -66,7 +74,10 @@ function select(steps: readonly Step[], counts: Map<string, number>, selected: S
     const step = steps[at]!;
     const known = indexes.get(at);
     if (known !== undefined) return known;
-    const added = 'genesis' in step ? step : { ...step, parent: add(step.parent) };
+    const added =
+      'genesis' in step
+        ? step
+        : { ...step, parent: add(step.parent), accesses: accessesOf(ledgers[step.parent]!, step) };
     indexes.set(at, selected.length);
     return selected.push(added) - 1;
   }

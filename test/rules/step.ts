@@ -1,6 +1,7 @@
 import type { Rules } from '../../ledger/admission.ts';
 import type { BlockState } from '../../ledger/block-state.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
+import { BlockExecution } from '../../ledger/execute.ts';
 import { genesis as genesisCodec, rulesOf } from '../../ledger/genesis.ts';
 import { genesisBlock } from '../../ledger/genesis-block.ts';
 import { fromHex } from '../../ledger/types/bytes.ts';
@@ -33,6 +34,8 @@ export interface RecordedBlock {
   readonly id: string;
   /** See {@link resultOf}. */
   readonly results: readonly string[];
+  /** See {@link accessesOf}. Recorded since version 3, which limits them. */
+  readonly accesses?: readonly number[];
 }
 
 /** What a release did, as far as later ones are compared with it. */
@@ -73,8 +76,19 @@ export function startLedger({ genesis: encoded, rulesVersion }: RecordedGenesis)
   return { rules: rulesOf(genesis), state: { ...genesisBlock(genesis).state, rulesVersion } };
 }
 
+const transactionOf = (hex: string) => identify(decodeTrusted(transaction, fromHex(hex)!));
+
+/** How often each transaction of a block accesses the state. Results show that only close to the limit. */
+export function accessesOf({ rules, state }: Ledger, { time, successors, transactions }: RecordedBlock): number[] {
+  const execution = new BlockExecution(rules, state, time, successors);
+  return transactions.map(each => {
+    execution.applyTransaction(transactionOf(each));
+    return execution.lastWork().accesses;
+  });
+}
+
 export function replay({ rules, state: parent }: Ledger, { time, successors, ...step }: RecordedBlock): Replay {
-  const transactions = step.transactions.map(each => identify(decodeTrusted(transaction, fromHex(each)!)));
+  const transactions = step.transactions.map(transactionOf);
   const { state, receipts } = applyTransactions(rules, parent, transactions, time, successors);
   return {
     ledger: { rules, state },

@@ -6,6 +6,7 @@ import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
 import { done } from '../../../ledger/modules/operation.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { Overlay } from '../../../ledger/state/overlay.ts';
 import { decode, encode } from '../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
@@ -190,6 +191,29 @@ describe('execution of a block', () => {
     apply.mockRestore();
     const [operation, concerns] = code === '' ? [0, ''] : [sizes.length - 1, `${sizes.at(-1)} bytes`];
     expect(receipts[0]).toMatchObject({ code, operation, concerns });
+  });
+
+  const accessesMax = 200_000 + 2 * filling.payload.length;
+  it.each([
+    ['the maximum', 3, accessesMax, '', false],
+    ['one more', 3, accessesMax + 1, 'TOO_MUCH_WORK', false],
+    ['one more, in an overlay that is discarded', 3, accessesMax, 'TOO_MUCH_WORK', true],
+    ['not under earlier rules', 2, 2 * accessesMax, '', false],
+  ])('limits the accesses of each transaction, whatever is cached: %s', (_, version, accesses, code, isTrial) => {
+    const net = createTestLedger(undefined, version);
+    let calls = 0;
+    const apply = vi.spyOn(put, 'apply').mockImplementation(({ state }) => {
+      const read = isTrial ? new Overlay(state) : state;
+      if (calls++ % 2 === 0) state.set('test', Uint8Array.of(1));
+      else for (let i = 1; i < accesses; i++) read.get('test');
+      return done;
+    });
+    const made = () => transaction(clerk, [filling, filling]);
+    const { executed, receipts } = applyTransactions(net.rules, net.start, [made(), made(), pay(board)]);
+    apply.mockRestore();
+    expect(receipts.map(each => each.code)).toEqual([code, code, '']);
+    expect(executed.changes.has('test')).toBe(code === '');
+    expect(executed.failures).toEqual([]);
   });
 
   it('is deterministic', () => {
