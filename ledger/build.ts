@@ -1,7 +1,7 @@
 import type { Rules } from './admission.ts';
 import type { BlockState } from './block-state.ts';
 import { BlockExecution, type ExecutionResult, type InvalidTransaction } from './execute.ts';
-import { type BlockAttributes, nextState } from './next-state.ts';
+import { type BlockAttributes, nextStateInSteps } from './next-state.ts';
 import type { IdentifiedBlock } from './types/block.ts';
 import type { Coroutine } from './types/coroutine.ts';
 import type { BlockId } from './types/ids.ts';
@@ -83,6 +83,6 @@ export function* buildBlock(
   yield* source.selectTransactions(transaction => take(building, transaction));
   yield;
   const executed = execution.finish();
-  const state = nextState(rules, parent, executed, request);
+  const state = yield* nextStateInSteps(rules, parent, executed, request);
   return { block: { id: state.id, header: state.header, transactions: executed.transactions }, executed, state };
 }

@@ -8,7 +8,7 @@ import type { BlockState } from './block-state.ts';
 import { type BuildRequest, type BuiltBlock, buildBlock, type TransactionSource } from './build.ts';
 import { finaliseDedupWindow } from './dedup-window.ts';
 import { type ExecutionResult, executeBlock } from './execute.ts';
-import { checkHeader, nextState } from './next-state.ts';
+import { checkHeader, nextStateInSteps } from './next-state.ts';
 import { isSuccession } from './succession.ts';
 import { assert } from './types/assert.ts';
 import type { IdentifiedBlock } from './types/block.ts';
@@ -204,7 +204,7 @@ function* execute(
   if (!executed.ok) return executed;
   if (successors && !isSuccession(executed.value)) return err({ code: 'NO_SUCCESSION', concerns: block.id });
   yield;
-  const state = nextState(rules, parent, executed.value, header);
+  const state = yield* nextStateInSteps(rules, parent, executed.value, header);
   for (const field of ROOTS)
     if (state.header[field] !== header[field]) return err({ code: 'WRONG_ROOT', concerns: field });
   assert(state.id === block.id, 'headers with equal fields have different ids');

@@ -67,6 +67,8 @@ const invalid = (transaction: TransactionId, { code, concerns }: Omit<InvalidTra
 
 /** Number of operations after which block execution yields. A transaction is never interrupted. */
 const OPERATIONS_PER_STEP = 16;
+/** It also yields after this many accesses and bytes together: one operation can take as long as thousands of others. */
+const WORK_PER_STEP = 8_192;
 
 export interface BlockContent {
   readonly time: Millis;
@@ -82,13 +84,16 @@ export function* executeBlock(
 ): Coroutine<Result<ExecutionResult, InvalidTransaction>> {
   const execution = new BlockExecution(rules, parent, time, successors);
   let operations = 0;
+  let work = 0;
   for (let i = 0; i < transactions.length; i++) {
     const transaction = transactions[i]!;
     const receipt = execution.applyTransaction(transaction);
     if (!receipt.ok) return receipt;
     operations += summaryOf(transaction).operationCount;
-    if (operations < OPERATIONS_PER_STEP) continue;
+    work += execution.lastWork().accesses + transaction.size;
+    if (operations < OPERATIONS_PER_STEP && work < WORK_PER_STEP) continue;
     operations = 0;
+    work = 0;
     yield;
   }
   // Returns the given list, not a copy, because its transactions root is cached by list.

@@ -8,8 +8,9 @@ import { activeSet } from './modules/validators/active-set.ts';
 import { RULES_VERSION_PATH, rulesVersionOf } from './modules/validators/rules.ts';
 import { receiptsRoot } from './receipts.ts';
 import { senderCacheAfter } from './sender-cache.ts';
-import { treeRoot, update } from './state/tree.ts';
+import { treeRoot, updateInSteps } from './state/tree.ts';
 import { transactionsRoot } from './transactions-root.ts';
+import { type Coroutine, runToCompletion } from './types/coroutine.ts';
 import { HEADER_VERSION, type Header } from './types/header.ts';
 
 /** Header fields that do not follow from the parent and the transactions. */
@@ -32,13 +33,17 @@ export function checkHeader(
 }
 
 /** Returns the state after a block that was executed on `parent`, with the only valid header for it. */
-export function nextState(
+export const nextState = (...block: Parameters<typeof nextStateInSteps>): BlockState =>
+  runToCompletion(nextStateInSteps(...block));
+
+/** Like {@link nextState}, but yields if the block has changed many entries. */
+export function* nextStateInSteps(
   rules: Rules,
   parent: BlockState,
   executed: ExecutionResult,
   proposed: BlockAttributes,
-): BlockState {
-  const tree = update(parent.tree, executed.changes);
+): Coroutine<BlockState> {
+  const tree = yield* updateInSteps(parent.tree, executed.changes);
   const validators = executed.changes.has(activeSet.path()) ? validatorsOf(tree) : parent.validators;
   const header: Header = {
     version: HEADER_VERSION,

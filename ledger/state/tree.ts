@@ -6,6 +6,7 @@
  */
 import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
+import type { Coroutine } from '../types/coroutine.ts';
 import type { Hash } from '../types/ids.ts';
 import { type Change, type Entry, hashWrites, isEntry, sortByPath, type Write } from './change.ts';
 import { entriesOf, findInLeaf, LEAF_ENTRIES_MAX, type Leaf, leafOf, mergeIntoLeaf } from './leaf.ts';
@@ -71,6 +72,29 @@ export const emptyParts = (): Entry[][] => Array.from({ length: PARTS }, () => [
 
 /** Returns the index of the part to which an entry belongs. */
 export const partIndex = (entry: Entry, level: number): number => entry.charCodeAt(level);
+
+/** More writes are applied in several steps. A block can have hundreds of thousands, which take seconds. */
+const WRITES_PER_STEP = 10_000;
+
+/** Like {@link update}, but yields if there are many writes. */
+export function* updateInSteps(tree: Tree, writes: ReadonlyMap<string, Bytes | null>): Coroutine<Tree> {
+  if (writes.size <= WRITES_PER_STEP) return update(tree, writes);
+  const parts = emptyParts();
+  const unhashed = writes.entries();
+  for (let hashed = 0; hashed < writes.size; hashed += WRITES_PER_STEP) {
+    for (const change of hashWrites(unhashed.take(WRITES_PER_STEP))) parts[partIndex(change, 0)]!.push(change);
+    yield;
+  }
+  // Part by part, so that only the two highest levels are hashed more than once.
+  let { node } = tree;
+  for (const changes of parts) {
+    if (changes.length === 0) continue;
+    sortByPath(changes);
+    node = apply(node, changes, 0, changes.length, 0);
+    yield;
+  }
+  return treeOf(node);
+}
 
 /** Builds a part from its entries, in any order. */
 export function buildPart(entries: Entry[], level: number): Node | null {

@@ -15,7 +15,7 @@ import { withTimeLimit } from '../scheduler.ts';
 
 /** The budget among validators that are close to each other, and at first. */
 export const BUILD_MS_MIN = 30;
-/** Requests and votes wait while the state tree is updated for a block, which is not done in slices. */
+/** Requests and votes wait while the state tree is updated for a block, which only very large ones do in slices. */
 export const BUILD_MS_MAX = 200;
 /**
  * A block with this many operations gets no more than the minimum. Simple operations take several times as long in the

@@ -216,6 +216,25 @@ describe('execution of a block', () => {
     expect(executed.failures).toEqual([]);
   });
 
+  it('yields after each transaction with much work, and while it updates the tree for many changes', () => {
+    const { rules, start, chain } = createTestLedger();
+    const apply = vi.spyOn(put, 'apply').mockImplementation(({ state, transaction: id }) => {
+      for (let i = 0; i < 10_000; i++) state.set(`${id.slice(0, 8)}${i % 4_000}`, Uint8Array.of(1));
+      return done;
+    });
+    const { block } = applyTransactions(
+      rules,
+      start,
+      [1, 2, 3].map(() => transaction(clerk, [filling])),
+    );
+    apply.mockClear();
+    const executedAtYields = Array.from(chain.validateInSteps(block), () => apply.mock.calls.length);
+    apply.mockRestore();
+    expect(executedAtYields.slice(0, 3)).toEqual([1, 2, 3]);
+    expect(executedAtYields.length).toBeGreaterThan(10);
+    expect(chain.stateOf(block.id)).not.toBeNull();
+  });
+
   it('is deterministic', () => {
     const transactions = [pay(), pay(alice), pay(board, {}, 10_000n), suspend()];
     const [a, b] = [createTestLedger(), createTestLedger()].map(

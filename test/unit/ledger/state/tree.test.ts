@@ -2,8 +2,17 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { isBranch, loadBranch } from '../../../../ledger/state/node.ts';
-import { emptyTree, type Tree, treeFrom, treeRoot, treeSize, update } from '../../../../ledger/state/tree.ts';
+import {
+  emptyTree,
+  type Tree,
+  treeFrom,
+  treeRoot,
+  treeSize,
+  update,
+  updateInSteps,
+} from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
+import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
 import { referenceRoot } from './reference.ts';
 
 /** Keys whose paths start with three zero nibbles, which results in a chain of branches with one child each. */
@@ -27,6 +36,14 @@ describe('the root', () => {
     const tree = treeFrom(content);
     expect(treeRoot(tree)).toBe(referenceRoot(content));
     expect(treeSize(tree)).toBe(count);
+  });
+
+  test.each([0, 5, 12_000])('is the same in steps, when many entries are added and all but %i deleted', left => {
+    const keys = numbered(25_001);
+    const full = runToCompletion(updateInSteps(emptyTree, contentOf(keys)));
+    expect(treeRoot(full)).toBe(treeRoot(treeFrom(contentOf(keys))));
+    const rest = runToCompletion(updateInSteps(full, new Map(keys.slice(left).map(key => [key, null]))));
+    expect(treeRoot(rest)).toBe(referenceRoot(contentOf(keys.slice(0, left))));
   });
 
   test('has fixed values, for other implementations to compare', () => {
