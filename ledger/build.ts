@@ -2,6 +2,7 @@ import type { Rules } from './admission.ts';
 import type { BlockState } from './block-state.ts';
 import { BlockExecution, type ExecutionResult, type InvalidTransaction } from './execute.ts';
 import { type BlockAttributes, nextStateInSteps } from './next-state.ts';
+import type { Work } from './state/meter.ts';
 import type { IdentifiedBlock } from './types/block.ts';
 import type { Coroutine } from './types/coroutine.ts';
 import type { BlockId } from './types/ids.ts';
@@ -13,7 +14,8 @@ import type { IdentifiedTransaction } from './types/transaction.ts';
  * transactions, so the source should stop.
  */
 export type SelectionResult =
-  | { readonly type: 'taken' | 'postponed' | 'full' }
+  | { readonly type: 'taken'; readonly work?: Work }
+  | { readonly type: 'postponed' | 'full' }
   | { readonly type: 'skipped'; readonly reason: InvalidTransaction };
 
 /**
@@ -49,7 +51,6 @@ interface BlockInProgress {
   oversized: number;
 }
 
-const TAKEN: SelectionResult = { type: 'taken' };
 const FULL: SelectionResult = { type: 'full' };
 
 function take(building: BlockInProgress, transaction: IdentifiedTransaction): SelectionResult {
@@ -57,7 +58,7 @@ function take(building: BlockInProgress, transaction: IdentifiedTransaction): Se
   const receipt = building.execution.applyTransaction(transaction);
   if (receipt.ok) {
     building.room--;
-    return TAKEN;
+    return { type: 'taken', work: building.execution.lastWork() };
   }
   if (receipt.error.code === 'BLOCK_FULL') building.oversized++;
   return { type: 'skipped', reason: receipt.error };

@@ -207,7 +207,9 @@ export function submitter({ rules, chain, pool, intake, waiters, now }: Submitte
       // An account that a simulation changes must not be left out of the cache of real blocks.
       const parent = { ...chain.head, senders: createSenderCache() };
       const execution = new BlockExecution(rules, parent, nextBlockTime(parent, now));
-      const recorded = executionQuota.runMetered(checked.value, each => execution.applyTransaction(each));
+      // A simulation does not update the state tree.
+      const work = () => ({ ...execution.lastWork(), changes: 0 });
+      const recorded = executionQuota.runMetered(checked.value, each => execution.applyTransaction(each), work);
       return recorded.ok ? recorded : err(intake.explain(checked.value, recorded.error));
     },
   };

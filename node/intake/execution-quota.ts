@@ -4,9 +4,10 @@
  * member that repeats it keeps the whole network busy. The quota belongs to the member, not to the account: a member
  * can have any number of accounts.
  */
-import type { TransactionSource } from '../../ledger/build.ts';
+import type { SelectionResult, TransactionSource } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import { memberOf } from '../../ledger/sender-cache.ts';
+import type { Work } from '../../ledger/state/meter.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import type { MemberId, Millis } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
@@ -20,14 +21,40 @@ const FREE_MS_PER_BYTE = 0.004;
  */
 const ADVANCE_MS = 100;
 
-/** The most that one transaction counts for: the machine may have been suspended for hours in the middle of it. */
+/**
+ * The most that executing one transaction counts for, unless its accesses explain more: the machine may have been
+ * suspended for hours in the middle of it.
+ */
 const USED_MS_MAX = 1_000;
+const USED_MS_MAX_PER_ACCESS = 0.01;
+
+/**
+ * The changes that the free time of a transaction covers. Packing items with GS1 keys changes an entry for every six
+ * bytes. A transaction that changes more gets no free time for its size, and pays for the update of the state tree.
+ */
+const FREE_CHANGES = 100;
+const BYTES_PER_FREE_CHANGE = 5;
+/** An estimate, because the tree is updated later, and for a whole block. */
+const TREE_MS_PER_CHANGE = 0.01;
+
+const NO_WORK: Work = { accesses: 0, changes: 0 };
+
+function chargedMs(elapsedMs: number, size: number, { accesses, changes }: Work): number {
+  const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);
+  return changes > FREE_CHANGES + size / BYTES_PER_FREE_CHANGE
+    ? Math.min(elapsedMs - FREE_MS, msMax) + changes * TREE_MS_PER_CHANGE
+    : Math.min(elapsedMs - FREE_MS - size * FREE_MS_PER_BYTE, msMax);
+}
 
 export interface ExecutionQuota {
   /** How long transactions of the sender's member have to wait; 0 if not at all. */
   pauseMs(sender: Address): Millis;
   /** Executes a transaction and charges its execution time to the sender's member. */
-  runMetered<T>(transaction: IdentifiedTransaction, execute: (transaction: IdentifiedTransaction) => T): T;
+  runMetered<T>(
+    transaction: IdentifiedTransaction,
+    execute: (transaction: IdentifiedTransaction) => T,
+    workOf: (result: T) => Work,
+  ): T;
 }
 
 /** `share` is the share of time that one member may use. The head of `chain` provides the senders' members. */
@@ -44,11 +71,11 @@ export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => nu
       const at = settledAt.size === 0 ? undefined : settledAt.get(memberOfSender(sender));
       return at === undefined ? 0 : Math.max(0, at - performance.now() - ADVANCE_MS / share());
     },
-    runMetered(transaction, execute) {
+    runMetered(transaction, execute, workOf) {
       const since = performance.now();
       const result = execute(transaction);
       const time = performance.now();
-      const usedMs = Math.min(time - since - FREE_MS - transaction.size * FREE_MS_PER_BYTE, USED_MS_MAX);
+      const usedMs = chargedMs(time - since, transaction.size, workOf(result));
       if (usedMs <= 0) return result;
       for (const [each, at] of settledAt) if (at <= time) settledAt.delete(each);
       const member = memberOfSender(summaryOf(transaction).sender);
@@ -58,10 +85,14 @@ export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => nu
   };
 }
 
+const workOfSelected = (result: SelectionResult): Work => (result.type === 'taken' && result.work) || NO_WORK;
+
 /** Wraps a transaction source: postpones transactions of members over their quota, and charges the others. */
 export const withinQuota = (source: TransactionSource, quota: ExecutionQuota): TransactionSource => ({
   selectTransactions: take =>
     source.selectTransactions(transaction =>
-      quota.pauseMs(summaryOf(transaction).sender) === 0 ? quota.runMetered(transaction, take) : { type: 'postponed' },
+      quota.pauseMs(summaryOf(transaction).sender) === 0
+        ? quota.runMetered(transaction, take, workOfSelected)
+        : { type: 'postponed' },
     ),
 });

@@ -5,6 +5,8 @@ import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
+import { done } from '../../../../ledger/modules/operation.ts';
+import { capture } from '../../../../ledger/modules/supply/capture.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { ok } from '../../../../ledger/types/errors.ts';
@@ -27,6 +29,7 @@ import {
   type TestAccount,
   transaction,
 } from '../../ledger/fixtures.ts';
+import { pack, receive } from '../../ledger/modules/supply/event-builders.ts';
 
 const SLOW_MS = 200;
 let clock = 0;
@@ -87,6 +90,36 @@ test('a validator skips transactions of a member over its quota, and no others',
   expect(await built(fast)).toEqual([fast.id]);
   clock += 60_000;
   expect(await built()).toContain(slow.id);
+});
+
+const ids = (length: number, prefix: string) => Array.from({ length }, (_, i) => prefix + i);
+
+test.each([
+  ['thousands of short ids', true, receive(1, ids(5_000, 'a:'))],
+  ['a full container of GS1 keys', false, pack(1, 'urn:x:1', ids(1_000, 'urn:epc:id:sgtin:7777777.011111.'))],
+  ['the longest list of GS1 keys', false, receive(1, ids(3_000, 'urn:epc:id:sgtin:7777777.011111.'))],
+])('an event with %s is charged for the state tree: %s', async (_, isCharged, event) => {
+  const { built } = builder();
+  await built(transaction(clerk, [op(capture, { type: 'event', event, ignoreFields: [] })]));
+  const next = pay(board, 1n);
+  expect((await built(next, pay(alice, 1n))).includes(next.id)).toBe(!isCharged);
+});
+
+test.each([
+  [190_000, true],
+  [10, false],
+])('two seconds for %i accesses count for more than one: %s', async (accesses, isCharged) => {
+  const { built } = builder();
+  vi.mocked(transfer.apply).mockImplementationOnce(({ state }) => {
+    for (let i = 0; i < accesses; i++) state.get('test');
+    clock += 2_000;
+    return done;
+  });
+  const slow = pay(clerk, 1n);
+  await built(slow);
+  // Each of four validators gives a member a fortieth of its time.
+  clock += 40_000;
+  expect((await built(pay(alice, 1n))).includes(slow.id)).toBe(!isCharged);
 });
 
 test('the quota covers all accounts of a member', async () => {
