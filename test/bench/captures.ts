@@ -23,8 +23,8 @@ const SERIAL_FROM = 10 ** 8;
 
 let serial = SERIAL_FROM;
 
-/** Returns an event that observes a new item. `note` is an extension field, which pads the event. */
-export const observation = (time: Millis, note: string): Uint8Array =>
+/** Returns an event that observes objects, unless `fields` say otherwise. */
+export const objectEvent = (time: Millis, fields: object): Uint8Array =>
   utf8(
     JSON.stringify({
       '@context': CONTEXT,
@@ -32,10 +32,13 @@ export const observation = (time: Millis, note: string): Uint8Array =>
       action: 'OBSERVE',
       eventTime: new Date(time).toISOString(),
       eventTimeZoneOffset: '+00:00',
-      epcList: [`${ITEM}${serial++}`],
-      'example:note': note,
+      ...fields,
     }),
   );
+
+/** Returns an event that observes a new item. `note` is an extension field, which pads the event. */
+export const observation = (time: Millis, note: string): Uint8Array =>
+  objectEvent(time, { epcList: [`${ITEM}${serial++}`], 'example:note': note });
 
 /** Signs the capture of an {@link observation} at `time`. */
 export function signCapture(chainId: ChainId, { address, key }: Sender, time: Millis, note: string) {

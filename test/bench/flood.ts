@@ -16,9 +16,9 @@ import { verifyLimit } from './calibration.ts';
 import { measureCapacity } from './capacity.ts';
 import { VALID_MS } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
-import { type LoadAnswers, offerLoad, SAMPLE_TIMEOUT_MS } from './open-loop-load.ts';
+import { latencyMs, offerLoad } from './open-loop-load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
-import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
+import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import { type Curve, createThrowawayKey, type ThrowawayKey } from './throwaway-keys.ts';
 
 export interface FloodOptions {
@@ -144,7 +144,3 @@ async function measure(
     eventLoopDelayP99Ms: Math.max(...eventLoopDelayP99Ms),
   };
 }
-
-/** A transfer that never became final must not improve the result. */
-const latencyMs = ({ samples, unfinished }: LoadAnswers, share: number): number =>
-  rounded(percentile([...samples.map(each => each.ms), ...unfinished.map(() => SAMPLE_TIMEOUT_MS)], share), 0);

@@ -67,7 +67,7 @@ const SAMPLED_PER_SECOND = 25;
 /** Samples that may be pending at a time. Further ones are withheld. */
 const SAMPLES_PENDING_MAX = 500;
 /** How long to wait until a sample is final. */
-export const SAMPLE_TIMEOUT_MS = 30_000;
+const SAMPLE_TIMEOUT_MS = 30_000;
 /** Error codes of temporary refusals: the transaction is offered again. */
 const TEMPORARY: readonly string[] = ['BUSY', 'POOL_FULL', 'MEMBER_FULL', 'SENDER_FULL', 'SYNCING', 'RATE_LIMITED'];
 /** The node has the transaction already, from an earlier request or from another node. */
@@ -256,3 +256,7 @@ export function finalityPercentiles(samples: readonly Sample[]) {
     maxMs: rounded(Math.max(...times), 2),
   };
 }
+
+/** A percentile of the times to finality. A sample that never became final must not improve it. */
+export const latencyMs = ({ samples, unfinished }: LoadAnswers, share: number): number =>
+  rounded(percentile([...samples.map(each => each.ms), ...unfinished.map(() => SAMPLE_TIMEOUT_MS)], share), 0);

@@ -2,6 +2,8 @@
  * All benchmarks by name. Those with `short` sizes form the short set, which runs on every change. The others take
  * minutes each.
  */
+
+import { benchCostlyEvents } from './costly-events.ts';
 import { benchFault } from './fault.ts';
 import { benchFlood } from './flood.ts';
 import { benchGateway } from './gateway.ts';
@@ -79,6 +81,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 15 },
     short: null,
     run: benchFlood,
+  }),
+  'costly-events': bench({
+    about: 'time from submission to finality while another member sends events that take long to execute',
+    defaults: { validators: VALIDATORS, seconds: 40 },
+    short: null,
+    run: benchCostlyEvents,
   }),
   uplink: bench({
     about: 'writes of 4 KB committed per second when three times as many are submitted as the lines can carry',

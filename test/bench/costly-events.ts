@@ -1,0 +1,145 @@
+/** One member sends events that take long to execute, and another one measures how long its own transfers take. */
+import { publicKeyOf } from '#crypto';
+import { usageError } from '../../cli/fault.ts';
+import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
+import { submitUntilFinal } from '../../client/submit.ts';
+import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
+import type { SecretKey } from '../../ledger/crypto/port.ts';
+import { capture } from '../../ledger/modules/supply/capture.ts';
+import { unwrap } from '../../ledger/types/errors.ts';
+import type { ChainId } from '../../ledger/types/ids.ts';
+import { encodeTransaction } from '../../ledger/types/transaction.ts';
+import { newKey } from '../funded-network.ts';
+import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
+import { countTransactions, finalHeight } from './blocks.ts';
+import { objectEvent } from './captures.ts';
+import { VALID_MS } from './load.ts';
+import { latencyMs, offerLoad } from './open-loop-load.ts';
+import { pack } from './packed-transactions.ts';
+import { packTransfers, steadyPlan } from './packed-transfers.ts';
+import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+
+export interface CostlyEventsOptions {
+  readonly validators: number;
+  /** Duration of each attack. */
+  readonly seconds: number;
+}
+
+const EVENTS_PER_SECOND = 2;
+const TRANSFERS_PER_SECOND = 10;
+const BASELINE_SECONDS = 5;
+/** Nearly all that a transaction has space for. */
+const LIST_BYTES = 110_000;
+const CONTAINERS = 30;
+
+type Party = 'attacker' | 'accomplice';
+/** Records the events that it needs, and returns the fields of its costly event with a given number. */
+type Attack = (record: (party: Party, fields: object) => Promise<void>) => Promise<(at: number) => object>;
+
+const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
+
+/** Receives as many new items as fit into a transaction, with ids of this many characters. */
+const newItems =
+  (length: number): Attack =>
+  async () => {
+    const count = Math.floor(LIST_BYTES / (length + '"",'.length));
+    const idOf = (i: number) => `a:${i.toString(36).padStart(length - 2, '0')}`;
+    return at => ({ bizStep: 'receiving', epcList: times(count, i => idOf(at * count + i)) });
+  };
+
+/** Takes full containers from the accomplice. This is refused, so it can be repeated. */
+const fullContainers: Attack = async record => {
+  const epcList = times(CONTAINERS, i => `urn:x:${i}`);
+  const stocks = (quantity: number) =>
+    times(1_000, i => ({
+      epcClass: `urn:epc:class:lgtin:7777777.077777.${i % 100}`,
+      quantity,
+      uom: `U${Math.floor(i / 100)}`,
+    }));
+  await record('attacker', { bizStep: 'receiving', quantityList: stocks(CONTAINERS) });
+  for (const parentID of epcList)
+    await record('attacker', { type: 'AggregationEvent', action: 'ADD', parentID, childQuantityList: stocks(1) });
+  await record('attacker', { bizStep: 'shipping', epcList });
+  await record('accomplice', { bizStep: 'receiving', epcList });
+  await record('attacker', { bizStep: 'receiving', epcList });
+  return () => ({ bizStep: 'shipping', epcList });
+};
+
+const ATTACKS = { 'full containers': fullContainers, 'short ids': newItems(6), 'longer ids': newItems(14) };
+
+const accountOf = (key: SecretKey): AccountPlan => ({ keys: [publicKeyOf(key)], roles: ['submit'] });
+
+function signEvent(chainId: ChainId, key: SecretKey, fields: object) {
+  const operations = [
+    operationOf(capture, { type: 'event', event: objectEvent(Date.now(), fields), ignoreFields: [] }),
+  ];
+  const sender = plannedAddress(accountOf(key));
+  return signTransaction(createTransactionBody({ chainId, sender, validUntil: Date.now() + VALID_MS, operations }), [
+    key,
+  ]);
+}
+
+/**
+ * Returns the median time from submission to finality for the other member during the worst attack. The limit is that
+ * before it. Each attack gets a new network, so that none inherits a backlog.
+ */
+export async function benchCostlyEvents(
+  { validators, seconds }: CostlyEventsOptions,
+  progress: BenchProgress,
+): Promise<BenchResult> {
+  if (validators < 3) throw usageError('costly-events needs three members', 'give --validators 3 or more');
+  const keys = { attacker: newKey(), accomplice: newKey() };
+  const moreAccounts = [[], [accountOf(keys.attacker)], [accountOf(keys.accomplice)]];
+  const points = [];
+  for (const [name, attack] of Object.entries(ATTACKS)) {
+    const network = await startBenchNetwork({ validators, senders: 100, moreAccounts });
+    try {
+      progress(name, 0, seconds);
+      const onProgress = (done: number) => progress(name, Math.floor(done), seconds);
+      points.push({ attack: name, ...(await measure(network, keys, attack, seconds, onProgress)) });
+    } finally {
+      await network.close();
+    }
+  }
+  const { p50Ms: value, p50BeforeMs: limit } = points.toSorted((a, b) => b.p50Ms - a.p50Ms)[0]!;
+  return {
+    ...{ name: 'costly-events', value, unit: 'ms', ratio: rounded(limit / value, 3), limit },
+    figures: { validators, seconds, points },
+  };
+}
+
+async function measure(
+  network: BenchNetwork,
+  keys: Record<Party, SecretKey>,
+  attack: Attack,
+  seconds: number,
+  onProgress: (seconds: number) => void,
+) {
+  const { nodes, genesis } = network;
+  const first = nodes[0]!;
+  const fieldsOf = await attack(async (party, fields) => {
+    const receipt = unwrap(await submitUntilFinal(first.rpc, signEvent(genesis.chainId, keys[party], fields)));
+    if (!receipt.succeeded) throw new Error(`an event that the attack needs was refused: ${receipt.code}`);
+  });
+  const events = pack(EVENTS_PER_SECOND * seconds, at =>
+    encodeTransaction(signEvent(genesis.chainId, keys.attacker, fieldsOf(at))),
+  );
+  const before = await transferTimes(network, BASELINE_SECONDS);
+  const above = await finalHeight(first);
+  const [attacking, during] = await Promise.all([
+    offerLoad(nodes, events, { perSecond: EVENTS_PER_SECOND, seconds, sampledPerSecond: 0 }, onProgress),
+    transferTimes(network, seconds),
+  ]);
+  await attacking.waitForAnswers();
+  return {
+    ...{ p50BeforeMs: latencyMs(before, 0.5), p50Ms: latencyMs(during, 0.5), p99Ms: latencyMs(during, 0.99) },
+    eventsInBlocks: (await countTransactions(first, above, await finalHeight(first))) - during.samples.length,
+  };
+}
+
+async function transferTimes({ genesis, senders, nodes }: BenchNetwork, seconds: number) {
+  const perSecond = TRANSFERS_PER_SECOND;
+  const transfers = packTransfers(genesis.chainId, senders, steadyPlan(perSecond * seconds, perSecond));
+  const load = await offerLoad(nodes, transfers, { perSecond, seconds, sampledPerSecond: perSecond });
+  return load.waitForAnswers();
+}
