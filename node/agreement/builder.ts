@@ -16,10 +16,12 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { nextBlockTime } from '../clock.ts';
 import { canTrustMembers, verifyPooled } from '../intake/client-signatures.ts';
 import { createExecutionQuota, withinQuota } from '../intake/execution-quota.ts';
+import { createTimeShare } from '../intake/time-share.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
 import { runInSlices } from '../scheduler.ts';
 import { selectWithin } from './build-budget.ts';
 import type { HostEffect } from './driver.ts';
+import { withLongOnesLast } from './long-transactions.ts';
 import type { PerformPorts } from './perform.ts';
 import { withinSignatureBudget } from './signature-budget.ts';
 
@@ -46,8 +48,11 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
   // Engines that tolerate only crashes keep one leader, which builds every block. Under the others each validator
   // builds and measures only its share of the blocks, so the members' quota is divided.
   const builders = () => (trustsMembers ? 1 : chain.head.validators.length);
-  const quota = createExecutionQuota(chain, () => MEMBER_EXECUTION_SHARE / builders());
-  const eligible = withinQuota(withinSignatureBudget(pool, { params, certificate }), quota);
+  const share = () => MEMBER_EXECUTION_SHARE / builders();
+  const eligible = withLongOnesLast(
+    withinQuota(withinSignatureBudget(pool, { params, certificate }), createExecutionQuota(chain, share)),
+    createTimeShare(chain, share),
+  );
 
   /** `isRetry`: the last attempt gave an empty block although transactions are waiting. */
   function build(effect: BuildEffect, isRetry = false): void {

@@ -1,25 +1,21 @@
 /**
  * Limits the execution time that one member takes with transactions that are slow for their size. A transaction of 500
  * bytes that empties a full container takes as long as a thousand payments, and may even fail. Without this limit, a
- * member that repeats it keeps the whole network busy. The quota belongs to the member, not to the account: a member
- * can have any number of accounts.
+ * member that repeats it keeps the whole network busy.
  */
 import type { SelectionResult, TransactionSource } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
-import { memberOf } from '../../ledger/sender-cache.ts';
 import type { Work } from '../../ledger/state/meter.ts';
 import type { Address } from '../../ledger/types/address.ts';
-import type { MemberId, Millis } from '../../ledger/types/ids.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
+import { createTimeShare } from './time-share.ts';
 
 /** Execution time that is not counted: twice what a large event takes that names everything it changes. */
 const FREE_MS = 1;
 const FREE_MS_PER_BYTE = 0.004;
-/**
- * How far a member may exceed its share in a burst: for a large shipment now and then, or a machine that paused in the
- * middle of a payment.
- */
-const ADVANCE_MS = 100;
+
+export const freeMsOf = (size: number): number => FREE_MS + size * FREE_MS_PER_BYTE;
 
 /**
  * The most that executing one transaction counts for, unless its accesses explain more: the machine may have been
@@ -43,7 +39,7 @@ function chargedMs(elapsedMs: number, size: number, { accesses, changes }: Work)
   const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);
   return changes > FREE_CHANGES + size / BYTES_PER_FREE_CHANGE
     ? Math.min(elapsedMs - FREE_MS, msMax) + changes * TREE_MS_PER_CHANGE
-    : Math.min(elapsedMs - FREE_MS - size * FREE_MS_PER_BYTE, msMax);
+    : Math.min(elapsedMs - freeMsOf(size), msMax);
 }
 
 export interface ExecutionQuota {
@@ -59,27 +55,13 @@ export interface ExecutionQuota {
 
 /** `share` is the share of time that one member may use. The head of `chain` provides the senders' members. */
 export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => number): ExecutionQuota {
-  /**
-   * For each member, when the time that it has used will equal its share. Members are removed then, so there are few.
-   */
-  const settledAt = new Map<MemberId | null, Millis>();
-
-  const memberOfSender = (sender: Address): MemberId | null => memberOf(chain.head.senders, chain.head.tree, sender);
-
+  const { pauseMs, charge } = createTimeShare(chain, share);
   return {
-    pauseMs(sender) {
-      const at = settledAt.size === 0 ? undefined : settledAt.get(memberOfSender(sender));
-      return at === undefined ? 0 : Math.max(0, at - performance.now() - ADVANCE_MS / share());
-    },
+    pauseMs,
     runMetered(transaction, execute, workOf) {
       const since = performance.now();
       const result = execute(transaction);
-      const time = performance.now();
-      const usedMs = chargedMs(time - since, transaction.size, workOf(result));
-      if (usedMs <= 0) return result;
-      for (const [each, at] of settledAt) if (at <= time) settledAt.delete(each);
-      const member = memberOfSender(summaryOf(transaction).sender);
-      settledAt.set(member, (settledAt.get(member) ?? time) + usedMs / share());
+      charge(summaryOf(transaction).sender, chargedMs(performance.now() - since, transaction.size, workOf(result)));
       return result;
     },
   };

@@ -11,7 +11,7 @@ import type { ChainId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { newKey } from '../funded-network.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
-import { countTransactions, finalHeight } from './blocks.ts';
+import { finalHeight, watchBlocks } from './blocks.ts';
 import { objectEvent } from './captures.ts';
 import { VALID_MS } from './load.ts';
 import { latencyMs, offerLoad } from './open-loop-load.ts';
@@ -125,15 +125,17 @@ async function measure(
     encodeTransaction(signEvent(genesis.chainId, keys.attacker, fieldsOf(at))),
   );
   const before = await transferTimes(network, BASELINE_SECONDS);
-  const above = await finalHeight(first);
+  const watcher = watchBlocks(first, await finalHeight(first));
   const [attacking, during] = await Promise.all([
     offerLoad(nodes, events, { perSecond: EVENTS_PER_SECOND, seconds, sampledPerSecond: 0 }, onProgress),
     transferTimes(network, seconds),
-  ]);
+  ]).finally(watcher.stop);
+  const { blocks } = await watcher.stop();
   await attacking.waitForAnswers();
+  const transfers = new Set(during.samples.map(each => each.id));
   return {
     ...{ p50BeforeMs: latencyMs(before, 0.5), p50Ms: latencyMs(during, 0.5), p99Ms: latencyMs(during, 0.99) },
-    eventsInBlocks: (await countTransactions(first, above, await finalHeight(first))) - during.samples.length,
+    eventsInBlocks: blocks.flatMap(each => each.transactions).filter(id => !transfers.has(id)).length,
   };
 }
 

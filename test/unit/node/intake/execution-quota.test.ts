@@ -122,6 +122,21 @@ test.each([
   expect((await built(pay(alice, 1n))).includes(slow.id)).toBe(!isCharged);
 });
 
+test('long transactions that are not slow for their size get their share, and the blocks that nobody else needs', async () => {
+  const { built } = builder();
+  vi.spyOn(capture, 'apply').mockImplementation(() => {
+    clock += SLOW_MS;
+    return done;
+  });
+  const event = receive(1, ids(2_000, 'urn:epc:id:sgtin:7777777.011111.'));
+  const long = transaction(clerk, [op(capture, { type: 'event', event, ignoreFields: [] })]);
+  for (const waiting of [[long], [], []]) expect(await built(...waiting)).toEqual([long.id]);
+  const short = [pay(board, 1n), pay(alice, 1n), pay(alice, 3n)];
+  expect(await built(...short)).toEqual(short.map(each => each.id));
+  clock += 3_000;
+  expect(await built()).toEqual([long.id]);
+});
+
 test('the quota covers all accounts of a member', async () => {
   const { built } = builder();
   await built(pay(clerk, 2n));
