@@ -360,7 +360,6 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     },
     progress: ({ height, target }) => log.debug({ height, target }, 'catching up'),
     peerFailed({ peer, outcome, at }) {
-      if (outcome === 'empty') sync.blocksMissing();
       const claim = forkDetector.claimOf(peer);
       const reason = claim === null ? outcome : `claims ${claim}`;
       if (shouldLog(`${peer} ${reason}`)) log.warn({ peer, outcome: reason, at }, 'a peer failed during block sync');

@@ -24,7 +24,8 @@ export const lengthOf = (pieces: readonly Piece[]): number => pieces.reduce((sum
 
 /**
  * Sorts the entries and passes each run to `append`, which must not keep its bytes. Returns the pieces of each chunk.
- * Entries wait in encoded form: as objects they would take ten times the memory.
+ * Entries wait in encoded form: as objects they take several times the memory. A message has no count, so they can be
+ * joined in any way.
  */
 export async function writeChunks(
   chunks: readonly Chunk[],
@@ -44,15 +45,16 @@ export async function writeChunks(
     let end = 0;
     for (const [index, ofChunk] of spans.entries()) {
       while (peerScheduler.shouldYield()) await peerScheduler.nextSlice();
-      for (let i = 0; i < ofChunk.length; ) {
-        const start = end;
-        for (; i < ofChunk.length; i += 2) {
-          const entry = unsorted.subarray(ofChunk[i], ofChunk[i + 1]);
-          if (end > start && end - start + entry.length > SNAPSHOT_FRAME_BYTES) break;
-          sorted.set(entry, end);
-          end += entry.length;
+      let piece: { at: number; length: number } | null = null;
+      for (let i = 0; i < ofChunk.length; i += 2) {
+        const entry = unsorted.subarray(ofChunk[i], ofChunk[i + 1]);
+        if (piece === null || piece.length + entry.length > SNAPSHOT_FRAME_BYTES) {
+          piece = { at: fileBytes + end, length: 0 };
+          pieces[index]!.push(piece);
         }
-        pieces[index]!.push({ at: fileBytes + start, length: end - start });
+        sorted.set(entry, end);
+        piece.length += entry.length;
+        end += entry.length;
       }
       ofChunk.length = 0;
     }

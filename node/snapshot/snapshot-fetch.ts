@@ -38,6 +38,8 @@ const SNAPSHOT_CREATION_MS_MAX = 600_000;
  * slows it down, and the whole network if a quorum needs it.
  */
 export const SNAPSHOT_HEDGE_MS = 60_000;
+/** After waiting for so many peers, all are asked. A dishonest member may have many nodes that never get ready. */
+const SNAPSHOT_HEDGES_MAX = 3;
 /**
  * How long a snapshot is fetched from one peer before another member's is tried. Without it, a peer that sends one
  * header a response keeps this node from asking the others.
@@ -134,6 +136,7 @@ export async function fetchSnapshot(ports: SnapshotFetchPorts): Promise<Height |
   let deadline = performance.now() + SNAPSHOT_CREATION_MS_MAX;
   /** The last peer that began to create a snapshot, while it does so. */
   let awaited: { readonly key: PublicKey; readonly until: Millis } | null = null;
+  let hedges = 0;
 
   function candidates(): readonly PublicKey[] {
     const peers = ports.peers().filter(each => !excluded.has(each));
@@ -153,11 +156,11 @@ export async function fetchSnapshot(ports: SnapshotFetchPorts): Promise<Height |
     const outcome = await fetchFrom(ports, { key, leftMs: SNAPSHOT_PEER_TIMEOUT_MS + wastedMs, since, processing: 0 });
     if (signal.aborted) return null;
     if (typeof outcome === 'number') return outcome;
-    if (outcome !== 'making' || isFirstTurn) deadline = performance.now() + SNAPSHOT_CREATION_MS_MAX;
     if (outcome !== 'making') {
       wastedMs += performance.now() - since;
+      deadline = performance.now() + SNAPSHOT_CREATION_MS_MAX;
       if (awaited?.key === key) awaited = null;
-    } else if (isFirstTurn) awaited = { key, until: since + SNAPSHOT_HEDGE_MS };
+    } else if (isFirstTurn && ++hedges <= SNAPSHOT_HEDGES_MAX) awaited = { key, until: since + SNAPSHOT_HEDGE_MS };
     if (outcome === 'stalled') stalls.set(key, (stalls.get(key) ?? 0) + 1);
     if (outcome === 'low' || outcome === 'lied' || stalls.get(key) === SNAPSHOT_STALLS_MAX) excluded.add(key);
     else await sleep(SNAPSHOT_POLL_MS / peers.length, undefined, { signal, ref: false }).catch(() => {});

@@ -88,7 +88,7 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
   }
 
   /** Headers and blocks are not in the file, but a download that is interrupted needs the same manifest again. */
-  function asPartOfSnapshot<T>(part: T): T {
+  function countAsUse<T>(part: T): T {
     if (current !== null) current.usedAt = now();
     return part;
   }
@@ -136,8 +136,8 @@ export function createSnapshotOffer(ports: SnapshotOfferPorts): SnapshotOffer {
         if (snapshot !== current && snapshot.readers === 0) await snapshot.file.close();
       }
     },
-    header: height => asPartOfSnapshot(ports.store.header(height)),
-    blockBytes: height => asPartOfSnapshot(ports.store.blockBytes(height)),
+    header: height => countAsUse(ports.store.header(height)),
+    blockBytes: height => countAsUse(ports.store.blockBytes(height)),
     async close() {
       closed = true;
       clearInterval(expiryTimer);

@@ -11,6 +11,9 @@
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { SyncClient } from '../network/sync-client.ts';
 
+/** If no block follows a snapshot for this long, the peers may have deleted them, and another snapshot is searched for. */
+export const REPLAY_STALL_MS = 30_000;
+
 export interface SnapshotSearch {
   /** The current minimum height: an older snapshot is not worth downloading. */
   heightMin(): Height;
@@ -57,8 +60,6 @@ export interface SnapshotSyncPorts {
 export interface SnapshotSync extends Omit<SyncClient, 'target' | 'stop' | 'pause' | 'resume'> {
   /** This node's ledger is up to date: an unfinished download will not be continued. */
   caughtUp(): void;
-  /** A peer has none of the next blocks, so that replaying may be impossible. */
-  blocksMissing(): void;
   /** Resolves when the download has stopped writing to the disk. */
   stop(): Promise<void>;
 }
@@ -79,9 +80,15 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   let headStartTimer: NodeJS.Timeout | undefined;
   /** Until it fires, a download may pause block sync. null: it may not. */
   let pauseLimitTimer: NodeJS.Timeout | null = null;
-  let areBlocksMissing = false;
+  /** The height of the ledger, and when it was first seen. */
+  let replayed: { readonly height: Height; readonly at: Millis } | null = null;
 
-  const prefersReplay = (): boolean => ports.keepsBlocks() || (ports.hasRecentSnapshot() && !areBlocksMissing);
+  function isReplayStalled(): boolean {
+    if (replayed?.height !== ports.height()) replayed = { height: ports.height(), at: performance.now() };
+    return performance.now() - replayed.at >= REPLAY_STALL_MS;
+  }
+
+  const prefersReplay = (): boolean => ports.keepsBlocks() || (ports.hasRecentSnapshot() && !isReplayStalled());
 
   const isFar = (height: Height): boolean =>
     replayBlocksMax !== null && height > ports.height() + replayBlocksMax && !prefersReplay();
@@ -150,9 +157,6 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   return {
     caughtUp() {
       if (hasUnfinished) running ??= discardUnfinished().catch(ports.fatal);
-    },
-    blocksMissing() {
-      areBlocksMissing = true;
     },
     syncTo(height, from) {
       // A withheld height is not lost: the peers will report it again.

@@ -301,6 +301,11 @@ test('does not wait for the other responses of a peer once one of them is a lie'
 test.each<[string, Record<string, string>, string]>([
   ['only that one is asked', { a: 'creates creates', b: '' }, 'a a a'],
   ['one more is asked if it takes too long', { a: 'creates delays creates', b: 'creates', c: '' }, 'a a b a b'],
+  [
+    'all are asked once three have taken too long',
+    { a: 'delays', b: 'delays', c: 'delays', d: 'creates', e: '' },
+    'a b c d e',
+  ],
   ['the next is asked at once if it disconnects', { a: 'leaves', b: '' }, 'a b'],
   ['the next is asked at once if it fails', { a: 'creates fails', b: '' }, 'a a b'],
   ['one that has failed is asked again, as its chunks may be stored', { a: 'fails', b: 'creates', c: '' }, 'a b a'],

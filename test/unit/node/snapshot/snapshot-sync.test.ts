@@ -1,14 +1,14 @@
 /** Tests when the node searches for a snapshot, and how block sync continues meanwhile. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Height, PublicKey } from '../../../../ledger/types/ids.ts';
-import { createSnapshotSync, type SnapshotSearch } from '../../../../node/snapshot/snapshot-sync.ts';
+import { createSnapshotSync, REPLAY_STALL_MS, type SnapshotSearch } from '../../../../node/snapshot/snapshot-sync.ts';
 
 const REPLAY_BLOCKS_MAX = 100;
 const HEAD_START_MS = 2_000;
 const PAUSE_MS_MAX = 600_000;
 const [liar, near, far, other] = ['liar', 'near', 'far', 'other'] as PublicKey[];
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
 function setup(at: Height, replayBlocksMax: number | null = REPLAY_BLOCKS_MAX) {
@@ -147,18 +147,21 @@ it('a peer that provided no snapshot is not asked again for a while, and its blo
 it('a node that has to keep its blocks replays the others, however far behind it is', () => {
   const { sync, calls, searches, ledger } = setup(5);
   ledger.isKept = true;
-  sync.blocksMissing();
   sync.setPeerHeight(far!, 1_000_000);
   expect([calls, searches.length]).toEqual([[[far, 1_000_000]], 0]);
 });
 
-it('a node that has just started from a snapshot replays the rest, unless a peer lacks those blocks', () => {
+it('a node that has just started from a snapshot replays the rest, as long as blocks arrive', () => {
   const { sync, calls, searches, ledger } = setup(500);
   ledger.isFromSnapshot = true;
   sync.setPeerHeight(far!, 1_000);
   expect([searches, calls]).toEqual([[], [[far, 1_000]]]);
-  sync.blocksMissing();
+  vi.advanceTimersByTime(REPLAY_STALL_MS);
+  ledger.height++;
   sync.setPeerHeight(far!, 1_001);
+  expect(searches).toEqual([]);
+  vi.advanceTimersByTime(REPLAY_STALL_MS);
+  sync.setPeerHeight(far!, 1_002);
   expect(searches).toHaveLength(1);
 });
 
