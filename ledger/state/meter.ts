@@ -29,6 +29,7 @@ export class Meter implements Work {
   }
 
   countAccess(): void {
-    if (this.accesses++ === this.accessesMax) throw new AccessLimitError();
+    this.accesses++;
+    if (this.accessesMax !== null && this.accesses > this.accessesMax) throw new AccessLimitError();
   }
 }

@@ -153,7 +153,7 @@ function wouldHaveEffect(context: Context, event: EpcisEvent): boolean {
     event.hash,
     event.time,
   );
-  return APPLY_BY_TYPE[event.type](supply, event) === null && supply.journal.entries().length > 0;
+  return APPLY_BY_TYPE[event.type]({ ...supply, isTrial: true }, event) === null && supply.journal.entries().length > 0;
 }
 
 /**

@@ -19,6 +19,8 @@ export interface SupplyContext {
   readonly blockTime: Millis;
   /** Ids that the record affects without naming them. The event is added to their histories. */
   readonly affectedIds: Set<string>;
+  /** Whether the record is applied only to see what it would change. Its alerts are discarded. */
+  readonly isTrial: boolean;
   /** Emits `supply.alert` and stores the alert. `member` is the one to ask about it, by default the signer. */
   alert(uri: string, reason: AlertReason, member?: MemberId): void;
 }
@@ -42,6 +44,7 @@ export function createSupplyContext(context: Context, recordHash: Hash, eventTim
     eventTime,
     blockTime: context.time,
     affectedIds: new Set(),
+    isTrial: false,
     alert(uri, reason, member = sender.member) {
       const kind = `${reason} ${member}`;
       const count = raised.get(kind) ?? 0;

@@ -70,6 +70,8 @@ test('a pallet with the most statements about its contents can be moved, but not
   record(alice, pack(2, PALLET(0), levels.at(-1)!));
   const set = ['recalled', 'stolen', 'destroyed', 'expired'];
   for (const each of OTHERS) record(each, inspect(3, levels.flat(), { persistentDisposition: { set } }));
+  // A copy without effect makes the ledger apply the true receipt twice, first on trial.
+  record(alice, receive(5, [PALLET(0)]));
   record(alice, ship(4, [PALLET(0)]));
   record(bob, receive(5, [PALLET(0)]));
   const { code, accesses } = send(bob, ...times(100, i => receive(6 + i, [PALLET(0)])));
