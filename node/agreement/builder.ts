@@ -13,6 +13,7 @@ import {
   type TransactionSource,
 } from '../../ledger/build.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
 import { nextBlockTime } from '../clock.ts';
 import { canTrustMembers, verifyPooled } from '../intake/client-signatures.ts';
 import { createExecutionQuota, withinQuota } from '../intake/execution-quota.ts';
@@ -30,6 +31,8 @@ import { withinSignatureBudget } from './signature-budget.ts';
  * leader produces empty blocks without a pause. Must stay well below the view timeout.
  */
 export const EMPTY_BLOCK_DELAY_MS = 250;
+/** During that delay, new transactions cause another attempt at most this often. They may be over the quota too. */
+const POOL_POLL_MS = 10;
 
 type BuildEffect = Extract<HostEffect<never>, { type: 'build' }>;
 
@@ -54,8 +57,8 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     createTimeShare(chain, share),
   );
 
-  /** `isRetry`: the last attempt gave an empty block although transactions are waiting. */
-  function build(effect: BuildEffect, isRetry = false): void {
+  /** `emptyFrom`: the time from which the block may be empty although transactions are waiting. */
+  function build(effect: BuildEffect, emptyFrom = performance.now() + EMPTY_BLOCK_DELAY_MS): void {
     const { job, parent, seal, work } = effect;
     if (pending.has(job)) return;
     const parentState = chain.stateOf(parent);
@@ -65,6 +68,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     }
     pending.add(job);
     const since = performance.now();
+    const { ready } = pool;
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
@@ -80,12 +84,8 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
       onDone(built, durationMs) {
         if (built === null) return answerBuilt(job, null);
         const { block } = built;
-        // All waiting transactions are of members above their execution quota. Without a delay this node would produce
-        // empty blocks continuously.
-        if (!isRetry && block.transactions.length === 0 && pool.oldestWaitingSince() !== null) {
-          setTimeout(() => pending.delete(job) && build(effect, true), EMPTY_BLOCK_DELAY_MS).unref();
-          return;
-        }
+        if (since < emptyFrom && block.transactions.length === 0 && pool.oldestWaitingSince() !== null)
+          return retry(effect, emptyFrom, ready);
         ports.executed(block.id, durationMs);
         budget.built(block.header.height, since, isFull);
         if (work) mine(job, block, work.target).catch(ports.fatal);
@@ -94,6 +94,14 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
         else answerBuilt(job, block);
       },
     }).catch(ports.fatal);
+  }
+
+  /** Builds again at `emptyFrom`, or as soon as the number of ready transactions is no longer `ready`. */
+  function retry(effect: BuildEffect, emptyFrom: Millis, ready: number): void {
+    setTimeout(() => {
+      if (pool.ready === ready && performance.now() < emptyFrom) retry(effect, emptyFrom, ready);
+      else if (pending.delete(effect.job)) build(effect, emptyFrom);
+    }, POOL_POLL_MS).unref();
   }
 
   /**

@@ -1,4 +1,5 @@
 /** The quota for members whose transactions take long to execute for their size. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Event } from '../../../../consensus/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
@@ -144,7 +145,19 @@ test('the quota covers all accounts of a member', async () => {
   expect(await built(same, other)).toEqual([other.id]);
 });
 
-test('an empty block is delayed, and new transactions of other members get into it', async () => {
+test('a block stays empty if only a member over its quota sends more during the delay', async () => {
+  const { admit, built } = builder();
+  await built(pay(alice, 2n));
+  const next = built();
+  for (const amount of [3n, 4n]) {
+    await sleep(EMPTY_BLOCK_DELAY_MS / 5);
+    clock += EMPTY_BLOCK_DELAY_MS / 2;
+    admit(pay(alice, amount));
+  }
+  expect(await next).toEqual([]);
+});
+
+test('an empty block is delayed until a transaction of another member arrives', async () => {
   const { admit, built } = builder();
   const [slow, fast] = [pay(alice, 2n), pay(clerk, 1n)];
   await built(slow);
