@@ -180,11 +180,14 @@ export function jsonErrorText({ reason, offset }: JsonError, bytes: Bytes): stri
   return before === undefined ? reason : `${reason} in line ${before.length}, column ${before.at(-1)!.length + 1}`;
 }
 
+/** The escape of each character up to the last control character, by its code. */
+const ESCAPE_BY_CODE = Array.from({ length: 0xa0 }, (_, code) => {
+  const letter = [...ESCAPES].find(([, meaning]) => meaning.charCodeAt(0) === code)?.[0];
+  return `\\${letter ?? `u${code.toString(16).padStart(4, '0')}`}`;
+});
+
 const quoted = (text: string): string =>
-  `"${text.replace(/["\\\p{Cc}]/gu, character => {
-    const letter = [...ESCAPES].find(([name, meaning]) => meaning === character && name !== '/')?.[0];
-    return `\\${letter ?? `u${character.charCodeAt(0).toString(16).padStart(4, '0')}`}`;
-  })}"`;
+  `"${text.replace(/["\\\p{Cc}]/gu, character => ESCAPE_BY_CODE[character.charCodeAt(0)]!)}"`;
 
 /** Returns the value as JSON without spaces, with names in their order. Never hash this text. */
 export function writeJson(value: Json): string {

@@ -4,12 +4,6 @@
  */
 import { CANONICAL_DOMAIN } from './epcis/epc-id.ts';
 
-const ESCAPED: ReadonlyMap<string, string> = new Map([
-  ['%', '%25'],
-  ['~', '%7E'],
-  ['/', '~'],
-]);
-
 /**
  * The last two ids and their segments. Packing an item takes some twenty keys of the item and its container, and
  * escaping an id takes longer than looking up its key.
@@ -23,8 +17,12 @@ export function segment(uri: string): string {
   return newer.segment;
 }
 
+/** Uses no callback, which would make an id of hundreds of slashes many times as costly as others. */
 const escaped = (uri: string): string =>
-  (uri.startsWith(CANONICAL_DOMAIN) ? uri.slice(CANONICAL_DOMAIN.length) : uri).replace(/[%~/]/g, c => ESCAPED.get(c)!);
+  (uri.startsWith(CANONICAL_DOMAIN) ? uri.slice(CANONICAL_DOMAIN.length) : uri)
+    .replace(/%/g, '%25')
+    .replace(/~/g, '%7E')
+    .replace(/\//g, '~');
 
 /** The id of a key segment: reverses {@link segment}. */
 export function uriOfSegment(text: string): string {

@@ -67,15 +67,28 @@ const DECIMAL_TEXT = /^[+-]?\d+(?:\.\d+)?$/;
  */
 const IMITATES_ID = /(?<![?&])(?:epc|epcClass|parentID)=/;
 
+/** The arguments of a call have to fit on the stack. */
+const UNITS_PER_CALL = 4_096;
+
 /**
  * Maps a text so that comparing UTF-16 units gives the order of Unicode code points, which is also the byte order of
  * UTF-8. UTF-16 sorts characters beyond U+FFFF before U+E000; the mapping swaps the two ranges. This takes a tenth of
  * the time of comparing code points in a loop.
  */
-const sortable = (text: string): string =>
-  text.replace(/[\ud800-\uffff]/g, unit =>
-    String.fromCharCode(unit.charCodeAt(0) + (unit < '\ue000' ? 0x2000 : -0x800)),
-  );
+function sortable(text: string): string {
+  if (!/[\ud800-\uffff]/.test(text)) return text;
+  // One transaction can have 50 million such units sorted. A callback for each would take seconds.
+  let mapped = '';
+  for (let from = 0; from < text.length; from += UNITS_PER_CALL) {
+    const units = new Array<number>(Math.min(UNITS_PER_CALL, text.length - from));
+    for (let i = 0; i < units.length; i++) {
+      const unit = text.charCodeAt(from + i);
+      units[i] = unit < 0xd800 ? unit : unit + (unit < 0xe000 ? 0x2000 : -0x800);
+    }
+    mapped += String.fromCharCode(...units);
+  }
+  return mapped;
+}
 
 /**
  * Sorts strings and concatenates them. Uses `+` because `join` would copy the text again on every level. A single

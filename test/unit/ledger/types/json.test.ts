@@ -133,3 +133,7 @@ describe('strict JSON', () => {
     );
   });
 });
+
+it('writes all control characters as escapes', () => {
+  expect(writeJson('"\\/\n\x00\x1f\x7f\x9fé')).toBe('"\\"\\\\/\\n\\u0000\\u001f\\u007f\\u009fé"');
+});

@@ -51,6 +51,11 @@ describe('the canonical string, where the published hashes leave it open', () =>
       { readPoint: { id: 'https://id.gs1.org/414/123' } },
       'readPointid=https://id.gs1.org/414/123',
     ],
+    [
+      'long texts are compared to their end',
+      { 'example:a': [`${'\uffff'.repeat(5_000)}\u{1f600}`, '\uffff'.repeat(5_001)] },
+      `${NS}a=${'\uffff'.repeat(5_001)}${NS}a=${'\uffff'.repeat(5_000)}\u{1f600}`,
+    ],
     ['order is that of code points', { 'example:a': ['\u{1f600}', '\uffee'] }, `${NS}a=\uffee${NS}a=\u{1f600}`],
     ['a full IRI is a key too', { 'https://ns.example.com/epcis/a': 'b' }, `${NS}a=b`],
     ['an IRI without a path is cut at its last colon', { 'urn:example:x:a': 'b' }, '{urn:example:x:}a=b'],
