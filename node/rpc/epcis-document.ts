@@ -8,6 +8,7 @@ import { hashUri } from '../../ledger/modules/supply/epcis/event-hash.ts';
 import { fieldIri } from '../../ledger/modules/supply/epcis/json-ld-context.ts';
 import type { Reader } from '../../ledger/modules/supply/queries/reader.ts';
 import { declarationRecords, eventRecords } from '../../ledger/modules/supply/record.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
 import { type Json, writeJson } from '../../ledger/types/json.ts';
 import type { FoundEvent } from './event-search.ts';
 import { formatTimestamp } from './presentation.ts';
@@ -28,7 +29,7 @@ const ADDED_FIELDS = [RECORDED_BY, VOID, CLIENT_ID, EVENT_IGNORE_FIELDS];
  * has no effect. Of a declaration that an administrator has repeated, only the latter counts. True for anything that is
  * not a declaration.
  */
-export const isInEffect = (reader: Reader, { hash, declaration, transaction }: FoundEvent): boolean =>
+const isInEffect = (reader: Reader, { hash, declaration, transaction }: FoundEvent): boolean =>
   declaration === null ||
   (eventRecords.get(reader, hash)?.void === declaration &&
     declarationRecords.get(reader, hash, declaration)?.transaction === transaction);
@@ -53,22 +54,28 @@ function eventJson(reader: Reader, { json, context, ignoreFields, hash, declarat
   ]);
 }
 
-const toObject = (members: Readonly<Record<string, Json>>): Json => new Map(Object.entries(members));
+/** An event as a document has it, with the times by which it can be sorted. */
+export interface WrittenEvent {
+  readonly eventTime: Millis;
+  readonly recordTime: Millis;
+  /** null for an error declaration without effect. */
+  readonly text: string | null;
+}
 
-export const documentOf = (reader: Reader, events: readonly FoundEvent[], creationDate: string): string =>
-  writeJson(
-    toObject({
-      '@context': [EPCIS_CONTEXT, toObject({ [PREFIX]: QUORATE_NAMESPACE })],
-      type: 'EPCISQueryDocument',
-      schemaVersion: '2.0',
-      creationDate,
-      // So that hashing an event of the document still results in its `eventID`.
-      [`${PREFIX}:ignoreFields`]: ADDED_FIELDS,
-      epcisBody: toObject({
-        queryResults: toObject({
-          queryName: 'SimpleEventQuery',
-          resultsBody: toObject({ eventList: events.map(event => eventJson(reader, event)) }),
-        }),
-      }),
-    }),
-  );
+export const writeEvent = (reader: Reader, event: FoundEvent): WrittenEvent => ({
+  eventTime: event.content.time,
+  recordTime: event.recordTime,
+  text: isInEffect(reader, event) ? writeJson(eventJson(reader, event)) : null,
+});
+
+/** `events` are texts from {@link writeEvent}. */
+export const documentOf = (events: readonly string[], creationDate: string): string =>
+  JSON.stringify({
+    '@context': [EPCIS_CONTEXT, { [PREFIX]: QUORATE_NAMESPACE }],
+    type: 'EPCISQueryDocument',
+    schemaVersion: '2.0',
+    creationDate,
+    // So that hashing an event of the document still results in its `eventID`.
+    [`${PREFIX}:ignoreFields`]: ADDED_FIELDS,
+    epcisBody: { queryResults: { queryName: 'SimpleEventQuery', resultsBody: { eventList: [] } } },
+  }).replace('"eventList":[]', () => `"eventList":[${events.join(',')}]`);

@@ -10,7 +10,7 @@ import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { runForClient } from '../scheduler.ts';
 import type { ContextOf } from './api-routes.ts';
-import { documentOf, EPCIS_CONTEXT, EXTENSIONS, isInEffect } from './epcis-document.ts';
+import { documentOf, EPCIS_CONTEXT, EXTENSIONS, type WrittenEvent, writeEvent } from './epcis-document.ts';
 import {
   EVENT_ID_FILTER,
   nextPageParams,
@@ -158,13 +158,15 @@ export interface EpcisPorts {
 }
 
 export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: EpcisPorts, contextOf: ContextOf): void {
+  const write = (event: FoundEvent): WrittenEvent => writeEvent(supply.newest(), event);
+
   /** Returns all events of a query in the requested order, on a single page. */
   async function searchSorted(
     eventQuery: EventQuery,
     { by, ascending }: NonNullable<Query['order']>,
     context: CallContext,
-  ): Promise<Result<EventsPage, Fault>> {
-    const items: FoundEvent[] = [];
+  ): Promise<Result<EventsPage<WrittenEvent>, Fault>> {
+    const items: WrittenEvent[] = [];
     let next: SearchPosition | null = null;
     for (let pages = 0; pages === 0 || next !== null; pages++) {
       const limited = pages === 0 ? null : context.charge(SEARCH_COST);
@@ -172,13 +174,18 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
       if (pages === SORT_SEARCHES_MAX || items.length > PAGE_ITEMS_MAX)
         return tooManyEvents(`there are more events than can be sorted by ${by}`);
       // Ask for one event more than fits. A full page always has a next one, so the check above then refuses the query.
-      const page: EventsPage = await searchEvents(chain, eventQuery, PAGE_ITEMS_MAX + 1 - items.length, next);
+      const page: EventsPage<WrittenEvent> = await searchEvents(
+        chain,
+        eventQuery,
+        PAGE_ITEMS_MAX + 1 - items.length,
+        next,
+        write,
+      );
       items.push(...page.items);
       next = page.next;
     }
-    const timeOfEvent = (each: FoundEvent) => (by === 'eventTime' ? each.content.time : each.recordTime);
     const sign = ascending ? 1 : -1;
-    return ok({ items: items.sort((a, b) => sign * (timeOfEvent(a) - timeOfEvent(b))), next: null });
+    return ok({ items: items.sort((a, b) => sign * (a[by] - b[by])), next: null });
   }
 
   async function runQuery(
@@ -196,16 +203,15 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
     const eventQuery = { ...query.value.eventQuery, heights };
     const found =
       order === null
-        ? ok(await searchEvents(chain, eventQuery, limit, after))
+        ? ok(await searchEvents(chain, eventQuery, limit, after, write))
         : await searchSorted(eventQuery, order, context);
     if (!found.ok) return found;
     const { next } = found.value;
-    const reader = supply.newest();
-    const items = found.value.items.filter(each => isInEffect(reader, each)).slice(0, limit);
+    const items = found.value.items.flatMap(each => each.text ?? []).slice(0, limit);
     if (items.length > countMax) return tooManyEvents('there are more events than maxEventCount');
     if (pathFilter?.filter === EVENT_ID_FILTER && items.length === 0 && next === null && after === null)
       return noResource('use the eventID of the event; nodes may have dropped old events');
-    const text = documentOf(reader, items, formatTimestamp(chain.status().time));
+    const text = documentOf(items, formatTimestamp(chain.status().time));
     if (text.length >= LARGE_BYTES && !context.tryReserve(text.length)) return err(responseBacklogFull());
     return ok({ text, next: nextPageParams(params, next, items.length) });
   }

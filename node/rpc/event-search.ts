@@ -42,9 +42,9 @@ export interface FoundEvent extends CapturedEvent {
   readonly recordTime: Millis;
 }
 
-export interface EventsPage {
+export interface EventsPage<T> {
   /** Can be fewer than the limit, or none, even if there are more pages. */
-  readonly items: readonly FoundEvent[];
+  readonly items: readonly T[];
   /** The position after which the next page begins; null on the last one. */
   readonly next: SearchPosition | null;
 }
@@ -103,13 +103,17 @@ async function* searchAt(
     }
 }
 
-/** Returns a page of the events that match a query, starting after the position `after`, or with the newest event. */
-export async function searchEvents(
+/**
+ * Returns a page of the events that match a query, starting after the position `after`, or with the newest event.
+ * `present` must not keep the event's `json`, which can take eighty times the memory of its text.
+ */
+export async function searchEvents<T>(
   chain: ChainReader,
   { terms, conditions, happened, recorded, heights, declarations }: EventQuery,
   limit: number,
   after: SearchPosition | null,
-): Promise<EventsPage> {
+  present: (event: FoundEvent) => T,
+): Promise<EventsPage<T>> {
   const { events } = chain;
   const final = chain.status().finalHeight;
   const start = after ?? [final + 1, 0, 0];
@@ -122,7 +126,7 @@ export async function searchEvents(
     .filter(alternatives => !alternatives.includes(null)) as string[][];
   if (indexed.length === 0) indexed.push(ANY_EVENT);
 
-  const items: FoundEvent[] = [];
+  const items: T[] = [];
   let [lookups, transactionsRead, bytesRead, bytes] = [0, 0, 0, 0];
   const pageEndingAt = (position: SearchPosition) => ({ items, next: position });
   const search = { terms: indexed, from: happened[0], until: happened[1] };
@@ -141,7 +145,7 @@ export async function searchEvents(
         const eventTerms = termsOf(event);
         if (!terms.every(alternatives => alternatives.some(each => matches(eventTerms, each)))) continue;
         if (!(await meetsAll(conditions, event))) continue;
-        items.push({ ...event, transaction: transaction.id, recordTime: time });
+        items.push(present({ ...event, transaction: transaction.id, recordTime: time }));
         bytes += transaction.size;
         if (items.length === limit || bytes > PAGE_BYTES_MAX) return pageEndingAt(position);
       }

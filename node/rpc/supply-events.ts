@@ -147,9 +147,8 @@ export function findEvents(chain: ChainReader, supply: SupplyReader): Method {
       if (!eventQuery.ok) return eventQuery;
       const limited = charge(SEARCH_COST - 1);
       if (limited) return err(limited);
-      const { items, next } = await searchEvents(chain, eventQuery.value, limit, cursor);
+      const { items, next } = await searchEvents(chain, eventQuery.value, limit, cursor, present);
       const found = items
-        .map(present)
         .filter(each => [undefined, each.member].includes(conditions.member))
         .filter(each => [undefined, each.voidedBy !== null].includes(isVoid));
       return ok({ items: found, next: next && encodeCursor(next.join('.')), oldestHeight: chain.events.from });
