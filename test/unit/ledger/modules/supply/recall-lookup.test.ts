@@ -411,3 +411,17 @@ it('keeps and ends a recall separately for each member that recorded the same ev
   ]);
   expect(members()).toEqual(['acme']);
 });
+
+it('reads nothing about the things of a list if the ledger has no recall', () => {
+  const { reader } = ledgerWith(commission(1, [SERIAL(1)]));
+  const prefixes: string[] = [];
+  const watched: typeof reader = {
+    ...reader,
+    list(prefix, after, limit) {
+      prefixes.push(prefix);
+      return reader.list(prefix, after, limit);
+    },
+  };
+  expect(runToCompletion(nearestRecalls(watched, [uriOf(SERIAL(1))]))).toEqual(['none']);
+  expect(prefixes).toEqual(['supply/recalled/']);
+});
