@@ -82,8 +82,8 @@ function* withConnections(
 export function trace(reader: Reader, { uri }: Id, direction: Direction, thingsMax = THINGS_MAX): Walk<ConnectedStep> {
   const steps = pagedWalk(walk(reader, uri, direction, thingsMax), step => step);
   return {
-    *page(cursor, limit, isFullWith = () => false) {
-      const found = yield* steps.page(cursor, limit, step => isFullWith({ ...step, alsoReachedFrom: [] }));
+    *page(cursor, limit, isFullWith = () => false, isDue) {
+      const found = yield* steps.page(cursor, limit, step => isFullWith({ ...step, alsoReachedFrom: [] }), isDue);
       return found && { ...found, items: yield* withConnections(reader, found.items, direction) };
     },
   };

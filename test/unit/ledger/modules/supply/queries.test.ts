@@ -963,3 +963,16 @@ describe('stock', () => {
     expect(uncounted(ledger, inventory, 'acme', 5)).toEqual(['A', 'B']);
   });
 });
+
+test('the pages of a trace end when they are due, and lose no step', () => {
+  const { reader } = cheese();
+  const begin = () => trace(reader, id(LOT('MILK')), 'downstream');
+  const whole = runToCompletion(begin().page(null, 100))!.items.map(each => each.id);
+  const walk = begin();
+  const due = (cursor: string | null, limit: number) =>
+    runToCompletion(walk.page(cursor, limit, undefined, () => true))!;
+  const pages = [due(null, 100)];
+  while (pages.at(-1)!.next !== null) pages.push(due(pages.at(-1)!.next, 100));
+  expect(pages.length).toBeGreaterThan(1);
+  expect(pages.flatMap(page => page.items.map(each => each.id))).toEqual(whole);
+});
