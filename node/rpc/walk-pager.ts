@@ -34,7 +34,6 @@ function createKeptWalks() {
   }
   return {
     take,
-    has: (name: string): boolean => walks.has(name),
     keep(name: string, walk: Walk<unknown>, found: number): void {
       take(name);
       const things = Math.max(found, THINGS_COUNTED_MIN);
@@ -101,10 +100,8 @@ export function createWalkPager<T, U>(
     if (found === 'cancelled') return err(cancelled());
     if (found === null) return err(walkTooLarge(id));
     const { items, next } = found;
-    // Most first pages are never continued, so these may replace each other.
-    const isContested = next !== null && from !== null && kept.has(nameAt(next));
     // Without a number, a later walk at the same position, which has read less, would take the place of this one.
-    const after = next && (isDue() || isContested) ? `${next}.${++pagesCut}` : next;
+    const after = next && isDue() ? `${next}.${++pagesCut}` : next;
     if (after !== null) kept.keep(nameAt(after), walk, Number(next));
     return ok({ items: items.map(present), next: after && encodeCursor(after) });
   }

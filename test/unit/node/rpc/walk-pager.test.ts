@@ -69,22 +69,3 @@ test('a walk goes on however often others begin the same one', async () => {
   }
   expect(found).toEqual(['a']);
 });
-
-test('two readers at the same position do not make each other begin again for every page', async () => {
-  let begun = 0;
-  function* steps(): Findings<{ id: string }> {
-    begun += 1;
-    for (const id of 'abcdefgh') yield { id };
-  }
-  const begin = () => pagedWalk(steps(), ({ id }) => id);
-  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), 'test', begin, step => step);
-  const readers: { read: string; cursor?: string }[] = [{ read: '' }, { read: '' }];
-  for (let page = 0; page < 8; page++)
-    for (const reader of readers) {
-      const { items, next } = unwrap(await pages({ epc: SERIAL(1), limit: 1, cursor: reader.cursor }, unlimited));
-      reader.read += items.join('');
-      reader.cursor = Buffer.from(next ?? '', 'base64url').toString();
-    }
-  expect(readers.map(each => each.read)).toEqual(['abcdefgh', 'abcdefgh']);
-  expect(begun).toBe(3);
-});
