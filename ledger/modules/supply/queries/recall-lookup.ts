@@ -320,6 +320,7 @@ export function* nearestRecalls(
   reader: Reader,
   uris: readonly string[],
 ): Coroutine<readonly (Concern | 'none' | 'unknown')[]> {
+  yield;
   // The contents of a few full pallets would use up the limit.
   if (reader.list('supply/recalled/', null, 1).length === 0) return uris.map(() => 'none');
   let remaining = ENTRIES_MAX;
