@@ -13,7 +13,8 @@ import { ALWAYS, type Period, walkContainments } from './containments.ts';
 import { type EventAnswer, eventOf } from './events.ts';
 import { keysUnder, type Reader } from './reader.ts';
 import { introducedAt } from './recall.ts';
-import { createRecallCandidates, isItemOf, type RecallCandidates } from './recall-candidates.ts';
+import { findRecallCandidates, type RecallCandidates } from './recall-candidates.ts';
+import { isItemOf } from './recall-reach.ts';
 import {
   type Findings,
   isPart,
@@ -88,6 +89,8 @@ interface Followed {
   readonly through: Map<string, number>;
   /** Containers, see {@link walkContainments}. */
   readonly around: Map<string, readonly Period[]>;
+  /** Containers that need not be followed at all. */
+  readonly unconcerned: ReadonlySet<string>;
 }
 
 /**
@@ -136,14 +139,18 @@ function* causes(
 
 /**
  * Everything that is inside a container now, at any depth, with lots of which some may be left there. Yields undefined
- * for entries of void events.
+ * for entries of void events, and for `skipped` containers, which it does not open.
  */
-function* contentsNow(reader: Reader, container: string): Generator<string | undefined, void> {
+function* contentsNow(
+  reader: Reader,
+  container: string,
+  skipped: ReadonlySet<string>,
+): Generator<string | undefined, void> {
   const queue = [container];
   for (const each of queue) {
     for (const { uri } of eachContent(reader, each)) {
-      queue.push(uri);
-      yield uri;
+      if (!skipped.has(uri)) queue.push(uri);
+      yield skipped.has(uri) ? undefined : uri;
     }
     for (const [, lot] of uncountedUnder(reader, uncountedPrefix(placePath(insideOf(each)))))
       yield lot === null ? undefined : uriOfSegment(lot);
@@ -162,8 +169,10 @@ function* causesOf(
 ): Generator<Cause | undefined, void> {
   const from = (id: string, defaultConcern: Concern): Generator<Cause | undefined, void> =>
     causes(reader, { id, concern: concern ?? defaultConcern, reach: REACH.all, usedAt: NEVER_USED }, followed);
+  const { unconcerned } = followed;
+  if (unconcerned.has(thing)) return;
   yield* from(thing, 'itself');
-  for (const id of contentsNow(reader, thing))
+  for (const id of contentsNow(reader, thing, unconcerned))
     if (id === undefined) yield;
     else yield* from(id, 'contains');
   // Former parts are skipped: when a faulty part was replaced, the fault went with it.
@@ -171,7 +180,7 @@ function* causesOf(
     reader,
     new Map([[thing, ALWAYS]]),
     'inside',
-    each => !isPart(reader, each),
+    each => !unconcerned.has(each.thing) && !isPart(reader, each),
   )) {
     if (containment === undefined) yield;
     else yield* from(containment.thing, 'contained');
@@ -233,7 +242,11 @@ function* recallersOf(reader: Reader, id: string, event: Hash): Coroutine<readon
 
 type Found = Omit<RecallAnswer, 'event'> & { readonly event: Hash };
 
-function* findings(reader: Reader, start: string, candidates: RecallCandidates): Generator<Found | undefined, void> {
+function* findings(
+  reader: Reader,
+  start: string,
+  { unconcerned, itemsByLot }: RecallCandidates,
+): Generator<Found | undefined, void> {
   const checked = new Set<string>();
   /** All valid recalls of a thing as one. */
   function* recallOf(id: string, concern: Concern): Generator<Found | undefined, void> {
@@ -291,13 +304,13 @@ function* findings(reader: Reader, start: string, candidates: RecallCandidates):
       if (id !== undefined && isItemOf(reader, lot, id)) yield* recallOf(id, 'itemsOfIt');
     }
   }
-  const followed: Followed = { reached: new Map(), through: new Map(), around: new Map() };
+  const followed: Followed = { reached: new Map(), through: new Map(), around: new Map(), unconcerned };
   yield* recallsBy(causesOf(reader, start, null, followed));
   if (reader.list(`supply/lot/${segment(start)}/`, null, 1).length > 0) {
     yield* recallsOfItems(start);
-    const items = yield* candidates.itemsOf(start);
+    const items = itemsByLot.get(start);
     // The lot may have more items than a query may read, so report the uncertain recalls before reading them.
-    if (items === null) yield* uncertainRecalls();
+    if (items === undefined) yield* uncertainRecalls();
     yield* recallsBy(causesOfItems(reader, items ?? itemsOf(reader, start), followed));
   }
   yield* uncertainRecalls();
@@ -321,10 +334,9 @@ export function* nearestRecalls(
   uris: readonly string[],
 ): Coroutine<readonly (Concern | 'none' | 'unknown')[]> {
   yield;
-  // The contents of a few full pallets would use up the limit.
   if (reader.list('supply/recalled/', null, 1).length === 0) return uris.map(() => 'none');
   let remaining = ENTRIES_MAX;
-  const candidates = createRecallCandidates(reader);
+  const candidates = yield* findRecallCandidates(reader, uris);
   function* nearest(uri: string, others: number): Coroutine<Concern | 'none' | 'unknown'> {
     const reserved = (remaining / (others + 1)) * others;
     for (const found of findings(reader, uri, candidates)) {
@@ -335,15 +347,20 @@ export function* nearestRecalls(
     }
     return 'none';
   }
-  const concerns: (Concern | 'none' | 'unknown')[] = [];
-  for (const [i, uri] of uris.entries()) concerns.push(yield* nearest(uri, uris.length - 1 - i));
-  return concerns;
+  const open = [...new Set(uris)].filter(uri => !candidates.unconcerned.has(uri));
+  const concerns = new Map<string, Concern | 'none' | 'unknown'>();
+  for (const [i, uri] of open.entries()) concerns.set(uri, yield* nearest(uri, open.length - 1 - i));
+  return uris.map(uri => concerns.get(uri) ?? 'none');
 }
 
 /** All recalls that concern a thing, nearest first. */
-export const recallsOf = (
+export function recallsOf(
   reader: Reader,
   { uri }: Id,
-  candidates = createRecallCandidates(reader),
-): Walk<RecallAnswer> =>
-  pagedWalk(bounded(findings(reader, uri, candidates)), found => ({ ...found, event: eventOf(reader, found.event)! }));
+  search = findRecallCandidates(reader, [uri]),
+): Walk<RecallAnswer> {
+  function* all(): Findings<Found> {
+    yield* bounded(findings(reader, uri, yield* search));
+  }
+  return pagedWalk(all(), found => ({ ...found, event: eventOf(reader, found.event)! }));
+}

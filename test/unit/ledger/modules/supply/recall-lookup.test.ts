@@ -1,11 +1,6 @@
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Id, parseId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
-import {
-  createRecallCandidates,
-  type RecallCandidates,
-} from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
@@ -106,81 +101,6 @@ it('finds recalls of a lot with more items than a query may read', () => {
     'itemsOfIt 01/04012345222227/21/2',
     'perhaps 01/04012345111118/21/apple',
   ]);
-});
-
-const LOTS = ['A', 'B', 'C'].map(LOT);
-const ITEMS = [1, 2, 3].flatMap(each => [ofLot(`${each}`, 'A'), ofLot(`${each + 3}`, 'B'), SERIAL(each)]);
-const THINGS = [...ITEMS, PALLET(1), PALLET(2), CRATE];
-const thing = fc.constantFrom(...THINGS);
-const things = fc.uniqueArray(thing, { minLength: 1, maxLength: 3 });
-const lot = fc.constantFrom('A', 'B', 'C');
-type Step = (hour: number) => Bytes;
-const anyStory: fc.Arbitrary<readonly Step[]> = fc.array(
-  fc.oneof(
-    fc.tuple(thing, things).map(
-      ([into, each]): Step =>
-        hour =>
-          pack(hour, into, each),
-    ),
-    fc.tuple(thing, things).map(
-      ([into, each]): Step =>
-        hour =>
-          attach(hour, into, each),
-    ),
-    thing.map(
-      (from): Step =>
-        hour =>
-          unpack(hour, from, []),
-    ),
-    fc.tuple(things, fc.nat(9), lot).map(
-      ([of, serial, lotName]): Step =>
-        hour =>
-          transform(hour, of, [ofLot(`0${serial}`, lotName)]),
-    ),
-    fc.tuple(fc.constantFrom(CLASS, ...LOTS), fc.nat(9), lot).map(
-      ([of, serial, lotName]): Step =>
-        hour =>
-          transform(hour, [], [ofLot(`0${serial}`, lotName)], { inputQuantityList: [amount(of, 1)] }),
-    ),
-    fc.tuple(fc.integer({ min: 1, max: 6 }), lot).map(
-      ([serial, lotName]): Step =>
-        hour =>
-          inspect(hour, [ofLot(`${serial}`, lotName)]),
-    ),
-  ),
-  { minLength: 5, maxLength: 20 },
-);
-
-it('finds the same recalls of a lot from the recalls as from each of its items', () => {
-  const bad = fc.oneof(thing, lot.map(LOT));
-  const all: RecallCandidates = {
-    *itemsOf() {
-      yield;
-      return null;
-    },
-  };
-  let found = 0;
-  fc.assert(
-    fc.property(anyStory, bad, fc.nat(20), (steps, recalled, error) => {
-      const ledger = ledgerWith(
-        commission(0, THINGS),
-        event(0, { action: 'ADD', quantityList: LOTS.map(each => amount(each, 9)) }),
-      );
-      for (const [hour, step] of steps.entries()) ledger.capture('acme', step(hour + 1));
-      if (error < steps.length) ledger.capture('acme', declared(steps[error]!(error + 1)));
-      ledger.capture('acme', LOTS.includes(recalled) ? recallLot(50, recalled) : inspect(50, [recalled], RECALLED));
-      for (const each of LOTS) {
-        const [expected, ids] = [all, createRecallCandidates(ledger.reader, 0)].map(candidates =>
-          runToCompletion(recallsOf(ledger.reader, idIn(each), candidates).page(null, 50))!.items.map(({ id }) => id),
-        );
-        expect(ids).toEqual(expected);
-        expect(ids).toHaveLength(new Set(ids).size);
-        if (each !== recalled) found += expected!.length;
-      }
-    }),
-    { numRuns: 60 },
-  );
-  expect(found).toBeGreaterThan(10);
 });
 
 it('follows the common history of the items of a lot only once', () => {

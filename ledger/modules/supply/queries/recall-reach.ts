@@ -1,0 +1,131 @@
+/**
+ * What all recalls of a ledger lead to. It may be too much, but never too little: the search reads only keys, so it
+ * also follows ended recalls and void events, and ignores when things were in a container.
+ */
+import type { Coroutine } from '../../../types/coroutine.ts';
+import { segment } from '../state-keys.ts';
+import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
+import { idAfter, idsOf, type Reader } from './reader.ts';
+import { transformationsOf } from './trace.ts';
+
+/** What recalls lead to within one class. */
+export interface Reached {
+  /** Whether the class itself is recalled, and with it all its lots and items. */
+  readonly isWhole: boolean;
+  readonly ids: ReadonlySet<string>;
+  /** The lots among `ids`. Their items are reached too, but need not be among `ids`. */
+  readonly lots: readonly string[];
+}
+
+/** Reads what recalls lead to within a class; null if nothing. */
+export type RecallReach = (kind: string) => Coroutine<Reached | null>;
+
+/** Key families that lead from a thing to others: what was made from it, and what was in it. */
+const FAMILIES = ['use', 'guest'] as const;
+
+const isLot = (id: string): boolean => /^\d+~[^~]+~10~/.test(segment(id));
+
+export function isItemOf(reader: Reader, lot: string, id: string): boolean {
+  const key = `supply/lot/${segment(lot)}/${segment(id)}`;
+  const [first] = reader.list(key, null, 1);
+  return first !== undefined && (first.key === key || reader.list(`${key}/`, null, 1).length > 0);
+}
+
+/** The items of a lot, some of them more than once. */
+export function* itemsOfLot(reader: Reader, lot: string): Generator<string, void> {
+  for (const group of groupsUnder(reader, `supply/lot/${segment(lot)}/`)) yield* group.ids();
+}
+
+/** The items of a lot among `ids`, which `has` tells from others. Reads both in turns, until the shorter list ends. */
+export function* itemsAmong(
+  reader: Reader,
+  lot: string,
+  ids: Iterable<string>,
+  has: (id: string) => boolean,
+): Coroutine<ReadonlySet<string>> {
+  const found = new Set<string>();
+  const items = itemsOfLot(reader, lot);
+  for (const id of ids) {
+    const item = items.next();
+    if (item.done) break;
+    if (has(item.value)) found.add(item.value);
+    if (isItemOf(reader, lot, id)) found.add(id);
+    yield;
+  }
+  return found;
+}
+
+/** Whether a key family has entries of exactly this id. */
+export const isListed = (reader: Reader, family: string, id: string): boolean =>
+  reader.list(`supply/${family}/${segment(id)}/`, null, 1).length > 0;
+
+/** Follows all recalls. Yields after every few look-ups. */
+export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
+  const groupsByClass = new Map<string, IdGroup[]>();
+  /** The things to follow, each with its class. */
+  const queue = new Map<string, string>();
+  const transformations = new Set<string>();
+
+  function* reach(groups: Iterable<IdGroup>): Coroutine<void> {
+    for (const group of groups) {
+      yield;
+      const { kind } = group;
+      const others = groupsByClass.get(kind);
+      if (others === undefined) groupsByClass.set(kind, [group]);
+      else others.push(group);
+      // Bottles are not made into anything, and nothing is packed into them. They are read when somebody asks.
+      if (FAMILIES.every(family => idAfter(reader, family, segment(kind), null) === null)) continue;
+      yield* enqueue(kind, group.ids());
+    }
+  }
+
+  function* enqueue(kind: string, ids: Iterable<string>): Coroutine<void> {
+    for (const id of ids) {
+      queue.set(id, kind);
+      yield;
+    }
+  }
+
+  yield* reach(groupsUnder(reader, 'supply/recalled/'));
+  for (const kind of groupsByClass.keys()) {
+    // Things that were made from the class, without a lot number, may have been made from what is recalled of it.
+    yield* reach([{ kind, ids: () => [kind] }]);
+    if (isListed(reader, 'recalled', kind))
+      for (const family of FAMILIES) yield* enqueue(kind, idsOf(reader, family, kind));
+  }
+  for (const [id, kind] of queue) {
+    yield;
+    if (isLot(id))
+      for (const family of FAMILIES) {
+        const leads = (each: string) => isListed(reader, family, each);
+        yield* enqueue(kind, yield* itemsAmong(reader, id, idsOf(reader, family, kind), leads));
+      }
+    for (const [transformation] of transformationsOf(reader, 'use', id)) {
+      yield;
+      if (transformations.has(transformation)) continue;
+      transformations.add(transformation);
+      yield* reach(groupsUnder(reader, `supply/output/${transformation}/`));
+    }
+    yield* reach(guestsOf(reader, id));
+  }
+  return readOnDemand(reader, groupsByClass);
+}
+
+function readOnDemand(reader: Reader, groupsByClass: ReadonlyMap<string, readonly IdGroup[]>): RecallReach {
+  const known = new Map<string, Reached>();
+  return function* (kind) {
+    const groups = groupsByClass.get(kind);
+    if (groups === undefined) return null;
+    if (known.has(kind)) return known.get(kind)!;
+    const [ids, lots] = [new Set<string>(), new Set<string>()];
+    for (const group of groups)
+      for (const id of group.ids()) {
+        ids.add(id);
+        if (isLot(id)) lots.add(id);
+        yield;
+      }
+    const reached = { isWhole: isListed(reader, 'recalled', kind), ids, lots: [...lots] };
+    known.set(kind, reached);
+    return reached;
+  };
+}

@@ -1,0 +1,188 @@
+/** The search from the recalls must change how much a look-up reads, and never what it finds. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { parseId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
+import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
+import { findRecallCandidates } from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
+import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
+import { listedKeys } from '../../../../../ledger/modules/supply/queries/uncounted.ts';
+import type { Bytes } from '../../../../../ledger/types/bytes.ts';
+import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
+import { orderedKeys } from '../../../../../node/state/ordered-keys.ts';
+import { attach, commission, declared, inspect, pack, transform, unpack } from './event-builders.ts';
+import { captureAll, createSupplyLedger, event, type Ledger } from './harness.ts';
+import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
+
+const CLASS = 'urn:epc:idpat:sgtin:4012345.022222.*';
+const CRATES = 'urn:epc:idpat:grai:4012345.55555.*';
+const crate = (serial: string) => `urn:epc:id:grai:4012345.55555.${serial}`;
+const ofLot = (serial: number | string, lot: string) => `https://id.gs1.org/01/04012345222227/10/${lot}/21/${serial}`;
+const range = (length: number, from = 0) => Array.from({ length }, (_, i) => from + i);
+
+function idIn(text: string) {
+  const id = parseId(text);
+  return id.ok ? id.value : expect.fail(text);
+}
+
+const recall = (text: string): Bytes =>
+  event(50, {
+    disposition: 'recalled',
+    ...(idIn(text).level === 'instance' ? { epcList: [text] } : { quantityList: [amount(text)] }),
+  });
+
+/** Lists keys as a node does, and counts the keys and values that are read. */
+function readerOf(ledger: Ledger): Reader & { reads: number } {
+  const keys = orderedKeys();
+  for (const key of Object.keys(ledger.dump(/^supply\//)).flatMap(listedKeys)) keys.add(key);
+  function rows(found: readonly string[]) {
+    reader.reads += found.length;
+    return found.map(key => ({ key, value: ledger.state.get(key)! }));
+  }
+  const reader: Reader & { reads: number } = {
+    reads: 0,
+    get: key => rows([key])[0]!.value,
+    list: (...args) => rows(keys.list(...args)),
+    listBack: (...args) => rows(keys.listBack(...args)),
+  };
+  return reader;
+}
+
+function readerAfter(...events: readonly Bytes[]) {
+  const ledger = createSupplyLedger(PREFIXES);
+  captureAll(
+    ledger,
+    events.map(bytes => ['acme', bytes]),
+  );
+  return readerOf(ledger);
+}
+
+const nearest = (reader: Reader, texts: readonly string[]) =>
+  runToCompletion(
+    nearestRecalls(
+      reader,
+      texts.map(text => idIn(text).uri),
+    ),
+  );
+
+// Some ids begin with others, and go on with a character that sorts before or after the `/` that ends an id in a key.
+const LOT_NUMBERS = ['A', 'A-1', 'AB'];
+const SERIALS = ['1', '1-1', '11', '2', '3', '4'];
+const LOTS = LOT_NUMBERS.map(LOT);
+const THINGS = [
+  ...SERIALS.map((serial, i) => ofLot(serial, LOT_NUMBERS[i % 2]!)),
+  ...[1, 2].flatMap(each => [SERIAL(each), PALLET(each)]),
+  ...['-1', '1'].map(crate),
+  ...['a', 'a-1', 'a/1'].map(name => `https://example.com/${name}`),
+];
+const thing = fc.constantFrom(...THINGS);
+const bulk = fc.constantFrom(CLASS, ...LOTS);
+const choices = fc.record({
+  parent: thing,
+  things: fc.uniqueArray(thing, { minLength: 1, maxLength: 3 }),
+  bulk,
+  quantity: fc.constantFrom(1, undefined),
+  lot: fc.constantFrom(...LOT_NUMBERS),
+  serial: fc.constantFrom(...SERIALS),
+});
+type Choices = typeof choices extends fc.Arbitrary<infer T> ? T : never;
+const STEPS: readonly ((hour: number, choices: Choices) => Bytes)[] = [
+  (hour, { parent, things }) => pack(hour, parent, things),
+  (hour, { parent, things }) => attach(hour, parent, things),
+  (hour, { parent, bulk, quantity }) => pack(hour, parent, [], { childQuantityList: [amount(bulk, quantity)] }),
+  (hour, { parent, lot }) => pack(hour, parent, [ofLot(`0${lot}`, lot)]),
+  (hour, { parent }) => unpack(hour, parent, []),
+  (hour, { things, lot }) => transform(hour, things, [ofLot(`0${lot}`, lot)]),
+  (hour, { things, lot }) => transform(hour, things, [], { outputQuantityList: [amount(LOT(lot), 1)] }),
+  (hour, { bulk, lot }) => transform(hour, [], [ofLot(`0${lot}`, lot)], { inputQuantityList: [amount(bulk, 1)] }),
+  (hour, { serial, lot }) => inspect(hour, [ofLot(serial, lot)]),
+];
+const anyStory = fc
+  .array(fc.tuple(fc.constantFrom(...STEPS), choices), { minLength: 5, maxLength: 25 })
+  .map(steps => steps.map(([step, chosen], i) => step(i + 1, chosen)));
+
+it('finds the same recalls from the recalls as from each item and all contents', () => {
+  const bad = fc.uniqueArray(fc.oneof(thing, thing, bulk, fc.constant(CRATES)), { minLength: 1, maxLength: 2 });
+  const ids = [...LOTS, ...THINGS].map(idIn);
+  const uris = ids.map(({ uri }) => uri);
+  const counts = { itemsOfIt: 0, contains: 0, unconcerned: 0 };
+  fc.assert(
+    fc.property(anyStory, bad, fc.nat(20), (story, recalled, error) => {
+      const ledger = createSupplyLedger(PREFIXES);
+      captureAll(ledger, [['acme', commission(0, THINGS, { quantityList: LOTS.map(each => amount(each, 9)) })]]);
+      const errors = story.slice(error, error + 1).map(each => declared(each));
+      for (const each of [...story, ...errors, ...recalled.map(recall)]) ledger.capture('acme', each);
+      const reader = readerOf(ledger);
+      for (const id of ids) {
+        const [expected, found] = [1_000, 0].map(few => {
+          const { items } = runToCompletion(
+            recallsOf(reader, id, findRecallCandidates(reader, uris, few)).page(null, 50),
+          )!;
+          return items.map(each => [each.concern, each.id] as const).sort();
+        });
+        expect(found).toEqual(expected);
+        expect(found).toHaveLength(new Set(found!.map(([, each]) => each)).size);
+        for (const [concern] of found!) if (concern === 'itemsOfIt' || concern === 'contains') counts[concern] += 1;
+      }
+      counts.unconcerned += runToCompletion(findRecallCandidates(reader, uris, 0)).unconcerned.size;
+    }),
+    { numRuns: 100 },
+  );
+  expect(Math.min(...Object.values(counts))).toBeGreaterThan(10);
+});
+
+/** Pallets 0 and 1, each with two cases. Each case has `size` items of lot A. */
+const warehouse = (size: number): readonly Bytes[] => [
+  ...range(4).flatMap(i => {
+    const bottles = range(size, i * size).map(serial => ofLot(serial, 'A'));
+    return [commission(1, bottles), pack(2, PALLET(10 + i), bottles)];
+  }),
+  ...range(2).map(i => pack(3, PALLET(i), range(2, 10 + 2 * i).map(PALLET))),
+];
+
+it('reads as much for large lots and full pallets as for small ones, however many other goods are recalled', () => {
+  const [small, large] = [40, 200].map(size => {
+    const reader = readerAfter(
+      ...warehouse(size),
+      commission(1, [SERIAL('apple')]),
+      transform(2, [SERIAL('apple')], range(size).map(String).map(crate)),
+      recall(SERIAL('apple')),
+    );
+    expect(nearest(reader, [PALLET(0), PALLET(1), LOT('A')])).toEqual(['none', 'none', 'none']);
+    return reader.reads;
+  });
+  expect(large).toBe(small);
+});
+
+it('opens only the case that has the recalled item', () => {
+  const reader = readerAfter(...warehouse(40), recall(ofLot(41, 'A')));
+  expect(nearest(reader, [PALLET(0), PALLET(1)])).toEqual(['contains', 'none']);
+  const { unconcerned } = runToCompletion(findRecallCandidates(reader, [idIn(PALLET(0)).uri], 0));
+  expect([...unconcerned]).toEqual([idIn(PALLET(10)).uri]);
+});
+
+it.each([
+  [
+    'holds an unknown amount of a recalled lot',
+    [
+      commission(1, [], { quantityList: [amount(LOT('BAD'))] }),
+      pack(4, ofLot(7, 'A'), [], { childQuantityList: [amount(LOT('BAD'))] }),
+      recall(LOT('BAD')),
+    ],
+  ],
+  [
+    'was in a crate of a recalled class, of which another crate is recalled too',
+    [commission(1, [crate('-1')]), pack(4, crate('1'), [PALLET(0)]), recall(crate('-1')), recall(CRATES)],
+  ],
+])('finds an item of a large lot that %s', (_, events) => {
+  expect(nearest(readerAfter(...warehouse(40), ...events), [LOT('A')])).toEqual(['itemsOfIt']);
+});
+
+it('checks things one by one if the recalls lead to too much', () => {
+  const reader = readerAfter(...warehouse(40), recall(ofLot(41, 'A')));
+  const row = { key: `supply/recalled/00~040123450000009996/0/${'0'.repeat(64)}`, value: new Uint8Array() };
+  const endless: Reader = {
+    ...reader,
+    list: (prefix, ...rest) => (prefix === 'supply/recalled/' ? [row] : reader.list(prefix, ...rest)),
+  };
+  expect(nearest(endless, [PALLET(0), PALLET(1), LOT('A')])).toEqual(['contains', 'none', 'itemsOfIt']);
+});
