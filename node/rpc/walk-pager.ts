@@ -19,27 +19,39 @@ const THINGS_KEPT_MAX = 2_000_000;
 /** What a short walk counts as, because it may have read much more than it found. */
 const THINGS_COUNTED_MIN = 50_000;
 
+/** Readers of the same recall take turns, so they are at the same page, and each needs a walk there. */
+const ALONGSIDE_MAX = 8;
+/** A walk that got there longer before another one is dropped, because it has not seen what was recorded since. */
+const ALONGSIDE_MS = 30_000;
+
+interface KeptWalk {
+  readonly name: string;
+  readonly walk: Walk<unknown>;
+  readonly things: number;
+  readonly keptAt: number;
+}
+
 /**
  * Keeps unfinished walks for their next page: started from its beginning each time, every page of a large recall would
  * take longer than the one before. If they become too large, those that were used longest ago are dropped.
  */
 function createKeptWalks() {
-  const walks = new Map<string, { readonly walk: Walk<unknown>; readonly things: number }>();
-  let total = 0;
-  function take(name: string): Walk<unknown> | undefined {
-    const found = walks.get(name);
-    walks.delete(name);
-    total -= found?.things ?? 0;
-    return found?.walk;
-  }
+  /** Oldest first. */
+  let walks: KeptWalk[] = [];
   return {
-    take,
+    take(name: string): Walk<unknown> | undefined {
+      const found = walks.findLast(each => each.name === name);
+      walks = walks.filter(each => each !== found);
+      return found?.walk;
+    },
     keep(name: string, walk: Walk<unknown>, found: number): void {
-      take(name);
-      const things = Math.max(found, THINGS_COUNTED_MIN);
-      walks.set(name, { walk, things });
-      total += things;
-      while (total > THINGS_KEPT_MAX) take(walks.keys().next().value!);
+      const keptAt = performance.now();
+      const alongside = walks
+        .filter(each => each.name === name && keptAt - each.keptAt < ALONGSIDE_MS)
+        .slice(1 - ALONGSIDE_MAX);
+      walks = walks.filter(each => each.name !== name || alongside.includes(each));
+      walks.push({ name, walk, things: Math.max(found, THINGS_COUNTED_MIN), keptAt });
+      while (walks.reduce((sum, { things }) => sum + things, 0) > THINGS_KEPT_MAX) walks.shift();
     },
   };
 }

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { parseId } from '../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../ledger/modules/supply/queries/reader.ts';
 import { type Findings, pagedWalk } from '../../../../ledger/modules/supply/queries/trace.ts';
@@ -68,4 +68,23 @@ test('a walk goes on however often others begin the same one', async () => {
     await always({ epc: SERIAL(1), limit: 50 }, unlimited);
   }
   expect(found).toEqual(['a']);
+});
+
+test.each([
+  ['each continue a walk', 0, [2, 1]],
+  ['do not continue a walk from long ago', 60_000, [2, 3]],
+])('two readers of the same page %s', async (_, pauseMs, expected) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  let begun = 0;
+  function* steps(walk: number): Findings<{ walk: number }> {
+    for (;;) yield { walk };
+  }
+  const begin = () => pagedWalk(steps(++begun), ({ walk }) => walk);
+  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), 'test', begin, step => step);
+  const read = async (cursor?: string) => unwrap(await pages({ epc: SERIAL(1), limit: 1, cursor }, unlimited)).items[0];
+  await read();
+  vi.advanceTimersByTime(pauseMs);
+  await read();
+  expect([await read('1'), await read('1')]).toEqual(expected);
 });
