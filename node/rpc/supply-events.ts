@@ -5,6 +5,7 @@ import type { Party, Quantity, RecordedContent } from '../../ledger/modules/supp
 import { EVENT_TYPES } from '../../ledger/modules/supply/epcis/fields.ts';
 import { eventOf } from '../../ledger/modules/supply/queries/events.ts';
 import { idsOf, type Reader } from '../../ledger/modules/supply/queries/reader.ts';
+import { eventRecords } from '../../ledger/modules/supply/record.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import {
   parseBizStep,
@@ -18,13 +19,21 @@ import {
   resolveTerms,
   termFilter,
 } from './event-filters.ts';
-import { ALWAYS, type EventQuery, type FoundEvent, SEARCH_COST, searchCursor, searchEvents } from './event-search.ts';
+import {
+  ALWAYS,
+  type Condition,
+  type EventQuery,
+  type FoundEvent,
+  SEARCH_COST,
+  searchCursor,
+  searchEvents,
+} from './event-search.ts';
 import { findMember, memberIdText } from './member.ts';
 import { type Method, method } from './method.ts';
 import { encodeCursor, pageObject, pageParams } from './pagination.ts';
 import type { ChainReader, SupplyReader } from './ports.ts';
 import { anyTimeText, countNumber, heightNumber, oneOf, text, type ValueOf } from './schemas.ts';
-import { epcText, eventObject, presentEvent, textOrNull, unrecorded } from './supply.ts';
+import { epcText, eventObject, latestReader, presentEvent, textOrNull, unrecorded } from './supply.ts';
 
 /** Whether a thing is the parent of an event, goes into a transformation, comes out of it, or none of these. */
 const THING_ROLES = ['parent', 'object', 'input', 'output'] as const;
@@ -60,9 +69,14 @@ const FILTERS = {
   disposition: termFilter(parseDisposition, 'disposition', 'persistentDisposition_set'),
 };
 
-type Conditions = { readonly [K in keyof typeof FILTERS | 'member' | 'since' | 'until']?: string | undefined };
+type Filters = { readonly [K in keyof typeof FILTERS | 'member' | 'since' | 'until']?: string | undefined } & {
+  readonly void?: boolean | undefined;
+};
 
-function toEventQuery(reader: Reader, { member, since, until, ...filters }: Conditions): Result<EventQuery, Fault> {
+function toEventQuery(
+  reader: Reader,
+  { member, void: isVoid, since, until, ...filters }: Filters,
+): Result<EventQuery, Fault> {
   const terms: EventQuery['terms'][number][] = [];
   for (const [name, value] of Object.entries(filters)) {
     if (value === undefined) continue;
@@ -74,9 +88,12 @@ function toEventQuery(reader: Reader, { member, since, until, ...filters }: Cond
   if (thing?.ok && idsOf(reader, 'history', thing.value).next().done) return err(unrecorded({ uri: thing.value }));
   const recorder = member === undefined ? null : findMember(reader, member);
   if (recorder?.ok === false) return recorder;
+  const conditions: Condition[] = [];
+  if (member !== undefined) conditions.push(({ hash }) => eventRecords.get(reader, hash)!.member === member);
+  if (isVoid !== undefined) conditions.push(({ hash }) => (eventRecords.get(reader, hash)!.void !== null) === isVoid);
   const happened = parsePeriod(since, until, ['since', 'until']);
   return happened.ok
-    ? ok({ terms, conditions: [], happened: happened.value, recorded: ALWAYS, heights: null, declarations: false })
+    ? ok({ terms, conditions, happened: happened.value, recorded: ALWAYS, heights: null, declarations: false })
     : happened;
 }
 
@@ -142,16 +159,13 @@ export function findEvents(chain: ChainReader, supply: SupplyReader): Method {
     },
     result: pageObject(foundObject, { oldestHeight: heightNumber }),
     errors: ['NOT_FOUND', 'BAD_ID', 'BAD_CHECK_DIGIT', 'RATE_LIMITED'],
-    async handler({ limit, cursor = null, void: isVoid, ...conditions }, { charge }) {
-      const eventQuery = toEventQuery(supply.newest(), conditions);
+    async handler({ limit, cursor = null, ...filters }, { charge }) {
+      const eventQuery = toEventQuery(latestReader(supply), filters);
       if (!eventQuery.ok) return eventQuery;
       const limited = charge(SEARCH_COST - 1);
       if (limited) return err(limited);
       const { items, next } = await searchEvents(chain, eventQuery.value, limit, cursor, present);
-      const found = items
-        .filter(each => [undefined, each.member].includes(conditions.member))
-        .filter(each => [undefined, each.voidedBy !== null].includes(isVoid));
-      return ok({ items: found, next: next && encodeCursor(next.join('.')), oldestHeight: chain.events.from });
+      return ok({ items, next: next && encodeCursor(next.join('.')), oldestHeight: chain.events.from });
     },
   });
 }

@@ -6,7 +6,7 @@ import { ALWAYS, type EventQuery, type SearchPosition, searchEvents } from '../.
 import { findEvents } from '../../../../../node/rpc/supply-events.ts';
 import { temporaryDirectory } from '../../../../temporary-directory.ts';
 import { unlimited } from '../../../node/rpc/context.ts';
-import { alice, transaction } from '../../fixtures.ts';
+import { alice, bob, transaction } from '../../fixtures.ts';
 import { declared, inspect, ship, transform } from './event-builders.ts';
 import { at, event } from './harness.ts';
 import { ACME, amount, BETA, DOCK, FOREIGN, FOREIGN_LOT, from, to } from './ids.ts';
@@ -170,6 +170,23 @@ it('finds events by read point, by business location, or by either', async () =>
   expect(await hours({ place: DOCK })).toEqual([2, 1]);
   expect(await hours({ readPoint: DOCK })).toEqual([1]);
   expect(await hours({ bizLocation: DOCK })).toEqual([2]);
+  await ledger.close();
+});
+
+it('fills a page with the events of a member, or with void ones, although others are newer', async () => {
+  const ledger = await storedEvents(temporaryDirectory());
+  const wrong = inspect(2, [ITEM]);
+  await ledger.capture([inspect(1, [ITEM]), wrong, declared(wrong)]);
+  await ledger.capture([inspect(3, [ITEM]), inspect(4, [ITEM])], bob);
+  const newest = async (filter: object) => {
+    const answer = await findEvents(ledger.reader, ledger.supply).call({ ...filter, limit: 1 }, unlimited);
+    if (!answer.ok) throw new Error(answer.error.message);
+    return (answer.value as { items: FoundEvent[] }).items.map(each => hourOf(Date.parse(each.eventTime)));
+  };
+  expect(await newest({})).toEqual([4]);
+  expect(await newest({ member: 'org0' })).toEqual([2]);
+  expect(await newest({ void: true })).toEqual([2]);
+  expect(await newest({ member: 'org0', void: false })).toEqual([1]);
   await ledger.close();
 });
 
