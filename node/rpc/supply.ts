@@ -232,15 +232,15 @@ function getEvents(supply: SupplyReader): Method {
     params: { epc: epcText, includeContainers: v.optional(v.boolean()), ...pageParams },
     result: pageObject(eventObject),
     errors: ['BAD_ID', 'BAD_CHECK_DIGIT', 'RATE_LIMITED'],
-    async handler({ epc, includeContainers, limit, cursor = null }, { charge }) {
+    async handler({ epc, includeContainers, limit, cursor = null }, context) {
       const id = parseEpc(epc);
       if (!id.ok) return id;
       // A lot can have been in thousands of containers.
-      const limited = includeContainers && id.value.level === 'lot' ? charge(WALK_COST - 1) : null;
+      const limited = includeContainers && id.value.level === 'lot' ? context.charge(WALK_COST - 1) : null;
       if (limited) return err(limited);
-      const found = await runForClient(
-        eventsOf(latestReader(supply), id.value, cursor, limit, includeContainers, createPageLimiter()),
-      );
+      const steps = eventsOf(latestReader(supply), id.value, cursor, limit, includeContainers, createPageLimiter());
+      const found = await runForClient(untilCancelled(steps, context));
+      if (found === 'cancelled') return err(cancelled());
       return ok({ items: found.items.map(presentEvent), next: found.next && encodeCursor(found.next) });
     },
   });

@@ -701,6 +701,13 @@ describe('supply', () => {
     expect(await list.call({ holder: 'acme', includeRecalls: true }, leaving)).toMatchObject({ ok: false });
   });
 
+  test('getEvents ends when its caller has left', async () => {
+    const events = rpc.methods.find(each => each.name === 'supply_getEvents')!;
+    const params = { epc: SERIAL(3), includeContainers: true };
+    expect(await events.call(params, unlimited)).toMatchObject({ ok: true });
+    expect(await events.call(params, { ...unlimited, isCancelled: true })).toMatchObject({ ok: false });
+  });
+
   test('findLots returns a list, which is empty if no lot matches', async () => {
     expect(await rpc.call('supply_findLots', { number: '0901' })).toEqual({ items: [], next: null });
   });
