@@ -320,7 +320,7 @@ function listItems(supply: SupplyReader, runExclusive: Mutex): Method {
       if (!page.ok) return page;
       const { items } = page.value;
       const next = page.value.next && encodeCursor(page.value.next);
-      if (!includeRecalls) return ok({ items, next });
+      if (!includeRecalls || items.length === 0) return ok({ items, next });
       const limited = context.charge(WALK_COST - 1);
       if (limited) return err(limited);
       const ids = items.map(each => each.id);

@@ -708,6 +708,17 @@ describe('supply', () => {
     expect(await events.call(params, { ...unlimited, isCancelled: true })).toMatchObject({ ok: false });
   });
 
+  test('an empty list does not wait for the recall lookups of others', async () => {
+    const list = rpc.methods.find(each => each.name === 'supply_listItems')!;
+    const done: string[] = [];
+    const ask = async (caller: string, goods: object) => {
+      expect(await list.call({ ...goods, includeRecalls: true }, { ...unlimited, caller })).toMatchObject({ ok: true });
+      done.push(caller);
+    };
+    await Promise.all([ask('full', { holder: 'acme' }), ask('empty', { container: SERIAL(3) })]);
+    expect(done).toEqual(['empty', 'full']);
+  });
+
   test('findLots returns a list, which is empty if no lot matches', async () => {
     expect(await rpc.call('supply_findLots', { number: '0901' })).toEqual({ items: [], next: null });
   });
