@@ -172,7 +172,7 @@ pause.onclick = () => { isPaused = !isPaused; showPause(); };
 showPause();
 document.querySelector('.figures').after(pause);
 setInterval(async () => {
-  if (isPaused) return;
+  if (isPaused || document.hidden) return;
   try {
     const answer = await fetch('', { signal: AbortSignal.timeout(2500) });
     if (!answer.ok) throw answer;

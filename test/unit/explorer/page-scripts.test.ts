@@ -116,3 +116,19 @@ setTimeout(() => {
 }, 4000);`;
   expect(await reportFrom(context, ['<li>old</li>', '<li>new</li>'], watch)).toBe('old, new');
 });
+
+inBrowser('a hidden page is not updated until it is shown again', async context => {
+  const watch = `
+const shown = () => document.querySelector('ol').textContent;
+Object.defineProperty(document, 'hidden', { value: true, configurable: true });
+setTimeout(() => {
+  const whileHidden = shown();
+  delete document.hidden;
+  const timer = setInterval(() => {
+    if (shown() === 'old') return;
+    clearInterval(timer);
+    report(whileHidden + ', ' + shown());
+  }, 50);
+}, 4000);`;
+  expect(await reportFrom(context, ['<li>old</li>', '<li>new</li>'], watch)).toBe('old, new');
+});
