@@ -56,13 +56,16 @@ export const itemsOf = <T>(list: Result<{ readonly items: readonly T[] }, Fault>
 
 /**
  * Makes a call, and repeats it while the node is busy or the rate limit is exceeded: a long list can take more calls
- * than a client has in a second.
+ * than a client has in a second. Returns the refusal once `isDue` returns true.
  */
-export async function withinRateLimit<T>(call: () => Promise<Result<T, Fault>>): Promise<Result<T, Fault>> {
+export async function withinRateLimit<T>(
+  call: () => Promise<Result<T, Fault>>,
+  isDue = () => false,
+): Promise<Result<T, Fault>> {
   for (;;) {
     const answer = await call();
     const retryAfterMs = answer.ok ? undefined : answer.error.data?.retryAfterMs;
-    if (typeof retryAfterMs !== 'number') return answer;
+    if (typeof retryAfterMs !== 'number' || isDue()) return answer;
     await pause(retryAfterMs);
   }
 }

@@ -22,18 +22,23 @@ import { whereWords } from '../whereabouts.ts';
 
 /** As many as a node returns at once. Whoever contacts the holders needs all of them, on few pages. */
 const STEPS = 500;
-/** Pages that are summed up, which can take some ten seconds. */
+/** Pages that are summed up. The sum takes memory for each lot and holder. */
 const PAGES_SUMMED = 200;
+/** On a busy node, those pages can take many minutes. Proxies often give up after one. */
+const SUMMING_MS_MAX = 30_000;
+/** Lots, and holders, in the summary. Rendering a hundred thousand would hold up the node and the browser. */
+const ROWS_MAX = 1_000;
 
 type Steps = Listed<RecallStep>;
 
 export const recall: PageHandler = async (call, { id: wanted = '', cursor }) => {
+  const endsAt = performance.now() + SUMMING_MS_MAX;
   const first = await call('supply_recall', { epc: wanted, limit: STEPS, cursor });
   if (!first.ok) return first;
   const { items, next } = first.value;
   const isFirstPage = cursor === undefined;
   const id = (isFirstPage && items[0]?.id) || wanted;
-  const overview = isFirstPage ? await overviewOf(call, id, first.value) : null;
+  const overview = isFirstPage ? await overviewOf(call, id, first.value, () => performance.now() > endsAt) : null;
   const names = await fetchNames(call, []);
   /** Lots and classes that are where their items are. */
   const listed = new Set(items.flatMap(({ lot, reason, reachedFrom }) => [lot, reason === 'belongsTo' && reachedFrom]));
@@ -67,7 +72,7 @@ interface Overview {
   readonly countedThings: number | null;
 }
 
-async function overviewOf(call: RpcCall, epc: string, first: Steps): Promise<Overview> {
+async function overviewOf(call: RpcCall, epc: string, first: Steps, isDue: () => boolean): Promise<Overview> {
   const sum = createRecallSum();
   let things = 0;
   let cursor: string | null = null;
@@ -77,8 +82,8 @@ async function overviewOf(call: RpcCall, epc: string, first: Steps): Promise<Ove
     sum.add(items);
     things += items.length;
     cursor = next;
-    if (next === null || pages === PAGES_SUMMED) break;
-    steps = await withinRateLimit(() => call('supply_recall', { epc, limit: STEPS, cursor: next }));
+    if (next === null || pages === PAGES_SUMMED || isDue()) break;
+    steps = await withinRateLimit(() => call('supply_recall', { epc, limit: STEPS, cursor: next }), isDue);
   }
   const recalls = await fetchRecallStatus(call, epc);
   const documents = await fetchRecallDocuments(call, recalls);
@@ -100,12 +105,22 @@ ${
     ? null
     : html`<p>Reason: ${joined(documents.map(each => html`${documentText(each.type)} ${orderLink(each.id)}`))}</p>`
 }
-${countedThings === null ? null : html`<p class="state"><strong class="fault">Incomplete summary</strong>: it covers only the first ${countedThings} things.</p>`}
-${
-  sum.incompleteLots.length === 0
-    ? null
-    : html`<p class="state"><strong class="fault">Incomplete summary</strong>: there may be more of ${joined(sum.incompleteLots.map(itemLink))} elsewhere.</p>`
-}`;
+${gapsOf(sum, countedThings).map(gap => html`<p class="state"><strong class="fault">Incomplete summary</strong>: ${gap}.</p>`)}`;
+
+function gapsOf({ lots, holders, incompleteLots }: RecallSummary, countedThings: number | null): readonly Part[] {
+  const rest = 'Download the spreadsheet for the rest';
+  const cut = ({ length }: readonly unknown[], what: string) =>
+    length > ROWS_MAX ? `it shows only ${ROWS_MAX} of ${length} ${what}. ${rest}` : null;
+  const others = incompleteLots.length - PAGE_SIZE;
+  return [
+    countedThings === null ? null : `it covers only the first ${countedThings} things. ${rest}`,
+    cut(lots, 'lots'),
+    cut(holders, 'contacts'),
+    incompleteLots.length === 0
+      ? null
+      : html`there may be more of ${joined(incompleteLots.slice(0, PAGE_SIZE).map(itemLink))}${others > 0 ? ` and ${others} more` : null} elsewhere`,
+  ].filter(gap => gap !== null);
+}
 
 const totalsText = (those: readonly Total[]): string =>
   those.map(({ quantity, unit }) => quantityText(quantity, unit)).join(', ');
@@ -121,13 +136,13 @@ const summaryPart = ({ lots, holders, toInspect }: RecallSummary, names: Names):
         { name: 'Held or in transit', isNumber: true, cell: each => totalsText(each.unsold) },
         { name: 'Used up', isNumber: true, cell: each => totalsText(each.used) },
       ],
-      lots,
+      lots.slice(0, ROWS_MAX),
     ),
   )}
 ${section(
   'Whom to contact',
   rows(
-    holders.map(({ where, totals, lots }) => ({
+    holders.slice(0, ROWS_MAX).map(({ where, totals, lots }) => ({
       what: html`${whereWords(names, where)}: ${totalsText(totals)}`,
       about: [
         ...lots.slice(0, PAGE_SIZE).map(each => itemLabelOf(each).name),

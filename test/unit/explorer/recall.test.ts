@@ -1,0 +1,44 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { HtmlPage, RpcCall } from '../../../explorer/page-handler.ts';
+import { recall } from '../../../explorer/pages/recall.ts';
+import { err, ok, unwrap } from '../../../ledger/types/errors.ts';
+import { LOT, SERIAL } from '../ledger/modules/supply/ids.ts';
+import { createTestLedger } from './test-ledger.ts';
+
+const { call } = createTestLedger();
+const [START] = unwrap(await call('supply_recall', { epc: SERIAL(9) })).items;
+
+/** The page of a recall for which `answer` gives all results after the first thing. */
+async function pageWith(answer: () => unknown): Promise<string> {
+  const changed: RpcCall = async (method, params) => {
+    if (method !== 'supply_recall') return call(method, params);
+    return ('cursor' in params && params.cursor ? answer() : ok({ items: [START], next: 'MQ' })) as never;
+  };
+  return (unwrap(await recall(changed, { id: SERIAL(9) })) as HtmlPage).body.markup;
+}
+
+test.each([
+  ['slow', ok({ items: [], next: 'MQ' })],
+  ['busy', err({ code: 'BUSY', message: 'busy', hint: 'wait', data: { retryAfterMs: 0 } })],
+])('the summary ends in time on a %s node, and says that it is incomplete', async (_, answer) => {
+  let calls = 0;
+  const now = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + calls * 60_000);
+  onTestFinished(() => clock.mockRestore());
+  const text = await pageWith(() => (++calls < 10 ? answer : ok({ items: [], next: null })));
+  expect(calls).toBe(1);
+  expect(text).toContain('it covers only the first 1 things. Download the spreadsheet');
+});
+
+test('the summary does not grow with the number of lots and holders, and says what it leaves out', async () => {
+  const withLots = (length: number) => {
+    const items = Array.from({ length }, (_, i) => ({
+      ...{ ...START, id: LOT(`L${i}`), reason: 'madeFrom', lot: null, where: null, stockIncomplete: true },
+      stock: [{ status: 'held', member: `shop${i}`, to: null, container: null, quantity: '1', unit: null }],
+    }));
+    return pageWith(() => ok({ items, next: null }));
+  };
+  const [large, larger] = [await withLots(2_000), await withLots(4_000)];
+  expect(larger.length).toBe(large.length);
+  for (const what of ['lots', 'contacts']) expect(larger).toContain(`only 1000 of 4001 ${what}`);
+});
