@@ -11,7 +11,15 @@ import { GS1_KEYS, parseLabel } from './labels.ts';
 import { accountUrl, blockUrl, dealUrl, eventsUrl, itemUrl, memberUrl, transactionUrl } from './links.ts';
 import { fetchIssuers, fetchNames, issuerOf } from './names.ts';
 import { itemsOf, type PageHandler, type PageResponse, page, type RpcCall } from './page-handler.ts';
-import { fetchAccounts, isRecorded, PAYERS_MAX, SEARCHERS, type Searcher, type SearchMatch } from './searchers.ts';
+import {
+  fetchAccounts,
+  isRecorded,
+  type OnGivenUp,
+  PAYERS_MAX,
+  SEARCHERS,
+  type Searcher,
+  type SearchMatch,
+} from './searchers.ts';
 
 type Found = Result<PageResponse, Fault>;
 
@@ -36,10 +44,14 @@ export const search: PageHandler = async (call, { q = '' }): Promise<Found> => {
   };
   // A part of a GS1 key could find another thing.
   const isGs1Key = digitsOf(epcOf(text) ?? '') !== null;
-  const found = (await find(cachedCall, text, SEARCHERS)) ?? (isGs1Key ? null : await findLastWord(cachedCall, text));
+  const givenUp = new Set<string>();
+  const onGivenUp: OnGivenUp = things => givenUp.add(things);
+  const found =
+    (await find(cachedCall, text, SEARCHERS, onGivenUp)) ??
+    (isGs1Key ? null : await findLastWord(cachedCall, text, onGivenUp));
   if (found !== null) return found;
   // An empty result must be reliable, for example for the recall of a lot. So report the rate limit instead.
-  return limited === null ? noResult(cachedCall, text) : err(limited);
+  return limited === null ? noResult(cachedCall, text, [...givenUp]) : err(limited);
 };
 
 /** A Digital Link has a key and up to three qualifiers, each with its value. */
@@ -58,12 +70,17 @@ export const digitalLinks: Readonly<Record<string, PageHandler>> = Object.fromEn
 );
 
 /** Searches for a text; null if nothing matches. */
-async function find(call: RpcCall, text: string, kinds: readonly Searcher[]): Promise<Found | null> {
+async function find(
+  call: RpcCall,
+  text: string,
+  kinds: readonly Searcher[],
+  onGivenUp: OnGivenUp,
+): Promise<Found | null> {
   const known = await addressByForm(call, text);
   if (known !== null) return to(known);
-  const exact = await Promise.all(kinds.map(each => each.exact(call, text)));
+  const exact = await Promise.all(kinds.map(each => each.exact(call, text, onGivenUp)));
   if (exact.flat().length > 0) return showMatches(text, exact.flat());
-  const similar = await Promise.all(kinds.map(each => each.similar?.(call, text) ?? []));
+  const similar = await Promise.all(kinds.map(each => each.similar?.(call, text, onGivenUp) ?? []));
   return similar.flat().length > 0 ? showMatches(text, similar.flat()) : null;
 }
 
@@ -71,12 +88,12 @@ async function find(call: RpcCall, text: string, kinds: readonly Searcher[]): Pr
  * Searches for the last word alone, because the words before it may only name the kind of thing: `Lot A-0901`, as pages
  * write it, or `jar 1101`. Null if nothing matches, or if the text is a single word.
  */
-async function findLastWord(call: RpcCall, text: string): Promise<Found | null> {
+async function findLastWord(call: RpcCall, text: string, onGivenUp: OnGivenUp): Promise<Found | null> {
   const [, before, last] = /^(.*?)[ :#]+([^ :#]+)$/.exec(text) ?? [];
   if (before === undefined || last === undefined) return null;
   const kinds = SEARCHERS.filter(({ words }) => words.test(before.toLowerCase()));
   // If the words before it are unknown, such as `carton`, it can be anything except a block.
-  return find(call, last, kinds.length > 0 ? kinds : SEARCHERS.filter(({ words }) => !words.test('block')));
+  return find(call, last, kinds.length > 0 ? kinds : SEARCHERS.filter(({ words }) => !words.test('block')), onGivenUp);
 }
 
 function showMatches(text: string, found: readonly SearchMatch[]): Found {
@@ -181,7 +198,7 @@ const HINTS: readonly (readonly [form: RegExp, hint: string])[] = [
 /** GS1 keys that stand for an organisation or one of its locations. */
 const PARTIES = ['414', '417'];
 
-async function noResult(call: RpcCall, text: string): Promise<Found> {
+async function noResult(call: RpcCall, text: string, givenUp: readonly string[]): Promise<Found> {
   const epc = epcOf(text);
   const id = epc === null ? null : parseId(epc);
   if (id?.ok && id.value.ai !== null) {
@@ -193,6 +210,11 @@ async function noResult(call: RpcCall, text: string): Promise<Found> {
   }
   if (id?.ok === false && id.error.code === 'BAD_CHECK_DIGIT')
     return notFound(`one of the digits of ${text} is wrong`, 'compare them with the label');
+  if (givenUp.length > 0)
+    return notFound(
+      `nothing matches “${text}”, but there are too many ${givenUp.join(' and ')} to search all of them`,
+      'scan the barcode, or enter everything printed below it. For a part of a lot number, quorate supply lots searches all lots',
+    );
   if ((await fetchAccounts(call)).length > PAYERS_MAX)
     return notFound(
       `nothing matches “${text}”, but only the payments of ${PAYERS_MAX} accounts were searched`,

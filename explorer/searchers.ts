@@ -9,7 +9,6 @@ import { isKey } from '../ledger/modules/kv/key-value.ts';
 import { canonicalUri, classUriOf, lotNumberOf } from '../ledger/modules/supply/epcis/epc-id.ts';
 import { BIZ_STEP, DISPOSITION } from '../ledger/modules/supply/epcis/vocabulary.ts';
 import { lastPart } from '../ledger/modules/supply/queries/search-terms.ts';
-import type { Fault, Result } from '../ledger/types/errors.ts';
 import { capitalize } from './event.ts';
 import type { Part } from './html.ts';
 import { cbvText, documentText, itemLabelHtml } from './labels.ts';
@@ -27,7 +26,10 @@ export interface SearchMatch {
   readonly isPartial?: boolean;
 }
 
-type Search = (call: RpcCall, text: string) => Promise<readonly SearchMatch[]>;
+/** Called with the kind of things, such as `lots`, if a search has covered only some of them. */
+export type OnGivenUp = (things: string) => void;
+
+type Search = (call: RpcCall, text: string, onGivenUp: OnGivenUp) => Promise<readonly SearchMatch[]>;
 
 export interface Searcher {
   /** Words that people write in front of the name, in lower case. */
@@ -85,26 +87,30 @@ const lots: Search = async (call, number) => {
   return found.length > 0 ? found : eventsOn(call, { lot: number }, `Lot ${number}`);
 };
 
+const MATCHES_SHOWN = 25;
+/** Without this limit, every mistyped text would make the node read all that it has. */
+const PAGES_SCANNED_MAX = 5;
+
+/** The first page with a match, or else the last one that was read: a page can be empty although a later one is not. */
+async function scan(call: RpcCall, method: 'supply_findLots', number: string): Promise<Page<string>> {
+  let cursor: string | undefined;
+  for (let pages = 1; ; pages++) {
+    const page = await call(method, { number, limit: MATCHES_SHOWN, cursor });
+    if (!page.ok) return { items: [], next: cursor ?? null };
+    const { items, next } = page.value;
+    if (items.length > 0 || next === null || pages === PAGES_SCANNED_MAX) return page.value;
+    cursor = next;
+  }
+}
+
 /** Shorter parts are in too many lot numbers. */
 const PART_LENGTH_MIN = 3;
-const LOTS_SHOWN = 25;
 
 /** Lots whose number contains the text, which may come from a damaged label. */
-const similarLots: Search = async (call, part) => {
+const similarLots: Search = async (call, part, onGivenUp) => {
   if (part.length < PART_LENGTH_MIN || part.length > 20) return [];
-  const items: string[] = [];
-  let next: string | null = null;
-  // A page can be empty although a later one is not.
-  do {
-    const page: Result<Page<string>, Fault> = await call('supply_findLots', {
-      number: part,
-      limit: LOTS_SHOWN,
-      cursor: next ?? undefined,
-    });
-    if (!page.ok) break;
-    items.push(...page.value.items);
-    next = page.value.next;
-  } while (items.length === 0 && next !== null);
+  const { items, next } = await scan(call, 'supply_findLots', part);
+  if (next !== null) onGivenUp('lots');
   const about = next === null ? null : 'there are more lots like this: enter more of the number';
   return items.map(id => ({
     ...{ to: itemUrl(id), name: itemLabelHtml(id), about },
@@ -204,9 +210,9 @@ export async function fetchAccounts(call: RpcCall) {
 export const PAYERS_MAX = 50;
 
 /** Keys, and actions with a reference, such as a payment with an invoice number. */
-const keys: Search = async (call, name) => {
+const keys: Search = async (call, name, onGivenUp) => {
   if (!isKey(name)) return [];
-  if (name.endsWith('/')) return folders(call, name);
+  if (name.endsWith('/')) return folders(call, name, onGivenUp);
   const own = (await fetchAccounts(call)).slice(0, PAYERS_MAX).map(({ address }) => idempotencyKey(address, name));
   const all = [name, ...own];
   const exists = await Promise.all(all.map(each => hasOrHadValue(call, each)));
@@ -230,11 +236,11 @@ const folders: Search = async (call, name) => {
 /** Tries the most common ways to write a text in capitals and small letters, because the index distinguishes them. */
 const ignoringCase =
   (search: Search): Search =>
-  async (call, text) => {
+  async (call, text, onGivenUp) => {
     const lower = text.toLowerCase();
     const others = new Set([text.toUpperCase(), lower, capitalize(lower)]);
     others.delete(text);
-    return text.includes(' ') ? [] : (await Promise.all([...others].map(each => search(call, each)))).flat();
+    return text.includes(' ') ? [] : (await Promise.all([...others].map(each => search(call, each, onGivenUp)))).flat();
   };
 
 /** In the order in which the results are shown: what people search for most comes first. */

@@ -139,6 +139,19 @@ test('lists the lots whose number contains a text, and opens the page of one tha
   expect(await search(anyCase, { q: 'a-0901' })).toMatchObject({ value: { to: pages[0] } });
 });
 
+test.each([['lots', 'supply_findLots']])('gives up if there are too many %s, and says so', async (things, scanning) => {
+  let pages = 0;
+  const huge: RpcCall = async (method, params) =>
+    method === scanning ? (ok({ items: [], next: ++pages < 100 ? `${pages}` : null }) as never) : call(method, params);
+  expect(await search(huge, { q: 'X-77' })).toMatchObject({
+    error: {
+      message: expect.stringContaining(`too many ${things}`),
+      hint: expect.stringContaining('scan the barcode'),
+    },
+  });
+  expect(pages).toBe(5);
+});
+
 test('reports the rate limit instead of an empty result', async () => {
   const limited: RpcCall = async (method, params) =>
     method === 'supply_findEvents'
