@@ -59,31 +59,23 @@ async function productsIn(call: RpcCall, filter: EventFilter): Promise<Products>
   return { classes: classes.slice(0, PRODUCTS_MAX), isAll: next === null && classes.length <= PRODUCTS_MAX };
 }
 
-/** The lots or items of these products that have this number and about which something is recorded. */
-async function recordedWithNumber(
-  call: RpcCall,
-  { classes, isAll }: Products,
-  qualifier: '10' | '21',
-  number: string,
-): Promise<readonly SearchMatch[]> {
-  const ids = classes.map(each => canonicalUri(`${each}/${qualifier}/${encodeURIComponent(number.toWellFormed())}`));
-  const known = await Promise.all(ids.map(id => isRecorded(call, id)));
-  return ids
-    .filter((_, i) => known[i])
-    .map(id => ({
-      to: itemUrl(id),
-      name: itemLabelHtml(id),
-      about: isAll ? null : 'other products may use the same number: to be sure, scan the barcode or enter the GTIN',
-      isPartial: !isAll,
-    }));
-}
+/** `isAll`: whether all products were searched for the number. */
+const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
+  to: itemUrl(id),
+  name: itemLabelHtml(id),
+  about: isAll ? null : 'other products may use the same number: to be sure, scan the barcode or enter the GTIN',
+  isPartial: !isAll,
+});
 
 /** Asks for the contents, because the node refuses that for ids without any record. */
 export const isRecorded = async (call: RpcCall, epc: string): Promise<boolean> =>
   (await call('supply_listItems', { container: epc, limit: 1 })).ok;
 
 const lots: Search = async (call, number) => {
-  const found = await recordedWithNumber(call, await productsIn(call, { lot: number }), '10', number);
+  const { classes, isAll } = await productsIn(call, { lot: number });
+  const ids = classes.map(each => canonicalUri(`${each}/10/${encodeURIComponent(number.toWellFormed())}`));
+  const known = await Promise.all(ids.map(id => isRecorded(call, id)));
+  const found = ids.filter((_, i) => known[i]).map(id => numberMatch(id, isAll));
   return found.length > 0 ? found : eventsOn(call, { lot: number }, `Lot ${number}`);
 };
 
@@ -92,7 +84,11 @@ const MATCHES_SHOWN = 25;
 const PAGES_SCANNED_MAX = 5;
 
 /** The first page with a match, or else the last one that was read: a page can be empty although a later one is not. */
-async function scan(call: RpcCall, method: 'supply_findLots', number: string): Promise<Page<string>> {
+async function scan(
+  call: RpcCall,
+  method: 'supply_findLots' | 'supply_findItems',
+  number: string,
+): Promise<Page<string>> {
   let cursor: string | undefined;
   for (let pages = 1; ; pages++) {
     const page = await call(method, { number, limit: MATCHES_SHOWN, cursor });
@@ -118,11 +114,12 @@ const similarLots: Search = async (call, part, onGivenUp) => {
   }));
 };
 
-/** There is no index of serial numbers alone, so this tries each product that was commissioned recently. */
-const items: Search = async (call, number) =>
-  /^[!-~]{1,20}$/.test(number) && /\d/.test(number)
-    ? recordedWithNumber(call, await productsIn(call, { bizStep: 'commissioning' }), '21', number)
-    : [];
+const items: Search = async (call, number, onGivenUp) => {
+  if (!/^[!-~]{1,20}$/.test(number)) return [];
+  const { items, next } = await scan(call, 'supply_findItems', number);
+  if (next !== null) onGivenUp('products');
+  return items.map(id => numberMatch(id, next === null));
+};
 
 async function eventsOn(call: RpcCall, filter: EventFilter, name: Part): Promise<readonly SearchMatch[]> {
   const events = itemsOf(await call('supply_findEvents', { ...filter, limit: 1 }));

@@ -15,13 +15,14 @@ import {
   type RecallAnswer,
   recallsOf,
 } from '../../ledger/modules/supply/queries/recall-lookup.ts';
+import { itemsWith } from '../../ledger/modules/supply/queries/serial-numbers.ts';
 import { issuerOf } from '../../ledger/modules/supply/registration.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { createFairMutex, runForClient } from '../scheduler.ts';
 import { cancelled, fault, refusalFault } from './errors.ts';
 import { findMember, memberIdText } from './member.ts';
-import { type Method, method } from './method.ts';
-import { createPageLimiter, encodeCursor, pageObject, pageParams } from './pagination.ts';
+import { type CallContext, type Method, method } from './method.ts';
+import { createPageLimiter, encodeCursor, type PageRequest, pageObject, pageParams } from './pagination.ts';
 import type { SupplyReader } from './ports.ts';
 import { formatTimestamp } from './presentation.ts';
 import { countNumber, hashText, heightNumber, nullable, oneOf, text, timeText, type ValueOf } from './schemas.ts';
@@ -142,6 +143,7 @@ export function supplyMethods(supply: SupplyReader): Method[] {
     getRecalls(walks, runExclusive),
     listItems(supply, runExclusive),
     findLots(supply),
+    findItems(supply),
   ];
 }
 
@@ -359,11 +361,27 @@ function findLots(supply: SupplyReader): Method {
     params: { number: text('a part of a lot number', /^.{1,20}$/su), ...pageParams },
     result: pageObject(v.string()),
     errors: ['RATE_LIMITED'],
-    async handler({ number, limit, cursor = null }, { charge }) {
-      const limited = charge(WALK_COST - 1);
-      if (limited) return err(limited);
-      const { items, next } = await runForClient(lotsWith(latestReader(supply), number, cursor, limit));
-      return ok({ items, next: next && encodeCursor(next) });
-    },
+    handler: searchByNumber(supply, lotsWith),
   });
 }
+
+function findItems(supply: SupplyReader): Method {
+  return method({
+    name: 'supply_findItems',
+    summary:
+      'Lists the items of all products that have exactly this serial number. A page can be short or empty without being the last.',
+    params: { number: text('a serial number', /^[!-~]{1,20}$/), ...pageParams },
+    result: pageObject(v.string()),
+    errors: ['RATE_LIMITED'],
+    handler: searchByNumber(supply, itemsWith),
+  });
+}
+
+const searchByNumber =
+  (supply: SupplyReader, search: typeof lotsWith) =>
+  async ({ number, limit, cursor }: PageRequest & { readonly number: string }, { charge }: CallContext) => {
+    const limited = charge(WALK_COST - 1);
+    if (limited) return err(limited);
+    const { items, next } = await runForClient(search(latestReader(supply), number, cursor ?? null, limit));
+    return ok({ items, next: next && encodeCursor(next) });
+  };

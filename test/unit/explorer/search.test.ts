@@ -103,8 +103,15 @@ test('lists everything that a number may mean, whichever existed first', async (
       method === 'supply_findEvents' && 'order' in params && params.order === '2' ? { order: 'P-700' } : params,
     );
   expect(await resultsOf(invoiced, '2')).toEqual([item2, ['/events?order=2', 'Document 2'], ['/block/2', 'Block 2']]);
-  expect(await resultsOf(invoiced, 'Item 2')).toEqual([item2]);
+  expect(await search(invoiced, { q: 'Item 2' })).toMatchObject({ value: { to: item2[0] } });
+  const partly = changing(invoiced, 'supply_findItems', () => ({ next: 'MQ' }));
+  expect(await resultsOf(partly, 'Item 2')).toEqual([item2]);
   expect(await search(invoiced, { q: 'invoice 2' })).toMatchObject({ value: { to: '/events?order=2' } });
+});
+
+test('finds an item by its serial number, although no recent event names its product', async () => {
+  const later = changing(call, 'supply_findEvents', () => ({ items: [] }));
+  expect(await search(later, { q: 'serial 2' })).toMatchObject({ value: { to: item('01/04012345111118/21/2') } });
 });
 
 test('finds the page of a lot by its number, or lists the lots of all products with that number', async () => {
@@ -139,7 +146,10 @@ test('lists the lots whose number contains a text, and opens the page of one tha
   expect(await search(anyCase, { q: 'a-0901' })).toMatchObject({ value: { to: pages[0] } });
 });
 
-test.each([['lots', 'supply_findLots']])('gives up if there are too many %s, and says so', async (things, scanning) => {
+test.each([
+  ['lots', 'supply_findLots'],
+  ['products', 'supply_findItems'],
+])('gives up if there are too many %s, and says so', async (things, scanning) => {
   let pages = 0;
   const huge: RpcCall = async (method, params) =>
     method === scanning ? (ok({ items: [], next: ++pages < 100 ? `${pages}` : null }) as never) : call(method, params);

@@ -719,6 +719,11 @@ describe('supply', () => {
     expect(done).toEqual(['empty', 'full']);
   });
 
+  test('findItems finds an item by its serial number', async () => {
+    const items = ['https://id.gs1.org/01/04012345111118/21/2'];
+    expect(await rpc.call('supply_findItems', { number: '2' })).toEqual({ items, next: null });
+  });
+
   test('findLots returns a list, which is empty if no lot matches', async () => {
     expect(await rpc.call('supply_findLots', { number: '0901' })).toEqual({ items: [], next: null });
   });
