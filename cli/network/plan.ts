@@ -63,6 +63,8 @@ export interface NetworkPlan {
   /** Unix time in ms. */
   readonly genesisTime: number;
   readonly engine: string;
+  /** Default: the newest. */
+  readonly rulesVersion?: number | undefined;
   /**
    * Node i belongs to member i. If there are more nodes than members, the assignment starts again with the first
    * member.
@@ -105,7 +107,7 @@ function genesisJson(plan: NetworkPlan, nodes: readonly NodeKeys[]): unknown {
   return {
     chainId,
     genesisTime: new Date(genesisTime).toISOString(),
-    rulesVersion: RULES_VERSION_MAX,
+    rulesVersion: plan.rulesVersion ?? RULES_VERSION_MAX,
     consensus: { engine, params: { ...ENGINE_PARAMS_DEFAULT, ...params }, ...(Object.keys(own).length > 0 && { own }) },
     validators: nodes.map(({ validator }, i) => ({
       name: nodeName(i),

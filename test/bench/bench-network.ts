@@ -46,6 +46,8 @@ export interface BenchNetworkOptions extends Line {
   /** More funded accounts for each organisation, in their order. */
   readonly moreAccounts?: readonly (readonly AccountPlan[])[];
   readonly engine?: string;
+  /** Default: the newest. */
+  readonly rulesVersion?: number;
   /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
   readonly uncheckedSignatures?: boolean;
   /** An option of Node for the processes of the nodes. */
@@ -63,6 +65,7 @@ export async function startBenchNetwork({
   senders,
   moreAccounts = [],
   engine = 'pbft',
+  rulesVersion,
   uncheckedSignatures = false,
   nodeOption = '',
   genesisTime = Date.now(),
@@ -80,7 +83,7 @@ export async function startBenchNetwork({
   };
   const plan = { chainId: 'bench-transfers', genesisTime, engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
   try {
-    const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, moreAccounts });
+    const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, rulesVersion, moreAccounts });
     for (const reachable of observers) await addObserver(directory, reachable);
     homes = nodeHomes(directory).map(each => each.home);
     if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);

@@ -71,7 +71,8 @@ async function measure(load: ComparedLoad, checkouts: readonly string[]): Promis
       process.stderr.write(`Starting the nodes of ${checkout}\n`);
       // Without a current bundle a node would run its sources.
       await runIn(checkout, 'bundle.ts');
-      const network = await startBenchNetwork({ ...load.network, isStopped: true });
+      const { RULES_VERSION_MAX: rulesVersion } = await import(join(checkout, 'ledger/rules-version.ts'));
+      const network = await startBenchNetwork({ ...load.network, rulesVersion, isStopped: true });
       networks.push(network);
       await runIn(checkout, 'cli/quorate.js', 'network', 'up', dirname(network.nodes[0]!.home));
     }
