@@ -5,16 +5,22 @@
 import { CANONICAL_DOMAIN } from './epcis/epc-id.ts';
 
 /**
- * The last two ids and their segments. Packing an item takes some twenty keys of the item and its container, and
- * escaping an id takes longer than looking up its key.
+ * The segments of recent ids. An event takes many keys of each item and of all containers around it, and escaping an id
+ * takes longer than looking up its key.
  */
-let newer = { uri: '', segment: '' };
-let older = newer;
+const recent = new Map<string, string>();
+/** Few, because an id may be a slice of a whole event, which it keeps in memory. */
+const RECENT_MAX = 64;
 
 /** Returns `01~04012345111118~21~9876` for `https://id.gs1.org/01/04012345111118/21/9876`. */
 export function segment(uri: string): string {
-  if (uri !== newer.uri) [newer, older] = [uri === older.uri ? older : { uri, segment: escaped(uri) }, newer];
-  return newer.segment;
+  let found = recent.get(uri);
+  if (found === undefined) {
+    found = escaped(uri);
+    if (recent.size >= RECENT_MAX) recent.clear();
+    recent.set(uri, found);
+  }
+  return found;
 }
 
 /** Uses no callback, which would make an id of hundreds of slashes many times as costly as others. */

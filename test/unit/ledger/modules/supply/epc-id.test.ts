@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { canonicalUri, lotOf, readId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
 import { checkDigit } from '../../../../../ledger/modules/supply/epcis/gs1-keys.ts';
 import { tryParse } from '../../../../../ledger/modules/supply/epcis/parse-error.ts';
@@ -148,6 +148,17 @@ describe('ids', () => {
         }
       }),
     );
+  });
+
+  it('are seldom escaped again for each item in nested containers', () => {
+    const containers = Array.from({ length: 8 }, (_, i) => `x:%/~${i}`);
+    const uris = Array.from({ length: 200 }, (_, i) => [`x:%/~item${i}`, ...containers]).flat();
+    const replace = vi.spyOn(String.prototype, 'replace');
+    const segments = uris.map(segment);
+    const escapes = replace.mock.contexts.filter(text => text === containers[0]).length;
+    replace.mockRestore();
+    expect(segments).toEqual(uris.map(uri => `x:%25~%7E${uri.slice(5)}`));
+    expect(escapes).toBeLessThan(10);
   });
 
   it('never cause an exception, whatever the text', () => {
