@@ -44,13 +44,16 @@ export function resolveTerms(
   parameter: string,
 ): Result<EventQuery['terms'][number], Fault> {
   const terms: (string | RegExp)[] = [];
+  const patterns: string[] = [];
   for (const text of values) {
     const value = parse(text, parameter);
     if (!value.ok) return value;
     const parsed = value.value;
-    for (const name of names)
-      terms.push(typeof parsed === 'string' ? `${name} ${parsed}` : new RegExp(`^${name} ${parsed.source}`));
+    if (typeof parsed === 'string') terms.push(...names.map(name => `${name} ${parsed}`));
+    else patterns.push(parsed.source);
   }
+  // A single pattern, because each one is tried on all terms of an event, which can be tens of thousands.
+  if (patterns.length > 0) terms.push(new RegExp(`^(?:${names.join('|')}) (?:${patterns.join('|')})`));
   return ok(terms);
 }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { splitDocument } from '../../../../ledger/modules/supply/epcis/document.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
+import { parametersOf, parseQuery } from '../../../../node/rpc/epcis-query.ts';
 import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../../../shared-vectors.ts';
 import { alice, transaction } from '../../ledger/fixtures.ts';
 import { inspect } from '../../ledger/modules/supply/event-builders.ts';
@@ -287,4 +288,19 @@ it.each([
   expect(json.title).toContain(title);
   expect(json.detail).toContain(detail);
   expect(called).toHaveLength(1);
+});
+
+function eventQueryOf(parameters: string) {
+  const query = parseQuery(parametersOf(`?${parameters}`), 'example=https://ns.example.com/epcis/', null);
+  return query.ok ? query.value.eventQuery : expect.unreachable();
+}
+
+it('looks for the ids of many companies with one pattern', async () => {
+  const { ledger, queryEvents } = await repository();
+  await ledger.capture([ITEM, 'urn:x:1', 'urn:x:2'].map((id, i) => inspect(i + 1, [id])));
+  const companies = Array.from({ length: 63 }, (_, i) => `urn:epc:idpat:sgtin:0${614_100 + i}.*.*`).join('|');
+  expect(eventQueryOf(`MATCH_anyEPC=${companies}`).terms).toEqual([[expect.any(RegExp)]]);
+  const found = await queryEvents(`MATCH_anyEPC=${companies}|urn:x:2`);
+  expect(found.map(each => each.eventTime)).toEqual([at(3), at(1)]);
+  expect(await queryEvents(`MATCH_parentID=${companies}`)).toEqual([]);
 });
