@@ -2,13 +2,15 @@
  * Searches supply events by their content, most recently recorded first. Each page takes a bounded share of the node's
  * time.
  */
+
 import { FUTURE_MS_MAX } from '../../ledger/modules/supply/capture.ts';
 import { EVENT_TYPES } from '../../ledger/modules/supply/epcis/fields.ts';
 import { type CapturedEvent, capturedBy } from '../../ledger/modules/supply/queries/captured-events.ts';
 import { indexedAs, termsOf } from '../../ledger/modules/supply/queries/search-terms.ts';
+import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import type { Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { heightAtTime } from '../height-at-time.ts';
-import { clientScheduler } from '../scheduler.ts';
+import { clientScheduler, runForClient } from '../scheduler.ts';
 import type { EventIndex, EventSearch, SearchedBlock } from '../storage/event-index.ts';
 import { numericCursor } from './pagination.ts';
 import type { ChainReader } from './ports.ts';
@@ -17,7 +19,8 @@ import type { ChainReader } from './ports.ts';
 export type Period = readonly [from: Millis, before: Millis];
 export const ALWAYS: Period = [0, Number.MAX_SAFE_INTEGER];
 
-export type Condition = (event: CapturedEvent) => boolean;
+/** Must yield before it reads the event: a query can have several. */
+export type Condition = (event: CapturedEvent) => Coroutine<boolean>;
 
 export interface EventQuery {
   /**
@@ -82,11 +85,14 @@ const matches = (terms: ReadonlySet<string>, wanted: string | RegExp): boolean =
 
 const isIn = (time: Millis, [from, before]: Period): boolean => time >= from && time < before;
 
-async function meetsAll(conditions: readonly Condition[], event: CapturedEvent): Promise<boolean> {
-  for (const holds of conditions) {
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
-    if (!holds(event)) return false;
+function* meetsAll({ terms, conditions }: EventQuery, event: CapturedEvent): Coroutine<boolean> {
+  yield;
+  const eventTerms = termsOf(event);
+  for (const alternatives of terms) {
+    if (!alternatives.some(each => matches(eventTerms, each))) return false;
+    yield;
   }
+  for (const holds of conditions) if (!(yield* holds(event))) return false;
   return true;
 }
 
@@ -109,11 +115,12 @@ async function* searchAt(
  */
 export async function searchEvents<T>(
   chain: ChainReader,
-  { terms, conditions, happened, recorded, heights, declarations }: EventQuery,
+  query: EventQuery,
   limit: number,
   after: SearchPosition | null,
   present: (event: FoundEvent) => T,
 ): Promise<EventsPage<T>> {
+  const { terms, happened, recorded, heights, declarations } = query;
   const { events } = chain;
   const final = chain.status().finalHeight;
   const start = after ?? [final + 1, 0, 0];
@@ -142,9 +149,7 @@ export async function searchEvents<T>(
         const position = [height, index, event.operation];
         if (!isOlder(position, start) || !isIn(event.content.time, happened)) continue;
         if (event.declaration !== null && !declarations) continue;
-        const eventTerms = termsOf(event);
-        if (!terms.every(alternatives => alternatives.some(each => matches(eventTerms, each)))) continue;
-        if (!(await meetsAll(conditions, event))) continue;
+        if (!(await runForClient(meetsAll(query, event)))) continue;
         items.push(present({ ...event, transaction: transaction.id, recordTime: time }));
         bytes += transaction.size;
         if (items.length === limit || bytes > PAGE_BYTES_MAX) return pageEndingAt(position);

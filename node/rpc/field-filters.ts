@@ -184,6 +184,23 @@ const parseExists = wordParser(['true', 'false']);
 const textOf = (value: Json | undefined): string =>
   isJsonNumber(value) ? value.decimal : typeof value === 'object' ? '' : String(value ?? '');
 
+/** A field can have tens of thousands of values, and consensus would wait until all of them are compared. */
+const VALUES_PER_STEP = 64;
+
+const anyValue = (
+  { valuesOf }: Subject,
+  holds: (event: CapturedEvent, value: Json, unit?: Json) => boolean,
+): Condition =>
+  function* (event) {
+    yield;
+    let count = 0;
+    for (const [value, unit] of valuesOf(event)) {
+      if (holds(event, value, unit)) return true;
+      if (++count % VALUES_PER_STEP === 0) yield;
+    }
+    return false;
+  };
+
 /**
  * Parses a parameter that compares a field; null if it is not one. An event matches if any of its values matches any of
  * `alternatives`. `context` is that of the request.
@@ -204,7 +221,11 @@ export function parseFieldFilter(
     if (unit !== null) return null;
     // `false` matches every event. The standard's table gives the parameter no value, its REST interface a boolean.
     const exists = parseExists(alternatives.join('|') || 'true', parameter);
-    return exists.ok ? ok(event => exists.value === 'false' || valuesOf(event).length > 0) : exists;
+    if (!exists.ok) return exists;
+    return ok(function* (event) {
+      yield;
+      return exists.value === 'false' || valuesOf(event).length > 0;
+    });
   }
   if (kind === null) return refused(parameter, `${name} has no value to compare`, `use EXISTS_${name}`);
   if (kind.unit === 'always' && unit === null)
@@ -217,8 +238,8 @@ export function parseFieldFilter(
       return refused(parameter, `${parameter} can only compare numbers and times`, `use EQ_${name}`);
     wanted.push(value.value);
   }
-  return ok(event =>
-    valuesOf(event).some(([value, valueUnit]) => {
+  return ok(
+    anyValue(subject.value, (event, value, valueUnit) => {
       const found = kind.parse(textOf(value), parameter, event.context, unit === null ? '' : textOf(valueUnit));
       if (!found.ok) return false;
       // A text that looks like a number can be the name of something: lot 007 is not lot 7.

@@ -88,9 +88,14 @@ function toEventQuery(
   if (thing?.ok && idsOf(reader, 'history', thing.value).next().done) return err(unrecorded({ uri: thing.value }));
   const recorder = member === undefined ? null : findMember(reader, member);
   if (recorder?.ok === false) return recorder;
-  const conditions: Condition[] = [];
-  if (member !== undefined) conditions.push(({ hash }) => eventRecords.get(reader, hash)!.member === member);
-  if (isVoid !== undefined) conditions.push(({ hash }) => (eventRecords.get(reader, hash)!.void !== null) === isVoid);
+  const isRecordedSo: Condition = function* ({ hash }) {
+    yield;
+    const record = eventRecords.get(reader, hash)!;
+    return (
+      (member === undefined || member === record.member) && (isVoid === undefined || isVoid === (record.void !== null))
+    );
+  };
+  const conditions = member === undefined && isVoid === undefined ? [] : [isRecordedSo];
   const happened = parsePeriod(since, until, ['since', 'until']);
   return happened.ok
     ? ok({ terms, conditions, happened: happened.value, recorded: ALWAYS, heights: null, declarations: false })

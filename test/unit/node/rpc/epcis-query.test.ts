@@ -2,7 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { splitDocument } from '../../../../ledger/modules/supply/epcis/document.ts';
+import { readRecorded } from '../../../../ledger/modules/supply/epcis/event.ts';
+import type { CapturedEvent } from '../../../../ledger/modules/supply/queries/captured-events.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
+import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
 import { parametersOf, parseQuery } from '../../../../node/rpc/epcis-query.ts';
 import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../../../shared-vectors.ts';
 import { alice, transaction } from '../../ledger/fixtures.ts';
@@ -303,4 +306,12 @@ it('looks for the ids of many companies with one pattern', async () => {
   const found = await queryEvents(`MATCH_anyEPC=${companies}|urn:x:2`);
   expect(found.map(each => each.eventTime)).toEqual([at(3), at(1)]);
   expect(await queryEvents(`MATCH_parentID=${companies}`)).toEqual([]);
+});
+
+it('compares the values of a long field in steps', () => {
+  const weights = Array.from({ length: 1_000 }, (_, i) => i + 1);
+  const event = readRecorded(inspect(1, [ITEM], { 'example:weight': weights })) as CapturedEvent;
+  const { conditions } = eventQueryOf('GE_example:weight=1000&GT_example:weight=1000');
+  expect(conditions.map(holds => runToCompletion(holds(event)))).toEqual([true, false]);
+  for (const holds of conditions) expect([...holds(event)].length).toBeGreaterThan(10);
 });
