@@ -74,17 +74,28 @@ const nameOf = (term: string): string => toHex(fromBinaryString(sha256Text(term)
 
 const keyOf = (name: string, height: Height): Bytes => newestFirstKey(idKey(BUCKET.event, name), height);
 
+/** One event can have tens of thousands of terms, and consensus would wait until all of them are hashed. */
+const TERMS_PER_STEP = 256;
+
 /** Computes the postings of a block, step by step: reading a thousand events takes longer than consensus may wait. */
 export function* postingsOf({ transactions }: IdentifiedBlock, receipts: readonly Receipt[]): Coroutine<Postings> {
   const found = new Map<string, Posting[]>();
   for (let index = 0; index < transactions.length; index++) {
     for (const event of capturedBy(summaryOf(transactions[index]!), receipts[index]!)) {
+      yield;
       const posting = { index, minute: minuteOf(event.content.time) };
-      const terms = new Set([...termsOf(event)].map(indexedAs).filter(term => term !== null));
-      for (const name of new Set([...terms].map(nameOf))) {
+      const terms = new Set<string>();
+      let count = 0;
+      for (const each of termsOf(event)) {
+        if (++count % TERMS_PER_STEP === 0) yield;
+        const term = indexedAs(each);
+        if (term === null || terms.has(term)) continue;
+        terms.add(term);
+        const name = nameOf(term);
         const existing = found.get(name);
         if (existing === undefined) found.set(name, [posting]);
-        else existing.push(posting);
+        // Two terms of the event can have the same name.
+        else if (existing.at(-1) !== posting) existing.push(posting);
       }
       yield;
     }

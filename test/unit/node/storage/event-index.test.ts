@@ -1,12 +1,15 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
 import { BUCKET } from '../../../../node/storage/database-keys.ts';
+import { postingsOf } from '../../../../node/storage/event-index.ts';
 import { openLevel } from '../../../../node/storage/level.ts';
 import { deleteMeta, EVENTS } from '../../../../node/storage/metadata.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
+import { alice, applyTransactions, createTestLedger, transaction } from '../../ledger/fixtures.ts';
 import { inspect } from '../../ledger/modules/supply/event-builders.ts';
 import { FOREIGN } from '../../ledger/modules/supply/ids.ts';
-import { storedEvents } from '../../ledger/modules/supply/stored-events.ts';
+import { captureOf, storedEvents } from '../../ledger/modules/supply/stored-events.ts';
 
 const ANY = { terms: [['eventType ObjectEvent']], from: 0, until: Number.MAX_SAFE_INTEGER };
 
@@ -48,4 +51,14 @@ it('indexes neither refused transactions nor repeated events', async () => {
   await level.close();
   // One entry each for the event's type, its step, the item and the item's class.
   expect(entries.map(([, value]) => value[1])).toEqual([0, 0, 0, 0]);
+});
+
+it('indexes an event with many ids in several steps', () => {
+  const { rules, start } = createTestLedger();
+  const ids = Array.from({ length: 2_000 }, (_, i) => `urn:x:${i}`);
+  const { block, receipts } = applyTransactions(rules, start, [transaction(alice, captureOf(inspect(1, ids)))]);
+  expect([...postingsOf(block, receipts)].length).toBeGreaterThan(10);
+  const found = runToCompletion(postingsOf(block, receipts));
+  // The event's type and its step are terms, too.
+  expect([...found.values()].map(each => each.length)).toEqual(new Array(ids.length + 2).fill(1));
 });
