@@ -65,7 +65,7 @@ const TRANSACTIONS_READ_MAX = 1_000;
 /** An event of one member can take as long to read as hundreds of usual ones. */
 const READ_BYTES_MAX = 8 * 1024 * 1024;
 const LOOKUPS_MAX = 20_000;
-/** Bytes of transactions on one page. Without this bound, a page of large events would not fit into a response. */
+/** Bytes of events on one page. Without this bound, a page of large events would not fit into a response. */
 const PAGE_BYTES_MAX = 1024 * 1024;
 
 /**
@@ -151,7 +151,7 @@ export async function searchEvents<T>(
         if (event.declaration !== null && !declarations) continue;
         if (!(await runForClient(meetsAll(query, event)))) continue;
         items.push(present({ ...event, transaction: transaction.id, recordTime: time }));
-        bytes += transaction.size;
+        bytes += transaction.body.operations[event.operation]!.payload.length;
         if (items.length === limit || bytes > PAGE_BYTES_MAX) return pageEndingAt(position);
       }
       bytesRead += transaction.size;

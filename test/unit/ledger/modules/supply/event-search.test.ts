@@ -129,6 +129,18 @@ it('stops after a limited amount of work, and returns a cursor to continue', asy
   await ledger.close();
 });
 
+it('fills a page by the size of its events, however many were captured together', async () => {
+  const ledger = await storedEvents(temporaryDirectory());
+  const note = { 'example:note': 'x'.repeat(4_000) };
+  const hours = Array.from({ length: 300 }, (_, i) => i + 1);
+  const events = hours.map(hour => inspect(hour, [ITEM], note));
+  for (let i = 0; i < events.length; i += 25)
+    await ledger.record([transaction(alice, captureOf(...events.slice(i, i + 25)))]);
+  expect((await page(ledger, {})).hours.length).toBeCloseTo((1024 * 1024) / events[0]!.length, -1);
+  expect(await all(ledger, {})).toEqual(hours.toReversed());
+  await ledger.close();
+});
+
 it('searches once for a repeated term', async () => {
   const ledger = await storedEvents(temporaryDirectory());
   await recordHours(ledger);
