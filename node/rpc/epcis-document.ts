@@ -8,7 +8,6 @@ import { hashUri } from '../../ledger/modules/supply/epcis/event-hash.ts';
 import { fieldIri } from '../../ledger/modules/supply/epcis/json-ld-context.ts';
 import type { Reader } from '../../ledger/modules/supply/queries/reader.ts';
 import { declarationRecords, eventRecords } from '../../ledger/modules/supply/record.ts';
-import type { Millis } from '../../ledger/types/ids.ts';
 import { type Json, writeJson } from '../../ledger/types/json.ts';
 import type { FoundEvent } from './event-search.ts';
 import { formatTimestamp } from './presentation.ts';
@@ -54,19 +53,9 @@ function eventJson(reader: Reader, { json, context, ignoreFields, hash, declarat
   ]);
 }
 
-/** An event as a document has it, with the times by which it can be sorted. */
-export interface WrittenEvent {
-  readonly eventTime: Millis;
-  readonly recordTime: Millis;
-  /** null for an error declaration without effect. */
-  readonly text: string | null;
-}
-
-export const writeEvent = (reader: Reader, event: FoundEvent): WrittenEvent => ({
-  eventTime: event.content.time,
-  recordTime: event.recordTime,
-  text: isInEffect(reader, event) ? writeJson(eventJson(reader, event)) : null,
-});
+/** Returns an event as a document has it; null for an error declaration without effect. */
+export const writeEvent = (reader: Reader, event: FoundEvent): string | null =>
+  isInEffect(reader, event) ? writeJson(eventJson(reader, event)) : null;
 
 /** `events` are texts from {@link writeEvent}. */
 export const documentOf = (events: readonly string[], creationDate: string): string =>

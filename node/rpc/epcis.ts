@@ -2,15 +2,18 @@
  * The REST query interface of EPCIS 2.0 below `/epcis`, so that software for any EPCIS repository can read from a node.
  * It is read-only: events are captured by transactions, which are signed with keys that nodes do not have.
  */
+
 import type { FastifyInstance, FastifyReply } from 'fastify';
+import { readRecorded } from '../../ledger/modules/supply/epcis/event.ts';
 import { EVENT_TYPES } from '../../ledger/modules/supply/epcis/fields.ts';
 import { BIZ_STEP, DISPOSITION } from '../../ledger/modules/supply/epcis/vocabulary.ts';
 import { heightsOf } from '../../ledger/modules/supply/queries/events.ts';
+import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { runForClient } from '../scheduler.ts';
 import type { ContextOf } from './api-routes.ts';
-import { documentOf, EPCIS_CONTEXT, EXTENSIONS, type WrittenEvent, writeEvent } from './epcis-document.ts';
+import { documentOf, EPCIS_CONTEXT, EXTENSIONS, writeEvent } from './epcis-document.ts';
 import {
   EVENT_ID_FILTER,
   nextPageParams,
@@ -38,7 +41,7 @@ import {
   searchEvents,
 } from './event-search.ts';
 import { JSON_HEADERS, setRetryAfter } from './http-response.ts';
-import { responseBacklogFull } from './json-rpc.ts';
+import { RESPONSE_BYTES_MAX, responseBacklogFull } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from './method.ts';
 import { PAGE_ITEMS_MAX } from './pagination.ts';
 import type { ChainReader, Reporter, SupplyReader } from './ports.ts';
@@ -146,6 +149,27 @@ const tooManyEvents = (message: string): Result<never, Fault> =>
 /** How many pages are searched at most for a sorted result, which needs all events at once. */
 const SORT_SEARCHES_MAX = 10;
 
+/** Drops the parsed form of an event, and copies its bytes, which could keep a whole block in memory. */
+const unparsed = ({ json: _json, context: _context, content, bytes, ...event }: FoundEvent) => ({
+  ...event,
+  bytes: new Uint8Array(bytes),
+  eventTime: content.time,
+});
+type UnparsedEvent = ReturnType<typeof unparsed>;
+
+/** Raises the memory that is reserved for a query to `bytes`. Returns false if the caller has used up its share. */
+type Reserve = (bytes: number) => boolean;
+
+function createReservation(context: CallContext): Reserve {
+  let reserved = 0;
+  return bytes => {
+    if (bytes - reserved < LARGE_BYTES) return true;
+    if (!context.tryReserve(bytes - reserved)) return false;
+    reserved = bytes;
+    return true;
+  };
+}
+
 interface Answer {
   readonly text: string;
   readonly next: URLSearchParams | null;
@@ -158,15 +182,37 @@ export interface EpcisPorts {
 }
 
 export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: EpcisPorts, contextOf: ContextOf): void {
-  const write = (event: FoundEvent): WrittenEvent => writeEvent(supply.newest(), event);
+  const write = (event: FoundEvent): string | null => writeEvent(supply.newest(), event);
 
-  /** Returns all events of a query in the requested order, on a single page. */
+  /** Reserves memory while the texts grow: escapes can make them six times as long as the events. */
+  function* writeFirst(
+    events: readonly UnparsedEvent[],
+    limit: number,
+    reserve: Reserve,
+  ): Coroutine<Result<EventsPage<string>, Fault>> {
+    const items: string[] = [];
+    let bytes = 0;
+    for (const event of events) {
+      yield;
+      const text = write({ ...event, ...readRecorded(event.bytes) });
+      if (text === null) continue;
+      bytes += Buffer.byteLength(text);
+      if (bytes > RESPONSE_BYTES_MAX) return tooManyEvents('the sorted events are too large for one page');
+      if (!reserve(bytes)) return err(responseBacklogFull());
+      if (items.push(text) === limit) break;
+    }
+    return ok({ items, next: null });
+  }
+
+  /** Returns the first `limit` events of a query in the requested order, on a single page. */
   async function searchSorted(
     eventQuery: EventQuery,
     { by, ascending }: NonNullable<Query['order']>,
+    limit: number,
     context: CallContext,
-  ): Promise<Result<EventsPage<WrittenEvent>, Fault>> {
-    const items: WrittenEvent[] = [];
+    reserve: Reserve,
+  ): Promise<Result<EventsPage<string>, Fault>> {
+    const items: UnparsedEvent[] = [];
     let next: SearchPosition | null = null;
     for (let pages = 0; pages === 0 || next !== null; pages++) {
       const limited = pages === 0 ? null : context.charge(SEARCH_COST);
@@ -174,18 +220,20 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
       if (pages === SORT_SEARCHES_MAX || items.length > PAGE_ITEMS_MAX)
         return tooManyEvents(`there are more events than can be sorted by ${by}`);
       // Ask for one event more than fits. A full page always has a next one, so the check above then refuses the query.
-      const page: EventsPage<WrittenEvent> = await searchEvents(
+      const page: EventsPage<UnparsedEvent> = await searchEvents(
         chain,
         eventQuery,
         PAGE_ITEMS_MAX + 1 - items.length,
         next,
-        write,
+        unparsed,
       );
       items.push(...page.items);
+      if (!reserve(items.reduce((sum, each) => sum + each.bytes.length, 0))) return err(responseBacklogFull());
       next = page.next;
     }
     const sign = ascending ? 1 : -1;
-    return ok({ items: items.sort((a, b) => sign * (a[by] - b[by])), next: null });
+    items.sort((a, b) => sign * (a[by] - b[by]));
+    return runForClient(writeFirst(items, limit, reserve));
   }
 
   async function runQuery(
@@ -201,18 +249,19 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
     const { eventIDs, limit, countMax, after, order } = query.value;
     const heights = eventIDs && (await runForClient(heightsOf(latestReader(supply), eventIDs)));
     const eventQuery = { ...query.value.eventQuery, heights };
+    const reserve = createReservation(context);
     const found =
       order === null
         ? ok(await searchEvents(chain, eventQuery, limit, after, write))
-        : await searchSorted(eventQuery, order, context);
+        : await searchSorted(eventQuery, order, limit, context, reserve);
     if (!found.ok) return found;
     const { next } = found.value;
-    const items = found.value.items.flatMap(each => each.text ?? []).slice(0, limit);
+    const items = found.value.items.flatMap(each => each ?? []);
     if (items.length > countMax) return tooManyEvents('there are more events than maxEventCount');
     if (pathFilter?.filter === EVENT_ID_FILTER && items.length === 0 && next === null && after === null)
       return noResource('use the eventID of the event; nodes may have dropped old events');
     const text = documentOf(items, formatTimestamp(chain.status().time));
-    if (text.length >= LARGE_BYTES && !context.tryReserve(text.length)) return err(responseBacklogFull());
+    if (!reserve(text.length)) return err(responseBacklogFull());
     return ok({ text, next: nextPageParams(params, next, items.length) });
   }
 

@@ -97,6 +97,7 @@ export interface RecordedContent extends EventContent {
 }
 
 export interface RecordedEvent {
+  readonly bytes: Bytes;
   readonly content: RecordedContent;
   /** The event as captured, with its own `@context`. */
   readonly json: JsonObject;
@@ -144,7 +145,7 @@ export function readRecorded(bytes: Bytes): RecordedEvent {
       ...contentOf(json.get('type') as EventType, json, terms),
       transactions: transactions(json, terms),
     };
-    return { json, context: terms, content };
+    return { bytes, json, context: terms, content };
   });
   assert(read.ok, 'a recorded event cannot be read');
   return read.value;

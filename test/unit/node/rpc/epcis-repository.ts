@@ -9,7 +9,7 @@ import { unlimited } from './context.ts';
 export type Event = any;
 
 /** Serves the EPCIS interface over a ledger. */
-export async function repository() {
+export async function repository(context = unlimited) {
   const ledger = await storedEvents(temporaryDirectory());
   const app = fastify();
   const called: unknown[] = [];
@@ -17,7 +17,7 @@ export async function repository() {
     recordCall: (...what: unknown[]) => void called.push(what),
     recordError: () => expect.unreachable(),
   };
-  serveEpcis(app, { chain: ledger.reader, supply: ledger.supply, reporter }, () => unlimited);
+  serveEpcis(app, { chain: ledger.reader, supply: ledger.supply, reporter }, () => context);
   onTestFinished(() => ledger.close());
   const get = async (url: string, extensions = '') => {
     const { statusCode, headers, body } = await app.inject({ url, headers: { 'gs1-extensions': extensions } });

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { splitDocument } from '../../../../ledger/modules/supply/epcis/document.ts';
 import { hashUri } from '../../../../ledger/modules/supply/epcis/event-hash.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
@@ -7,6 +7,7 @@ import { declared, inspect } from '../../ledger/modules/supply/event-builders.ts
 import { at, EXAMPLE_CONTEXT, read } from '../../ledger/modules/supply/harness.ts';
 import { FOREIGN } from '../../ledger/modules/supply/ids.ts';
 import { captureOf } from '../../ledger/modules/supply/stored-events.ts';
+import { unlimited } from './context.ts';
 import { type Event, repository } from './epcis-repository.ts';
 
 const idOf = (event: Uint8Array): string => hashUri(read(event).hash);
@@ -202,6 +203,37 @@ it('sorts events if all of them fit on one page', async () => {
   const tooMany = await get('/epcis/events?orderBy=eventTime');
   expect(tooMany.json).toMatchObject({ status: 413, type: 'epcisException:QueryTooLargeException' });
   expect(await queryEvents(`orderBy=eventTime&GE_eventTime=${at(10)}`)).toHaveLength(500);
+});
+
+it('writes only the sorted events that are wanted, and for which there is room', async () => {
+  let room = 0;
+  function tryReserve(bytes: number): boolean {
+    room -= bytes;
+    return room >= 0;
+  }
+  const { ledger, get } = await repository({ ...unlimited, tryReserve });
+  // Each of these characters is written as six.
+  const note = { 'example:note': '\x7f'.repeat(60_000) };
+  await ledger.capture(Array.from({ length: 50 }, (_, i) => inspect(i + 1, [ITEM], note)));
+  // The state is asked once for each event that is written.
+  const newest = vi.spyOn(ledger.supply, 'newest');
+  for (const [limit, megabytes, status, written] of [
+    [2, 4, 200, 2],
+    [50, 1, 503, 0],
+    [50, 4, 503, 12],
+    [50, 99, 413, 47],
+  ] as const) {
+    room = megabytes * 1_000_000;
+    newest.mockClear();
+    const answer = await get(`/epcis/events?orderDirection=ASC&eventCountLimit=${limit}`);
+    expect([answer.status, newest.mock.calls.length]).toEqual([status, written]);
+  }
+});
+
+it('does not count declarations without effect towards the limit of sorted events', async () => {
+  const { ledger, queryEvents } = await repository();
+  await ledger.capture([inspect(1, [ITEM]), inspect(2, [ITEM]), declared(inspect(3, [ITEM]))]);
+  expect((await queryEvents('orderBy=eventTime&eventCountLimit=1')).map(each => each.eventTime)).toEqual([at(2)]);
 });
 
 it('finds events by the paths for things, places, steps, types and ids', async () => {
