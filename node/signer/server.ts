@@ -102,6 +102,8 @@ async function listen(
   };
 
   async function serve(socket: Socket, arrived: () => void): Promise<void> {
+    // Otherwise TCP holds back an answer until the one before it is acknowledged, which can take 40 ms.
+    socket.setNoDelay();
     socket.write(greeting);
     const reader = createFrameReader(FRAME_BYTES_MAX);
     for await (const chunk of socket) {

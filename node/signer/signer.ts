@@ -128,7 +128,7 @@ function connectSigner(
   function open(): void {
     const reader = createFrameReader(FRAME_BYTES_MAX);
     requests = [{ length: encode(publicKey, self).length, answered: greeted }];
-    socket = connect(address);
+    socket = connect(address).setNoDelay();
     socket.on('data', chunk => {
       reader.push(chunk);
       for (let frame = reader.next(); frame !== null && !socket.destroyed; frame = reader.next()) take(frame);

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf, sign, verify } from '#crypto';
@@ -78,6 +78,18 @@ it('a signer signs in order, and again after it was away; what was asked meanwhi
   }
   expect(bound).toBe(1);
   signer.close();
+});
+
+it('neither end holds back small messages', async () => {
+  const setNoDelay = vi.spyOn(Socket.prototype, 'setNoDelay');
+  onTestFinished(() => setNoDelay.mockRestore());
+  const home = await createHome();
+  const service = await start(home);
+  const signer = connected(home);
+  await waitUntil(() => signer.binding !== null);
+  signer.close();
+  await service.stop();
+  expect(setNoDelay.mock.calls).toEqual([[], []]);
 });
 
 it('reports a refusal, and says nothing of a signature', async () => {
