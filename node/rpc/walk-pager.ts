@@ -1,4 +1,5 @@
 /** Answers with pages of a trace or recall, which can find a million things. */
+import { randomBytes } from 'node:crypto';
 import type { Id } from '../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../ledger/modules/supply/queries/reader.ts';
 import type { Walk } from '../../ledger/modules/supply/queries/trace.ts';
@@ -19,42 +20,33 @@ const THINGS_KEPT_MAX = 2_000_000;
 /** What a short walk counts as, because it may have read much more than it found. */
 const THINGS_COUNTED_MIN = 50_000;
 
-/** Readers of the same recall take turns, so they are at the same page, and each needs a walk there. */
-const ALONGSIDE_MAX = 8;
-/** A walk that got there longer before another one is dropped, because it has not seen what was recorded since. */
-const ALONGSIDE_MS = 30_000;
-
-interface KeptWalk {
-  readonly name: string;
-  readonly walk: Walk<unknown>;
-  readonly things: number;
-  readonly keptAt: number;
-}
-
 /**
  * Keeps unfinished walks for their next page: started from its beginning each time, every page of a large recall would
  * take longer than the one before. If they become too large, those that were used longest ago are dropped.
  */
 function createKeptWalks() {
-  /** Oldest first. */
-  let walks: KeptWalk[] = [];
+  const walks = new Map<string, { readonly walk: Walk<unknown>; readonly things: number }>();
+  let total = 0;
+  function take(name: string): Walk<unknown> | undefined {
+    const found = walks.get(name);
+    walks.delete(name);
+    total -= found?.things ?? 0;
+    return found?.walk;
+  }
   return {
-    take(name: string): Walk<unknown> | undefined {
-      const found = walks.findLast(each => each.name === name);
-      walks = walks.filter(each => each !== found);
-      return found?.walk;
-    },
+    take,
     keep(name: string, walk: Walk<unknown>, found: number): void {
-      const keptAt = performance.now();
-      const alongside = walks
-        .filter(each => each.name === name && keptAt - each.keptAt < ALONGSIDE_MS)
-        .slice(1 - ALONGSIDE_MAX);
-      walks = walks.filter(each => each.name !== name || alongside.includes(each));
-      walks.push({ name, walk, things: Math.max(found, THINGS_COUNTED_MIN), keptAt });
-      while (walks.reduce((sum, { things }) => sum + things, 0) > THINGS_KEPT_MAX) walks.shift();
+      take(name);
+      const things = Math.max(found, THINGS_COUNTED_MIN);
+      walks.set(name, { walk, things });
+      total += things;
+      while (total > THINGS_KEPT_MAX) take(walks.keys().next().value!);
     },
   };
 }
+
+/** Part of a cursor. Readers of the same recall take turns, so they are at the same position, and each needs its walk. */
+const newReaderId = (): string => randomBytes(6).toString('base64url');
 
 /** How long a page may take. Clients do not wait much longer for an answer. */
 const PAGE_MS_MAX = 2_000;
@@ -95,8 +87,6 @@ export function createWalkPager<T, U>(
   runExclusive: Mutex = createFairMutex(),
   pageMsMax = PAGE_MS_MAX,
 ) {
-  let pagesCut = 0;
-
   async function continueWalk(
     id: Id,
     { limit, cursor }: PageRequest,
@@ -104,7 +94,7 @@ export function createWalkPager<T, U>(
   ): Promise<Result<Page<U>, Fault>> {
     const nameAt = (at: string) => `${name} ${at} ${id.uri}`;
     const walk = (kept.take(nameAt(cursor ?? '')) as Walk<T> | undefined) ?? begin(reader, id);
-    const from = cursor?.split('.')[0] ?? null;
+    const [from = null, readerId = newReaderId()] = cursor?.split('.') ?? [];
     const endsAt = performance.now() + pageMsMax;
     const isDue = () => performance.now() > endsAt;
     const page = walk.page(from, limit, createPageLimiter(), isDue);
@@ -112,8 +102,8 @@ export function createWalkPager<T, U>(
     if (found === 'cancelled') return err(cancelled());
     if (found === null) return err(walkTooLarge(id));
     const { items, next } = found;
-    // Without a number, a later walk at the same position, which has read less, would take the place of this one.
-    const after = next && isDue() ? `${next}.${++pagesCut}` : next;
+    // Clients give up on a node that repeats a cursor.
+    const after = next && `${next}.${next === from ? newReaderId() : readerId}`;
     if (after !== null) kept.keep(nameAt(after), walk, Number(next));
     return ok({ items: items.map(present), next: after && encodeCursor(after) });
   }

@@ -671,7 +671,8 @@ describe('supply', () => {
       const request = { epc: SERIAL(9), limit: 1, ...(cursor === null ? {} : { cursor }) };
       const lost = await rpc.call('supply_recall', request);
       const page = await rpc.call('supply_recall', request);
-      expect(page).toEqual(lost);
+      // A first page may be that of another reader, which gets its own cursor.
+      expect(page).toEqual(cursor === null ? { ...lost, next: expect.any(String) } : lost);
       pages.push(...page.items);
       cursor = page.next;
     }

@@ -1,9 +1,9 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseId } from '../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../ledger/modules/supply/queries/reader.ts';
 import { type Findings, pagedWalk } from '../../../../ledger/modules/supply/queries/trace.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import type { PageRequest } from '../../../../node/rpc/pagination.ts';
+import { encodeCursor, type PageRequest } from '../../../../node/rpc/pagination.ts';
 import { createWalkPager, createWalkPorts } from '../../../../node/rpc/walk-pager.ts';
 import { SERIAL } from '../../ledger/modules/supply/ids.ts';
 import { unlimited } from './context.ts';
@@ -46,6 +46,7 @@ test('a page ends in time, and the next one goes on from there', async () => {
     const { items, next } = unwrap(await always({ epc: SERIAL(1), limit: 50, cursor }, unlimited));
     read.push(items);
     isLast = next === null;
+    expect(next).not.toBe(encodeCursor(cursor ?? ''));
     cursor = Buffer.from(next ?? '', 'base64url').toString();
   }
   expect(read).toEqual([[], ['a'], [], ['b', 'c'], []]);
@@ -70,21 +71,17 @@ test('a walk goes on however often others begin the same one', async () => {
   expect(found).toEqual(['a']);
 });
 
-test.each([
-  ['each continue a walk', 0, [2, 1]],
-  ['do not continue a walk from long ago', 60_000, [2, 3]],
-])('two readers of the same page %s', async (_, pauseMs, expected) => {
-  vi.useFakeTimers({ toFake: ['performance'] });
-  onTestFinished(() => void vi.useRealTimers());
+test('readers that take turns each continue their own walk', async () => {
   let begun = 0;
   function* steps(walk: number): Findings<{ walk: number }> {
     for (;;) yield { walk };
   }
   const begin = () => pagedWalk(steps(++begun), ({ walk }) => walk);
   const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), 'test', begin, step => step);
-  const read = async (cursor?: string) => unwrap(await pages({ epc: SERIAL(1), limit: 1, cursor }, unlimited)).items[0];
-  await read();
-  vi.advanceTimersByTime(pauseMs);
-  await read();
-  expect([await read('1'), await read('1')]).toEqual(expected);
+  const cursors = new Map<number, string>();
+  for (const reader of [1, 2, 1, 2, 2, 1]) {
+    const { items, next } = unwrap(await pages({ epc: SERIAL(1), limit: 1, cursor: cursors.get(reader) }, unlimited));
+    expect(items).toEqual([reader]);
+    cursors.set(reader, Buffer.from(next!, 'base64url').toString());
+  }
 });
