@@ -4,7 +4,7 @@
  */
 import { classUriOf } from '../epcis/epc-id.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';
-import { keysUnder, type Reader } from './reader.ts';
+import { keysUnder, LAST, type Reader } from './reader.ts';
 
 /** Ids of one class. An id that belongs to no class, such as an SSCC, is its own. */
 export interface IdGroup {
@@ -12,9 +12,6 @@ export interface IdGroup {
   /** Reads the ids, some of them more than once. */
   ids(): Iterable<string>;
 }
-
-/** Comes after every character of a key. */
-const LAST = '\x7f';
 
 /** The id with which a part of a key begins. */
 export const firstIdOf = (path: string): string => uriOfSegment(path.split('/', 1)[0]!);

@@ -9,7 +9,7 @@ export interface Row {
 }
 
 /**
- * What queries read: the state at one height. The node provides it, and it does not change during a query. Lists find
+ * What queries read: the final state, which the node provides. It can advance only while a query yields. Lists find
  * entries under the keys that `listedKeys` returns.
  */
 export interface Reader extends StateReader {
@@ -24,6 +24,9 @@ export interface Page<T> {
   readonly items: readonly T[];
   readonly next: string | null;
 }
+
+/** Comes after every character of a key. */
+export const LAST = '\x7f';
 
 /** How many entries a query reads at a time when it needs all of them. */
 const CHUNK = 200;

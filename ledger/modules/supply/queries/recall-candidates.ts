@@ -7,25 +7,21 @@
 import type { Coroutine } from '../../../types/coroutine.ts';
 import { DEPTH_MAX } from '../contents.ts';
 import { classUriOf } from '../epcis/epc-id.ts';
+import { items } from '../item.ts';
 import { insideOf, placePath } from '../place.ts';
 import { segment } from '../state-keys.ts';
 import { firstIdOf, groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
 import { idAfter, idsOf, keysUnder, type Reader } from './reader.ts';
-import {
-  followRecalls,
-  isItemOf,
-  isListed,
-  itemsAmong,
-  itemsOfLot,
-  type Reached,
-  type RecallReach,
-} from './recall-reach.ts';
+import { followRecalls, isItemOf, itemsAmong, itemsOfLots, type ReachedIds, type RecallReach } from './recall-reach.ts';
 import { uncountedPrefix } from './uncounted.ts';
 
 export interface RecallCandidates {
   /** Containers that no recall concerns, nor anything that ever was inside them. There may be others. */
   readonly unconcerned: ReadonlySet<string>;
-  /** Items of a lot, including all that a recall concerns. A lot is missing if there was too much to read. */
+  /**
+   * Items of a lot, including all that a recall concerns other than one of the item itself or one that concerns the
+   * whole lot. A lot is missing if there was too much to read.
+   */
   readonly itemsByLot: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -53,27 +49,32 @@ function* haveManyContents(reader: Reader, uris: readonly string[], few: number)
   return false;
 }
 
-function* isItemOfAny(reader: Reader, lots: readonly string[], id: string): Coroutine<boolean> {
-  for (const lot of lots) {
-    if (isItemOf(reader, lot, id)) return true;
-    yield;
-  }
-  return false;
+/** Trying so many lots takes about as long as reading the entry of an item, which may be on disk. */
+const LOTS_TRIED_MAX = 4;
+
+/** An item that was assigned to a lot later can be in any number of them, and is left to the caller if there are many. */
+function mayBeItemOf(reader: Reader, lots: ReadonlySet<string>, id: string): boolean {
+  if (lots.size <= LOTS_TRIED_MAX) return [...lots].some(lot => isItemOf(reader, lot, id));
+  const prefix = `supply/lots/${segment(id)}/`;
+  const assigned = reader.list(prefix, null, LOTS_TRIED_MAX + 1).map(({ key }) => firstIdOf(key.slice(prefix.length)));
+  return (
+    assigned.length > LOTS_TRIED_MAX || [items.get(reader, id)?.lot, ...assigned].some(lot => lot && lots.has(lot))
+  );
 }
 
 /** `unconcerned` is filled on the way, and is valid whenever the search is given up. */
-function createSearch(reader: Reader, reach: RecallReach, unconcerned: Set<string>) {
+function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<string>) {
   const opened = new Set<string>();
 
-  function* isReached(id: string, reached: Reached | null): Coroutine<boolean> {
+  function* isReached(id: string, reached: ReachedIds | null): Coroutine<boolean> {
     yield;
     if (reached === null) return false;
-    return reached.isWhole || reached.ids.has(id) || (yield* isItemOfAny(reader, reached.lots, id));
+    return reached.isWhole || reached.ids.has(id) || mayBeItemOf(reader, reached.lots, id);
   }
 
   /** Whether a recall may concern a thing, or something that was inside it. */
   function* mayConcern(id: string, depth = 0): Coroutine<boolean> {
-    let isConcerned = yield* isReached(id, yield* reach(classUriOf(id)));
+    let isConcerned = yield* isReached(id, yield* reachedIn(classUriOf(id)));
     // Over time, things can have been inside each other, and in chains of any length. Those are left to the caller.
     if (opened.has(id) || depth > DEPTH_MAX) return !unconcerned.has(id);
     for (const group of contentsOf(reader, id)) {
@@ -92,30 +93,27 @@ function createSearch(reader: Reader, reach: RecallReach, unconcerned: Set<strin
       for (const id of ids()) if (yield* mayConcern(id, depth)) isConcerned = true;
       return isConcerned;
     }
-    const reached = yield* reach(kind);
+    const reached = yield* reachedIn(kind);
     if (reached !== null) for (const id of ids()) if (yield* isReached(id, reached)) return true;
     return false;
   }
 
-  /** Leaves out items that a recall concerns only because of this lot or its class. */
-  function* itemsOf(lot: string): Coroutine<readonly string[]> {
+  function* candidatesOf(lot: string): Coroutine<readonly string[]> {
     const kind = classUriOf(lot);
-    const { ids, lots } = (yield* reach(kind)) ?? { ids: new Set<string>(), lots: [] };
-    const items = new Set(yield* itemsAmong(reader, lot, ids, id => ids.has(id)));
+    const { indirect = new Set<string>(), lots = [] } = (yield* reachedIn(kind)) ?? {};
+    const found = new Set(yield* itemsAmong(reader, lot, indirect, id => indirect.has(id)));
     // A recall of something inside an item concerns the item too.
     const isContainer = (id: string) => !contentsOf(reader, id).next().done;
     for (const id of yield* itemsAmong(reader, lot, containersOf(reader, kind), isContainer))
-      if (yield* mayConcern(id)) items.add(id);
-    // An item can belong to two lots only through a later assignment.
-    const others = lots.filter(each => each !== lot);
-    if (others.length === 0) return [...items];
-    const isAssigned = (id: string) => isListed(reader, 'lots', id);
-    for (const id of yield* itemsAmong(reader, lot, idsOf(reader, 'lots', kind), isAssigned))
-      if (yield* isItemOfAny(reader, others, id)) items.add(id);
-    return [...items];
+      if (yield* mayConcern(id)) found.add(id);
+    // No index has all items of two lots: a maker can commission in one lot what others have recorded in another.
+    const others = new Set([...lots].filter(each => each !== lot));
+    for (const id of yield* itemsAmong(reader, lot, itemsOfLots(reader, others), id => mayBeItemOf(reader, others, id)))
+      found.add(id);
+    return [...found];
   }
 
-  return { mayConcern, itemsOf };
+  return { mayConcern, candidatesOf };
 }
 
 /** Followed by a container, and a lot of which an unknown amount was put into it. */
@@ -140,14 +138,14 @@ export function* findRecallCandidates(reader: Reader, uris: readonly string[], f
   for (const uri of uris) {
     yield;
     if (reader.list(`supply/lot/${segment(uri)}/`, null, few + 1).length > few) largeLots.add(uri);
-    else itemsByLot.set(uri, [...new Set(itemsOfLot(reader, uri))]);
+    else itemsByLot.set(uri, [...new Set(itemsOfLots(reader, [uri]))]);
   }
 
   function* searchAll(): Coroutine<void> {
     const search = createSearch(reader, yield* followRecalls(reader), unconcerned);
     for (const lot of largeLots) {
-      const items = yield* search.itemsOf(lot);
-      if (items.length <= ITEMS_MAX) itemsByLot.set(lot, items);
+      const found = yield* search.candidatesOf(lot);
+      if (found.length <= ITEMS_MAX) itemsByLot.set(lot, found);
     }
     for (const uri of uris) yield* search.mayConcern(uri);
   }

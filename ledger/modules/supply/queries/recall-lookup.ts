@@ -62,6 +62,9 @@ export interface RecallAnswer {
  */
 const ENTRIES_MAX = 50_000;
 
+/** Items of a lot that are checked before uncertain recalls are reported. The others may be more than can be read. */
+const ITEMS_FIRST = 2_000;
+
 /** Events that are read of one recall. Beyond this, somebody repeats it to keep others from learning of any recall. */
 const REPEATED_MAX = 1_000;
 
@@ -309,9 +312,9 @@ function* findings(
   if (reader.list(`supply/lot/${segment(start)}/`, null, 1).length > 0) {
     yield* recallsOfItems(start);
     const items = itemsByLot.get(start);
-    // The lot may have more items than a query may read, so report the uncertain recalls before reading them.
-    if (items === undefined) yield* uncertainRecalls();
-    yield* recallsBy(causesOfItems(reader, items ?? itemsOf(reader, start), followed));
+    yield* recallsBy(causesOfItems(reader, items?.slice(0, ITEMS_FIRST) ?? [], followed));
+    yield* uncertainRecalls();
+    yield* recallsBy(causesOfItems(reader, items?.slice(ITEMS_FIRST) ?? itemsOf(reader, start), followed));
   }
   yield* uncertainRecalls();
 }

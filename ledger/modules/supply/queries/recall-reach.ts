@@ -9,16 +9,18 @@ import { idAfter, idsOf, type Reader } from './reader.ts';
 import { transformationsOf } from './trace.ts';
 
 /** What recalls lead to within one class. */
-export interface Reached {
+export interface ReachedIds {
   /** Whether the class itself is recalled, and with it all its lots and items. */
   readonly isWhole: boolean;
   readonly ids: ReadonlySet<string>;
+  /** Those of `ids` to which the recall of another thing leads. */
+  readonly indirect: ReadonlySet<string>;
   /** The lots among `ids`. Their items are reached too, but need not be among `ids`. */
-  readonly lots: readonly string[];
+  readonly lots: ReadonlySet<string>;
 }
 
 /** Reads what recalls lead to within a class; null if nothing. */
-export type RecallReach = (kind: string) => Coroutine<Reached | null>;
+export type RecallReach = (kind: string) => Coroutine<ReachedIds | null>;
 
 /** Key families that lead from a thing to others: what was made from it, and what was in it. */
 const FAMILIES = ['use', 'guest'] as const;
@@ -31,9 +33,9 @@ export function isItemOf(reader: Reader, lot: string, id: string): boolean {
   return first !== undefined && (first.key === key || reader.list(`${key}/`, null, 1).length > 0);
 }
 
-/** The items of a lot, some of them more than once. */
-export function* itemsOfLot(reader: Reader, lot: string): Generator<string, void> {
-  for (const group of groupsUnder(reader, `supply/lot/${segment(lot)}/`)) yield* group.ids();
+/** The items of lots, some of them more than once. */
+export function* itemsOfLots(reader: Reader, lots: Iterable<string>): Generator<string, void> {
+  for (const lot of lots) for (const group of groupsUnder(reader, `supply/lot/${segment(lot)}/`)) yield* group.ids();
 }
 
 /** The items of a lot among `ids`, which `has` tells from others. Reads both in turns, until the shorter list ends. */
@@ -44,7 +46,7 @@ export function* itemsAmong(
   has: (id: string) => boolean,
 ): Coroutine<ReadonlySet<string>> {
   const found = new Set<string>();
-  const items = itemsOfLot(reader, lot);
+  const items = itemsOfLots(reader, [lot]);
   for (const id of ids) {
     const item = items.next();
     if (item.done) break;
@@ -56,7 +58,7 @@ export function* itemsAmong(
 }
 
 /** Whether a key family has entries of exactly this id. */
-export const isListed = (reader: Reader, family: string, id: string): boolean =>
+const isListed = (reader: Reader, family: string, id: string): boolean =>
   reader.list(`supply/${family}/${segment(id)}/`, null, 1).length > 0;
 
 /** Follows all recalls. Yields after every few look-ups. */
@@ -66,7 +68,7 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
   const queue = new Map<string, string>();
   const transformations = new Set<string>();
 
-  function* reach(groups: Iterable<IdGroup>): Coroutine<void> {
+  function* add(groups: Iterable<IdGroup>): Coroutine<void> {
     for (const group of groups) {
       yield;
       const { kind } = group;
@@ -86,10 +88,12 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
     }
   }
 
-  yield* reach(groupsUnder(reader, 'supply/recalled/'));
-  for (const kind of groupsByClass.keys()) {
+  yield* add(groupsUnder(reader, 'supply/recalled/'));
+  const direct = new Set<IdGroup>();
+  for (const [kind, groups] of groupsByClass) {
+    for (const group of groups) direct.add(group);
     // Things that were made from the class, without a lot number, may have been made from what is recalled of it.
-    yield* reach([{ kind, ids: () => [kind] }]);
+    yield* add([{ kind, ids: () => [kind] }]);
     if (isListed(reader, 'recalled', kind))
       for (const family of FAMILIES) yield* enqueue(kind, idsOf(reader, family, kind));
   }
@@ -104,27 +108,32 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
       yield;
       if (transformations.has(transformation)) continue;
       transformations.add(transformation);
-      yield* reach(groupsUnder(reader, `supply/output/${transformation}/`));
+      yield* add(groupsUnder(reader, `supply/output/${transformation}/`));
     }
-    yield* reach(guestsOf(reader, id));
+    yield* add(guestsOf(reader, id));
   }
-  return readOnDemand(reader, groupsByClass);
+  return readOnDemand(reader, groupsByClass, direct);
 }
 
-function readOnDemand(reader: Reader, groupsByClass: ReadonlyMap<string, readonly IdGroup[]>): RecallReach {
-  const known = new Map<string, Reached>();
+function readOnDemand(
+  reader: Reader,
+  groupsByClass: ReadonlyMap<string, readonly IdGroup[]>,
+  direct: ReadonlySet<IdGroup>,
+): RecallReach {
+  const known = new Map<string, ReachedIds>();
   return function* (kind) {
     const groups = groupsByClass.get(kind);
     if (groups === undefined) return null;
     if (known.has(kind)) return known.get(kind)!;
-    const [ids, lots] = [new Set<string>(), new Set<string>()];
+    const [ids, indirect, lots] = [new Set<string>(), new Set<string>(), new Set<string>()];
     for (const group of groups)
       for (const id of group.ids()) {
         ids.add(id);
+        if (!direct.has(group)) indirect.add(id);
         if (isLot(id)) lots.add(id);
         yield;
       }
-    const reached = { isWhole: isListed(reader, 'recalled', kind), ids, lots: [...lots] };
+    const reached = { isWhole: isListed(reader, 'recalled', kind), ids, indirect, lots };
     known.set(kind, reached);
     return reached;
   };

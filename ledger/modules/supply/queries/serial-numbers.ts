@@ -2,7 +2,7 @@
 import type { Coroutine } from '../../../types/coroutine.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../epcis/epc-id.ts';
 import { segment } from '../state-keys.ts';
-import type { Page, Reader } from './reader.ts';
+import { LAST, type Page, type Reader } from './reader.ts';
 
 /** Products that are tried for one page. Without this limit, a member could make it take any time by naming new ones. */
 const PRODUCTS_READ_MAX = 10_000;
@@ -10,8 +10,6 @@ const PRODUCTS_READ_MAX = 10_000;
 const HISTORY = 'supply/history/';
 const PRODUCTS = `${HISTORY}01~`;
 const GTIN_DIGITS = 14;
-/** Comes after every character of a key. */
-const END = '\x7f';
 
 /**
  * The ids of items with this serial number. It skips from product to product, so the number of items does not matter. A
@@ -27,7 +25,7 @@ export function* itemsWith(
   let gtin = cursor;
   for (let products = 0; products < PRODUCTS_READ_MAX && items.length < limit; products++) {
     yield;
-    const [row] = reader.list(PRODUCTS, gtin ? PRODUCTS + gtin + END : null, 1);
+    const [row] = reader.list(PRODUCTS, gtin ? PRODUCTS + gtin + LAST : null, 1);
     if (row === undefined) return { items, next: null };
     gtin = row.key.slice(PRODUCTS.length, PRODUCTS.length + GTIN_DIGITS);
     const id = canonicalUri(`${CANONICAL_DOMAIN}01/${gtin}/21/${encodeURIComponent(serial)}`);

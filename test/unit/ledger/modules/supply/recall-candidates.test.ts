@@ -5,6 +5,7 @@ import { parseId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { findRecallCandidates } from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
+import { lotEdges } from '../../../../../ledger/modules/supply/queries/trace.ts';
 import { listedKeys } from '../../../../../ledger/modules/supply/queries/uncounted.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
@@ -64,6 +65,12 @@ const nearest = (reader: Reader, texts: readonly string[]) =>
     ),
   );
 
+/** A search that rules out no container, and finds these items. */
+function* given(itemsByLot: Record<string, readonly string[]>): ReturnType<typeof findRecallCandidates> {
+  yield;
+  return { unconcerned: new Set(), itemsByLot: new Map(Object.entries(itemsByLot)) };
+}
+
 // Some ids begin with others, and go on with a character that sorts before or after the `/` that ends an id in a key.
 const LOT_NUMBERS = ['A', 'A-1', 'AB'];
 const SERIALS = ['1', '1-1', '11', '2', '3', '4'];
@@ -113,10 +120,11 @@ it('finds the same recalls from the recalls as from each item and all contents',
       for (const each of [...story, ...errors, ...recalled.map(recall)]) ledger.capture('acme', each);
       const reader = readerOf(ledger);
       for (const id of ids) {
-        const [expected, found] = [1_000, 0].map(few => {
-          const { items } = runToCompletion(
-            recallsOf(reader, id, findRecallCandidates(reader, uris, few)).page(null, 50),
-          )!;
+        const allItems = {
+          [id.uri]: [...lotEdges(reader, id.uri, 'downstream', 'verified')].flatMap(each => each?.id ?? []),
+        };
+        const [expected, found] = [given(allItems), findRecallCandidates(reader, uris, 0)].map(search => {
+          const { items } = runToCompletion(recallsOf(reader, id, search).page(null, 50))!;
           return items.map(each => [each.concern, each.id] as const).sort();
         });
         expect(found).toEqual(expected);
@@ -185,4 +193,70 @@ it('checks things one by one if the recalls lead to too much', () => {
     list: (prefix, ...rest) => (prefix === 'supply/recalled/' ? [row] : reader.list(prefix, ...rest)),
   };
   expect(nearest(endless, [PALLET(0), PALLET(1), LOT('A')])).toEqual(['contains', 'none', 'itemsOfIt']);
+});
+
+it.each([1, 9])('finds admitted items that their maker has put into another lot, of %i recalled ones', count => {
+  const ledger = createSupplyLedger(PREFIXES);
+  const bottles = range(150).map(serial => ofLot(serial, 'A'));
+  expect(ledger.admit('beta', 0, bottles).ok).toBe(true);
+  const events = [
+    commission(
+      1,
+      range(count).map(i => ofLot(i, `B${i}`)),
+    ),
+    ...range(count).map(i => recall(LOT(`B${i}`))),
+    commission(
+      1,
+      range(150, 200).map(serial => ofLot(serial, 'C')),
+    ),
+    pack(2, PALLET(0), [bottles[0]!]),
+    pack(2, PALLET(1), [ofLot(200, 'C')]),
+    pack(2, PALLET(2), [ofLot(201, 'C')]),
+    inspect(3, [ofLot(200, 'B0')]),
+  ];
+  captureAll(
+    ledger,
+    events.map(bytes => ['acme', bytes]),
+  );
+  const found = nearest(readerOf(ledger), [LOT('A'), LOT('C'), ...range(3).map(PALLET)]);
+  expect(found).toEqual(['itemsOfIt', 'itemsOfIt', 'contains', 'contains', 'none']);
+});
+
+it('finds an unknown amount of a recalled lot in one case of a full pallet', () => {
+  const reader = readerAfter(
+    ...warehouse(40),
+    commission(1, [], { quantityList: [amount(LOT('BAD'))] }),
+    pack(4, crate('1'), [], { childQuantityList: [amount(LOT('BAD'))] }),
+    pack(5, PALLET(0), [crate('1')]),
+    recall(LOT('BAD')),
+  );
+  expect(nearest(reader, [PALLET(0), PALLET(1)])).toEqual(['contains', 'none']);
+});
+
+it('does not rule out a container that it came upon at the end of a long chain', () => {
+  const chain = range(12, 100).flatMap((i, hour) => [
+    pack(2 * hour + 1, PALLET(i), [PALLET(i + 1)]),
+    unpack(2 * hour + 2, PALLET(i), []),
+  ]);
+  const pallets = range(13, 100).map(PALLET);
+  const reader = readerAfter(commission(0, pallets), ...chain, recall(PALLET(112)));
+  const { unconcerned } = runToCompletion(findRecallCandidates(reader, [idIn(PALLET(100)).uri], 0));
+  expect([...unconcerned]).toEqual([]);
+});
+
+it('leaves out items that only their own recall concerns', () => {
+  const { uri } = idIn(LOT('A'));
+  const search = findRecallCandidates(readerAfter(...warehouse(40), recall(ofLot(41, 'A'))), [uri]);
+  expect(runToCompletion(search).itemsByLot.get(uri)).toEqual([]);
+});
+
+it('reports an uncertain recall of a lot with more candidates than can be checked', () => {
+  const lot = idIn(LOT('A'));
+  const reader = readerAfter(
+    commission(1, [crate('1'), ofLot(1, 'A')]),
+    transform(2, [], [], { inputQuantityList: [amount(CRATES, 1)], outputQuantityList: [amount(LOT('A'), 1)] }),
+    recall(crate('1')),
+  );
+  const search = given({ [lot.uri]: new Array(50_000).fill(idIn(ofLot(1, 'A')).uri) });
+  expect(runToCompletion(recallsOf(reader, lot, search).page(null, 50))?.items).toMatchObject([{ concern: 'perhaps' }]);
 });
