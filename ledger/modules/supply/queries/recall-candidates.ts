@@ -25,7 +25,7 @@ export interface RecallCandidates {
   readonly itemsByLot: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Steps for one answer. Each reads a few keys, which nodes keep in memory, and no values. */
+/** Steps for one answer. Each reads a few keys, which nodes keep in memory, and one value at most. */
 const STEPS_MAX = 300_000;
 /** So many things are sooner checked one by one than all recalls are followed. */
 const FEW = 100;
