@@ -3,8 +3,8 @@
  * bottles of a case, or of a day's production.
  */
 import { classUriOf } from '../epcis/epc-id.ts';
-import { segment, uriOfSegment } from '../state-keys.ts';
-import { keysUnder, LAST, type Reader } from './reader.ts';
+import { segment } from '../state-keys.ts';
+import { firstIdOf, keysUnder, LAST, type Reader } from './reader.ts';
 
 /** Ids of one class. An id that belongs to no class, such as an SSCC, is its own. */
 export interface IdGroup {
@@ -12,9 +12,6 @@ export interface IdGroup {
   /** Reads the ids, some of them more than once. */
   ids(): Iterable<string>;
 }
-
-/** The id with which a part of a key begins. */
-export const firstIdOf = (path: string): string => uriOfSegment(path.split('/', 1)[0]!);
 
 /** The ids in the keys under `prefix`, after `skipped` other segments. A class can have several groups. */
 export function* groupsUnder(reader: Reader, prefix: string, skipped = 0): Generator<IdGroup, void> {

@@ -52,11 +52,18 @@ export function* keysUnder(
   }
 }
 
+/** The id with which a part of a key begins. */
+export const firstIdOf = (path: string): string => uriOfSegment(path.split('/', 1)[0]!);
+
+/** Whether a key family has entries of exactly this id. */
+export const isListed = (reader: Reader, family: string, id: string): boolean =>
+  reader.list(`supply/${family}/${segment(id)}/`, null, 1).length > 0;
+
 /** The first id of a key family whose key begins with `start` and comes after `after`. */
 export function idAfter(reader: Reader, family: string, start: string, after: string | null): string | null {
   const prefix = `supply/${family}/`;
   const [row] = reader.list(prefix + start, after && prefix + after, 1);
-  return row === undefined ? null : uriOfSegment(row.key.slice(prefix.length).split('/')[0]!);
+  return row === undefined ? null : firstIdOf(row.key.slice(prefix.length));
 }
 
 /** A key after all entries of an id: `0` is the character after `/`. */

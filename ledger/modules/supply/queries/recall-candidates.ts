@@ -10,8 +10,8 @@ import { classUriOf } from '../epcis/epc-id.ts';
 import { items } from '../item.ts';
 import { insideOf, placePath } from '../place.ts';
 import { segment } from '../state-keys.ts';
-import { firstIdOf, groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
-import { idAfter, idsOf, keysUnder, type Reader } from './reader.ts';
+import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
+import { firstIdOf, idAfter, idsOf, keysUnder, type Reader } from './reader.ts';
 import { followRecalls, isItemOf, itemsAmong, itemsOfLots, type ReachedIds, type RecallReach } from './recall-reach.ts';
 import { uncountedPrefix } from './uncounted.ts';
 

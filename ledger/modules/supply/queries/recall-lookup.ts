@@ -11,7 +11,7 @@ import { issuerOf } from '../registration.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';
 import { ALWAYS, type Period, walkContainments } from './containments.ts';
 import { type EventAnswer, eventOf } from './events.ts';
-import { keysUnder, type Reader } from './reader.ts';
+import { firstIdOf, isListed, keysUnder, type Reader } from './reader.ts';
 import { introducedAt } from './recall.ts';
 import { findRecallCandidates, type RecallCandidates } from './recall-candidates.ts';
 import { isItemOf } from './recall-reach.ts';
@@ -272,7 +272,7 @@ function* findings(
   /** The recalled lots and items of a class, some of them more than once. */
   function* recalledOf(kind: string): Generator<string | undefined, void> {
     for (const rest of keysUnder(reader, `supply/recalled/${segment(kind)}`)) {
-      const id = uriOfSegment(segment(kind) + rest.split('/')[0]!);
+      const id = firstIdOf(segment(kind) + rest);
       yield id === kind || classUriOf(id) !== kind || checked.has(id) ? undefined : id;
     }
   }
@@ -309,7 +309,7 @@ function* findings(
   }
   const followed: Followed = { reached: new Map(), through: new Map(), around: new Map(), unconcerned };
   yield* recallsBy(causesOf(reader, start, null, followed));
-  if (reader.list(`supply/lot/${segment(start)}/`, null, 1).length > 0) {
+  if (isListed(reader, 'lot', start)) {
     yield* recallsOfItems(start);
     const items = itemsByLot.get(start);
     yield* recallsBy(causesOfItems(reader, items?.slice(0, ITEMS_FIRST) ?? [], followed));

@@ -3,9 +3,10 @@
  * also follows ended recalls and void events, and ignores when things were in a container.
  */
 import type { Coroutine } from '../../../types/coroutine.ts';
+import { classUriOf } from '../epcis/epc-id.ts';
 import { segment } from '../state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
-import { idAfter, idsOf, type Reader } from './reader.ts';
+import { idAfter, idsOf, isListed, type Reader } from './reader.ts';
 import { transformationsOf } from './trace.ts';
 
 /** What recalls lead to within one class. */
@@ -57,15 +58,10 @@ export function* itemsAmong(
   return found;
 }
 
-/** Whether a key family has entries of exactly this id. */
-const isListed = (reader: Reader, family: string, id: string): boolean =>
-  reader.list(`supply/${family}/${segment(id)}/`, null, 1).length > 0;
-
 /** Follows all recalls. Yields after every few look-ups. */
 export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
   const groupsByClass = new Map<string, IdGroup[]>();
-  /** The things to follow, each with its class. */
-  const queue = new Map<string, string>();
+  const queue = new Set<string>();
   const transformations = new Set<string>();
 
   function* add(groups: Iterable<IdGroup>): Coroutine<void> {
@@ -77,13 +73,13 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
       else others.push(group);
       // Bottles are not made into anything, and nothing is packed into them. They are read when somebody asks.
       if (FAMILIES.every(family => idAfter(reader, family, segment(kind), null) === null)) continue;
-      yield* enqueue(kind, group.ids());
+      yield* enqueue(group.ids());
     }
   }
 
-  function* enqueue(kind: string, ids: Iterable<string>): Coroutine<void> {
+  function* enqueue(ids: Iterable<string>): Coroutine<void> {
     for (const id of ids) {
-      queue.set(id, kind);
+      queue.add(id);
       yield;
     }
   }
@@ -94,15 +90,14 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
     for (const group of groups) direct.add(group);
     // Things that were made from the class, without a lot number, may have been made from what is recalled of it.
     yield* add([{ kind, ids: () => [kind] }]);
-    if (isListed(reader, 'recalled', kind))
-      for (const family of FAMILIES) yield* enqueue(kind, idsOf(reader, family, kind));
+    if (isListed(reader, 'recalled', kind)) for (const family of FAMILIES) yield* enqueue(idsOf(reader, family, kind));
   }
-  for (const [id, kind] of queue) {
+  for (const id of queue) {
     yield;
     if (isLot(id))
       for (const family of FAMILIES) {
         const leads = (each: string) => isListed(reader, family, each);
-        yield* enqueue(kind, yield* itemsAmong(reader, id, idsOf(reader, family, kind), leads));
+        yield* enqueue(yield* itemsAmong(reader, id, idsOf(reader, family, classUriOf(id)), leads));
       }
     for (const [transformation] of transformationsOf(reader, 'use', id)) {
       yield;

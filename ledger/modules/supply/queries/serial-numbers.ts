@@ -1,14 +1,12 @@
 /** Finds items by their serial number alone, without the GTIN of their product. */
 import type { Coroutine } from '../../../types/coroutine.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../epcis/epc-id.ts';
-import { segment } from '../state-keys.ts';
-import { LAST, type Page, type Reader } from './reader.ts';
+import { isListed, LAST, type Page, type Reader } from './reader.ts';
 
 /** Products that are tried for one page. Without this limit, a member could make it take any time by naming new ones. */
 const PRODUCTS_READ_MAX = 10_000;
 
-const HISTORY = 'supply/history/';
-const PRODUCTS = `${HISTORY}01~`;
+const PRODUCTS = 'supply/history/01~';
 const GTIN_DIGITS = 14;
 
 /**
@@ -29,7 +27,7 @@ export function* itemsWith(
     if (row === undefined) return { items, next: null };
     gtin = row.key.slice(PRODUCTS.length, PRODUCTS.length + GTIN_DIGITS);
     const id = canonicalUri(`${CANONICAL_DOMAIN}01/${gtin}/21/${encodeURIComponent(serial)}`);
-    if (reader.list(`${HISTORY}${segment(id)}/`, null, 1).length > 0) items.push(id);
+    if (isListed(reader, 'history', id)) items.push(id);
   }
   return { items, next: gtin };
 }

@@ -9,7 +9,7 @@ import { attestations, declarationRecords, eventRecords } from '../record.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';
 import { transformationOfPath } from '../transformations.ts';
 import { ALWAYS, type Containment, walkContainments } from './containments.ts';
-import { idsOf, keysUnder, type Page, type Reader } from './reader.ts';
+import { firstIdOf, idsOf, keysUnder, type Page, type Reader } from './reader.ts';
 
 export type Direction = 'upstream' | 'downstream';
 
@@ -190,14 +190,14 @@ export function* lotEdges(
     const lot = items.get(reader, from)?.lot ?? null;
     if (lot !== null) yield { ...edge, id: lot };
     for (const rest of keysUnder(reader, `supply/lots/${segment(from)}/`)) {
-      const named = uriOfSegment(rest.split('/')[0]!);
+      const named = firstIdOf(rest);
       yield named === lot ? undefined : { ...edge, id: named };
     }
     return;
   }
   let last: string | null = null;
   for (const rest of keysUnder(reader, `supply/lot/${segment(from)}/`)) {
-    const id = uriOfSegment(rest.split('/')[0]!);
+    const id = firstIdOf(rest);
     const isVerified = items.get(reader, id)?.origin !== 'admitted';
     yield id !== last && isVerified === (trust === 'verified') ? { ...edge, id } : undefined;
     last = id;
