@@ -8,6 +8,7 @@ import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { MemberId, PublicKey } from '../../ledger/types/ids.ts';
+import { canTrustMembers } from '../intake/client-signatures.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
 import type { PeerGroup } from '../network/admission.ts';
 import { type Hello, PROTOCOL_VERSION } from '../network/hello.ts';
@@ -24,7 +25,7 @@ import { otherValidators } from './perform.ts';
 
 type Ports = Pick<
   AgreementPorts,
-  'home' | 'networkId' | 'store' | 'chain' | 'intake' | 'clock' | 'log' | 'reportDamage' | 'fatal'
+  'home' | 'module' | 'networkId' | 'store' | 'chain' | 'intake' | 'clock' | 'log' | 'reportDamage' | 'fatal'
 >;
 
 export interface NetworkBindings {
@@ -108,6 +109,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
       validator: bindings.binding(),
     }),
     validators: () => otherValidators(chain.head, validator?.self),
+    trustsValidators: canTrustMembers(ports.module.spec.certificate),
     areUnconnectedDown: bindings.areUnconnectedDown,
     peerGroupOf: key => peerGroupOf(chain.final.tree, key),
     isListed: key => nodes.get(chain.final.tree, key) !== null,

@@ -32,14 +32,14 @@ export interface MessageThrottle {
 /**
  * `next` returns the next message that has arrived, or null. `handle` processes a message and resolves when that is
  * done. While messages wait, the stream is paused, so that at most one chunk of it is buffered. A message takes one
- * token per `bytesPerToken` bytes, and at least one.
+ * token per `bytesPerToken()` bytes, and at least one.
  */
 export function createMessageThrottle(
   stream: Pick<Stream, 'pause' | 'resume'>,
   next: () => Bytes | null,
   handle: (message: Bytes) => Promise<void> | void,
   now: () => Millis,
-  bytesPerToken: number,
+  bytesPerToken: () => number,
 ): MessageThrottle {
   let waiting: Bytes | null = null;
   let closed = false;
@@ -49,7 +49,7 @@ export function createMessageThrottle(
   let timer: NodeJS.Timeout | null = null;
 
   function dispatch(message: Bytes): void {
-    bucket.take(Math.max(1, message.length / bytesPerToken));
+    bucket.take(Math.max(1, message.length / bytesPerToken()));
     const handled = handle(message);
     if (!handled) return;
     pending += 1;

@@ -23,9 +23,15 @@ const HELLO_TIMEOUT_MS = 5_000;
 const DIRECT_VOTE_BYTES_PER_TOKEN = 512;
 /**
  * The same for a transaction batch or a compact block. It allows four megabytes a second, twice what one node sends in
- * a busy network; decoding that much takes a fifth of a processor.
+ * a busy network whose clients use all validators; decoding that much takes a fifth of a processor.
  */
 export const DIRECT_BODY_BYTES_PER_TOKEN = 8 * 1024;
+
+/**
+ * The same for a trusted validator: a full batch takes one token, which allows some 30 megabytes a second. All
+ * transactions of a network may come from its leader.
+ */
+const TRUSTED_BODY_BYTES_PER_TOKEN = 64 * 1024;
 
 export const HELLO_PROTOCOL = '/quorate/hello/1';
 
@@ -78,6 +84,8 @@ export interface SessionEvents {
   ready(hello: Hello): void;
   /** Handles a direct message. Resolves when that is done. */
   direct(channel: Channel, message: Bytes): Promise<void> | void;
+  /** Whether the peer acts for a current validator that the engine assumes to be honest. */
+  isTrusted(): boolean;
   sent(bytes: number): void;
   received(bytes: number): void;
   /** A direct message was dropped because the peer reads too slowly. */
@@ -190,6 +198,11 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
     resolveReady(peerHello);
   }
 
+  function bytesPerToken(channel: Channel): number {
+    if (channel === 'vote') return DIRECT_VOTE_BYTES_PER_TOKEN;
+    return events.isTrusted() ? TRUSTED_BODY_BYTES_PER_TOKEN : DIRECT_BODY_BYTES_PER_TOKEN;
+  }
+
   function acceptChannel(channel: Channel, stream: Stream): void {
     const reader = createFrameReader(DIRECT_MESSAGE_BYTES_MAX);
     const throttle = createMessageThrottle(
@@ -197,7 +210,7 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
       () => nextMessage(reader),
       message => (closed ? undefined : events.direct(channel, message)),
       () => performance.now(),
-      channel === 'vote' ? DIRECT_VOTE_BYTES_PER_TOKEN : DIRECT_BODY_BYTES_PER_TOKEN,
+      () => bytesPerToken(channel),
     );
     void stream.closed.then(() => {
       throttle.close();

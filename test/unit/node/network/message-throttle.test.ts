@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DIRECT_MESSAGE_BYTES_MAX } from '../../../../node/limits.ts';
 import {
   createMessageThrottle,
@@ -8,7 +8,7 @@ import {
 } from '../../../../node/network/message-throttle.ts';
 import { DIRECT_BODY_BYTES_PER_TOKEN } from '../../../../node/network/session.ts';
 import { eventually } from '../../../wait-until.ts';
-import { connected, startNode, stopAll, wait } from './nodes.ts';
+import { connected, keyOf, startNode, stopAll, wait } from './nodes.ts';
 
 /**
  * A throttle over a fake stream. With `slow`, messages stay in processing until the test calls the functions in
@@ -28,7 +28,7 @@ function setup(slow = false, bytesPerToken = Number.POSITIVE_INFINITY) {
       return slow ? new Promise<void>(resolve => pending.push(resolve)) : undefined;
     },
     () => clock.now,
-    bytesPerToken,
+    () => bytesPerToken,
   );
   const push = (count: number): void => {
     for (let i = 0; i < count; i++) arrived.push(Uint8Array.of(i));
@@ -99,29 +99,49 @@ describe('the message throttle', () => {
     expect([calls, processed.length]).toEqual([['pause'], DIRECT_BURST_MAX]);
   });
 
-  it.each(['transactions', 'blocks'] as const)(
-    'throttles a flood of long messages on the %s channel',
-    async channel => {
-      const a = await startNode('a');
-      const b = await startNode('b', { peers: [a.address] });
-      await eventually('connected', () => connected(a, b));
-      const size = DIRECT_MESSAGE_BYTES_MAX;
-      const atOnce = Math.ceil((DIRECT_BURST_MAX * DIRECT_BODY_BYTES_PER_TOKEN) / size);
-      const since = performance.now();
-      for (let i = 0; i < atOnce + 4; i++) {
-        b.network.sendTo(a.key, channel, new Uint8Array(size));
-        await eventually(
-          'the message is processed, or the limit is reached',
-          () => a.direct.length === Math.min(i + 1, atOnce),
-        );
-      }
-      await eventually('all messages are processed', () => a.direct.length === atOnce + 4);
-      expect(performance.now() - since).toBeGreaterThan(
-        (3 * size * 1_000) / DIRECT_BODY_BYTES_PER_TOKEN / DIRECT_MESSAGES_PER_SECOND_MAX,
+  const withValidator = (name: string, trustsValidators: boolean) => ({
+    network: { trustsValidators, validators: () => [keyOf(`${name} validator`)] },
+  });
+
+  it.each([
+    ['transactions', 'a validator that is not trusted', withValidator('b', false)],
+    ['transactions', 'a node that only claims to be a trusted validator', withValidator('c', true)],
+    ['blocks', 'any node', {}],
+  ] as const)('throttles a flood of long messages on the %s channel from %s', async (channel, _, options) => {
+    const a = await startNode('a', options);
+    const b = await startNode('b', { peers: [a.address] });
+    await eventually('connected', () => connected(a, b));
+    const size = DIRECT_MESSAGE_BYTES_MAX;
+    const atOnce = Math.ceil((DIRECT_BURST_MAX * DIRECT_BODY_BYTES_PER_TOKEN) / size);
+    const since = performance.now();
+    for (let i = 0; i < atOnce + 4; i++) {
+      b.network.sendTo(a.key, channel, new Uint8Array(size));
+      await eventually(
+        'the message is processed, or the limit is reached',
+        () => a.direct.length === Math.min(i + 1, atOnce),
       );
-      await stopAll();
-    },
-  );
+    }
+    await eventually('all messages are processed', () => a.direct.length === atOnce + 4);
+    expect(performance.now() - since).toBeGreaterThan(
+      (3 * size * 1_000) / DIRECT_BODY_BYTES_PER_TOKEN / DIRECT_MESSAGES_PER_SECOND_MAX,
+    );
+    await stopAll();
+  });
+
+  it('takes more bytes from a trusted validator', async () => {
+    const a = await startNode('a', withValidator('b', true));
+    const b = await startNode('b', { peers: [a.address] });
+    await eventually('connected', () => connected(a, b));
+    // No tokens are added while the clock stands still.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
+    const size = DIRECT_MESSAGE_BYTES_MAX;
+    for (let sent = 1; sent * size < 2 * DIRECT_BURST_MAX * DIRECT_BODY_BYTES_PER_TOKEN; sent++) {
+      b.network.sendTo(a.key, 'transactions', new Uint8Array(size));
+      await vi.waitFor(() => expect(a.direct.length).toBe(sent), 10_000);
+    }
+    await stopAll();
+  });
 
   it('throttles a flood on a real connection without losing messages', async () => {
     const a = await startNode('a');
