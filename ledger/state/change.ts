@@ -3,6 +3,7 @@
  * three objects for each, garbage collection would take as long as all the hashing.
  */
 import { binaryStrings, sha256Binary, sha256Each } from '#crypto';
+import { approximateOrder } from '../types/approximate-order.ts';
 import { assert } from '../types/assert.ts';
 import { type Bytes, EMPTY } from '../types/bytes.ts';
 import { comparePaths, DIGEST_BYTES, type Digest, pathsOf } from './path.ts';
@@ -60,6 +61,10 @@ export const valueDigest = (value: Bytes): Digest => sha256Binary(value);
 
 /** Sorts changes by path. Throws if a path appears twice, which is a bug. */
 export function sortByPath(changes: Change[]): void {
+  // Sorting a nearly sorted list takes fewer comparisons.
+  const order = approximateOrder(changes.length, (index, at) => changes[index]!.charCodeAt(at));
+  const unsorted = changes.slice();
+  for (let i = 0; i < order.length; i++) changes[i] = unsorted[order[i]!]!;
   changes.sort((a, b) => comparePaths(a, 0, b, 0));
   for (let i = 1; i < changes.length; i++)
     assert(comparePaths(changes[i - 1]!, 0, changes[i]!, 0) < 0, 'duplicate key');

@@ -3,17 +3,18 @@
  * whose events name it, and those that changed the key. An operator can turn it off: it costs two more entries for a
  * payment, and consensus does not use it.
  */
-import { sha256Text } from '#crypto';
+
 import { isKeyChange } from '../../ledger/modules/kv/changes.ts';
-import { ADDRESS_LENGTH, type Address, addressBytes, isAddress } from '../../ledger/types/address.ts';
+import { pathsOf } from '../../ledger/state/path.ts';
+import { ADDRESS_BYTES, ADDRESS_LENGTH, type Address, addressBytes, isAddress } from '../../ledger/types/address.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
-import type { Bytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import { decode, encode, list, uint } from '../../ledger/types/codec.ts';
-import type { Height } from '../../ledger/types/ids.ts';
+import { HASH_LENGTH, type Height } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { summaryOf } from '../../ledger/types/transaction.ts';
 import type { TransactionPosition } from './block-store.ts';
-import { BUCKET, heightInKey, newestFirstKey } from './database-keys.ts';
+import { BUCKET, forEachHashKey, heightInKey, newestFirstKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
 import type { Level, LevelBatch } from './level.ts';
 import { deleteMeta, FINAL, HISTORY, putMeta, readMeta } from './metadata.ts';
@@ -29,13 +30,12 @@ export interface AccountHistory {
   page(id: HistoryId, after: TransactionPosition, limit: number): Promise<readonly TransactionPosition[]>;
 }
 
-declare const brand: unique symbol;
-
-/** An account, or the hash of a kv key. */
-export type HistoryId = Address | (string & { readonly [brand]: 'HistoryId' });
+/** An account, or a kv key. */
+export type HistoryId = Address | KvHistoryId;
+type KvHistoryId = `kv/${string}`;
 
 /** Returns the id under which changes of a kv key are indexed. */
-export const kvHistoryId = (key: string): HistoryId => sha256Text(`kv/${key}`) as HistoryId;
+export const kvHistoryId = (key: string): KvHistoryId => `kv/${key}`;
 
 /**
  * Number of bytes of a hash in database keys. Every payment has two such keys. Nobody can find two hashes that begin
@@ -46,17 +46,20 @@ const HASH_BYTES = 20;
 /** What all keys begin with, with room for the id. */
 const PREFIX: Bytes = new Uint8Array(1 + HASH_BYTES).fill(BUCKET.history, 0, 1);
 
-/** Writes the id to a database key. An address ends with a hash, a kv id is one. */
-function writeId(id: HistoryId, key: Bytes): void {
-  const address = addressBytes(id);
-  const at = address === null ? 0 : address.length - HASH_BYTES;
-  for (let i = 0; i < HASH_BYTES; i++) key[1 + i] = address === null ? id.charCodeAt(i) : address[at + i]!;
+/** Returns a hash for each address, concatenated. Only its first bytes are set: those with which the address ends. */
+function accountHashes(addresses: readonly Address[]): Bytes {
+  const hashes = new Uint8Array(HASH_LENGTH * addresses.length);
+  for (let index = 0; index < addresses.length; index++) {
+    const bytes = addressBytes(addresses[index]!)!;
+    for (let i = 0; i < HASH_BYTES; i++) hashes[HASH_LENGTH * index + i] = bytes[ADDRESS_BYTES - HASH_BYTES + i]!;
+  }
+  return hashes;
 }
 
 /** Returns what all keys of an id begin with. */
 function prefixOf(id: HistoryId): Bytes {
   const prefix = PREFIX.slice();
-  writeId(id, prefix);
+  prefix.set((isAddress(id) ? accountHashes([id]) : pathsOf([id])).subarray(0, HASH_BYTES), 1);
   return prefix;
 }
 
@@ -65,43 +68,48 @@ const indexes = list(uint(BLOCK_TRANSACTIONS_MAX), BLOCK_TRANSACTIONS_MAX);
 /** The indexes of a block's transactions that concern one id. Most have only one, for which no array is allocated. */
 type Concerning = number | number[];
 
-/** Adds a block's index entries to the batch, or deletes them if `isKept` is false. */
-function changeEntries(
-  batch: LevelBatch,
-  { header, transactions }: IdentifiedBlock,
-  receipts: readonly Receipt[],
-  isKept: boolean,
-): void {
-  const found = new Map<HistoryId, Concerning>();
-  const note = (id: HistoryId, index: number): void => {
-    const existing = found.get(id);
-    if (existing === undefined) found.set(id, index);
-    else if (typeof existing === 'number') {
-      if (existing !== index) found.set(id, [existing, index]);
-    } else if (existing.at(-1) !== index) existing.push(index);
-  };
-  // Looking an address up takes less time than checking it again. The ids of kv keys are shorter.
+function note<K>(found: Map<K, Concerning>, name: K, index: number): void {
+  const existing = found.get(name);
+  if (existing === undefined) found.set(name, index);
+  else if (typeof existing === 'number') {
+    if (existing !== index) found.set(name, [existing, index]);
+  } else if (existing.at(-1) !== index) existing.push(index);
+}
+
+/** Returns the transactions of a block by the accounts and by the kv keys that they concern. */
+function concernedBy({ transactions }: IdentifiedBlock, receipts: readonly Receipt[]) {
+  const accounts = new Map<Address, Concerning>();
+  const keys = new Map<string, Concerning>();
+  // Looking an address up takes less time than checking it again.
   const isAccount = (text: string): text is Address =>
-    text.length === ADDRESS_LENGTH && (found.has(text as Address) || isAddress(text));
+    text.length === ADDRESS_LENGTH && (accounts.has(text as Address) || isAddress(text));
   for (let index = 0; index < transactions.length; index++) {
     const { sender } = summaryOf(transactions[index]!);
-    note(sender, index);
+    note(accounts, sender, index);
     for (const { kind, attributes } of receipts[index]!.events) {
-      if (isKeyChange(kind)) note(kvHistoryId(attributes.key!), index);
+      if (isKeyChange(kind)) note(keys, attributes.key!, index);
       for (const name in attributes) {
         const value = attributes[name]!;
-        if (value !== sender && isAccount(value)) note(value, index);
+        if (value !== sender && isAccount(value)) note(accounts, value, index);
       }
     }
   }
-  // All entries share one key buffer, in which only the id changes: the batch copies it.
-  const key = newestFirstKey(PREFIX, header.height);
-  for (const [id, at] of found) {
-    writeId(id, key);
-    // The first number of a list is its length.
-    if (isKept) batch.put(key, typeof at === 'number' ? encodeIntegers(1, at) : encode(indexes, at));
-    else batch.delete(key);
-  }
+  return { accounts, keys };
+}
+
+/** The first number of a list is its length. */
+const encodeIndexes = (at: Concerning): Bytes => (typeof at === 'number' ? encodeIntegers(1, at) : encode(indexes, at));
+
+/** Adds a block's index entries to the batch, or deletes them if `isKept` is false. */
+function changeEntries(batch: LevelBatch, block: IdentifiedBlock, receipts: readonly Receipt[], isKept: boolean): void {
+  const { accounts, keys } = concernedBy(block, receipts);
+  const hashes = concatBytes(accountHashes([...accounts.keys()]), pathsOf([...keys.keys()].map(kvHistoryId)));
+  const values = [...accounts.values(), ...keys.values()];
+  // All entries share one key buffer, in which only the hash changes: the batch copies it.
+  const key = newestFirstKey(PREFIX, block.header.height);
+  forEachHashKey(key, HASH_BYTES, hashes, i =>
+    isKept ? batch.put(key, encodeIndexes(values[i]!)) : batch.delete(key),
+  );
 }
 
 export const putHistory = (batch: LevelBatch, block: IdentifiedBlock, receipts: readonly Receipt[]): void =>

@@ -4,6 +4,7 @@
  */
 import { blockId, identify, identifyAll } from '../../ledger/crypto/ids.ts';
 import { encodeReceipts } from '../../ledger/receipts.ts';
+import { assert } from '../../ledger/types/assert.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
@@ -23,11 +24,11 @@ import { type BlockId, HASH_LENGTH, type Height, height, type TransactionId } fr
 import type { Reader } from '../../ledger/types/reader.ts';
 import { type Receipt, receipt, skipReceipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, skipTransaction, transaction } from '../../ledger/types/transaction.ts';
-import { BUCKET, heightKey, heightOf, idKey } from './database-keys.ts';
+import { BUCKET, forEachHashKey, heightKey, heightOf, idKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
 import { type LazyList, lazyList } from './lazy-list.ts';
 import type { Level, LevelBatch } from './level.ts';
-import { encodeIntegers, scratchAllocator } from './scratch.ts';
+import { encodeIntegers } from './scratch.ts';
 
 export interface StoredHeader {
   readonly id: BlockId;
@@ -82,7 +83,14 @@ export const encodeBlock = (block: IdentifiedBlock): EncodedBlock => ({
   body: encode(transactions, block.transactions),
 });
 
-const allocateKey = scratchAllocator();
+/** The key of one transaction after the other. Batches copy it. */
+const positionKey = new Uint8Array(1 + HASH_LENGTH).fill(BUCKET.transaction);
+
+function forEachPositionKey({ transactions }: IdentifiedBlock, visit: (index: number) => void): void {
+  const ids = Buffer.from(transactions.map(each => each.id).join(''), 'hex');
+  assert(ids.length === HASH_LENGTH * transactions.length, 'an id is not hexadecimal');
+  forEachHashKey(positionKey, HASH_LENGTH, ids, visit);
+}
 
 /** Stores a header by height, and its height by block id. */
 export function putHeader(batch: LevelBatch, { id, header: { height: at } }: StoredHeader, encoded: Bytes): void {
@@ -91,11 +99,8 @@ export function putHeader(batch: LevelBatch, { id, header: { height: at } }: Sto
 }
 
 /** Adds the transactions of a block to their index. */
-export function putPositions(batch: LevelBatch, { header, transactions }: IdentifiedBlock): void {
-  for (let index = 0; index < transactions.length; index++) {
-    const key = idKey(BUCKET.transaction, transactions[index]!.id, allocateKey);
-    batch.put(key, encodeIntegers(header.height, index));
-  }
+export function putPositions(batch: LevelBatch, block: IdentifiedBlock): void {
+  forEachPositionKey(block, index => batch.put(positionKey, encodeIntegers(block.header.height, index)));
 }
 
 /** Stores a block with its receipts, its certificate and the index of its transactions. */
@@ -118,8 +123,8 @@ export function pruneBlock(batch: LevelBatch, at: Height): void {
 }
 
 /** Deletes the transactions of a block from their index. */
-export function prunePositions(batch: LevelBatch, { transactions }: IdentifiedBlock): void {
-  for (const { id } of transactions) batch.delete(idKey(BUCKET.transaction, id, allocateKey));
+export function prunePositions(batch: LevelBatch, block: IdentifiedBlock): void {
+  forEachPositionKey(block, () => batch.delete(positionKey));
 }
 
 /**

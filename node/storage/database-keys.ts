@@ -1,7 +1,9 @@
 /** The keys of the database: which buckets it has, and how the keys of their entries are built. */
+
+import { approximateOrder } from '../../ledger/types/approximate-order.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { allocatePooled, type Bytes, concatBytes, utf8, writeHex } from '../../ledger/types/bytes.ts';
-import type { Height } from '../../ledger/types/ids.ts';
+import { HASH_LENGTH, type Height } from '../../ledger/types/ids.ts';
 import type { Allocator } from './scratch.ts';
 
 /** The first byte of every key. The numbers are stored on disk: changing one is a new format. */
@@ -36,11 +38,23 @@ export const BUCKET = {
 export type Bucket = (typeof BUCKET)[keyof typeof BUCKET];
 
 /** Returns the key of an id, which must be lower-case hexadecimal. */
-export function idKey(bucket: Bucket, id: string, allocate: Allocator = allocatePooled): Bytes {
-  const key = allocate(1 + id.length / 2);
+export function idKey(bucket: Bucket, id: string): Bytes {
+  const key = allocatePooled(1 + id.length / 2);
   key[0] = bucket;
   assert(writeHex(id, key, 1), 'an id is not hexadecimal');
   return key;
+}
+
+/**
+ * Writes the first `length` bytes of each of the concatenated hashes to `key`, after its bucket, and calls `visit` with
+ * the index of the hash. The keys come nearly in ascending order, in which the database inserts them faster.
+ */
+export function forEachHashKey(key: Bytes, length: number, hashes: Bytes, visit: (index: number) => void): void {
+  const order = approximateOrder(hashes.length / HASH_LENGTH, (index, at) => hashes[HASH_LENGTH * index + at]!);
+  for (const index of order) {
+    for (let i = 0; i < length; i++) key[1 + i] = hashes[HASH_LENGTH * index + i]!;
+    visit(index);
+  }
 }
 
 /** Returns the key of a height. Heights are big-endian, so that the order of keys is the order of blocks. */

@@ -5,7 +5,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { Level as Database } from 'level';
 import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -16,6 +15,7 @@ import type { Height } from '../../ledger/types/ids.ts';
 import { createFairMutex } from '../scheduler.ts';
 import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
+import { crc32 } from './checksum.ts';
 import { BUCKET, type Bucket, heightOf } from './database-keys.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
 import { diskFault, storeDamaged } from './fault.ts';

@@ -1,7 +1,10 @@
+import { hash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
-import type { Address } from '../../../../ledger/types/address.ts';
+import { type Address, addressBytes } from '../../../../ledger/types/address.ts';
+import { type Bytes, toHex } from '../../../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
+import { putHistory } from '../../../../node/storage/account-history.ts';
 import type { CommittedBlock, Store } from '../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { makeChain } from './chain.ts';
@@ -48,6 +51,24 @@ it('does not mistake text for an address if only the low bytes of its characters
   await store.commit(paying(finals[0]!, similar));
   expect(await positionsOf(store)).toEqual([]);
   await store.close();
+});
+
+it('writes the entries that existing databases have, in ascending order', () => {
+  const { block, receipts } = paying(finals[1]!);
+  // A key may look like an address.
+  const events = [PAYEE, 'lock', 'lock'].map(key => ({ kind: 'kv.changed', attributes: { key } }));
+  const written: string[] = [];
+  const batch = { put: (key: Bytes, value: Bytes) => written.push(`${toHex(key)} ${toHex(value)}`), delete() {} };
+  putHistory(batch, block, receipts.with(1, { ...receipts[1]!, events }));
+  const ofAccount = (address: Address) => toHex(addressBytes(address)!).slice(-40);
+  const ofKey = (key: string) => hash('sha256', `kv/${key}`).slice(0, 40);
+  const entries = [
+    [ofAccount(SENDER), '03000102'],
+    [ofAccount(PAYEE), '020102'],
+    [ofKey(PAYEE), '0101'],
+    [ofKey('lock'), '0101'],
+  ];
+  expect(written).toEqual(entries.map(([id, indexes]) => `0d${id}fffffffffffe ${indexes}`).sort());
 });
 
 it('starts with the next block when turned on, and stays as it was without a setting', async () => {

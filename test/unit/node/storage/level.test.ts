@@ -36,7 +36,6 @@ describe('keys', () => {
         const ofText = concatBytes(Uint8Array.of(BUCKET.state), utf8(text));
         const ofId = concatBytes(Uint8Array.of(BUCKET.transaction), fromHex(id)!);
         expect(plain(textKey(BUCKET.state, text, allocate))).toEqual(ofText);
-        expect(plain(idKey(BUCKET.transaction, id, allocate))).toEqual(ofId);
         expect(textKey(BUCKET.state, text)).toEqual(ofText);
         expect(idKey(BUCKET.transaction, id)).toEqual(ofId);
       }),
