@@ -1,10 +1,11 @@
 /**
  * Cache of the sender records that admission needs. Each transaction needs its sender's record several times, and
- * records rarely change. The cache is passed on from block to block, on all branches, until a block changes a member.
- * Accounts that a block has changed are left out of it.
+ * records rarely change. The cache is passed on from block to block, on all branches, until a block changes a member or a
+ * node. Accounts that a block has changed are left out of it.
  */
 import { ACCOUNT_PREFIX, type Account, accounts, senderOf } from './modules/members/account.ts';
 import { MEMBER_PREFIX } from './modules/members/member.ts';
+import { NODE_PREFIX, nodes } from './modules/members/network-node.ts';
 import type { Sender } from './modules/operation.ts';
 import { hasOfflineList, senderOfOfflineList } from './offline-transactions.ts';
 import type { StateReader } from './state/overlay.ts';
@@ -39,6 +40,8 @@ export interface SenderCache {
   readonly changedAccounts: Set<Address>;
   /** How often one of `changedAccounts` was read from a state. */
   uncachedReads: number;
+  /** The owners of registered nodes, which every message from a peer needs. */
+  readonly nodeOwners: Map<PublicKey, MemberId>;
 }
 
 /**
@@ -51,6 +54,7 @@ export const createSenderCache = (): SenderCache => ({
   offlineSenders: new Set(),
   changedAccounts: new Set(),
   uncachedReads: 0,
+  nodeOwners: new Map(),
 });
 
 export function cachedSenderState(cache: SenderCache, state: StateReader, address: Address): SenderState | null {
@@ -70,6 +74,19 @@ export function cachedSenderState(cache: SenderCache, state: StateReader, addres
 export const memberOf = (cache: SenderCache, state: StateReader, address: Address): MemberId | null =>
   cachedSenderState(cache, state, address)?.sender.member ?? null;
 
+/**
+ * Returns the member that owns a node, which may own many. Nodes that are not registered count as their own owner.
+ * `state` must be that after a whole block.
+ */
+export function memberOfNode({ nodeOwners }: SenderCache, state: StateReader, key: PublicKey): MemberId | PublicKey {
+  const cached = nodeOwners.get(key);
+  if (cached !== undefined) return cached;
+  const node = nodes.get(state, key);
+  if (node === null) return key;
+  if (nodeOwners.size < SENDERS_MAX) nodeOwners.set(key, node.member);
+  return node.member;
+}
+
 function readSenderState({ offlineSenders }: SenderCache, state: StateReader, address: Address): SenderState | null {
   const account = accounts.get(state, address);
   if (account === null) return null;
@@ -87,8 +104,8 @@ export const affectsSenderCache = (key: string): boolean =>
 const isWornOut = ({ records, uncachedReads }: SenderCache): boolean => uncachedReads > records.size;
 
 /**
- * Returns the cache for the state after writes under `keys`: the same one, or an empty one if a member has changed or
- * the cache is worn out or full. `cache` stays valid for the states that have it.
+ * Returns the cache for the state after writes under `keys`: the same one, or an empty one if a member or a node has
+ * changed or the cache is worn out or full. `cache` stays valid for the states that have it.
  */
 export function senderCacheAfter(cache: SenderCache, keys: Iterable<string>): SenderCache {
   const { records, offlineSenders, changedAccounts } = cache;
@@ -102,7 +119,7 @@ export function senderCacheAfter(cache: SenderCache, keys: Iterable<string>): Se
       const address = key.slice(ACCOUNT_PREFIX.length) as Address;
       changedAccounts.add(address);
       records.delete(address);
-    } else if (key.startsWith(MEMBER_PREFIX)) return createSenderCache();
+    } else if (key.startsWith(MEMBER_PREFIX) || key.startsWith(NODE_PREFIX)) return createSenderCache();
   }
   return cache;
 }

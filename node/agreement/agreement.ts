@@ -8,8 +8,9 @@ import { isValidator } from '../../consensus/catch-up.ts';
 import type { CoreModule, Event, Evidence, Status } from '../../consensus/core.ts';
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
-import { memberOfNode, nodes } from '../../ledger/modules/members/network-node.ts';
+import { nodes } from '../../ledger/modules/members/network-node.ts';
 import { activeSet } from '../../ledger/modules/validators/active-set.ts';
+import { memberOfNode } from '../../ledger/sender-cache.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { block as blockCodec, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import { encode } from '../../ledger/types/codec.ts';
@@ -348,7 +349,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   });
   const blockSync = createSyncClient({
     peers: () => network.peers().map(each => each.key),
-    memberOf: peer => memberOfNode(chain.final.tree, peer),
+    memberOf: peer => memberOfNode(chain.final.senders, chain.final.tree, peer),
     request: network.request,
     height: () => chain.final.header.height,
     async apply(certified, from) {

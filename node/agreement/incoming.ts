@@ -2,7 +2,7 @@
 import { isValidator } from '../../consensus/catch-up.ts';
 import type { Event } from '../../consensus/core.ts';
 import type { Chain } from '../../ledger/chain.ts';
-import { memberOfNode } from '../../ledger/modules/members/network-node.ts';
+import { memberOfNode } from '../../ledger/sender-cache.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
@@ -77,7 +77,7 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
         // Non-validators may send status requests. They can generate any number of keys, so their messages must not
         // delay votes.
         isFromValidator ? 'vote' : 'peer',
-        memberOfNode(chain.final.tree, peer),
+        memberOfNode(chain.final.senders, chain.final.tree, peer),
       );
       if (verdicts === null) return 'ignore';
       if (!verdicts.every(Boolean)) return 'reject';

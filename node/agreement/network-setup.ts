@@ -2,9 +2,11 @@
  * Configures the network for this node: which nodes are admitted, the contents of the hello, and where incoming
  * messages and requests go.
  */
-import { memberOfNode, nodes } from '../../ledger/modules/members/network-node.ts';
+
+import { nodes } from '../../ledger/modules/members/network-node.ts';
 import { activeSet } from '../../ledger/modules/validators/active-set.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
+import { memberOfNode } from '../../ledger/sender-cache.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { MemberId, PublicKey } from '../../ledger/types/ids.ts';
@@ -77,7 +79,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
    */
   const schedulers = new Map<MemberId | PublicKey, Scheduler>();
   function schedulerOf({ key }: Peer): Scheduler {
-    const member = memberOfNode(chain.final.tree, key);
+    const member = memberOfNode(chain.final.senders, chain.final.tree, key);
     const scheduler = schedulers.get(member) ?? createGroupScheduler(peerScheduler);
     schedulers.set(member, scheduler);
     return scheduler;

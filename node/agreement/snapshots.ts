@@ -2,8 +2,9 @@
  * Connects snapshots to the node: the snapshot that it offers to peers, and the download of one when the node is far
  * behind.
  */
-import { memberOfNode } from '../../ledger/modules/members/network-node.ts';
+
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
+import { memberOfNode } from '../../ledger/sender-cache.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
@@ -103,7 +104,7 @@ export function snapshotFetcher(
         ...{ genesis: trustedGenesis(genesis), rule, windowMs: chain.rules.limits.windowMs },
         ...{ ...search, stage, request },
         checkSpace: spaceCheck(dataDirectory, measure),
-        memberOf: peer => memberOfNode(chain.final.tree, peer),
+        memberOf: peer => memberOfNode(chain.final.senders, chain.final.tree, peer),
         progress: progress => log.debug(progress, 'downloading a snapshot'),
         peerFailed: failure => log.warn(failure, 'a peer failed during snapshot download'),
       }),

@@ -13,7 +13,7 @@ import {
 } from '../../ledger/admission.ts';
 import { packTransactions } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
-import { memberOfNode } from '../../ledger/modules/members/network-node.ts';
+import { memberOfNode } from '../../ledger/sender-cache.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
@@ -118,7 +118,7 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
 
   async function takeBatch(bytes: Bytes, from: PublicKey): Promise<Verdict> {
     const context = ports.admissionContext();
-    const member = memberOfNode(context.state, from);
+    const member = memberOfNode(context.senders, context.state, from);
     if (pool.isFull(bytes.length) || verifier.shares.peer.availableTo(member, PEER_SIGNATURES_WAITING_MAX) === 0)
       return 'ignore';
     const batch = decode(transactionBatch, bytes);

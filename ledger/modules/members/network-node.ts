@@ -1,4 +1,3 @@
-import type { StateReader } from '../../state/overlay.ts';
 import { oneOf, struct } from '../../types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../types/ids.ts';
 import { name } from '../names.ts';
@@ -23,14 +22,12 @@ export interface NetworkNode {
   readonly role: NodeRole;
 }
 
+export const NODE_PREFIX = 'members/node/';
+
 export const nodes = cachedEntry(
   struct<NetworkNode>({ name, member: memberId, role: nodeRole }),
-  (key: PublicKey) => `members/node/${key}`,
+  (key: PublicKey) => NODE_PREFIX + key,
 );
-
-/** Returns the member that owns a node, which may own many. Nodes that are not registered count as their own owner. */
-export const memberOfNode = (state: StateReader, key: PublicKey): MemberId | PublicKey =>
-  nodes.get(state, key)?.member ?? key;
 
 /** Writes or deletes a node and updates the counts of its member, which must exist. Returns the updated member. */
 export function putNode(state: ModuleState, key: PublicKey, node: NetworkNode, present: boolean): Member {

@@ -5,13 +5,15 @@ import type { BlockState } from '../../../ledger/block-state.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
 import { accounts } from '../../../ledger/modules/members/account.ts';
 import { addAccount } from '../../../ledger/modules/members/add-account.ts';
+import { nodes } from '../../../ledger/modules/members/network-node.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
 import { updateMember } from '../../../ledger/modules/members/update-member.ts';
 import type { Role } from '../../../ledger/modules/operation.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-import { cachedSenderState, createSenderCache, senderCacheAfter } from '../../../ledger/sender-cache.ts';
+import { cachedSenderState, createSenderCache, memberOfNode, senderCacheAfter } from '../../../ledger/sender-cache.ts';
+import { Overlay } from '../../../ledger/state/overlay.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
 import { ok } from '../../../ledger/types/errors.ts';
@@ -135,6 +137,22 @@ describe('the sender cache', () => {
       }),
       { numRuns: 150 },
     );
+  });
+
+  it('has the owner of a node in each state, and remembers no unknown nodes', () => {
+    const ownedBy = (owner: string) => {
+      const state = new Overlay(net.start.tree);
+      nodes.set(state, { name: 'Node', member: member(owner), role: 'observer' }, key(50));
+      return state;
+    };
+    const before = createSenderCache();
+    expect(memberOfNode(before, ownedBy('org1'), key(51))).toBe(key(51));
+    expect(before.nodeOwners.size).toBe(0);
+    expect(memberOfNode(before, ownedBy('org1'), key(50))).toBe('org1');
+    // Two members that swap nodes within a block leave their own records as they were.
+    const after = senderCacheAfter(before, [nodes.path(key(50))]);
+    expect(memberOfNode(after, ownedBy('org2'), key(50))).toBe('org2');
+    expect(memberOfNode(before, { get: () => expect.unreachable() }, key(50))).toBe('org1');
   });
 
   it('is bounded, whatever number of addresses clients use', () => {
