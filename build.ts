@@ -62,11 +62,12 @@ function mayReplace(target: string): boolean {
  * (`quorate/client/rpc`, `quorate/ledger/proof` …). The node and its engines can only be used through the command line.
  */
 function publishedManifest(manifest: Manifest): object {
-  const conditions = Object.entries(manifest.imports['#crypto']!);
+  const compiled = (conditions: Manifest['imports'][string]) =>
+    Object.fromEntries(Object.entries(conditions).map(([name, path]) => [name, path.replace(/\.ts$/, '.js')]));
   return {
     ...Object.fromEntries(FIELDS.map(field => [field, manifest[field]])),
     bundleDependencies: Object.keys(manifest.dependencies as object),
-    imports: { '#crypto': Object.fromEntries(conditions.map(([name, path]) => [name, path.replace(/\.ts$/, '.js')])) },
+    imports: Object.fromEntries(Object.entries(manifest.imports).map(([name, each]) => [name, compiled(each)])),
     // Lets bundlers leave out what an application does not use of `quorate`.
     sideEffects: false,
     exports: {

@@ -1,9 +1,14 @@
-/** Sends one HTTP request to a node, and reads its response. */
+/** Sends one HTTP request to a node with `fetch`, and reads its response. Import `postTo` from `#http-post`. */
 import type { NodeUrl } from './node-url.ts';
 import { tryParseJson } from './untrusted-json.ts';
 
 /** Without this bound, a faulty server could fill the client's memory. Nodes send at most 16 MiB. */
-const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
+export const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
+export const TOO_LARGE = `an answer of more than ${RESPONSE_BYTES_MAX} bytes`;
+
+export const FINAL_HEIGHT_HEADER = 'quorate-final-height';
+
+export const headersFor = (node: NodeUrl) => ({ 'content-type': 'application/json', ...node.headers });
 
 export interface Reply {
   readonly status: number;
@@ -16,12 +21,12 @@ export interface Reply {
 /** Rejects if the connection fails, the response is too large, or `signal` is aborted. */
 export type Post = (body: string, signal: AbortSignal) => Promise<Reply>;
 
-export function postTo(node: NodeUrl, fetch: typeof globalThis.fetch): Post {
-  const headers = { 'content-type': 'application/json', ...node.headers };
+export function postTo(node: NodeUrl, fetch = globalThis.fetch): Post {
+  const headers = headersFor(node);
   return async (body, signal) => {
     const response = await fetch(node.url, { method: 'POST', headers, body, redirect: 'error', signal });
     const json = tryParseJson(await readText(response));
-    return { status: response.status, finalHeight: response.headers.get('quorate-final-height'), json };
+    return { status: response.status, finalHeight: response.headers.get(FINAL_HEIGHT_HEADER), json };
   };
 }
 
@@ -35,7 +40,7 @@ async function readText(response: Response): Promise<string> {
     bytes += part.value.length;
     if (bytes > RESPONSE_BYTES_MAX) {
       await reader?.cancel();
-      throw new Error(`an answer of more than ${RESPONSE_BYTES_MAX} bytes`);
+      throw new Error(TOO_LARGE);
     }
     text += decoder.decode(part.value, { stream: true });
   }

@@ -1,8 +1,10 @@
 /** How the calls of the JSON-RPC client reach one node, which of them share requests, and how responses are read. */
+
+import { postTo } from '#http-post';
 import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { ErrorObject, MethodName, Methods } from './api.ts';
 import { type Batcher, batchText, callText, createBatcher, responsesIn, unnumberedCall } from './call-batcher.ts';
-import { type Post, postTo, type Reply } from './http-post.ts';
+import type { Post, Reply } from './http-post.ts';
 import { badAnswerFault, faultOf } from './node-faults.ts';
 import type { NodeUrl } from './node-url.ts';
 import { isResultOf } from './result-check.ts';
@@ -19,7 +21,7 @@ export interface Node {
   readonly batchers: Readonly<Record<Lane, Batcher>>;
 }
 
-export function nodeAt(address: NodeUrl, fetch: typeof globalThis.fetch): Node {
+export function nodeAt(address: NodeUrl, fetch?: typeof globalThis.fetch): Node {
   const post = postTo(address, fetch);
   return { url: address.url, post, batchers: forEachLane(() => createBatcher(post)) };
 }

@@ -37,7 +37,7 @@ export interface RpcOptions {
   readonly retryTimeoutMs?: number;
   /** Whether simultaneous calls may share a request; true by default. Some proxies refuse JSON-RPC batches. */
   readonly shouldBatch?: boolean;
-  /** Replaces `globalThis.fetch`. */
+  /** Sends the requests. By default `globalThis.fetch` does, or under Node the faster `node:http` for `http:` URLs. */
   readonly fetch?: typeof globalThis.fetch;
 }
 
@@ -151,7 +151,7 @@ const CONNECT_ERRORS = [
 /** Creates a client. Throws a `FaultError` with the code BAD_URL if a URL is invalid. */
 export function rpcClient(options: RpcOptions): Rpc {
   const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true } = options;
-  const nodes = parseNodeUrls(options.urls).map(each => nodeAt(each, options.fetch ?? globalThis.fetch));
+  const nodes = parseNodeUrls(options.urls).map(each => nodeAt(each, options.fetch));
   const lanes = forEachLane(lane =>
     createSemaphore(lane === 'submitAndWait' ? BRIEF_POLLS_MAX : CALLS_MAX, LANE_CALLS_MAX),
   );

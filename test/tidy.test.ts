@@ -46,10 +46,11 @@ const RULES: readonly { folder: string; own: RegExp; packages: RegExp }[] = [
   { folder: 'ledger/', own: /^ledger\//, packages: /^#crypto$/ },
   { folder: 'consensus/', own: /^(consensus|ledger\/types)\//, packages: /^$/ },
   { folder: 'client/testing.ts', own: /^(client|ledger)\//, packages: /^node:/ },
+  { folder: 'client/http-post-node.ts', own: /^client\//, packages: /^node:http$/ },
   {
     folder: 'client/',
     own: /^(client|ledger)\//,
-    packages: /^(#crypto|@noble\/(curves|hashes|ciphers)\/.+|@scure\/(bip39|base)(\/.+)?)$/,
+    packages: /^(#crypto|#http-post|@noble\/(curves|hashes|ciphers)\/.+|@scure\/(bip39|base)(\/.+)?)$/,
   },
   { folder: 'explorer/', own: /^(explorer|client|ledger)\//, packages: /^$/ },
   // The API may import the web pages that it serves, and the API types that clients use.

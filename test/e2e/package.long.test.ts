@@ -103,13 +103,13 @@ describe('the installed package', () => {
     const { devDependencies, scripts, private: isPrivate, allowScripts, ...rest } = manifest;
     expect([devDependencies, scripts, isPrivate, allowScripts]).toEqual([undefined, undefined, undefined, undefined]);
     expect(rest.dependencies).toEqual(SOURCE.dependencies);
-    for (const path of [...Object.values<string>(rest.bin), ...Object.values<string>(rest.imports['#crypto'])])
+    for (const path of [rest.bin, ...Object.values(rest.imports)].flatMap(each => Object.values<string>(each)))
       expect(existsSync(join(installed, path)), path).toBe(true);
   });
 
   it('imports all of its dependencies and no other packages', () => {
     const { dependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
-    const allowed = new Set([...Object.keys(dependencies), '#crypto']);
+    const allowed = new Set([...Object.keys(dependencies), '#crypto', '#http-post']);
     const imported = new Set<string>();
     for (const file of files().filter(each => each.endsWith('.js'))) {
       const code = readFileSync(join(installed, file), 'utf8');

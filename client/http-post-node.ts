@@ -1,0 +1,64 @@
+/**
+ * `#http-post` under Node. Requests without TLS go through `node:http`, which takes a fraction of the time of `fetch`
+ * (docs/decisions/0042-node-http-in-the-client.md). `http-post.ts` is the portable version; both pass the same tests.
+ */
+import http, { type IncomingMessage } from 'node:http';
+import {
+  FINAL_HEIGHT_HEADER,
+  headersFor,
+  type Post,
+  postTo as postByFetch,
+  RESPONSE_BYTES_MAX,
+  TOO_LARGE,
+} from './http-post.ts';
+import type { NodeUrl } from './node-url.ts';
+import { tryParseJson } from './untrusted-json.ts';
+
+const initialFetch = globalThis.fetch;
+const decoder = new TextDecoder();
+/** The statuses that `fetch` takes for redirects. */
+const REDIRECTS = [301, 302, 303, 307, 308];
+
+export function postTo(node: NodeUrl, fetch?: typeof globalThis.fetch): Post {
+  const url = new URL(node.url);
+  // An application that has replaced `fetch` expects to see the requests.
+  if (fetch !== undefined || globalThis.fetch !== initialFetch || url.protocol !== 'http:')
+    return postByFetch(node, fetch);
+  const options = { method: 'POST', headers: headersFor(node) };
+  return (body, signal) =>
+    new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      const request = http.request(url, options, read);
+      const onAbort = (): void => fail(signal.reason);
+
+      function fail(reason: unknown): void {
+        signal.removeEventListener('abort', onAbort);
+        request.destroy();
+        reject(reason);
+      }
+
+      /** As with `fetch`, the reason is the cause of the error. */
+      const onError = (cause: Error): void => fail(new Error('request failed', { cause }));
+
+      function read(response: IncomingMessage): void {
+        const status = response.statusCode!;
+        const chunks: Uint8Array[] = [];
+        let bytes = 0;
+        response.on('error', onError);
+        response.on('data', (chunk: Uint8Array) => {
+          bytes += chunk.length;
+          if (bytes > RESPONSE_BYTES_MAX) fail(new Error(TOO_LARGE));
+          else chunks.push(chunk);
+        });
+        response.on('end', () => {
+          signal.removeEventListener('abort', onAbort);
+          const finalHeight = response.headers[FINAL_HEIGHT_HEADER]?.toString() ?? null;
+          resolve({ status, finalHeight, json: tryParseJson(decoder.decode(Buffer.concat(chunks))) });
+        });
+        if (REDIRECTS.includes(status)) fail(new Error('unexpected redirect'));
+      }
+
+      signal.addEventListener('abort', onAbort);
+      request.on('error', onError).end(body);
+    });
+}
