@@ -21,6 +21,7 @@ import {
   singleCall,
 } from './rpc-messages.ts';
 import { createSemaphore } from './semaphore.ts';
+import { startTimer } from './timer.ts';
 
 export interface RpcOptions {
   /**
@@ -176,8 +177,10 @@ export function rpcClient(options: RpcOptions): Rpc {
   ): Promise<Result<T, Fault>> {
     const { url } = node;
     const leftMs = Math.max(0, call.endsAt - performance.now());
-    const timeout = AbortSignal.timeout(Math.ceil(Math.min(timeoutMs + (call.longPollMs ?? 0), leftMs)));
-    const signal = AbortSignal.any([timeout, cancelled, ...(call.signal === undefined ? [] : [call.signal])]);
+    // `AbortSignal.timeout` cannot be cancelled: it would keep every answered call in memory until its time is up.
+    const timeout = new AbortController();
+    const timer = startTimer(() => timeout.abort(), Math.ceil(Math.min(timeoutMs + (call.longPollMs ?? 0), leftMs)));
+    const signal = AbortSignal.any([timeout.signal, cancelled, ...(call.signal === undefined ? [] : [call.signal])]);
     try {
       const reply = await call.message.send(node, signal, lane);
       const answer = call.message.parse(url, reply.json);
@@ -193,8 +196,10 @@ export function rpcClient(options: RpcOptions): Rpc {
       // If the caller has cancelled the call, the node is not to blame.
       call.signal?.throwIfAborted();
       if (!CONNECT_ERRORS.includes(reasonOf(error))) call.onResponseLost?.();
-      if (timeout.aborted) return err(unreachableFault(url, 'no answer in time'));
+      if (timeout.signal.aborted) return err(unreachableFault(url, 'no answer in time'));
       return err(unreachableFault(url, reasonOf(error), hasNoReason(error) ? ORIGIN_HINT : undefined));
+    } finally {
+      clearTimeout(timer);
     }
   }
 

@@ -19,18 +19,12 @@ afterEach(() => Promise.all(nodes.splice(0).map(each => each.close())));
 const noRetries = { retryTimeoutMs: 0 };
 const token = { token: 'QRT' };
 
-/**
- * Replaces the timeout of a request by one that the test triggers. On a busy machine, a real timeout could also end
- * requests that are answered.
- */
-function manualTimeout(): { end(): void } {
-  let latest = new AbortController();
-  const timeouts = vi.spyOn(AbortSignal, 'timeout').mockImplementation(() => {
-    latest = new AbortController();
-    return latest.signal;
-  });
-  onTestFinished(() => timeouts.mockRestore());
-  return { end: () => latest.abort() };
+/** A timeout of requests that only the test triggers. On a busy machine, a real one could end answered requests too. */
+function manualTimeout(): { readonly ms: number; end(): void } {
+  const ms = 3_600_000;
+  const timers = vi.spyOn(globalThis, 'setTimeout');
+  onTestFinished(() => timers.mockRestore());
+  return { ms, end: () => timers.mock.calls.findLast(([, delay]) => delay === ms)![0]() };
 }
 
 describe('a node URL', () => {
@@ -56,6 +50,17 @@ describe('a call', () => {
     const answer = await rpcClient({ urls: [url] }).call('token_get', token);
     expect(answer).toEqual({ ok: true, value: { decimals: 2 } });
     expect(calls).toEqual([{ method: 'token_get', params: token }]);
+  });
+
+  it('cancels its timeout once it is answered', async () => {
+    const { url } = await startNode(() => ({ result: 'yes' }));
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const timers = vi.spyOn(globalThis, 'setTimeout');
+    await rpcClient({ urls: [url] }).call('token_get', token);
+    const started = timers.mock.calls.length;
+    timers.mockRestore();
+    expect([started, vi.getTimerCount()]).toEqual([1, 0]);
   });
 
   it('returns an error with its code, hint and number', async () => {
@@ -105,7 +110,7 @@ describe('a call', () => {
     const busy = await startNode(() => failure('BUSY', -32006));
     const good = await startNode(() => ({ result: 'yes' }));
     const urls = [await deadUrl(), dropping.url, hanging.url, busy.url, good.url];
-    const rpc = rpcClient({ urls, ...noRetries });
+    const rpc = rpcClient({ urls, timeoutMs: timeout.ms, ...noRetries });
     expect(await rpc.call('token_get', token)).toEqual({ ok: true, value: 'yes' });
     expect(await rpc.call('token_get', token)).toEqual({ ok: true, value: 'yes' });
     expect([dropping, hanging, busy, good].map(each => each.calls.length)).toEqual([1, 1, 1, 2]);
@@ -337,12 +342,12 @@ describe('a stale node', () => {
   });
 
   it('does not shorten the timeout of the next node', async () => {
-    const timeouts = vi.spyOn(AbortSignal, 'timeout');
+    const timeouts = vi.spyOn(globalThis, 'setTimeout');
     onTestFinished(() => timeouts.mockRestore());
     const cut = Object.assign(await startNode(() => missing), { finalHeight: '7 7 not-ready' });
     const good = await startNode(() => ({ result: 'yes' }));
     await rpcClient({ urls: [cut.url, good.url], timeoutMs: 30_000 }).call('token_get', token);
-    expect(timeouts.mock.calls.filter(([ms]) => ms === 30_000)).toHaveLength(2);
+    expect(timeouts.mock.calls.filter(([, ms]) => ms === 30_000)).toHaveLength(2);
   });
 
   it('does not become the preferred node', async () => {
