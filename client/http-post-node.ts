@@ -2,13 +2,15 @@
  * `#http-post` under Node. Requests without TLS go through `node:http`, which takes a fraction of the time of `fetch`
  * (docs/decisions/0042-node-http-in-the-client.md). `http-post.ts` is the portable version; both pass the same tests.
  */
-import http, { type IncomingMessage } from 'node:http';
+import http, { type IncomingMessage, type RequestOptions } from 'node:http';
+import { setImmediate } from 'node:timers/promises';
 import {
   FINAL_HEIGHT_HEADER,
   headersFor,
   type Post,
   postTo as postByFetch,
   RESPONSE_BYTES_MAX,
+  type Reply,
   TOO_LARGE,
 } from './http-post.ts';
 import type { NodeUrl } from './node-url.ts';
@@ -24,41 +26,56 @@ export function postTo(node: NodeUrl, fetch?: typeof globalThis.fetch): Post {
   // An application that has replaced `fetch` expects to see the requests.
   if (fetch !== undefined || globalThis.fetch !== initialFetch || url.protocol !== 'http:')
     return postByFetch(node, fetch);
-  const options = { method: 'POST', headers: headersFor(node) };
-  return (body, signal) =>
-    new Promise((resolve, reject) => {
-      signal.throwIfAborted();
-      const request = http.request(url, options, read);
-      const onAbort = (): void => fail(signal.reason);
+  const options = { method: 'POST', headers: { ...headersFor(node), 'accept-encoding': 'identity' } };
+  return async (body, signal) => {
+    // The server may have closed idle connections while the event loop was blocked, and a request on one of them would
+    // count as lost. Between two of these the loop polls its sockets, and notices that.
+    await setImmediate();
+    await setImmediate();
+    return send(url, options, body, signal);
+  };
+}
 
-      function fail(reason: unknown): void {
+function send(url: URL, options: RequestOptions, body: string, signal: AbortSignal): Promise<Reply> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const request = http.request(url, options, read);
+    const onAbort = (): void => fail(signal.reason);
+
+    function fail(reason: unknown): void {
+      signal.removeEventListener('abort', onAbort);
+      request.destroy();
+      reject(reason);
+    }
+
+    /** As with `fetch`, the reason is the cause of the error. */
+    const onError = (cause: Error): void => fail(new Error('request failed', { cause }));
+
+    function read(response: IncomingMessage): void {
+      const status = response.statusCode!;
+      const chunks: Uint8Array[] = [];
+      let bytes = 0;
+      response.on('error', onError);
+      response.on('data', (chunk: Uint8Array) => {
+        bytes += chunk.length;
+        if (bytes > RESPONSE_BYTES_MAX) fail(new Error(TOO_LARGE));
+        else chunks.push(chunk);
+      });
+      response.on('end', () => {
         signal.removeEventListener('abort', onAbort);
-        request.destroy();
-        reject(reason);
-      }
+        // A server that answers early may never read the rest.
+        if (!request.writableFinished) request.destroy();
+        const finalHeight = response.headers[FINAL_HEIGHT_HEADER]?.toString() ?? null;
+        resolve({ status, finalHeight, json: tryParseJson(decoder.decode(Buffer.concat(chunks))) });
+      });
+      if (REDIRECTS.includes(status)) fail(new Error('unexpected redirect'));
+    }
 
-      /** As with `fetch`, the reason is the cause of the error. */
-      const onError = (cause: Error): void => fail(new Error('request failed', { cause }));
-
-      function read(response: IncomingMessage): void {
-        const status = response.statusCode!;
-        const chunks: Uint8Array[] = [];
-        let bytes = 0;
-        response.on('error', onError);
-        response.on('data', (chunk: Uint8Array) => {
-          bytes += chunk.length;
-          if (bytes > RESPONSE_BYTES_MAX) fail(new Error(TOO_LARGE));
-          else chunks.push(chunk);
-        });
-        response.on('end', () => {
-          signal.removeEventListener('abort', onAbort);
-          const finalHeight = response.headers[FINAL_HEIGHT_HEADER]?.toString() ?? null;
-          resolve({ status, finalHeight, json: tryParseJson(decoder.decode(Buffer.concat(chunks))) });
-        });
-        if (REDIRECTS.includes(status)) fail(new Error('unexpected redirect'));
-      }
-
-      signal.addEventListener('abort', onAbort);
-      request.on('error', onError).end(body);
+    signal.addEventListener('abort', onAbort);
+    request.on('upgrade', (_, socket) => {
+      socket.destroy();
+      fail(new Error('unexpected upgrade'));
     });
+    request.on('error', onError).end(body);
+  });
 }

@@ -19,7 +19,7 @@ import { clipConcerns, createEventCollector } from './event-collector.ts';
 import { type Context, type Outcome, refuse, type Sender } from './modules/operation.ts';
 import { checkRulesKnown } from './modules/validators/rules.ts';
 import { storeOfflineId } from './offline-transactions.ts';
-import { affectsSenderCache, senderCacheAfter } from './sender-cache.ts';
+import { changesSenderRecord, senderCacheAfter } from './sender-cache.ts';
 import { AccessLimitError, type Work } from './state/meter.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
@@ -183,8 +183,8 @@ export class BlockExecution {
     const receipt = applyOperations(state, context, operations, this.#failures);
     state.meter.stop();
     // The next transaction must see a changed record, and the states that share the cache must not.
-    if (state.wroteSince(checkpoint, affectsSenderCache)) {
-      const keys = state.keysSince(checkpoint).filter(affectsSenderCache);
+    if (state.wroteSince(checkpoint, changesSenderRecord)) {
+      const keys = state.keysSince(checkpoint).filter(changesSenderRecord);
       this.#admission = { ...this.#admission, senders: senderCacheAfter(this.#admission.senders, keys) };
     }
     return receipt;

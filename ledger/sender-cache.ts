@@ -97,7 +97,7 @@ function readSenderState({ offlineSenders }: SenderCache, state: StateReader, ad
 }
 
 /** Returns whether a write under `key` changes an account or a member. */
-export const affectsSenderCache = (key: string): boolean =>
+export const changesSenderRecord = (key: string): boolean =>
   key.startsWith(ACCOUNT_PREFIX) || key.startsWith(MEMBER_PREFIX);
 
 /** Once reads of changed accounts have cost as much as filling a new cache would, that is cheaper: it can hold them. */

@@ -46,7 +46,7 @@ const RULES: readonly { folder: string; own: RegExp; packages: RegExp }[] = [
   { folder: 'ledger/', own: /^ledger\//, packages: /^#crypto$/ },
   { folder: 'consensus/', own: /^(consensus|ledger\/types)\//, packages: /^$/ },
   { folder: 'client/testing.ts', own: /^(client|ledger)\//, packages: /^node:/ },
-  { folder: 'client/http-post-node.ts', own: /^client\//, packages: /^node:http$/ },
+  { folder: 'client/http-post-node.ts', own: /^client\//, packages: /^node:(http|timers\/promises)$/ },
   {
     folder: 'client/',
     own: /^(client|ledger)\//,

@@ -75,8 +75,8 @@ export interface NetworkOptions {
   hello(): Hello;
   /** The current validators, without the one that this node acts for. */
   validators(): readonly NodeId[];
-  /** Whether the engine tolerates only crashes, so that validators may send more. False by default. */
-  readonly trustsValidators?: boolean;
+  /** Whether the engine tolerates only crashes, so that validators may send more. */
+  readonly trustsValidators: boolean;
   /** Whether the validators that are not connected are down, so that gossip would reach none of them. */
   areUnconnectedDown(): boolean;
   /** Whether the ledger currently lists this node key. */
@@ -253,8 +253,7 @@ export function createNetwork(options: NetworkOptions): Network {
       },
       direct: (channel, message) => (link.peer ? handlers.direct(channel, message, link.peer) : undefined),
       isTrusted: () =>
-        options.trustsValidators === true &&
-        options.validators().some(each => each === link.peer?.hello.validator?.key),
+        options.trustsValidators && options.validators().some(each => each === link.peer?.hello.validator?.key),
       sent: bytes => count('bytesSent', bytes),
       received: bytes => count('bytesReceived', bytes),
       dropped: () => count('directDropped'),

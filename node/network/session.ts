@@ -28,7 +28,7 @@ const DIRECT_VOTE_BYTES_PER_TOKEN = 512;
 export const DIRECT_BODY_BYTES_PER_TOKEN = 8 * 1024;
 
 /**
- * The same for a trusted validator: a full batch takes one token, which allows some 30 megabytes a second. All
+ * The same for a trusted validator: a full batch takes one token, which allows up to 30 megabytes a second. All
  * transactions of a network may come from its leader.
  */
 const TRUSTED_BODY_BYTES_PER_TOKEN = 64 * 1024;

@@ -106,6 +106,7 @@ export async function startAdversary(cluster: Cluster, options: AdversaryOptions
     isLedgerStale: () => false,
     areUnconnectedDown: () => false,
     validators: () => [],
+    trustsValidators: false,
     peerGroupOf: name => ({ name, reserved: 0 }),
     isListed: key => !options.only || (options.peers ?? nodes).some(each => each.nodeKey === key),
     handlers: {

@@ -45,6 +45,7 @@ async function voteTwice({ home }: TestNode, height: number): Promise<() => Prom
       areUnconnectedDown: () => false,
     },
     validators: () => [],
+    trustsValidators: false,
     peerGroupOf: name => ({ name, reserved: 0 }),
     hello: () => ({
       ...{

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
-import { createServer, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import http, { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { postTo as postByFetch, RESPONSE_BYTES_MAX, TOO_LARGE } from '../../../client/http-post.ts';
@@ -49,7 +49,8 @@ describe.each([
   });
 
   it.each<[string, RequestListener]>([
-    ['a redirect', (_, response) => response.writeHead(307, { location: '/' }).end('{}')],
+    ['a redirect', ({ url }, response) => response.writeHead(url === '/' ? 200 : 307, { location: '/' }).end('{}')],
+    ['an upgrade', (_, response) => response.writeHead(101, { connection: 'upgrade', upgrade: 'x' }).end()],
     ['no response', request => request.socket.destroy()],
     ['half a response', (_, response) => response.write('{}', () => response.destroy())],
     ['something other than HTTP', request => request.socket.end('hello\r\n\r\n')],
@@ -76,5 +77,23 @@ describe.each([
     const spy = vi.spyOn(globalThis, 'fetch').mockResolvedValue(Response.json('mine'));
     onTestFinished(() => spy.mockRestore());
     expect((await postTo(parseNodeUrl('http://node.invalid')!)('', never)).json).toBe('mine');
+  });
+});
+
+describe('a connection of node:http', () => {
+  it('is used again, unless the server has closed it while the event loop was blocked', async () => {
+    const sockets = new Set<Socket>();
+    const post = postUnderNode(await serve(({ socket }, response) => response.end(`${sockets.add(socket).size}`)));
+    expect([(await post('', never)).json, (await post('', never)).json]).toEqual([1, 1]);
+    for (const each of sockets) each.destroy();
+    expect((await post('', never)).json).toBe(2);
+  });
+
+  it('is closed if the server answers without reading the request', async () => {
+    const requests = vi.spyOn(http, 'request');
+    onTestFinished(() => requests.mockRestore());
+    const node = await serve(({ socket }) => socket.write('HTTP/1.1 413 No\r\ncontent-length: 0\r\n\r\n'));
+    expect((await postUnderNode(node)('x'.repeat(64 * 2 ** 20), never)).status).toBe(413);
+    expect(requests.mock.results[0]!.value.socket.destroyed).toBe(true);
   });
 });

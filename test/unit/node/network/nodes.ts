@@ -76,6 +76,7 @@ export async function startNode(name: string, options: TestNodeOptions = {}): Pr
     isListed: options.admit ?? (() => true),
     validators: () => [],
     areUnconnectedDown: () => false,
+    trustsValidators: false,
     peerGroupOf: name => ({ name, reserved: 0 }),
     isLedgerStale: options.isLedgerStale ?? (() => false),
     handlers: {
