@@ -1,5 +1,5 @@
 /**
- * `#http-post` under Node. Requests without TLS go through `node:http`, which takes a fraction of the time of `fetch`
+ * `#http-post` under Node. Requests without TLS go through `node:http`, which takes less processor time than `fetch`
  * (docs/decisions/0042-node-http-in-the-client.md). `http-post.ts` is the portable version; both pass the same tests.
  */
 import http, { type IncomingMessage, type RequestOptions } from 'node:http';

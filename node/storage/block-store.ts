@@ -87,8 +87,8 @@ export const encodeBlock = (block: IdentifiedBlock): EncodedBlock => ({
 const positionKey = new Uint8Array(1 + HASH_LENGTH).fill(BUCKET.transaction);
 
 function forEachPositionKey({ transactions }: IdentifiedBlock, visit: (index: number) => void): void {
-  const ids = Buffer.from(transactions.map(each => each.id).join(''), 'hex');
-  assert(ids.length === HASH_LENGTH * transactions.length, 'an id is not hexadecimal');
+  const ids = fromHex(transactions.map(each => each.id).join(''));
+  assert(ids?.length === HASH_LENGTH * transactions.length, 'an id is not hexadecimal');
   forEachHashKey(positionKey, HASH_LENGTH, ids, visit);
 }
 

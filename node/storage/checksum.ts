@@ -2,7 +2,7 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 
-/** Up to this length, the loop is faster than a call of zlib. The entries of all indexes are that short. */
+/** Up to this length, the loop is faster than a call of zlib. Most entries of the indexes are that short. */
 const SHORT_BYTES_MAX = 40;
 
 /** The checksum of each single byte. The complements at the start and the end of a CRC are part of this table. */
