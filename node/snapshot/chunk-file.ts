@@ -4,6 +4,7 @@
  */
 import type { FileHandle } from 'node:fs/promises';
 import { type Chunk, chunkFinder } from '../../ledger/state/outline.ts';
+import { assert } from '../../ledger/types/assert.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { MIB, SNAPSHOT_FRAME_BYTES } from '../limits.ts';
@@ -115,8 +116,11 @@ async function readPieces(file: FileHandle, pieces: readonly Piece[]): Promise<(
     unread += piece.length;
     const end = piece.at + piece.length;
     if (inOrder[i + 1]?.at === end) continue;
-    await file.read(bytes, offset - unread, unread, end - unread);
-    unread = 0;
+    while (unread > 0) {
+      const { bytesRead } = await file.read(bytes, offset - unread, unread, end - unread);
+      assert(bytesRead > 0, 'the file of a snapshot is shorter than what was written to it');
+      unread -= bytesRead;
+    }
   }
   return piece => parts.get(piece)!;
 }

@@ -36,3 +36,10 @@ it('splits a large chunk between its entries, and gives an entry that fills a me
   expect(messages.map(each => each.length)).toEqual([3, 1, 1, 1]);
   expect(verifyChunk(chunks[0]!, messages.flat())).toBe(true);
 });
+
+it('does not make up zeros for bytes that the file lacks', async () => {
+  const file = await openTemporaryFile(temporaryDirectory(), 'chunks');
+  onTestFinished(() => file.close());
+  await file.writeFile(new Uint8Array(9));
+  await expect(readChunks(file, [[{ at: 0, length: 10 }]]).next()).rejects.toThrow('shorter than what was written');
+});
