@@ -167,6 +167,7 @@ async function createSnapshot(
   abandoned: Promise<null>,
   isClosed: () => boolean,
 ): Promise<Snapshot | null> {
+  await store.flush();
   const view = store.stateView();
   if (view === null) return null;
   try {

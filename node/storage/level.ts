@@ -41,10 +41,12 @@ const SERIES: ReadonlyMap<number, BlobSeries> = new Map([
   [BUCKET.undo, UNDO],
 ]);
 /**
- * Values from this length on are stored in blob files. LevelDB copes with shorter ones, and syncing a file for every
- * small block would cost more.
+ * The long values that a batch has for a series go to its files if together they have this length. For less, syncing a
+ * file would cost more than LevelDB's merges.
  */
 export const BLOB_BYTES_MIN = 64 * 1024;
+/** Shorter values stay in LevelDB, where a pointer and its key take some 40 bytes too. */
+const LONG_BYTES_MIN = 256;
 
 /** A file that exists until a new database is set up. It tells an interrupted creation from damage. */
 const NEW_MARK = 'new';
@@ -76,8 +78,7 @@ const SCAN_OPTIONS = { highWaterMarkBytes: 256 * 1024 };
 
 /**
  * Entries that are written together. No key may occur twice. Keys and values are copied at once, so the caller may
- * reuse the arrays. Only a long value that goes to a blob file, and its key, must not be modified until the write is
- * done.
+ * reuse the arrays. Only the entries of buckets with blob files must not be modified until the write is done.
  */
 export interface LevelBatch {
   put(key: Bytes, value: Bytes): void;
@@ -150,17 +151,25 @@ interface LongValue extends Blob {
 
 class SealedBatch implements LevelBatch {
   readonly #batch: ChainedBatch;
-  /** Long values. They have to be written to blob files before {@link putPointer} can store pointers to them. */
-  readonly long: LongValue[] = [];
+  readonly #long: LongValue[] = [];
 
   constructor(batch: ChainedBatch) {
     this.#batch = batch;
   }
 
   put(key: Bytes, value: Bytes): void {
-    const series = value.length < BLOB_BYTES_MIN ? undefined : SERIES.get(key[0]!);
+    const series = value.length < LONG_BYTES_MIN ? undefined : SERIES.get(key[0]!);
     if (series === undefined) this.#batch.put(key, seal(key, value));
-    else this.long.push({ key, series, height: heightOf(key), value });
+    else this.#long.push({ key, series, height: heightOf(key), value });
+  }
+
+  /** Must be called once, after the last `put`. Returns the values that still need a file and a {@link putPointer}. */
+  separateBlobs(): LongValue[] {
+    return [...Map.groupBy(this.#long, each => each.series).values()].flatMap(values => {
+      if (values.reduce((sum, { value }) => sum + value.length, 0) >= BLOB_BYTES_MIN) return values;
+      for (const { key, value } of values) this.#batch.put(key, seal(key, value));
+      return [];
+    });
   }
 
   putPointer(key: Bytes, pointer: BlobPointer): void {
@@ -402,7 +411,8 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       try {
         const sealed = new SealedBatch(batch);
         fill(sealed);
-        const long = sealed.long.length > 0 ? await blobs.append(sealed.long) : [];
+        const separate = sealed.separateBlobs();
+        const long = separate.length > 0 ? await blobs.append(separate) : [];
         for (const [{ key }, pointer] of long) sealed.putPointer(key, pointer);
         await batch.write({ sync }).catch(fail);
         if (long.length > 0) await blobs.trim();

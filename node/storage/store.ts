@@ -144,8 +144,8 @@ export interface Store
    */
   listState(prefix: string, after: string | null, limit: number): Promise<readonly StateEntry[]>;
   /**
-   * Returns a consistent view of the final state, which can be read while more blocks become final. null if no block
-   * has been written yet.
+   * Returns a consistent view of the state in the database, which can be read while more blocks become final. Without a
+   * {@link flush} it can be a second old. null if no block has been written yet.
    */
   stateView(): StateView | null;
   /** The state values that the block at `height` replaced; null if they are no longer kept. */
@@ -329,7 +329,9 @@ async function startStore(parts: Parts): Promise<Store> {
    * Runs {@link checkpoint} once the log has started a new segment and the database has all that was decided before it.
    */
   async function checkpointIfDue(): Promise<void> {
-    if (log.first === log.newest || written < logState.base) return;
+    if (log.first === log.newest) return;
+    // The write calls this function again.
+    if (written < logState.base) return writeBehind.flush();
     // One that has failed is never repeated.
     checkpointing ??= checkpoint().then(() => {
       checkpointing = null;

@@ -5,6 +5,9 @@
  *
  * A node that votes syncs the log for the next block anyway, and blocks wait for that. A sync of their own would hold up
  * the vote for as long as it takes (docs/decisions/0037-slow-disks.md).
+ *
+ * Small blocks are gathered, so that together they are worth a sync of the blob files and stay out of LevelDB's merges
+ * (docs/decisions/0016-large-values-outside-leveldb.md).
  */
 import { assert } from '../../ledger/types/assert.ts';
 import type { BlockId, Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
@@ -23,13 +26,18 @@ const WAITING_BYTES_MAX = 512 * 1024;
  * event loop.
  */
 const BATCH_BYTES_MAX = 512 * 1024;
-/** How long a block waits for more blocks. */
+/** How long a block waits for more blocks to be written with. */
+const GATHER_MS = 1_000;
+/** The same if a reader waits for it; and for more blocks to be synced with, if no vote is expected. */
 const LINGER_MS = 20;
 /**
- * Encoded bytes from which on blocks do not wait for more. They have to be written while the next block is executed, or
- * it would find the queue full.
+ * From these sizes on blocks do not wait for more. They have to be written while the next block is executed, or it would
+ * find the queue full.
  */
-const LINGER_BYTES_MAX = WAITING_BYTES_MAX / 4;
+const GATHER_BYTES_MAX = WAITING_BYTES_MAX / 4;
+const GATHER_BLOCKS_MAX = WAITING_BLOCKS_MAX / 2;
+/** A short transaction can change thousands of state keys, each of which blocks the event loop when it is written. */
+const GATHER_CHANGES_MAX = 2_000;
 /**
  * How long blocks wait for the sync of the next vote, if the last one took `voteSyncMs`: the pause between blocks,
  * their execution, the leader's sync and this node's, with a reserve.
@@ -49,7 +57,7 @@ export interface WriteBehind {
   add(block: UnwrittenBlock): Promise<void>;
   /** The log was synced for the engine, which took `durationMs`. */
   voteSynced(durationMs: Millis): void;
-  /** Resolves when everything added so far is in the database. `hurry` skips the wait for more blocks. */
+  /** Resolves when everything added so far is in the database. `hurry` skips even a short wait for more blocks. */
   flush(hurry?: boolean): Promise<void>;
   at(height: Height): UnwrittenBlock | null;
   heightOf(id: BlockId): Height | null;
@@ -59,6 +67,8 @@ export interface WriteBehind {
 interface QueuedBlock extends UnwrittenBlock {
   /** The block is durable with the record of the log that has this sequence number. */
   readonly logged: number;
+  /** By `performance.now()`, like all times in this file. */
+  readonly addedAt: Millis;
 }
 
 interface Waiter {
@@ -83,6 +93,7 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   /** Transaction positions by block. Computed on demand, as most blocks are written before anyone asks. */
   const positionsByBlock = new WeakMap<UnwrittenBlock, Map<TransactionId, TransactionPosition>>();
   let bytes = 0;
+  let changes = 0;
   let added = 0;
   let written = 0;
   let waiters: Waiter[] = [];
@@ -94,20 +105,25 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   let voteSyncMs: Millis | null = null;
 
   const isFull = (): boolean => queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX;
-  const isDue = (): boolean => hurried || isFull() || bytes >= LINGER_BYTES_MAX;
+  const isDue = (): boolean =>
+    hurried || queue.length >= GATHER_BLOCKS_MAX || bytes >= GATHER_BYTES_MAX || changes >= GATHER_CHANGES_MAX;
 
   const isDurable = (block: QueuedBlock | undefined): boolean => block !== undefined && block.logged <= log.durable;
 
-  /** Whether blocks that have waited for `waitedMs` should go on waiting for the sync of a vote. */
-  function expectsVote(waitedMs: Millis): boolean {
-    if (voteSyncMs === null || waiters.length > 0 || isDurable(queue[0])) return false;
+  /** When the next batch should be written. */
+  const writeTime = (): Millis => (isDue() ? 0 : queue[0]!.addedAt + (waiters.length > 0 ? LINGER_MS : GATHER_MS));
+
+  /** When to sync the log for the oldest block that is not durable, unless a vote does it before. */
+  function syncTime({ addedAt }: QueuedBlock): Millis {
+    const latest = addedAt + (voteSyncMs === null ? LINGER_MS : patienceMs(voteSyncMs));
     // A fast disk has synced a large block before the next one is built.
-    return waitedMs < patienceMs(voteSyncMs) && (!isDue() || voteSyncMs > LINGER_MS);
+    const isFast = voteSyncMs === null || voteSyncMs <= LINGER_MS;
+    return isFast || waiters.length > 0 ? Math.min(latest, writeTime()) : latest;
   }
 
-  function linger(): Promise<void> {
+  function sleep(ms: Millis): Promise<void> {
     return new Promise(resolve => {
-      const timer = setTimeout(resolve, LINGER_MS);
+      const timer = setTimeout(resolve, Math.ceil(ms));
       wake = () => {
         clearTimeout(timer);
         resolve();
@@ -117,14 +133,21 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
 
   /** Waits for more blocks, and until the first one is durable in the log, as well as all that anybody waits for. */
   async function gather(): Promise<void> {
-    const since = performance.now();
-    if (!isDue()) await linger();
-    while (expectsVote(performance.now() - since)) await linger();
-    wake = null;
-    const needed = waiters.reduce((count, each) => Math.max(count, each.written - written), 1);
-    if (isDurable(queue[needed - 1])) return;
-    voteSyncMs = null;
-    await log.sync();
+    for (;;) {
+      const now = performance.now();
+      const needed = waiters.reduce((count, each) => Math.max(count, each.written - written), 1);
+      const isWritable = isDurable(queue[needed - 1]);
+      if (isWritable && now >= writeTime()) return;
+      const unsynced = queue.find(each => !isDurable(each));
+      const syncAt = unsynced === undefined ? Number.POSITIVE_INFINITY : syncTime(unsynced);
+      if (now >= syncAt) {
+        voteSyncMs = null;
+        await log.sync();
+      } else {
+        // The sync of a vote does not end the sleep: the vote has to be sent first.
+        await sleep(Math.min(syncAt, writeTime() > now ? writeTime() : now + LINGER_MS) - now);
+      }
+    }
   }
 
   /** Returns the blocks of the next batch. */
@@ -139,6 +162,7 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     for (const each of blocks) {
       heights.delete(each.block.id);
       bytes -= sizeOf(each);
+      changes -= each.changes.size;
     }
     queue.splice(0, blocks.length);
     written += blocks.length;
@@ -196,12 +220,13 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     add(block) {
       if (fault) return Promise.reject(fault);
       const { id, header } = block.block;
-      queue.push({ ...block, logged: log.appended });
+      queue.push({ ...block, logged: log.appended, addedAt: performance.now() });
       heights.set(id, header.height);
       bytes += sizeOf(block);
+      changes += block.changes.size;
       added++;
       startWriting();
-      if (isDue()) wake?.();
+      wake?.();
       if (!isFull()) return Promise.resolve();
       assert(queue.length <= 4 * WAITING_BLOCKS_MAX, 'blocks are committed without waiting for room');
       return wait(written + 1);
@@ -210,10 +235,8 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       voteSyncMs = durationMs;
     },
     flush(hurry = false) {
-      if (hurry && queue.length > 0) {
-        hurried = true;
-        wake?.();
-      }
+      hurried ||= hurry && queue.length > 0;
+      wake?.();
       return wait(added);
     },
     at(height) {

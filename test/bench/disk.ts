@@ -1,4 +1,4 @@
-import { lstatSync, readdirSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createBenchDirectory } from './cleanup.ts';
@@ -39,3 +39,7 @@ export function diskBytes(path: string): number {
   const own = status.blocks * 512;
   return status.isDirectory() ? readdirSync(path).reduce((sum, name) => sum + diskBytes(join(path, name)), own) : own;
 }
+
+/** Returns the bytes that a process has written to disks (`write_bytes`) or anywhere (`wchar`): see proc_pid_io(5). */
+export const bytesWritten = (pid: number, counter: 'write_bytes' | 'wchar'): number =>
+  Number(new RegExp(`^${counter}: (\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);

@@ -1,6 +1,5 @@
 /** Measures what a transfer costs a node that has recorded many, if an application waits for each receipt. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
@@ -14,6 +13,7 @@ import { encodeIntegers } from '../../node/storage/scratch.ts';
 import { startBenchNetwork } from './bench-network.ts';
 import { measureCalls } from './calls.ts';
 import { readCpuTime, totalOf } from './cpu-time.ts';
+import { bytesWritten } from './disk.ts';
 import { signTransfer, VALID_MS } from './load.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
@@ -94,10 +94,6 @@ async function fillIndex(home: string, count: number, progress: BenchProgress): 
     await level.close();
   }
 }
-
-/** Returns the bytes that a process has written to disks (`write_bytes`) or anywhere (`wchar`): see proc_pid_io(5). */
-const bytesWritten = (pid: number, counter: 'write_bytes' | 'wchar'): number =>
-  Number(new RegExp(`^${counter}: (\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);
 
 async function waitForCompactions(pid: number, progress: BenchProgress): Promise<void> {
   progress('Waiting for the database', 0, 1);

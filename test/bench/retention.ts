@@ -15,7 +15,7 @@ import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 /** The rate of the old events, and of the load. */
 const EVENTS_PER_SECOND = 400;
 const EVENTS_PER_BLOCK = 8;
-/** Makes an old event take 4 KB, so that its block is stored in LevelDB and not in a blob file. */
+/** Makes an old event take 4 KB. */
 const PADDING = 'x'.repeat(3_500);
 const START_TIMEOUT_MS = 300_000;
 

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
+import { runningPid } from '../../cli/network/process.ts';
 import { pause } from '../../client/rpc.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { countTransactions, finalHeight } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { stolenSeconds } from './cpu-time.ts';
-import { diskBytes } from './disk.ts';
+import { bytesWritten, diskBytes } from './disk.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad, type Sample } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
@@ -57,6 +58,8 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
     const disk = diskOf(network);
     const height = await finalHeight(nodes[0]!);
     const recorded = await countTransactions(nodes[0]!, above, height);
+    const diskEach = (kind: 'used' | 'written') =>
+      disk.map((each, i) => rounded((each[kind] - diskBefore[i]![kind]) / recorded));
     const growth = growthOf(history, 'residentMb', seconds * 1_000);
     const value = Math.max(...growth);
     const minutes = minuteSamples(history);
@@ -83,7 +86,8 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
         p99DriftMsPerMinute: rounded(slope(p99s.map((p99, minute) => [minute, p99])), 2),
         ...{ unfinished: unfinished.length, refused, withheld: load.withheld },
         ...{ blocks: height - above, recorded, bytesEach: transactions.bytes(0).length },
-        diskBytesPerTransaction: disk.map((each, i) => rounded((each - diskBefore[i]!) / recorded)),
+        diskBytesPerTransaction: diskEach('used'),
+        writtenBytesPerTransaction: diskEach('written'),
         ...metricsDelta(before, after, load.seconds),
         params: genesis.consensus.params,
       },
@@ -150,5 +154,9 @@ export function p99ByMinute(samples: readonly Sample[], durationMs: number): rea
   return [...minutes].toSorted((a, b) => a[0] - b[0]).map(([, each]) => finalityPercentiles(each).p99Ms);
 }
 
-/** Returns the disk usage of each node's data directory in bytes. */
-const diskOf = ({ nodes }: BenchNetwork): readonly number[] => nodes.map(({ home }) => diskBytes(join(home, 'data')));
+/** Returns the bytes that each node's data directory uses, and those that the node has written, including log and merges. */
+const diskOf = ({ nodes }: BenchNetwork) =>
+  nodes.map(({ home }) => ({
+    used: diskBytes(join(home, 'data')),
+    written: bytesWritten(runningPid(home)!, 'write_bytes'),
+  }));

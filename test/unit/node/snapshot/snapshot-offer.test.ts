@@ -48,10 +48,14 @@ function setup(state?: ChunkEntries) {
   const { header, ...of } = chain.block(HEIGHT);
   const tree = state ? treeFrom(state) : of.tree;
   const final = { height: HEIGHT, id: blockId(header) };
+  let written = { height: 0, id: blockId(chain.block(1).parent) };
   const store: { final: BlockRef } & Partial<Omit<Store, 'final'>> = {
     final,
+    async flush() {
+      written = final;
+    },
     stateView: () => ({
-      final,
+      final: written,
       async *entries() {
         for (const entry of state ?? [[stateKey(1), tree.get(stateKey(1))!] as const]) yield [entry];
         if (disk.isBroken) throw new Error('no space left on device');

@@ -1,4 +1,4 @@
-import { appendFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { appendFileSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Level } from 'level';
@@ -54,6 +54,29 @@ describe('long values of blocks', () => {
     expect(undone.slice(first).map((_, i) => store.undo(first + i))).toEqual(undone.slice(first));
     expect(store.undo(first - 1)).toBeNull();
     await store.close();
+  });
+
+  it.each([
+    [64, BLOB_BYTES_MIN],
+    [63, undefined],
+  ])('of %i small blocks in one batch make a file of %s bytes', async (count, fileBytes) => {
+    const directory = temporaryDirectory();
+    const level = await openLevel(directory);
+    const lengths = [
+      [BUCKET.body, 1_024],
+      [BUCKET.receipts, 100],
+      [BUCKET.undo, 1_000],
+    ] as const;
+    const entries = [...Array(count).keys()].flatMap(height =>
+      lengths.map(([bucket, length]) => [heightKey(bucket, height), new Uint8Array(length).fill(height)] as const),
+    );
+    await level.write(batch => {
+      for (const [key, value] of entries) batch.put(key, value);
+    });
+    const sizeOf = (name: string) => statSync(join(directory, 'blobs', name), { throwIfNoEntry: false })?.size;
+    expect(['blocks-0000000000', 'undo-0000000000'].map(sizeOf)).toEqual([fileBytes, undefined]);
+    expect(entries.map(([key]) => [key, level.get(key)])).toEqual(entries);
+    await level.close();
   });
 
   it('can be written concurrently', async () => {

@@ -84,7 +84,11 @@ it('deletes everything of old blocks except headers and certificates', async () 
 
 it('frees the space of small blocks, also of those that were deleted before the start', async () => {
   const large = makeChain(COUNT, { transactions: 1, payloadBytes: 10_000 });
-  const directory = await stored(large);
+  const directory = temporaryDirectory();
+  const store = await open(directory, { accountHistory: true });
+  // More of them together would go to a blob file.
+  for (let from = 0; from < COUNT; from += 4) await commit(store, large, from, from + 4);
+  await store.close();
   const path = join(directory, 'level');
   const size = () => readdirSync(path).reduce((sum, name) => sum + statSync(join(path, name)).size, 0);
   const before = size();

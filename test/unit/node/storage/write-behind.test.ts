@@ -6,7 +6,7 @@ import { makeChain } from './chain.ts';
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
-const { finals } = makeChain(3);
+const { finals } = makeChain(64);
 const [SMALL, LARGE, TOO_LARGE] = [1_000, 300_000, 600_000];
 
 /** A queue on a log whose syncs take no time. `events` has its own syncs, and the heights of each batch. */
@@ -28,9 +28,10 @@ function start() {
   });
   return {
     queue,
-    add(height: number, bytes = SMALL) {
+    add(height: number, bytes = SMALL, changed = 1) {
       log.appended++;
-      void queue.add({ ...finals[height]!, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
+      const changes = new Map(Array.from({ length: changed }, (_, i) => [`${i}`, EMPTY]));
+      void queue.add({ ...finals[height]!, changes, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
     },
     vote(durationMs: number) {
       log.durable = ++log.appended;
@@ -47,7 +48,7 @@ describe('a node that votes', () => {
   it('writes a block after the sync of its next vote, and not the block that has followed', async () => {
     const { add, vote, eventsIn } = start();
     vote(100);
-    add(0);
+    add(0, LARGE);
     expect(await eventsIn(300)).toEqual([]);
     vote(100);
     add(1);
@@ -55,15 +56,15 @@ describe('a node that votes', () => {
   });
 
   it.each([
-    [1, 40, 60],
-    [100, 420, 440],
-    [60_000, 1_980, 2_000],
-  ])('with syncs of %i ms syncs by itself for the last block after more than %i ms', async (syncMs, before, at) => {
+    [1, 44, ['sync']],
+    [100, 440, ['sync']],
+    [60_000, 2_000, ['sync', 'write 0']],
+  ])('with syncs of %i ms syncs by itself for the last block after %i ms', async (syncMs, at, events) => {
     const { add, vote, eventsIn } = start();
     vote(syncMs);
     add(0);
-    expect(await eventsIn(before)).toEqual([]);
-    expect(await eventsIn(at - before)).toEqual(['sync', 'write 0']);
+    expect(await eventsIn(at - 1)).toEqual([]);
+    expect(await eventsIn(1)).toEqual(events);
   });
 
   it('does not let a reader wait for a vote, nor twice', async () => {
@@ -111,11 +112,46 @@ it('a node that has stopped voting waits for a vote only once', async () => {
   add(0);
   await eventsIn(1_000);
   add(1);
-  expect(await eventsIn(20)).toEqual(['sync', 'write 1']);
+  expect(await eventsIn(20)).toEqual(['sync']);
 });
 
 it('a batch ends with the block that fills it', async () => {
   const { add, eventsIn } = start();
   for (const height of [0, 1, 2]) add(height, LARGE);
   expect(await eventsIn(0)).toEqual(['sync', 'write 0,1', 'write 2']);
+});
+
+describe('small blocks', () => {
+  it('become durable as they come, and are written together a second after the first', async () => {
+    const { add, eventsIn } = start();
+    for (const height of [0, 1, 2]) {
+      add(height);
+      expect(await eventsIn(20)).toEqual(['sync']);
+      expect(await eventsIn(313)).toEqual([]);
+    }
+    expect(await eventsIn(1)).toEqual(['write 0,1,2']);
+  });
+
+  it.each([
+    ['bytes', 4, 32 * 1_024, 1],
+    ['changes of the state', 4, SMALL, 500],
+    ['blocks', 64, SMALL, 1],
+  ])('are written as soon as they have enough %s, without a sync for the last', async (_, count, bytes, changed) => {
+    const { add, vote, eventsIn } = start();
+    const heights = [...Array(count).keys()];
+    for (const height of heights) {
+      expect(await eventsIn(1)).toEqual([]);
+      vote(1);
+      add(height, bytes, changed);
+    }
+    expect(await eventsIn(0)).toEqual([`write ${heights.slice(0, -1)}`]);
+  });
+
+  it('are written at once for a reader if they have waited already', async () => {
+    const { queue, add, eventsIn } = start();
+    add(0);
+    await eventsIn(100);
+    void queue.flush();
+    expect(await eventsIn(0)).toEqual(['write 0']);
+  });
 });
