@@ -157,16 +157,19 @@ async function finalize(
 export const conflictingSuccessions = ({ successions }: Pick<Genesis, 'successions'>, store: Store): Succession[] =>
   successions.filter(each => (storedId(store, each.height) ?? each.block) !== each.block);
 
-/** Returns the id of a block in the database, or of a decided block that has yet to be executed again. */
+/** Returns a decided block that has yet to be executed again. */
+const loggedAt = (store: Store, height: Height) =>
+  store.recovered.replay.find(({ block }) => block.header.height === height);
+
+/** Returns the id of a block in the database or in the log. */
 const storedId = (store: Store, height: Height): BlockId | null =>
-  (store.header(height) ?? store.recovered.replay.find(({ block }) => block.header.height === height)?.block)?.id ??
-  null;
+  (store.header(height) ?? loggedAt(store, height)?.block)?.id ?? null;
 
 function successionDiffers({ height, block }: Succession, store: Store): FaultError {
   return new FaultError({
     code: 'SUCCESSION_DIFFERS',
     message: `genesis.json contains the succession ${block} at height ${height}, and this node has another block at that height`,
-    hint: store.certificate(height)?.signatures.length
+    hint: (store.certificate(height) ?? loggedAt(store, height)?.certificate)?.signatures.length
       ? 'if this node has more blocks than the one that made the succession, make it again with this node; otherwise remove data/ (keep keys/) and start again'
       : 'this node has started with another succession: restore that genesis.json; or, to follow this one, remove data/ (keep keys/) and start again',
     data: { height, block, stored: storedId(store, height) },

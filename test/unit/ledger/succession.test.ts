@@ -2,7 +2,9 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { sign } from '#crypto';
 import { createTransactionBody, signTransaction } from '../../../client/transaction.ts';
+import { sourceOf } from '../../../ledger/build.ts';
 import { createChain } from '../../../ledger/chain.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
@@ -244,4 +246,23 @@ it('a node that stopped right after a succession restarts only with a genesis.js
   expect(await again(naming(successionOf(block)))).toBe(block.id);
   await close();
   await expect(openStoredChain(naming(), home)).rejects.toMatchObject({ code: 'UNKNOWN_SUCCESSION' });
+});
+
+it('a killed node whose log has a certified block at the height of a succession offers to make it again', async () => {
+  const [home, killed] = [temporaryDirectory(), temporaryDirectory()];
+  const { chain, store } = await openStoredChain(readGenesis(), home);
+  await store.flush();
+  cpSync(join(home, 'data/level'), join(killed, 'data/level'), { recursive: true });
+  const { id: parent, header } = chain.final;
+  const { block } = chain.build(sourceOf([]), { parent, time: TIME, proposer: key(100), seal: header.seal })!;
+  const signatures = [{ index: 0, signature: sign(ALICE, header.seal) }];
+  const certificate = { height: 1, block: block.id, view: 0, phase: BYZANTINE_COMMIT.phase, signatures };
+  await store.commit({ ...chain.adopt(block.id, 1)[0]!, certificate });
+  await store.persist([], []);
+  cpSync(join(home, 'data/log'), join(killed, 'data/log'), { recursive: true });
+  const successions = [successionOf(buildSuccession([signed(succeeding(keysOf(two)))]))];
+  await expect(openStoredChain({ ...readGenesis(), successions }, killed)).rejects.toMatchObject({
+    code: 'SUCCESSION_DIFFERS',
+    hint: expect.stringContaining('make it again with this node'),
+  });
 });
