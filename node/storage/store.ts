@@ -145,7 +145,7 @@ export interface Store
   listState(prefix: string, after: string | null, limit: number): Promise<readonly StateEntry[]>;
   /**
    * Returns a consistent view of the state in the database, which can be read while more blocks become final. Without a
-   * {@link flush} it can be a second old. null if no block has been written yet.
+   * {@link flush} it can be seconds old. null if no block has been written yet.
    */
   stateView(): StateView | null;
   /** The state values that the block at `height` replaced; null if they are no longer kept. */

@@ -36,8 +36,14 @@ const LINGER_MS = 20;
  */
 const GATHER_BYTES_MAX = WAITING_BYTES_MAX / 4;
 const GATHER_BLOCKS_MAX = WAITING_BLOCKS_MAX / 2;
-/** A short transaction can change thousands of state keys, each of which blocks the event loop when it is written. */
-const GATHER_CHANGES_MAX = 2_000;
+/** A short transaction can change much of the state, which blocks the event loop when it is written. */
+const GATHER_STATE_BYTES_MAX = 256 * 1024;
+/** What a state entry counts besides its value. */
+const ENTRY_BYTES = 64;
+/** Syncs that take no longer are over before the next block is built. */
+const FAST_SYNC_MS = 20;
+/** How often overdue blocks check whether a vote has synced them. It does not wake them: it has to be sent first. */
+const POLL_MS = 20;
 /**
  * How long blocks wait for the sync of the next vote, if the last one took `voteSyncMs`: the pause between blocks,
  * their execution, the leader's sync and this node's, with a reserve.
@@ -69,6 +75,7 @@ interface QueuedBlock extends UnwrittenBlock {
   readonly logged: number;
   /** By `performance.now()`, like all times in this file. */
   readonly addedAt: Millis;
+  readonly stateBytes: number;
 }
 
 interface Waiter {
@@ -87,18 +94,26 @@ interface Ports {
 
 const sizeOf = ({ encoded }: UnwrittenBlock): number => encoded.header.length + encoded.body.length;
 
+function stateBytesOf({ changes, undo }: UnwrittenBlock): number {
+  let bytes = 0;
+  for (const values of [changes, undo])
+    for (const value of values.values()) bytes += ENTRY_BYTES + (value?.length ?? 0);
+  return bytes;
+}
+
 export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   const queue: QueuedBlock[] = [];
   const heights = new Map<BlockId, Height>();
-  /** Transaction positions by block. Computed on demand, as most blocks are written before anyone asks. */
+  /** Transaction positions by block. Computed on demand, as many nodes are never asked. */
   const positionsByBlock = new WeakMap<UnwrittenBlock, Map<TransactionId, TransactionPosition>>();
   let bytes = 0;
-  let changes = 0;
+  let stateBytes = 0;
   let added = 0;
   let written = 0;
   let waiters: Waiter[] = [];
   let running = false;
-  let hurried = false;
+  /** The first so many blocks do not wait for more. */
+  let hurried = 0;
   let wake: (() => void) | null = null;
   let fault: Error | null = null;
   /** How long the last sync for the engine took. null if there was none since the last one for blocks. */
@@ -106,7 +121,10 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
 
   const isFull = (): boolean => queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX;
   const isDue = (): boolean =>
-    hurried || queue.length >= GATHER_BLOCKS_MAX || bytes >= GATHER_BYTES_MAX || changes >= GATHER_CHANGES_MAX;
+    written < hurried ||
+    queue.length >= GATHER_BLOCKS_MAX ||
+    bytes >= GATHER_BYTES_MAX ||
+    stateBytes >= GATHER_STATE_BYTES_MAX;
 
   const isDurable = (block: QueuedBlock | undefined): boolean => block !== undefined && block.logged <= log.durable;
 
@@ -116,8 +134,7 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   /** When to sync the log for the oldest block that is not durable, unless a vote does it before. */
   function syncTime({ addedAt }: QueuedBlock): Millis {
     const latest = addedAt + (voteSyncMs === null ? LINGER_MS : patienceMs(voteSyncMs));
-    // A fast disk has synced a large block before the next one is built.
-    const isFast = voteSyncMs === null || voteSyncMs <= LINGER_MS;
+    const isFast = voteSyncMs === null || voteSyncMs <= FAST_SYNC_MS;
     return isFast || waiters.length > 0 ? Math.min(latest, writeTime()) : latest;
   }
 
@@ -131,38 +148,36 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     });
   }
 
-  /** Waits for more blocks, and until the first one is durable in the log, as well as all that anybody waits for. */
+  /** Waits for more blocks, and until the first one is durable in the log, as well as all that the next waiter needs. */
   async function gather(): Promise<void> {
     for (;;) {
       const now = performance.now();
-      const needed = waiters.reduce((count, each) => Math.max(count, each.written - written), 1);
-      const isWritable = isDurable(queue[needed - 1]);
-      if (isWritable && now >= writeTime()) return;
+      const writeAt = writeTime();
+      // Only the first waiter counts, because another may come during each sync.
+      const needed = waiters[0] ? waiters[0].written - written : 1;
+      if (now >= writeAt && isDurable(queue[needed - 1])) return;
       const unsynced = queue.find(each => !isDurable(each));
       const syncAt = unsynced === undefined ? Number.POSITIVE_INFINITY : syncTime(unsynced);
       if (now >= syncAt) {
         voteSyncMs = null;
         await log.sync();
-      } else {
-        // The sync of a vote does not end the sleep: the vote has to be sent first.
-        await sleep(Math.min(syncAt, writeTime() > now ? writeTime() : now + LINGER_MS) - now);
-      }
+      } else await sleep(Math.min(syncAt - now, now < writeAt ? writeAt - now : POLL_MS));
     }
   }
 
   /** Returns the blocks of the next batch. */
-  function take(): readonly UnwrittenBlock[] {
+  function take(): readonly QueuedBlock[] {
     let size = 0;
     let count = 0;
     while (isDurable(queue[count]) && size < BATCH_BYTES_MAX) size += sizeOf(queue[count++]!);
     return queue.slice(0, count);
   }
 
-  function drop(blocks: readonly UnwrittenBlock[]): void {
+  function drop(blocks: readonly QueuedBlock[]): void {
     for (const each of blocks) {
       heights.delete(each.block.id);
       bytes -= sizeOf(each);
-      changes -= each.changes.size;
+      stateBytes -= each.stateBytes;
     }
     queue.splice(0, blocks.length);
     written += blocks.length;
@@ -177,7 +192,6 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       await write(blocks);
       drop(blocks);
     }
-    hurried = false;
   }
 
   function startWriting(): void {
@@ -213,6 +227,7 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     if (until <= written) return Promise.resolve();
     return new Promise((resolve, reject) => {
       waiters.push({ written: until, resolve, reject });
+      wake?.();
     });
   }
 
@@ -220,10 +235,11 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     add(block) {
       if (fault) return Promise.reject(fault);
       const { id, header } = block.block;
-      queue.push({ ...block, logged: log.appended, addedAt: performance.now() });
+      const queued = { ...block, logged: log.appended, addedAt: performance.now(), stateBytes: stateBytesOf(block) };
+      queue.push(queued);
       heights.set(id, header.height);
       bytes += sizeOf(block);
-      changes += block.changes.size;
+      stateBytes += queued.stateBytes;
       added++;
       startWriting();
       wake?.();
@@ -235,8 +251,7 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       voteSyncMs = durationMs;
     },
     flush(hurry = false) {
-      hurried ||= hurry && queue.length > 0;
-      wake?.();
+      if (hurry) hurried = added;
       return wait(added);
     },
     at(height) {

@@ -9,8 +9,8 @@ afterEach(() => void vi.useRealTimers());
 const { finals } = makeChain(64);
 const [SMALL, LARGE, TOO_LARGE] = [1_000, 300_000, 600_000];
 
-/** A queue on a log whose syncs take no time. `events` has its own syncs, and the heights of each batch. */
-function start() {
+/** A queue on a log whose syncs take `syncMs`. `events` has its own syncs, and the heights of each batch. */
+function start(syncMs = 0) {
   const events: string[] = [];
   const log = {
     ...{ appended: 0, durable: 0 },
@@ -18,7 +18,9 @@ function start() {
       // Like the real log, it includes what is appended in the same turn.
       await null;
       if (log.durable < log.appended) events.push('sync');
-      log.durable = log.appended;
+      const { appended } = log;
+      if (syncMs > 0) await new Promise(resolve => setTimeout(resolve, syncMs));
+      log.durable = appended;
     },
   };
   const queue = createWriteBehind({
@@ -28,10 +30,10 @@ function start() {
   });
   return {
     queue,
-    add(height: number, bytes = SMALL, changed = 1) {
+    add(height: number, bytes = SMALL, replaced = [EMPTY]) {
       log.appended++;
-      const changes = new Map(Array.from({ length: changed }, (_, i) => [`${i}`, EMPTY]));
-      void queue.add({ ...finals[height]!, changes, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
+      const undo = new Map(replaced.map((value, i) => [`${i}`, value]));
+      void queue.add({ ...finals[height]!, undo, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
     },
     vote(durationMs: number) {
       log.durable = ++log.appended;
@@ -133,18 +135,38 @@ describe('small blocks', () => {
   });
 
   it.each([
-    ['bytes', 4, 32 * 1_024, 1],
-    ['changes of the state', 4, SMALL, 500],
-    ['blocks', 64, SMALL, 1],
-  ])('are written as soon as they have enough %s, without a sync for the last', async (_, count, bytes, changed) => {
+    ['bytes', 4, 32 * 1_024, []],
+    ['state entries', 4, SMALL, new Array(1_024).fill(EMPTY)],
+    ['state bytes', 4, SMALL, [new Uint8Array(64 * 1_024)]],
+    ['blocks', 64, SMALL, []],
+  ])('are written as soon as they have enough %s, without a sync for the last', async (_, count, bytes, replaced) => {
     const { add, vote, eventsIn } = start();
     const heights = [...Array(count).keys()];
     for (const height of heights) {
       expect(await eventsIn(1)).toEqual([]);
       vote(1);
-      add(height, bytes, changed);
+      add(height, bytes, replaced);
     }
     expect(await eventsIn(0)).toEqual([`write ${heights.slice(0, -1)}`]);
+  });
+
+  it('are gathered again after a hurried flush, although the queue was never empty', async () => {
+    const { queue, add, eventsIn } = start(10);
+    add(0);
+    void queue.flush(true);
+    await eventsIn(5);
+    add(1);
+    expect(await eventsIn(500)).toEqual(['write 0', 'sync']);
+  });
+
+  it('are written for a reader although another block and another reader come during the sync', async () => {
+    const { queue, add, eventsIn } = start(100);
+    add(0);
+    void queue.flush();
+    expect(await eventsIn(50)).toEqual(['sync']);
+    add(1);
+    void queue.flush();
+    expect(await eventsIn(70)).toEqual(['write 0', 'sync']);
   });
 
   it('are written at once for a reader if they have waited already', async () => {
