@@ -17,6 +17,7 @@ import { createFinalityWaiters } from '../../../../node/finality-waiters.ts';
 import { loadHome } from '../../../../node/home.ts';
 import { createVerifier } from '../../../../node/intake/verifier.ts';
 import { createLog } from '../../../../node/log.ts';
+import * as network from '../../../../node/network/network.ts';
 import { syncQuestion } from '../../../../node/network/sync-messages.ts';
 import { resumeChain } from '../../../../node/state/resume.ts';
 import { openStateCache } from '../../../../node/state/state-cache.ts';
@@ -131,6 +132,17 @@ it('the engine’s clock is never too far behind the last block to vote for the 
   const time = Date.now() + 3_600_000;
   vi.spyOn(chain, 'head', 'get').mockReturnValue({ ...chain.head, header: { ...header, time } });
   expect(agreement.now()).toBeGreaterThanOrEqual(time - 500);
+  await stop();
+});
+
+it.each([
+  ['pbft', false],
+  ['pow', false],
+  ['raft', true],
+])('only engines that assume honest validators let them send more: %s', async (engine, trustsValidators) => {
+  const created = vi.spyOn(network, 'createNetwork');
+  const { stop } = await createValidator(`trust-${engine}`, 1, {}, engine);
+  expect(created.mock.lastCall![0].trustsValidators).toBe(trustsValidators);
   await stop();
 });
 
