@@ -114,10 +114,12 @@ if (isOlder(process.versions.node, NODE_NEEDED)) {
   process.exitCode = 1;
 } else {
   // There may be options in front of the command.
-  const isNode = process.argv.some((each, i) => each === 'start' && process.argv[i - 1] === 'node');
+  const holdsLedger = process.argv.some(
+    (each, i) => ['start', 'verify'].includes(each) && process.argv[i - 1] === 'node',
+  );
   // The size of the young generation is fixed when a process starts. So replace this process with one that has the
   // flags; the process id stays the same.
-  if (isNode && process.execArgv.length === 0 && process.platform !== 'win32')
+  if (holdsLedger && process.execArgv.length === 0 && process.platform !== 'win32')
     process.execve(process.execPath, [process.execPath, ...NODE_FLAGS, ...process.argv.slice(1)], {
       ...NODE_ENVIRONMENT,
       ...process.env,

@@ -2,10 +2,10 @@
  * Verifies the store of a stopped node by executing every block again. It trusts nothing but the genesis, and reports
  * findings without repairing them.
  */
+import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import { engines } from '../consensus/registry.ts';
 import { type Chain, createChain, type FinalBlock } from '../ledger/chain.ts';
-import { hasValidSignatures } from '../ledger/crypto/signatures.ts';
 import { genesisId, rulesOf } from '../ledger/genesis.ts';
 import { genesisBlock } from '../ledger/genesis-block.ts';
 import { trustedGenesis, type WorkTerms } from '../ledger/proof/trusted-genesis.ts';
@@ -14,12 +14,13 @@ import { verifyFinality } from '../ledger/succession.ts';
 import type { IdentifiedBlock } from '../ledger/types/block.ts';
 import { equalBytes } from '../ledger/types/bytes.ts';
 import type { Certificate, CertificateRule } from '../ledger/types/certificate.ts';
-import { encode, list } from '../ledger/types/codec.ts';
 import { FaultError } from '../ledger/types/errors.ts';
 import type { Hash, Height, Millis } from '../ledger/types/ids.ts';
-import { type Receipt, receipt } from '../ledger/types/receipt.ts';
+import type { Receipt } from '../ledger/types/receipt.ts';
 import { headerFault } from '../ledger/types/work/header-rule.ts';
 import { type Home, loadHome } from './home.ts';
+import { startVerificationPool, type VerificationPool } from './intake/verification-pool.ts';
+import { createSignatureAudit, type SignatureAudit } from './signature-audit.ts';
 import { applySuccessions, resumeChain } from './state/resume.ts';
 import type { StateCache } from './state/state-cache.ts';
 import { withStore } from './stopped-node.ts';
@@ -46,13 +47,14 @@ export interface Verification {
   readonly stateRoot: Hash;
   readonly blocks: number;
   readonly transactions: number;
-  /** Empty if the store is intact. Verification stops after the block with which there are {@link FINDINGS_MAX}. */
+  /** In order of height, and at most {@link FINDINGS_MAX}. Empty if the store is intact. */
   readonly findings: readonly Finding[];
 }
 
-/** Verification stops after the block with which there are so many findings: more would not help anyone. */
+/** Verification stops once it has so many findings: more would not help anyone. */
 const FINDINGS_MAX = 100;
-const receipts = list(receipt, Number.MAX_SAFE_INTEGER);
+/** So many threads verify ed25519 signatures faster than one executes their transactions. */
+const THREADS_MAX = 2;
 
 /**
  * Verifies the store of a stopped node: hash links, roots, signatures, certificates or work, receipts, indexes and the
@@ -70,10 +72,18 @@ export async function verifyStore(
     const rule = engines.get(genesis.consensus.engine)!.spec.certificate;
     const evidence = { rule, work: trustedGenesis(genesis).work };
     const chain = createChain(rulesOf(genesis), genesisBlock(genesis).state);
-    const checked = await verifyBlocks(chain, cache, evidence, store, onProgress);
+    const pool = await startThreads();
+    const signatures = createSignatureAudit(pool);
+    const checked = await verifyBlocks(chain, cache, evidence, store, signatures, onProgress).finally(pool?.stop);
     const { id, header } = chain.final;
     return { genesisId: genesisId(genesis), height: header.height, head: id, stateRoot: header.stateRoot, ...checked };
   });
+}
+
+/** Returns null on a single core, or if no thread can be started. A thread that fails later only costs time. */
+async function startThreads(): Promise<VerificationPool | null> {
+  const count = Math.min(availableParallelism() - 1, THREADS_MAX);
+  return count === 0 ? null : startVerificationPool(count, () => {}).catch(() => null);
 }
 
 /** Thrown to end a dry run whose time is up. */
@@ -138,6 +148,7 @@ async function verifyBlocks(
   cache: StateCache,
   evidence: Evidence,
   store: Store,
+  signatures: SignatureAudit,
   onProgress: (height: Height, total: Height) => void,
 ): Promise<Pick<Verification, 'blocks' | 'transactions' | 'findings'>> {
   const findings: Finding[] = [];
@@ -154,13 +165,14 @@ async function verifyBlocks(
   // After a crash the last decided blocks may be in the log only. They have no indexes yet.
   const logged = store.recovered.replay.filter(({ block }) => block.header.height > 0);
   const total = stored + logged.length;
-  for (let height = 1; height <= total && findings.length < FINDINGS_MAX; height++) {
+  for (let height = 1; height <= total && findings.length + signatures.found() < FINDINGS_MAX; height++) {
     const inLog = logged[height - stored - 1];
     const block = inLog ? inLog.block : store.block(height);
     if (!block) {
       findings.push({ code: 'BLOCK_MISSING', height, message: 'not on disk, or damaged there' });
       break;
     }
+    await signatures.add(height, block.transactions);
     const { findings: blockFindings, final } = verifyBlock(
       chain,
       evidence,
@@ -180,12 +192,14 @@ async function verifyBlocks(
     onProgress(height, total);
     if (height % 16 === 0) await setImmediate();
   }
-  return { blocks: chain.final.header.height + 1, transactions, findings };
+  const forgeries = signatures.finish().map(({ height, id }) => ({ code: 'SIGNATURE_INVALID', height, message: id }));
+  const byHeight = [...forgeries, ...findings].sort((a, b) => a.height - b.height);
+  return { blocks: chain.final.header.height + 1, transactions, findings: byHeight.slice(0, FINDINGS_MAX) };
 }
 
 /**
- * Verifies a block against its parent and its evidence. A valid block becomes final in `chain`, so that the next one
- * can be verified on top of it.
+ * Verifies a block against its parent and its evidence, but not its client signatures. A valid block becomes final in
+ * `chain`, so that the next one can be verified on top of it.
  */
 function verifyBlock(
   chain: Chain,
@@ -196,9 +210,6 @@ function verifyBlock(
   const { id, header } = block;
   const { successions } = chain.rules;
   const findings: Omit<Finding, 'height'>[] = [];
-  for (const transaction of block.transactions)
-    if (!hasValidSignatures(transaction, transaction.id))
-      findings.push({ code: 'SIGNATURE_INVALID', message: transaction.id });
   const { validators } = chain.final;
   const reason = certificate && rule && verifyFinality(header, id, certificate, { validators, rule, successions });
   if (reason && !reason.ok && reason.error.code === 'UNKNOWN_SUCCESSION') throw olderGenesis(header.height);
@@ -227,8 +238,7 @@ function checkIndexes(
 ): Omit<Finding, 'height'>[] {
   const { id, header } = block;
   const findings: Omit<Finding, 'height'>[] = [];
-  const stored = store.receipts(header.height);
-  if (!stored || !equalBytes(encode(receipts, stored), encode(receipts, executed)))
+  if (!indexes.hasReceipts(header.height, executed))
     findings.push({ code: 'RECEIPTS_DIFFER', message: 'not those that executing the block gives' });
   if (store.header(id)?.header.height !== header.height) findings.push({ code: 'INDEX_DIFFERS', message: id });
   for (const message of indexes.compare(block, executed)) findings.push({ code: 'INDEX_DIFFERS', message });

@@ -1,7 +1,8 @@
 /**
- * Compares the indexes of the database with its blocks. They must have every entry that committing the blocks again
- * would write, and no other.
+ * Compares the receipts and indexes of the database with its blocks. They must have every entry that committing the
+ * blocks again would write, and no other.
  */
+import { encodeReceipts } from '../../ledger/receipts.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../ledger/types/coroutine.ts';
@@ -9,11 +10,13 @@ import type { Height } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { putHistory } from './account-history.ts';
 import { putPositions } from './block-store.ts';
-import { BUCKET, type Bucket, heightInKey } from './database-keys.ts';
+import { BUCKET, type Bucket, heightInKey, heightKey } from './database-keys.ts';
 import { postingsOf, putPostings } from './event-index.ts';
 import type { Level, LevelBatch } from './level.ts';
 
 export interface IndexComparison {
+  /** Whether exactly these receipts are stored for the block at `height`. */
+  hasReceipts(height: Height, receipts: readonly Receipt[]): boolean;
   /** Compares the entries of a block. Returns the names of the indexes in which one is missing or different. */
   compare(block: IdentifiedBlock, receipts: readonly Receipt[]): string[];
   /** Returns the names of the indexes that have further entries. Call it after all blocks were compared. */
@@ -51,13 +54,17 @@ export function compareIndexes(level: Level, historyFrom: Height | null, eventsF
   ];
   const counts = new Map(indexes.map(each => [each, 0]));
 
+  function has(key: Bytes, value: Bytes): boolean {
+    const stored = level.get(key);
+    return stored !== null && equalBytes(stored, value);
+  }
+
   function isEqual(index: Index, block: IdentifiedBlock, receipts: readonly Receipt[]): boolean {
     let equal = true;
     let count = 0;
     const comparing: LevelBatch = {
       put(key, value) {
-        const stored = level.get(key);
-        equal &&= stored !== null && equalBytes(stored, value);
+        equal &&= has(key, value);
         count++;
       },
       delete() {},
@@ -75,6 +82,7 @@ export function compareIndexes(level: Level, historyFrom: Height | null, eventsF
   }
 
   return {
+    hasReceipts: (height, receipts) => has(heightKey(BUCKET.receipts, height), encodeReceipts(receipts)),
     compare: (block, receipts) =>
       indexes
         .filter(each => block.header.height >= each.from && !isEqual(each, block, receipts))

@@ -35,6 +35,7 @@ import { benchSubscribers } from './subscribers.ts';
 import { benchSync } from './sync.ts';
 import { benchEvents, benchTps } from './tps.ts';
 import { benchUplink } from './uplink.ts';
+import { benchVerify } from './verify.ts';
 import { benchWideArea } from './wide-area.ts';
 
 const VALIDATORS = 4;
@@ -150,6 +151,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { blocks: 50_000, validators: VALIDATORS, delayMs: 0 },
     short: null,
     run: benchLongChain,
+  }),
+  verify: bench({
+    about: 'transfers per second that `node verify` checks in the data of a stopped node',
+    defaults: { transactions: 500_000, validators: VALIDATORS },
+    short: null,
+    run: benchVerify,
   }),
   snapshot: bench({
     about: 'time in which a new node downloads a large state as a snapshot',

@@ -64,7 +64,7 @@ it('runs the bundle if no source is newer, and the sources for commands and opti
   expect(run()).toBe('program/main.js');
 });
 
-it('starts a node with its memory settings, also if options are in front of the command', () => {
+it('starts and verifies a node with its memory settings, also if options are in front of the command', () => {
   rmSync(join(root, 'cli/main.ts'), { force: true });
   writeFileSync(
     join(root, 'program/main.js'),
@@ -72,6 +72,7 @@ it('starts a node with its memory settings, also if options are in front of the 
   );
   for (const options of [[], ['--home', 'node0']])
     expect(run([...options, 'node', 'start'])).toContain('--max-semi-space-size=');
+  expect(run(['node', 'verify'])).toContain('--max-semi-space-size=');
   expect(run(['node', 'status'])).toBe('');
 });
 
