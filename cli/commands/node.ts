@@ -142,11 +142,18 @@ async function verify(_options: unknown, command: Command): Promise<void> {
     showProgress ??= output.progress('Checking blocks', total);
     showProgress(height);
   });
-  const { findings, ...checked } = verification;
+  const { findings, complete, ...checked } = verification;
   const lines = findings.map(({ code, height, message }) => `height ${height}: ${code}: ${message}`);
   if (lines.length === 0) lines.push('Everything is in order.');
+  if (!complete) lines.push('Verification stopped early, so there may be more problems.');
   output.answer(verification, () => [indentedText(checked), ...lines].join('\n'));
   const [first] = findings;
+  if (first !== undefined && findings.every(({ code }) => code === 'SIGNATURE_INVALID'))
+    throw new FaultError({
+      code: 'SIGNATURE_INVALID',
+      message: `the network has recorded transactions that their senders did not sign, the first at height ${first.height}`,
+      hint: 'keep the data and tell the other members: their nodes have the same blocks, which a validator has filled without checking',
+    });
   if (first !== undefined)
     throw new FaultError({
       code: 'STORE_DAMAGED',

@@ -3,7 +3,7 @@
  * database.
  */
 import type { Rules } from '../../ledger/admission.ts';
-import { appendHistory } from '../../ledger/block-state.ts';
+import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
 import { type Chain, createChain } from '../../ledger/chain.ts';
 import { EMPTY_FRONTIER, type Frontier } from '../../ledger/crypto/merkle.ts';
 import { type BlockTransactionIds, createDedupWindow } from '../../ledger/dedup-window.ts';
@@ -18,7 +18,7 @@ import type { Header, IdentifiedHeader } from '../../ledger/types/header.ts';
 import type { BlockId, Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { type Succession, successionOf } from '../../ledger/types/succession.ts';
 import type { Log } from '../log.ts';
-import type { Store } from '../storage/store.ts';
+import type { CommittedBlock, Store } from '../storage/store.ts';
 import type { StateCache } from './state-cache.ts';
 import { loadTree } from './state-loading.ts';
 
@@ -176,11 +176,17 @@ function successionDiffers({ height, block }: Succession, store: Store): FaultEr
   });
 }
 
-async function createFromGenesis(rules: Rules, genesis: Genesis, store: Store): Promise<Chain> {
+/** Returns block 0 in the form that the store takes, and the state after it. */
+export function executeGenesis(genesis: Genesis): { readonly committed: CommittedBlock; readonly state: BlockState } {
   const { state, changes } = genesisBlock(genesis);
   const block = { id: state.id, header: state.header, transactions: [] };
   const undo = new Map([...changes.keys()].map(key => [key, null]));
-  await store.commit({ block, receipts: [], certificate: null, changes, undo });
+  return { committed: { block, receipts: [], certificate: null, changes, undo }, state };
+}
+
+async function createFromGenesis(rules: Rules, genesis: Genesis, store: Store): Promise<Chain> {
+  const { committed, state } = executeGenesis(genesis);
+  await store.commit(committed);
   return createChain(rules, state);
 }
 

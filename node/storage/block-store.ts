@@ -93,8 +93,13 @@ function forEachPositionKey({ transactions }: IdentifiedBlock, visit: (index: nu
 }
 
 /** Stores a header by height, and its height by block id. */
-export function putHeader(batch: LevelBatch, { id, header: { height: at } }: StoredHeader, encoded: Bytes): void {
-  batch.put(heightKey(BUCKET.header, at), concatBytes(fromHex(id)!, encoded));
+export function putHeader(batch: LevelBatch, stored: StoredHeader, encoded: Bytes): void {
+  batch.put(heightKey(BUCKET.header, stored.header.height), concatBytes(fromHex(stored.id)!, encoded));
+  putHeight(batch, stored);
+}
+
+/** Adds a block to the index of block ids. */
+export function putHeight(batch: LevelBatch, { id, header: { height: at } }: StoredHeader): void {
   batch.put(idKey(BUCKET.height, id), encode(height, at));
 }
 

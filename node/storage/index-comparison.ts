@@ -9,7 +9,7 @@ import { runToCompletion } from '../../ledger/types/coroutine.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { putHistory } from './account-history.ts';
-import { putPositions } from './block-store.ts';
+import { putHeight, putPositions } from './block-store.ts';
 import { BUCKET, type Bucket, heightInKey, heightKey } from './database-keys.ts';
 import { postingsOf, putPostings } from './event-index.ts';
 import type { Level, LevelBatch } from './level.ts';
@@ -35,6 +35,7 @@ interface Index {
 /** `historyFrom` and `eventsFrom` are the heights from which on these indexes exist; null if there is none. */
 export function compareIndexes(level: Level, historyFrom: Height | null, eventsFrom: Height): IndexComparison {
   const indexes: Index[] = [
+    { name: 'the index of blocks', bucket: BUCKET.height, from: 0, heightOf: () => 0, put: putHeight },
     {
       ...{ name: 'the index of transactions', bucket: BUCKET.transaction, from: 0 },
       heightOf: () => 0,

@@ -257,6 +257,10 @@ async function prepareDirectory(path: string): Promise<boolean> {
   return isNew;
 }
 
+/** Whether there is a database in `path` that was set up completely. */
+export const hasDatabase = (path: string): boolean =>
+  existsSync(join(path, 'CURRENT')) && !existsSync(join(path, NEW_MARK));
+
 /** The library has these methods under Node.js only, and therefore does not declare them. */
 type OpenDatabase = Database<Uint8Array, Uint8Array> & {
   approximateSize(start: Bytes, end: Bytes): Promise<number>;

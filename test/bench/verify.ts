@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { LAUNCHER } from '../../cli/package-paths.ts';
-import type { Verification } from '../../node/store-verification.ts';
+import type { Verification } from '../../node/audit/chain-audit.ts';
 import { startBenchNetwork } from './bench-network.ts';
 import { writeBlocks } from './certified-chain.ts';
 import { killOnEarlyEnd } from './cleanup.ts';

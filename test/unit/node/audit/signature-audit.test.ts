@@ -1,14 +1,14 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { verifyEach } from '#crypto';
-import { signTransaction } from '../../../client/transaction.ts';
-import { identify } from '../../../ledger/crypto/ids.ts';
-import { hasValidSignatures } from '../../../ledger/crypto/signatures.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-import { startVerificationPool, type VerificationPool } from '../../../node/intake/verification-pool.ts';
-import { AUDIT_BATCH_SIGNATURES, createSignatureAudit } from '../../../node/signature-audit.ts';
-import { TOKEN } from '../../funded-network.ts';
-import { alice, bob, op, transaction } from '../ledger/fixtures.ts';
-import { secretOf } from './network/nodes.ts';
+import { signTransaction } from '../../../../client/transaction.ts';
+import { identify } from '../../../../ledger/crypto/ids.ts';
+import { hasValidSignatures } from '../../../../ledger/crypto/signatures.ts';
+import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { AUDIT_BATCH_SIGNATURES, createSignatureAudit } from '../../../../node/audit/signature-audit.ts';
+import { startVerificationPool, type VerificationPool } from '../../../../node/intake/verification-pool.ts';
+import { TOKEN } from '../../../funded-network.ts';
+import { alice, bob, op, transaction } from '../../ledger/fixtures.ts';
+import { secretOf } from '../network/nodes.ts';
 
 const ONE_KEY = [secretOf('first')];
 const TWO_KEYS = [...ONE_KEY, secretOf('second')];
@@ -46,8 +46,10 @@ it.each([
   const audit = createSignatureAudit(await start());
   for (const [height, transactions] of BLOCKS.entries()) await audit.add(height, transactions);
   expect(invalid).toHaveLength(3);
-  expect(audit.finish()).toEqual(
-    BLOCKS.flatMap((block, height) => block.filter(each => invalid.includes(each)).map(({ id }) => ({ height, id }))),
+  expect(audit.finish()).toMatchObject(
+    BLOCKS.flatMap((block, height) =>
+      block.filter(each => invalid.includes(each)).map(({ id }) => ({ height, message: id })),
+    ),
   );
 });
 

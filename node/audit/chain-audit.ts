@@ -1,0 +1,150 @@
+/** Executes the blocks of a store again, from the genesis on, and collects the findings of all audits. */
+import { setImmediate } from 'node:timers/promises';
+import { engines } from '../../consensus/registry.ts';
+import { createChain } from '../../ledger/chain.ts';
+import { type Genesis, genesisId, rulesOf } from '../../ledger/genesis.ts';
+import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
+import { verifyFinality } from '../../ledger/succession.ts';
+import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { Certificate } from '../../ledger/types/certificate.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
+import type { Hash, Height } from '../../ledger/types/ids.ts';
+import { headerFault } from '../../ledger/types/work/header-rule.ts';
+import { executeGenesis } from '../state/resume.ts';
+import type { StateCache } from '../state/state-cache.ts';
+import { isDamage } from '../storage/fault.ts';
+import type { Store } from '../storage/store.ts';
+import { createDatabaseAudit, type ExecutedBlock } from './database-audit.ts';
+import type { Finding, Report } from './finding.ts';
+import type { SignatureAudit } from './signature-audit.ts';
+
+export interface Verification {
+  readonly genesisId: Hash;
+  /** The last block that was executed. If `complete`, it is the last final one, in the database or in the log. */
+  readonly height: Height;
+  readonly head: Hash;
+  readonly stateRoot: Hash;
+  readonly blocks: number;
+  readonly transactions: number;
+  /** False if there may be more findings: there are too many, or one has kept the rest from being verified. */
+  readonly complete: boolean;
+  /** In order of height, and at most {@link FINDINGS_MAX}. Empty if the store is intact. */
+  readonly findings: readonly Finding[];
+}
+
+/** More would not help anyone. */
+const FINDINGS_MAX = 100;
+/** Blocks between two turns of the event loop, in which signals are handled. */
+const BLOCKS_PER_TURN = 16;
+
+/** The store must have all blocks. Rejects with WRONG_GENESIS or UNKNOWN_SUCCESSION. */
+export async function auditChain(
+  genesis: Genesis,
+  store: Store,
+  cache: StateCache,
+  signatures: SignatureAudit,
+  onProgress: (height: Height, total: Height) => void,
+): Promise<Verification> {
+  const stored = store.recovered.final?.height ?? -1;
+  // After a crash the last decided blocks may be in the log only.
+  const logged = store.recovered.replay;
+  const last = stored + logged.length;
+  const findings: Finding[] = [];
+  let height = 0;
+  let transactions = 0;
+  const report: Report = (code, message) => void findings.push({ code, height, message });
+  const { chain, execute } = createExecutor(genesis, report);
+  const database = createDatabaseAudit(store, last, report);
+
+  /** Returns whether the next block can be verified. */
+  async function auditBlock(): Promise<boolean> {
+    const inLog = logged[height - stored - 1];
+    const block = inLog ? inLog.block : store.block(height);
+    if (!block) {
+      report('BLOCK_MISSING', 'not on disk');
+      return false;
+    }
+    const executed = execute(block, inLog ? inLog.certificate : store.certificate(height));
+    if (!executed) return false;
+    transactions += executed.block.transactions.length;
+    await signatures.add(height, executed.block.transactions);
+    if (!inLog) database.add(executed, chain.final);
+    await cache.update(chain.final.tree, [executed.changes]);
+    if (height === stored) await database.finish(chain.final);
+    return true;
+  }
+
+  try {
+    while (height <= last && findings.length + signatures.found() <= FINDINGS_MAX && (await auditBlock())) {
+      onProgress(height, last);
+      if (++height % BLOCKS_PER_TURN === 0) await setImmediate();
+    }
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    report('UNREADABLE', error.message);
+  }
+  const all = [...signatures.finish(), ...findings].sort((a, b) => a.height - b.height);
+  const { id, header } = chain.final;
+  return {
+    ...{ genesisId: genesisId(genesis), height: header.height, head: id, stateRoot: header.stateRoot },
+    ...{ blocks: header.height + 1, transactions },
+    complete: height > last && all.length <= FINDINGS_MAX,
+    findings: all.slice(0, FINDINGS_MAX),
+  };
+}
+
+function createExecutor(genesis: Genesis, report: Report) {
+  const first = executeGenesis(genesis);
+  const chain = createChain(rulesOf(genesis), first.state);
+  const rule = engines.get(genesis.consensus.engine)!.spec.certificate;
+  const { work } = trustedGenesis(genesis);
+
+  function checkCertificate({ id, header }: IdentifiedBlock, certificate: Certificate | null): void {
+    if (rule === null) return;
+    const trusted = { validators: chain.final.validators, rule, successions: chain.rules.successions };
+    const verdict = certificate && verifyFinality(header, id, certificate, trusted);
+    if (verdict?.ok) return;
+    if (verdict?.error.code === 'UNKNOWN_SUCCESSION') throw olderGenesis(header.height);
+    report('CERTIFICATE_INVALID', verdict?.error.code ?? 'there is none');
+  }
+
+  /** Verifies the next block, except its client signatures, and makes it final in `chain`. Null if it is not valid. */
+  function execute(block: IdentifiedBlock, certificate: Certificate | null): ExecutedBlock | null {
+    if (block.header.height === 0) {
+      if (block.id !== first.state.id) throw otherGenesis();
+      if (block.transactions.length > 0) report('BLOCK_INVALID', 'block 0 has transactions');
+      return first.committed;
+    }
+    checkCertificate(block, certificate);
+    const workFault = work && headerFault(work.params, chain.final, block);
+    if (workFault !== null) {
+      report('WORK_INVALID', workFault);
+      return null;
+    }
+    const verdict = chain.validate(block);
+    if (verdict.ok) return chain.adopt(block.id, block.header.height)[0]!;
+    report('BLOCK_INVALID', `${verdict.error.code} ${verdict.error.concerns}`);
+    return null;
+  }
+
+  return { chain, execute };
+}
+
+const otherGenesis = (): FaultError =>
+  new FaultError({
+    code: 'WRONG_GENESIS',
+    message: 'block 0 on disk is not the one that follows from genesis.json',
+    hint: 'put the genesis.json of this network into the home, or remove data/',
+  });
+
+/**
+ * The store is intact and genesis.json is outdated. Reported as a fault of its own: an operator who took it for damage
+ * and deleted the data would lose the votes of a validator that the network needs.
+ */
+const olderGenesis = (height: Height): FaultError =>
+  new FaultError({
+    code: 'UNKNOWN_SUCCESSION',
+    message: `this ledger has applied a succession at height ${height} that genesis.json does not contain`,
+    hint: 'keep data/, and copy the current genesis.json from a node that still runs',
+    data: { height },
+  });
