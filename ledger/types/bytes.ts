@@ -151,6 +151,10 @@ export function equalBytes(a: Bytes, b: Bytes): boolean {
   return a.length === b.length && compareBytes(a, b) === 0;
 }
 
+/** Null equals only null. */
+export const equalOptionalBytes = (a: Bytes | null, b: Bytes | null): boolean =>
+  a === null || b === null ? a === b : equalBytes(a, b);
+
 export function concatBytes(...parts: readonly Bytes[]): Bytes {
   let length = 0;
   for (const part of parts) length += part.length;

@@ -4,7 +4,7 @@ import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
 import type { FinalBlock } from '../../ledger/chain.ts';
 import { CACHED_LEVEL, EMPTY_FRONTIER, frontierRoot } from '../../ledger/crypto/merkle.ts';
 import { treeSize } from '../../ledger/state/tree.ts';
-import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
+import { equalOptionalBytes } from '../../ledger/types/bytes.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { UNDO_BLOCKS } from '../storage/level.ts';
 import type { StateValues } from '../storage/state-store.ts';
@@ -20,8 +20,6 @@ export interface DatabaseAudit {
   /** Compares the final state, and looks for index entries that belong to no block. */
   finish(state: BlockState): Promise<void>;
 }
-
-const equalValues = (a: Bytes | null, b: Bytes | null): boolean => (a && b ? equalBytes(a, b) : a === b);
 
 /** `last` is the height of the last final block, which may be in the log only. */
 export function createDatabaseAudit(store: Store, last: Height, report: Report): DatabaseAudit {
@@ -47,7 +45,9 @@ export function createDatabaseAudit(store: Store, last: Height, report: Report):
     const before = (undo: StateValues, key: string) => (undo.has(key) ? undo.get(key)! : tree.get(key));
     const isEqual =
       stored !== null &&
-      [...stored.keys(), ...executed.keys()].every(key => equalValues(before(stored, key), before(executed, key)));
+      [...stored.keys(), ...executed.keys()].every(key =>
+        equalOptionalBytes(before(stored, key), before(executed, key)),
+      );
     if (!isEqual) report('STATE_DIFFERS', 'the state before this block is missing or different on disk');
   }
 
@@ -55,7 +55,7 @@ export function createDatabaseAudit(store: Store, last: Height, report: Report):
     let missing = treeSize(tree);
     for await (const page of store.stateEntries()) {
       for (const [key, value] of page)
-        if (!equalValues(tree.get(key), value))
+        if (!equalOptionalBytes(tree.get(key), value))
           return report('STATE_DIFFERS', `${JSON.stringify(key)} on disk is not as the blocks left it`);
       missing -= page.length;
     }

@@ -4,7 +4,7 @@
  */
 import { encodeReceipts } from '../../ledger/receipts.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
-import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, equalOptionalBytes } from '../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../ledger/types/coroutine.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
@@ -55,10 +55,7 @@ export function compareIndexes(level: Level, historyFrom: Height | null, eventsF
   ];
   const counts = new Map(indexes.map(each => [each, 0]));
 
-  function has(key: Bytes, value: Bytes): boolean {
-    const stored = level.get(key);
-    return stored !== null && equalBytes(stored, value);
-  }
+  const has = (key: Bytes, value: Bytes): boolean => equalOptionalBytes(level.get(key), value);
 
   function isEqual(index: Index, block: IdentifiedBlock, receipts: readonly Receipt[]): boolean {
     let equal = true;

@@ -3,7 +3,7 @@
  * Reverting is allowed only while no later record has changed the same items or amounts. Their entries name the record
  * that changed them last.
  */
-import { type Bytes, compareText, equalBytes } from '../../types/bytes.ts';
+import { type Bytes, compareText, equalOptionalBytes } from '../../types/bytes.ts';
 import { bytes, type Codec, list, option, struct, text } from '../../types/codec.ts';
 import type { Hash } from '../../types/ids.ts';
 import { entry, type ModuleState } from '../operation.ts';
@@ -45,8 +45,6 @@ export const journalEntries = entry(list(journalEntry, ENTRIES_MAX), (hash: Hash
 export const isJournalTooLarge = (entries: readonly JournalEntry[]): boolean =>
   entries.reduce((bytes, { key, before }) => bytes + key.length + (before?.length ?? 0), 0) > ENTRIES_BYTES_MAX;
 
-const isSame = (a: Bytes | null, b: Bytes | null): boolean => (a === null || b === null ? a === b : equalBytes(a, b));
-
 export function createJournal(state: ModuleState): Journal {
   const before = new Map<string, Bytes | null>();
   return {
@@ -59,7 +57,7 @@ export function createJournal(state: ModuleState): Journal {
     },
     entries: () =>
       [...before]
-        .filter(([key, value]) => !isSame(value, state.get(key)))
+        .filter(([key, value]) => !equalOptionalBytes(value, state.get(key)))
         .map(([key, value]) => ({ key, before: value }))
         .sort((a, b) => compareText(a.key, b.key)),
   };
