@@ -51,7 +51,9 @@ const LONG_BYTES_MIN = 256;
 /** A file that exists until a new database is set up. It tells an interrupted creation from damage. */
 const NEW_MARK = 'new';
 
-/** Greater than every key, as buckets are small numbers. */
+/** Belongs to no bucket, as those are small numbers. It is only ever deleted. */
+const UNUSED_KEY = Uint8Array.of(0xfe);
+/** Greater than every key in a table. It must not even be deleted: each flush would merge the table that says so. */
 const KEY_END = Uint8Array.of(0xff);
 const CHECKSUM_BYTES = 4;
 /**
@@ -304,7 +306,7 @@ export async function openLevel(path: string): Promise<Level> {
 async function compact(database: OpenDatabase, from: Bytes, until: Bytes): Promise<void> {
   await database.compactRange(from, until);
   // LevelDB does not say whether that failed, but then refuses all writes.
-  await database.del(KEY_END);
+  await database.del(UNUSED_KEY);
 }
 
 const FLUSH_ATTEMPTS_MAX = 100;

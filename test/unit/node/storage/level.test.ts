@@ -168,6 +168,8 @@ describe('the state changes of blocks that are written together', () => {
 });
 
 describe('a flush', () => {
+  const tablesIn = (path: string): string[] => readdirSync(path).filter(name => name.endsWith('.ldb'));
+
   async function flushIgnored(times: number): Promise<string[]> {
     const path = join(temporaryDirectory(), 'level');
     const level = await openLevel(path);
@@ -175,11 +177,23 @@ describe('a flush', () => {
     let requests = 0;
     interceptCompactions(async compact => (++requests > times ? compact() : undefined));
     await level.flush().finally(level.close);
-    return readdirSync(path).filter(name => name.endsWith('.ldb'));
+    return tablesIn(path);
   }
 
   it('writes a table although LevelDB drops requests, as it may during other writes', async () => {
     expect(await flushIgnored(3)).toHaveLength(1);
+  });
+
+  it('does not rewrite the tables of earlier flushes', async () => {
+    const path = temporaryDirectory();
+    const level = await openLevel(path);
+    // The first two tables go to levels 2 and 1. LevelDB begins to merge by itself with four on level 0.
+    for (let i = 0; i < 5; i++) {
+      await level.write(batch => batch.put(textKey(BUCKET.state, 'key'), Uint8Array.of(i)));
+      await level.flush();
+    }
+    await level.close();
+    expect(tablesIn(path)).toHaveLength(5);
   });
 
   it('fails if LevelDB never writes one', async () => {
