@@ -6,10 +6,11 @@ const TICK_MICROSECONDS = 10_000;
 /** Position of `steal` in the first line of /proc/stat: see proc_stat(5). */
 const STEAL_FIELD = 8;
 const MAIN = 'main thread';
+export const STORAGE_THREADS = 'file and database threads';
 /** Descriptions of threads, by the names that V8, libuv and the node give them. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   V8Worker: 'garbage collector and compiler threads',
-  'libuv-worker': 'file and database threads',
+  'libuv-worker': STORAGE_THREADS,
   verification: 'verification threads',
 };
 

@@ -4,13 +4,14 @@ import { pause } from '../../client/rpc.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { countTransactions, finalHeight } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
-import { stolenSeconds } from './cpu-time.ts';
+import { readCpuTime, STORAGE_THREADS, stolenSeconds } from './cpu-time.ts';
 import { bytesWritten, diskBytes } from './disk.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad, type Sample } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
-import { type BenchProgress, type BenchResult, rounded } from './result.ts';
-import { slope } from './statistics.ts';
+import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
+import { sampleVerifications } from './sample-signatures.ts';
+import { mean, slope, sum } from './statistics.ts';
 
 export interface SoakOptions {
   readonly validators: number;
@@ -24,7 +25,9 @@ const MINUTE_MS = 60_000;
  * the first third is ignored instead.
  */
 const SETTLING_MS = 2 * MINUTE_MS;
-const MACHINE_POLL_MS = 5_000;
+const MACHINE_POLL_MS = 2_000;
+/** Signatures that each poll verifies. They hold up the load for less than a millisecond. */
+const SIGNATURES_PER_POLL = 7;
 /** Time in which the nodes write their latest blocks to the database, and the database compacts its files. */
 const DISK_SETTLE_MS = 5_000;
 /** Target for the growth of resident memory. */
@@ -64,6 +67,8 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
     const value = Math.max(...growth);
     const minutes = minuteSamples(history);
     const p99s = p99ByMinute(samples, seconds * 1_000);
+    const increaseByMinute = (kind: 'storageSeconds' | 'stolenSeconds') =>
+      p99s.map((_, i) => rounded(minutes[i + 1]![kind] - minutes[i]![kind]));
     return {
       ...{ name: 'soak', value: rounded(value, 2), unit: 'MB/min', limit: LIMIT_MB_PER_MINUTE },
       ratio: rounded(LIMIT_MB_PER_MINUTE / Math.max(value, 0.01), 3),
@@ -81,8 +86,12 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
         ...finalMemory,
         ...finalityPercentiles(samples),
         p99MsByMinute: p99s,
-        // The p99 can follow what other programs on the host take. Compare these before blaming the nodes.
-        stolenSecondsByMinute: p99s.map((_, i) => rounded(minutes[i + 1]!.stolenSeconds - minutes[i]!.stolenSeconds)),
+        // The p99 follows the speed of the cores, which varies on a shared host, and the merges of the database.
+        verifyMicrosecondsByMinute: byMinute(history, seconds * 1_000).map(minute =>
+          rounded(mean(minute.map(each => each.verifyMicroseconds))),
+        ),
+        storageSecondsByMinute: increaseByMinute('storageSeconds'),
+        stolenSecondsByMinute: increaseByMinute('stolenSeconds'),
         p99DriftMsPerMinute: rounded(slope(p99s.map((p99, minute) => [minute, p99])), 2),
         ...{ unfinished: unfinished.length, refused, withheld: load.withheld },
         ...{ blocks: height - above, recorded, bytesEach: transactions.bytes(0).length },
@@ -97,22 +106,36 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
   }
 }
 
-/** Resident memory of each node and {@link stolenSeconds}, `atMs` after the start of the load. */
+/** The state of the nodes and of their machine, `atMs` after the start of the load. */
 interface MachineSample {
   readonly atMs: number;
   readonly residentMb: readonly number[];
   readonly anonymousMb: readonly number[];
+  /** Processor time so far of the file and database threads of all nodes. */
+  readonly storageSeconds: number;
   readonly stolenSeconds: number;
+  /** Time for one signature. It is a median, which leaves out the wait for a core. */
+  readonly verifyMicroseconds: number;
+}
+
+function microsecondsOf(work: () => void): number {
+  const start = performance.now();
+  work();
+  return (performance.now() - start) * 1_000;
 }
 
 function watchMachine(network: BenchNetwork) {
+  const verifications = sampleVerifications(SIGNATURES_PER_POLL);
+  const pids = network.nodes.map(({ home }) => runningPid(home)!);
   const start = performance.now();
   const history: MachineSample[] = [];
   const sample = () =>
     history.push({
       atMs: performance.now() - start,
       ...network.memory(),
+      storageSeconds: sum(pids.map(pid => readCpuTime(pid).helpers.get(STORAGE_THREADS) ?? 0)) / 1e6,
       stolenSeconds: stolenSeconds(),
+      verifyMicroseconds: percentile(verifications.map(microsecondsOf), 0.5),
     });
   sample();
   const timer = setInterval(sample, MACHINE_POLL_MS);
@@ -144,15 +167,16 @@ const minuteSamples = (history: readonly MachineSample[]): readonly MachineSampl
 const minuteOf = (sample: { readonly atMs: number } | undefined) =>
   sample === undefined ? -1 : Math.floor(sample.atMs / MINUTE_MS);
 
-/**
- * Returns the p99 of the time to finality for each minute of submission. Samples after the last whole minute count
- * towards that minute.
- */
-export function p99ByMinute(samples: readonly Sample[], durationMs: number): readonly number[] {
+/** Groups samples by minute, in order. Those after the last whole minute count towards that minute. */
+function byMinute<T extends { readonly atMs: number }>(samples: readonly T[], durationMs: number): readonly T[][] {
   const last = Math.max(0, Math.floor(durationMs / MINUTE_MS) - 1);
   const minutes = Map.groupBy(samples, each => Math.min(last, minuteOf(each)));
-  return [...minutes].toSorted((a, b) => a[0] - b[0]).map(([, each]) => finalityPercentiles(each).p99Ms);
+  return [...minutes].toSorted((a, b) => a[0] - b[0]).map(([, each]) => each);
 }
+
+/** Returns the p99 of the time to finality for each minute of submission. */
+export const p99ByMinute = (samples: readonly Sample[], durationMs: number): readonly number[] =>
+  byMinute(samples, durationMs).map(each => finalityPercentiles(each).p99Ms);
 
 /** Returns the bytes that each node's data directory uses, and those that the node has written, including log and merges. */
 const diskOf = ({ nodes }: BenchNetwork) =>

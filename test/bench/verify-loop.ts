@@ -1,25 +1,13 @@
-/**
- * A worker process that verifies ed25519 signatures with libsodium for about a second and reports its rate per second.
- * This measures the machine: nodes take less time for keys that sign often.
- */
-import sodium from 'sodium-native';
+/** A worker process that verifies signatures for about a second and reports its rate per second. */
+import { sampleVerifications } from './sample-signatures.ts';
 
 const DURATION_MS = 1_000;
 const BATCH = 64;
 
-const publicKey = Buffer.alloc(sodium.crypto_sign_PUBLICKEYBYTES);
-const secretKey = Buffer.alloc(sodium.crypto_sign_SECRETKEYBYTES);
-sodium.crypto_sign_keypair(publicKey, secretKey);
-const signed = Array.from({ length: BATCH }, (_, i) => {
-  const [message, signature] = [Buffer.alloc(80, i), Buffer.alloc(sodium.crypto_sign_BYTES)];
-  sodium.crypto_sign_detached(signature, message, secretKey);
-  return { message, signature };
-});
+const verifications = sampleVerifications(BATCH);
 
 function verifyBatch(): void {
-  for (const { message, signature } of signed)
-    if (!sodium.crypto_sign_verify_detached(signature, message, publicKey))
-      throw new Error('a valid signature was refused');
+  for (const verify of verifications) verify();
 }
 
 // Warm up until the code is compiled.
