@@ -26,7 +26,7 @@ const MINUTE_MS = 60_000;
  */
 const SETTLING_MS = 2 * MINUTE_MS;
 const MACHINE_POLL_MS = 2_000;
-/** Signatures that each poll verifies. They hold up the load for less than a millisecond. */
+/** Few, because verifying them holds up the load. */
 const SIGNATURES_PER_POLL = 7;
 /** Time in which the nodes write their latest blocks to the database, and the database compacts its files. */
 const DISK_SETTLE_MS = 5_000;
@@ -65,10 +65,11 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
       disk.map((each, i) => rounded((each[kind] - diskBefore[i]![kind]) / recorded));
     const growth = growthOf(history, 'residentMb', seconds * 1_000);
     const value = Math.max(...growth);
-    const minutes = minuteSamples(history);
+    const minutes = byMinute(history, seconds * 1_000);
+    const boundaries = [...minutes.map(each => each[0]!), history.at(-1)!];
     const p99s = p99ByMinute(samples, seconds * 1_000);
     const increaseByMinute = (kind: 'storageSeconds' | 'stolenSeconds') =>
-      p99s.map((_, i) => rounded(minutes[i + 1]![kind] - minutes[i]![kind]));
+      minutes.map((_, i) => rounded(boundaries[i + 1]![kind] - boundaries[i]![kind]));
     return {
       ...{ name: 'soak', value: rounded(value, 2), unit: 'MB/min', limit: LIMIT_MB_PER_MINUTE },
       ratio: rounded(LIMIT_MB_PER_MINUTE / Math.max(value, 0.01), 3),
@@ -82,14 +83,12 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
         residentMbPerMinute: growth.map(each => rounded(each, 2)),
         // Pages of files come and go: the database maps its tables to merge them, and the system drops unused code.
         anonymousMbPerMinute: growthOf(history, 'anonymousMb', seconds * 1_000).map(each => rounded(each, 2)),
-        residentMbCourse: minutes.map(each => each.residentMb),
+        residentMbCourse: boundaries.map(each => each.residentMb),
         ...finalMemory,
         ...finalityPercentiles(samples),
         p99MsByMinute: p99s,
         // The p99 follows the speed of the cores, which varies on a shared host, and the merges of the database.
-        verifyMicrosecondsByMinute: byMinute(history, seconds * 1_000).map(minute =>
-          rounded(mean(minute.map(each => each.verifyMicroseconds))),
-        ),
+        verifyMicrosecondsByMinute: minutes.map(minute => rounded(mean(minute.map(each => each.verifyMicroseconds)))),
         storageSecondsByMinute: increaseByMinute('storageSeconds'),
         stolenSecondsByMinute: increaseByMinute('stolenSeconds'),
         p99DriftMsPerMinute: rounded(slope(p99s.map((p99, minute) => [minute, p99])), 2),
@@ -160,17 +159,10 @@ function growthOf(
   );
 }
 
-/** Returns the first sample of each minute, and the last sample. */
-const minuteSamples = (history: readonly MachineSample[]): readonly MachineSample[] =>
-  history.filter((each, i) => i === history.length - 1 || minuteOf(each) !== minuteOf(history[i - 1]));
-
-const minuteOf = (sample: { readonly atMs: number } | undefined) =>
-  sample === undefined ? -1 : Math.floor(sample.atMs / MINUTE_MS);
-
 /** Groups samples by minute, in order. Those after the last whole minute count towards that minute. */
 function byMinute<T extends { readonly atMs: number }>(samples: readonly T[], durationMs: number): readonly T[][] {
   const last = Math.max(0, Math.floor(durationMs / MINUTE_MS) - 1);
-  const minutes = Map.groupBy(samples, each => Math.min(last, minuteOf(each)));
+  const minutes = Map.groupBy(samples, each => Math.min(last, Math.floor(each.atMs / MINUTE_MS)));
   return [...minutes].toSorted((a, b) => a[0] - b[0]).map(([, each]) => each);
 }
 
