@@ -1,4 +1,5 @@
 /** Measures how costs grow with the size of the state, the number of validators, and the size of a transaction. */
+
 import { identify } from '../../ledger/crypto/ids.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
@@ -13,6 +14,7 @@ import type { Sign } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded, sizesUpTo } from './result.ts';
 import { measureTrees, statePoint } from './state.ts';
+import { mean } from './statistics.ts';
 
 export interface GrowthOptions {
   /** Entries in the largest state. */
@@ -137,15 +139,14 @@ async function committedPoint(
     ...{ bytesPerTransaction: transaction.length, transactionsPerSecond: rounded(value) },
     ...{ limit: rounded(limit), ratio: rounded(value / limit, 3), verifyMicroseconds: rounded(secondsPerVerify * 1e6) },
     // Per validator and transaction.
-    processorMicroseconds: rounded((mean(processorShare) * seconds * 1e6) / count),
-    bytesSentPerTransaction: rounded(mean(bytesSent) / count, 0),
-    ...{ transactions: count, blocks, roundsEnded: rounded(mean(roundsEnded)) },
+    processorMicroseconds: rounded((meanOrNaN(processorShare) * seconds * 1e6) / count),
+    bytesSentPerTransaction: rounded(meanOrNaN(bytesSent) / count, 0),
+    ...{ transactions: count, blocks, roundsEnded: rounded(meanOrNaN(roundsEnded)) },
   };
 }
 
 /** Returns NaN if a node does not report the value. */
-const mean = (values: readonly (number | null)[]): number =>
-  values.reduce<number>((sum, each) => sum + (each ?? Number.NaN), 0) / values.length;
+const meanOrNaN = (values: readonly (number | null)[]): number => mean(values.map(each => each ?? Number.NaN));
 
 /**
  * Throws if execution refused the transaction. Refused transactions are recorded too, but cost less and distort the

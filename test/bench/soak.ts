@@ -12,6 +12,7 @@ import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 import { sampleVerifications } from './sample-signatures.ts';
 import { mean, slope, sum } from './statistics.ts';
+import { timed } from './timed.ts';
 
 export interface SoakOptions {
   readonly validators: number;
@@ -117,12 +118,6 @@ interface MachineSample {
   readonly verifyMicroseconds: number;
 }
 
-function microsecondsOf(work: () => void): number {
-  const start = performance.now();
-  work();
-  return (performance.now() - start) * 1_000;
-}
-
 function watchMachine(network: BenchNetwork) {
   const verifications = sampleVerifications(SIGNATURES_PER_POLL);
   const pids = network.nodes.map(({ home }) => runningPid(home)!);
@@ -134,7 +129,10 @@ function watchMachine(network: BenchNetwork) {
       ...network.memory(),
       storageSeconds: sum(pids.map(pid => readCpuTime(pid).helpers.get(STORAGE_THREADS) ?? 0)) / 1e6,
       stolenSeconds: stolenSeconds(),
-      verifyMicroseconds: percentile(verifications.map(microsecondsOf), 0.5),
+      verifyMicroseconds: percentile(
+        verifications.map(each => timed(each).ms * 1_000),
+        0.5,
+      ),
     });
   sample();
   const timer = setInterval(sample, MACHINE_POLL_MS);

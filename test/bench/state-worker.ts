@@ -1,11 +1,14 @@
 /**
  * A worker process that builds a state tree of a given size, applies blocks of updates to it, and reports the times.
  */
+
 import { sha256Binary } from '#crypto';
 import { type Tree, treeFrom, update } from '../../ledger/state/tree.ts';
 import { balances, changedBalances } from './balances.ts';
 import { rehashedBytes } from './hashed-nodes.ts';
 import { percentile } from './result.ts';
+import { mean } from './statistics.ts';
+import { timed } from './timed.ts';
 
 export interface StateTask {
   readonly keys: number;
@@ -43,12 +46,6 @@ const WARM_UP_UPDATES = 40_000;
 const HASH_ROUNDS = 100_000;
 /** Number of blocks in which hashes are counted. */
 const COUNTED_BLOCKS = 4;
-
-function timed<T>(work: () => T): { readonly result: T; readonly ms: number } {
-  const start = performance.now();
-  const result = work();
-  return { result, ms: performance.now() - start };
-}
 
 const { gc: collectGarbage } = globalThis as unknown as { gc(): void };
 
@@ -118,7 +115,7 @@ function measure(tree: Tree, keys: number, updates: number, blocks: number): Sta
   const cost = hashCost();
   return {
     ...{ updates, median: percentile(updateTimes, 0.5) },
-    mean: updateTimes.reduce((sum, each) => sum + each, 0) / updateTimes.length,
+    mean: mean(updateTimes),
     ...{ read: percentile(readTimes, 0.5), afterRead: percentile(afterReadTimes, 0.5) },
     ...{ hashes, bytesHashed, limit: hashes * cost.call + bytesHashed * cost.byte },
   };

@@ -13,7 +13,7 @@ import { admit, type Replica, tip } from '../simulation/replica.ts';
 import { commonHeight, newWorld, run, startAll, transmit, type World } from '../simulation/world.ts';
 import { intervalAtBest, latencies, REGIONS } from './regions.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded, sizesUpTo } from './result.ts';
-import { sum } from './statistics.ts';
+import { mean, sum } from './statistics.ts';
 
 export interface WideAreaOptions {
   /** Validators in the largest network. */
@@ -79,8 +79,6 @@ export function benchWideArea({ validators, blocks }: WideAreaOptions, progress:
     },
   };
 }
-
-const mean = (values: readonly number[]): number => sum(values) / values.length;
 
 function simulate(count: number, blocks: number, onBlock: (done: number) => void): Run {
   const world = newWorld({ seed: SEED, powers: new Array<number>(count).fill(1) });
