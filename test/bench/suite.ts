@@ -4,6 +4,7 @@
  */
 
 import { benchCostlyEvents } from './costly-events.ts';
+import { benchFailover } from './failover.ts';
 import { benchFault } from './fault.ts';
 import { benchFlood } from './flood.ts';
 import { benchGateway } from './gateway.ts';
@@ -101,6 +102,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: null,
     run: ({ validators, seconds, delayMs }, progress) =>
       benchFault({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
+  }),
+  failover: bench({
+    about: 'longest time without a final block under pbft, raft and paxos when the leader is killed, or frozen',
+    defaults: { validators: VALIDATORS, delayMs: 0 },
+    short: null,
+    run: benchFailover,
   }),
   outage: bench({
     about: 'time from submission to finality while as many validators are down as the network can do without',

@@ -1,0 +1,75 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { runningPid } from '../../cli/network/process.ts';
+import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
+import { finalHeight, longestGap, watchBlocks } from './blocks.ts';
+import { offerLoad } from './open-loop-load.ts';
+import { packTransfers, steadyPlan } from './packed-transfers.ts';
+import { leaderOf } from './raft3.ts';
+import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+
+export interface FailoverOptions {
+  readonly validators: number;
+  readonly delayMs: number;
+}
+
+const ENGINES = ['pbft', 'raft', 'paxos'];
+/** Enough for one block to follow the other without a gap. */
+const PER_SECOND = 200;
+const WARM_UP_SECONDS = 4;
+/** Long enough for a second election. */
+const FAILED_SECONDS = 7;
+
+/**
+ * Measures the longest time without a final block when the leader's process is killed, which closes its connections,
+ * and when it is frozen, which leaves them open like a power failure. The result is the longest pause of any engine
+ * after a kill, and the limit the base timeout.
+ */
+export async function benchFailover(options: FailoverOptions, progress: BenchProgress): Promise<BenchResult> {
+  let limit = 0;
+  async function run(engine: string, signal: NodeJS.Signals): Promise<number> {
+    const network = await startBenchNetwork({ ...options, engine, senders: 200 });
+    limit = network.genesis.consensus.params.viewTimeoutMs;
+    const onProgress = (done: number, total: number) => progress(`${engine}, ${signal}`, done, total);
+    return measurePause(network, signal, onProgress).finally(() => network.close());
+  }
+  const killedMs: Record<string, number> = {};
+  const frozenMs: Record<string, number> = {};
+  for (const engine of ENGINES) {
+    killedMs[engine] = await run(engine, 'SIGKILL');
+    frozenMs[engine] = await run(engine, 'SIGSTOP');
+  }
+  const value = Math.max(...Object.values(killedMs));
+  return {
+    ...{ name: 'failover', value, unit: 'ms', ratio: rounded(limit / value, 3), limit },
+    figures: { validators: options.validators, delayMs: options.delayMs, killedMs, frozenMs },
+  };
+}
+
+async function measurePause(
+  { nodes, genesis, senders }: BenchNetwork,
+  signal: NodeJS.Signals,
+  onProgress: (done: number, total: number) => void,
+): Promise<number> {
+  async function load(targets: typeof nodes, seconds: number) {
+    const transfers = packTransfers(genesis.chainId, senders, steadyPlan(PER_SECOND * seconds, PER_SECOND), () => {});
+    return offerLoad(targets, transfers, { perSecond: PER_SECOND, seconds }, done =>
+      onProgress(Math.floor(done), seconds),
+    );
+  }
+  await (await load(nodes, WARM_UP_SECONDS)).waitForAnswers();
+  const leader = await leaderOf(nodes);
+  const others = nodes.filter(each => each !== leader);
+  const pid = runningPid(leader.home)!;
+  const watcher = watchBlocks(others[0]!, await finalHeight(others[0]!));
+  const [offered, failedAt] = await Promise.all([
+    load(others, 1 + FAILED_SECONDS),
+    sleep(1_000).then(() => {
+      process.kill(pid, signal);
+      return performance.now();
+    }),
+  ]).finally(() => signal === 'SIGSTOP' && process.kill(pid, 'SIGKILL'));
+  const { unfinished } = await offered.waitForAnswers();
+  const { times } = await watcher.stop();
+  if (unfinished.length > 0) throw new Error(`${unfinished.length} transfers did not become final without the leader`);
+  return rounded(longestGap(times, failedAt));
+}
