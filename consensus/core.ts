@@ -109,6 +109,12 @@ export type Event<M> =
    * anything for the next one.
    */
   | { readonly type: 'work'; readonly since: Millis | null }
+  /**
+   * Another validator has probably stopped: its connection was closed, while those with a quorum are open. The host may
+   * be wrong, and does not notice every failure. So a core may only do earlier what a timeout would do anyway, and only
+   * until it hears from that validator again.
+   */
+  | { readonly type: 'suspected'; readonly validator: NodeId }
   /** This node has the block, and its body matches the transactions root in the header. */
   | { readonly type: 'block'; readonly id: BlockId; readonly header: Header }
   /** Answers a `build` request. null: there is no block for now, and the core may ask again later. */

@@ -1,5 +1,6 @@
 /** Timeouts and due times, computed from genesis parameters and the clock. */
-import type { Millis } from '../ledger/types/ids.ts';
+import type { Millis, NodeId } from '../ledger/types/ids.ts';
+import type { ValidatorSet } from '../ledger/types/validator.ts';
 import type { Params } from './core.ts';
 
 /**
@@ -19,4 +20,23 @@ export function viewTimeout({ viewTimeoutMs, viewTimeoutMsMax }: Params, view: n
 export function proposalDue(params: Params, lastBlockAt: Millis, work: Millis | null): Millis {
   if (work === null) return lastBlockAt + params.heartbeatMs;
   return Math.max(work, lastBlockAt + params.blockIntervalMinMs);
+}
+
+/**
+ * When the validators that follow a suspected leader in the set try to replace it, in base timeouts. The first leaves
+ * the others time to suspect the leader too. The second leaves the first time to win, also at a distance.
+ */
+const TAKEOVER_TIMEOUTS = [0.05, 0.55];
+
+/**
+ * Returns how long `self` waits before it campaigns against a suspected leader; null if it keeps its usual timeout. All
+ * validators suspect a leader at the same moment, so short random delays would split their votes.
+ */
+export function takeoverDelay(
+  { params, validators, self }: { params: Params; validators: ValidatorSet; self: NodeId | null },
+  leader: NodeId,
+): Millis | null {
+  const first = validators.findIndex(each => each.key === leader) + 1;
+  const timeouts = TAKEOVER_TIMEOUTS.find((_, i) => validators[(first + i) % validators.length]!.key === self);
+  return timeouts === undefined ? null : Math.round(timeouts * params.viewTimeoutMs);
 }

@@ -80,6 +80,7 @@ const createCore = (deps: Deps): ConsensusCore<Message> =>
     on: {
       message: onMessage,
       work: onWork,
+      suspected: onSuspected,
       block: (state, { id, header }) => noteBlock(state, id, header),
       built: onBuilt,
       validated: onValidated,
@@ -125,7 +126,7 @@ function initial({ leaderOf, ...deps }: Deps, now: Millis, resume: Resume): Stat
     record: emptyRecord(stored?.votesFrom ?? 0, height, base.certificate),
     futureRecord: stored !== null && stored.height >= height ? stored : null,
     early: new Map(),
-    missedLeaders: new Set(),
+    suspects: new Set(),
     viewChanges: 0,
   };
   openHeight(state);
@@ -142,8 +143,12 @@ function begin(state: State, { blocks }: Resume): void {
 
 function onMessage(state: State, event: EventOf<Message, 'message'>): void {
   const { from, message } = event;
-  if (isValidator(state, from) && provesLiveness(state, from, message)) state.missedLeaders.delete(from);
+  if (isValidator(state, from) && provesLiveness(state, from, message)) state.suspects.delete(from);
   dispatchMessage(MESSAGE_HANDLERS, state, event);
+}
+
+function onSuspected(state: State, { validator }: EventOf<Message, 'suspected'>): void {
+  if (isValidator(state, validator)) state.suspects.add(validator);
 }
 
 /** Message types in the order in which an honest validator sends them within a view. */
@@ -183,7 +188,7 @@ function onBuilt(state: State, { job, block }: EventOf<Message, 'built'>): void 
 function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
   if (event.header.height < state.instance.height) return;
   advanceHead(state, event, byzantineQuorum);
-  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders]);
+  forgetNonValidators(key => isValidator(state, key), [state.suspects]);
   setTimer(state, 'view', null);
   openHeight(state);
   resumeHeight(state);

@@ -220,9 +220,8 @@ function decide(state: State): void {
 }
 
 /**
- * Sets the view timer, after which this validator leaves the view. A leader that missed its last turn and has been
- * silent since gets no time: one that could propose would have voted in between, or reported that it is about to catch
- * up. This affects only progress, never safety.
+ * Sets the view timer, after which this validator leaves the view. A suspected leader gets no time: one that could
+ * propose would have voted since, or reported that it is about to catch up. This affects only progress, never safety.
  */
 function armViewTimer(state: State): void {
   const { instance, params, record } = state;
@@ -230,7 +229,7 @@ function armViewTimer(state: State): void {
     setTimer(state, 'view', null);
     return;
   }
-  const isSkipped = instance.proposal === null && state.missedLeaders.has(leaderAt(state, record.view));
+  const isSkipped = instance.proposal === null && state.suspects.has(leaderAt(state, record.view));
   setTimer(state, 'view', viewStart(state) + (isSkipped ? 0 : viewTimeout(params, record.view)));
 }
 
@@ -244,7 +243,7 @@ function viewStart({ instance, params, record, lastBlockAt, work }: State): Mill
 /** Leaves the view when its timer fires. */
 export function onViewTimeout(state: State): void {
   const { view } = state.record;
-  if (state.instance.proposal === null) state.missedLeaders.add(leaderAt(state, view));
+  if (state.instance.proposal === null) state.suspects.add(leaderAt(state, view));
   changeView(state, view + 1);
 }
 

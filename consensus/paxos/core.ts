@@ -52,7 +52,7 @@ import { EXTRA_HEIGHTS_SKIPPED } from './amnesia.ts';
 import { catchUp, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
 import { decide, onAccepted, onDecision, replayEarlyDecision } from './learner.ts';
-import { abandonBallot, armElection, drawBackoff, endBallot, hasLeader, nextProposalAt } from './lease.ts';
+import { abandonBallot, armElection, drawBackoff, endBallot, hasLeader, nextProposalAt, onSuspected } from './lease.ts';
 import { claimsOf, type Message, signed } from './messages.ts';
 import {
   armBallot,
@@ -82,6 +82,7 @@ function createCore(deps: CoreDeps): ConsensusCore<Message> {
     on: {
       message: onMessage,
       work: onWork,
+      suspected: onSuspected,
       block: (state, { id, header }) => noteBlock(state, id, header),
       built: onBuilt,
       validated: onValidated,

@@ -7,8 +7,9 @@
 import type { Millis } from '../../ledger/types/ids.ts';
 import { cancelBuild } from '../instance.ts';
 import { below } from '../rng.ts';
-import { setTimer } from '../state-machine.ts';
-import { proposalDue, viewTimeout } from '../timers.ts';
+import { type EventOf, setTimer } from '../state-machine.ts';
+import { proposalDue, takeoverDelay, viewTimeout } from '../timers.ts';
+import type { Message } from './messages.ts';
 import type { Ballot } from './record.ts';
 import { type Leader, mayVote, type State } from './state.ts';
 
@@ -48,6 +49,19 @@ export function renewLease(state: State, { round, proposer }: Ballot): void {
   state.leader = { round, proposer, since: state.now, lastContactAt: state.now };
   state.leaderChanges++;
   drawBackoff(state, state.params.viewTimeoutMs);
+}
+
+/**
+ * Ends the lease of a suspected leader, until its next message. Only the nodes that are next in line start a ballot
+ * earlier for that.
+ */
+export function onSuspected(state: State, { validator }: EventOf<Message, 'suspected'>): void {
+  const { leader } = state;
+  if (leader?.proposer !== validator || !hasLeader(state)) return;
+  const delay = takeoverDelay(state, validator);
+  if (delay === null) state.leaderlessSince = leaseEnd(state, leader);
+  else state.backoffMs = delay;
+  leader.lastContactAt = state.now - state.params.viewTimeoutMs;
 }
 
 /** Ends this node's own ballot, if it has one, whether it leads or is still in phase 1. */

@@ -67,6 +67,8 @@ const createCore = (deps: Deps): ConsensusCore<Message> =>
     on: {
       message: onTip,
       work: onWork,
+      // Miners wait for nobody.
+      suspected: () => {},
       block: onBlock,
       built: onBuilt,
       validated: onValidated,

@@ -38,6 +38,7 @@ import {
   onBeat,
   onElectionTimeout,
   onPreVote,
+  onSuspected,
   onTimeoutNow,
   onVote,
   onVoteRequest,
@@ -73,6 +74,7 @@ function createCore(deps: CoreDeps): ConsensusCore<Message> {
     on: {
       message: onMessage,
       work: onWork,
+      suspected: onSuspected,
       block: (state, { id, header }) => noteBlock(state, id, header),
       built: onBuilt,
       validated: onValidated,

@@ -5,10 +5,11 @@
 
 import type { NodeId } from '../../ledger/types/ids.ts';
 import { quarterTimeoutMs } from '../catch-up.ts';
-import { send, setTimer } from '../state-machine.ts';
+import { type EventOf, send, setTimer } from '../state-machine.ts';
+import { takeoverDelay } from '../timers.ts';
 import { answerLaggingPeer, recordFinalHeight } from './catch-up.ts';
 import { isMajority, isUpToDate, lastOf, type Position } from './log.ts';
-import type { PreVote, TimeoutNow, Vote, VoteRequest } from './messages.ts';
+import type { Message, PreVote, TimeoutNow, Vote, VoteRequest } from './messages.ts';
 import { beat } from './replication.ts';
 import { armElection, becomeFollower } from './role.ts';
 import {
@@ -72,6 +73,18 @@ export function onElectionTimeout(state: State): void {
     send(state, 'all', { type: 'pre-vote', term: term + 1, logTerm: last.term, lastHeight: last.height, height });
   }
   armElection(state);
+}
+
+/**
+ * Stops following a suspected leader, and campaigns early if this server is next in line. If the leader is alive, the
+ * others refuse the pre-vote, and its next append undoes both.
+ */
+export function onSuspected(state: State, { validator }: EventOf<Message, 'suspected'>): void {
+  const due = state.timers.get('election');
+  if (validator !== state.leader || due === undefined) return;
+  state.leader = null;
+  const delay = takeoverDelay(state, validator);
+  if (delay !== null) setTimer(state, 'election', Math.min(due, state.now + delay));
 }
 
 /**

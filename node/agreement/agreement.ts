@@ -293,6 +293,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     ...{ rule, self, validators: () => chain.head.validators },
     isNamed: () => self === null || isValidatorNode(nodeKey),
     ...{ peers: () => network.peers(), now: () => performance.now() },
+    suspect: key => post({ type: 'suspected', validator: key }),
   });
   const { areUnconnectedDown, noteSignOfLife } = outages;
   const incoming = createIncoming({

@@ -1,6 +1,7 @@
 /**
  * Tells a validator that is down from one that only this node cannot connect to. Gossip reaches the second kind. For
- * the first it is wasted, and costs each node a copy of every message from up to all of its peers.
+ * the first it is wasted, and costs each node a copy of every message from up to all of its peers. Nor should
+ * the engine wait for it (docs/decisions/0043-closed-connections.md).
  *
  * No live validator stays unnoticed (docs/decisions/0033-outages.md). If it is connected to a quorum, like this node,
  * the two have an honest peer in common, which names it. If it is not, it gossips its own messages.
@@ -17,6 +18,11 @@ import { DISCOVERY_DELAY_MS, DISCOVERY_INTERVAL_MS } from '../network/peer-excha
 export const UNCERTAIN_MS = DISCOVERY_DELAY_MS + 2_000;
 /** How long a sign of life counts. One discovery may fail in that time. */
 export const SIGN_OF_LIFE_MS = 2.5 * DISCOVERY_INTERVAL_MS;
+/**
+ * From the end of a validator's connection until it is suspected. Its last messages have to reach the engine before, or
+ * they would clear the suspicion.
+ */
+export const SUSPICION_DELAY_MS = 100;
 
 export interface OutagePorts {
   /** null if the engine has no quorums. No validator counts as down then. */
@@ -27,6 +33,8 @@ export interface OutagePorts {
   validators(): ValidatorSet;
   peers(): readonly Pick<Peer, 'key' | 'hello'>[];
   now(): Millis;
+  /** A validator has probably stopped, and this node is connected to a quorum without it. */
+  suspect(validator: NodeId): void;
 }
 
 export interface Outages {
@@ -39,7 +47,7 @@ export interface Outages {
   peerDown(peer: Pick<Peer, 'hello'>): boolean;
 }
 
-export function createOutages({ rule, self, isNamed, validators, peers, now }: OutagePorts): Outages {
+export function createOutages({ rule, self, isNamed, validators, peers, now, suspect }: OutagePorts): Outages {
   /** Validators and their nodes that are not connected but alive, with the time until which that is believed. */
   const aliveUntil = new Map<NodeId | PublicKey, Millis>();
   let uncertainUntil = now() + UNCERTAIN_MS;
@@ -49,15 +57,22 @@ export function createOutages({ rule, self, isNamed, validators, peers, now }: O
     return aliveUntil.size > 0;
   }
 
+  const isConnected = (key: NodeId | PublicKey): boolean =>
+    key === self || peers().some(each => each.key === key || each.hello.validator?.key === key);
+
+  function isQuorumConnected(): boolean {
+    const connected = new Set([self, ...peers().map(each => each.hello.validator?.key)]);
+    return rule !== null && powerOf(validators(), key => connected.has(key)) >= rule.quorum(totalPower(validators()));
+  }
+
+  function suspectIfDown(validator: NodeId): void {
+    if (!isConnected(validator) && !aliveUntil.has(validator) && isQuorumConnected()) suspect(validator);
+  }
+
   return {
-    areUnconnectedDown() {
-      if (rule === null || now() < uncertainUntil || isAnyAlive() || !isNamed()) return false;
-      const connected = new Set([self, ...peers().map(each => each.hello.validator?.key)]);
-      return powerOf(validators(), key => connected.has(key)) >= rule.quorum(totalPower(validators()));
-    },
+    areUnconnectedDown: () => now() >= uncertainUntil && !isAnyAlive() && isNamed() && isQuorumConnected(),
     noteSignOfLife(key) {
-      const isConnected = key === self || peers().some(each => each.key === key || each.hello.validator?.key === key);
-      if (!isConnected) aliveUntil.set(key, now() + SIGN_OF_LIFE_MS);
+      if (!isConnected(key)) aliveUntil.set(key, now() + SIGN_OF_LIFE_MS);
     },
     peerUp({ key, hello }) {
       aliveUntil.delete(key);
@@ -66,6 +81,7 @@ export function createOutages({ rule, self, isNamed, validators, peers, now }: O
     peerDown({ hello }) {
       if (!hello.validator || !isValidator({ validators: validators() }, hello.validator.key)) return false;
       uncertainUntil = now() + UNCERTAIN_MS;
+      setTimeout(suspectIfDown, SUSPICION_DELAY_MS, hello.validator.key).unref();
       return true;
     },
   };

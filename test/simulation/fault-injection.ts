@@ -5,7 +5,7 @@
  */
 import { below, type Rng, rng } from '../../consensus/rng.ts';
 
-export const FAULTS = [
+const FIRST_FAULTS = [
   ...(['loss', 'duplicate', 'slow packet', 'late replay'] as const),
   ...(['partition', 'one-way partition', 'clogged link', 'slow link'] as const),
   ...(['crash', 'crash loop', 'power cut', 'pause', 'wiped disk'] as const),
@@ -13,13 +13,16 @@ export const FAULTS = [
   ...(['clock jump', 'clock drift', 'liar', 'twins', 'withheld packet', 'lying peer', 'forged block'] as const),
   ...(['equivocation', 'selective sending', 'invalid justification'] as const),
 ] as const;
+/** New faults go to the end of this list, so that the seeds in tests and documents keep their meaning. */
+const LATER_FAULTS = ['suspicion'] as const;
+export const FAULTS = [...FIRST_FAULTS, ...LATER_FAULTS] as const;
 export type Fault = (typeof FAULTS)[number];
 
 /**
  * All independent random streams: one for each fault, and some for decisions that are not faults. Their order is part
  * of the seeds.
  */
-const STREAMS = [...FAULTS, 'delay', 'restart', 'search', 'written', 'nonce'] as const;
+const STREAMS = [...FIRST_FAULTS, 'delay', 'restart', 'search', 'written', 'nonce', ...LATER_FAULTS] as const;
 type Stream = (typeof STREAMS)[number];
 
 const streamIndex: ReadonlyMap<Stream, number> = new Map(STREAMS.map((stream, i) => [stream, i]));

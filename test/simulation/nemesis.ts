@@ -9,7 +9,7 @@ import { corruptLog } from './disk.ts';
 import { drawExtent, type Fault, shouldInject } from './fault-injection.ts';
 import { linkKey } from './network.ts';
 import { canPartition, drawPartitionMs, isPartitionFault } from './partitions.ts';
-import { crash, kill, pause, type Replica, start, wipe } from './replica.ts';
+import { crash, kill, pause, type Replica, start, suspect, wipe } from './replica.ts';
 import { schedule, type World } from './world.ts';
 
 /** The probability of each fault per call of {@link injectFaults}, in thousandths. */
@@ -20,6 +20,7 @@ const CLOG_MS_MAX = 5_000;
 const SLOW_MS_MAX = 500;
 const PAUSE_MS_MAX = 60_000;
 const DOWN_MS_MAX = 3_000;
+const SUSPICION_MS_MAX = 200;
 
 /**
  * Draws which faults occur in a run, and how often. Two thirds of them do not occur at all, so that runs differ in
@@ -27,7 +28,7 @@ const DOWN_MS_MAX = 3_000;
  */
 export function drawFaultRates(draw: Rng): FaultRates {
   const drawRate = (max: number): number => (below(draw, 3) > 0 ? 0 : below(draw, max + 1));
-  return new Map<Fault, number>([
+  const rates = new Map<Fault, number>([
     ['partition', drawRate(100)],
     ['one-way partition', drawRate(100)],
     ['clogged link', drawRate(200)],
@@ -40,6 +41,8 @@ export function drawFaultRates(draw: Rng): FaultRates {
     ['clock jump', drawRate(100)],
     ['clock drift', drawRate(100)],
   ]);
+  // Bad links are what makes nodes suspect each other.
+  return rates.set('suspicion', rates.get('clogged link')! + rates.get('one-way partition')!);
 }
 
 export function injectFaults(world: World, faultRates: FaultRates): void {
@@ -72,6 +75,7 @@ const ACTIONS: ReadonlyMap<Fault, FaultAction> = new Map<Fault, FaultAction>([
   ['damaged log', damageLog],
   ['clock jump', (world, draw) => jump(pickReplica(world, draw).clock, world.now, draw)],
   ['clock drift', (world, draw) => drift(pickReplica(world, draw).clock, world.now, draw)],
+  ['suspicion', suspectLeader],
 ]);
 
 const pickReplica = ({ replicas }: World, draw: (bound: number) => number): Replica => replicas[draw(replicas.length)]!;
@@ -100,6 +104,13 @@ function slowLink(world: World, draw: (bound: number) => number): void {
   const link = pickLink(world, draw);
   world.network.slow.set(link, 1 + draw(SLOW_MS_MAX));
   schedule(world, 1 + draw(PARTITION_MS_MAX), () => world.network.slow.delete(link));
+}
+
+/** Makes most nodes suspect the leader of one of them, whether or not it is running. */
+function suspectLeader(world: World, draw: (bound: number) => number): void {
+  const leader = pickReplica(world, draw).runtime?.core.status().leader;
+  if (!leader) return;
+  for (const replica of world.replicas) if (draw(3) > 0) suspect(world, replica, leader, draw(SUSPICION_MS_MAX));
 }
 
 function restartAfter(world: World, replica: Replica, ms: number): void {

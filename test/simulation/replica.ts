@@ -259,6 +259,12 @@ export function post(replica: Replica, event: Event<unknown>): void {
   replica.runtime?.driver.post(event);
 }
 
+/** Tells the engine after `delayMs` that another validator has probably stopped. */
+export function suspect(world: World, replica: Replica, validator: NodeId, delayMs: Millis): void {
+  if (validator !== replica.key)
+    scheduleOn(world, replica, delayMs, () => post(replica, { type: 'suspected', validator }));
+}
+
 /** Submits the transfer with this number to one replica. */
 export function submit(world: World, replica: Replica, transaction: number): void {
   admit(world, replica, transferOf(world.model, transaction, world.now));

@@ -411,3 +411,36 @@ describe('Paxos Made Simple 2.4, the distinguished proposer', () => {
     ]);
   });
 });
+
+describe('a leader that the host suspects', () => {
+  function suspecting(self: typeof A, validator = A) {
+    const node = startCore({ self, validators: setOf(A, B, C, D) });
+    passTime(node, 500);
+    deliver(node, A, beat(1));
+    feed(node, { type: 'work', since: node.now });
+    takeEffects(node);
+    feed(node, { type: 'suspected', validator });
+    return node;
+  }
+  const electionInMs = ({ timers, now }: CoreHarness) => timers.get('election')! - now;
+
+  it('is challenged early by the next two nodes, one after the other', () => {
+    const usual = electionInMs(suspecting(D, C));
+    expect(usual).toBeGreaterThanOrEqual(1000);
+    expect([B, C, D].map(self => electionInMs(suspecting(self)))).toEqual([50, 550, usual]);
+  });
+
+  it('loses its lease', () => {
+    const node = suspecting(D);
+    deliver(node, B, prepare(2));
+    expect(takeMessages(node)).toEqual(['promise 2 to B']);
+  });
+
+  it('gets it back with its next message', () => {
+    const node = suspecting(B);
+    deliver(node, A, beat(1));
+    passTime(node, 999);
+    deliver(node, C, prepare(2));
+    expect(takeMessages(node)).toEqual([]);
+  });
+});

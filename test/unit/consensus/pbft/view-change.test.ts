@@ -386,6 +386,18 @@ describe('timers', () => {
     expect(viewTimer(node)).toBe('timer view 0');
   });
 
+  it('so is a leader that the host suspects, unless it has proposed', () => {
+    const node = startCore();
+    feed(node, { type: 'work', since: node.now });
+    feed(node, { type: 'suspected', validator: C });
+    expect(viewTimer(node)).toBe('timer view 1020');
+    feed(node, { type: 'suspected', validator: A });
+    expect(viewTimer(node)).toBe('timer view 20');
+    deliver(node, A, proposal(block));
+    feed(node, { type: 'suspected', validator: A });
+    expect(viewTimer(node)).toBe('timer view 1000');
+  });
+
   it('replayed messages of a dead leader neither extend its timeout nor hide that it is missing', () => {
     const node = startCore();
     const old = [vote('prepare', block), vote('commit', block), roundChange(1)];

@@ -12,6 +12,7 @@ import {
   deliver,
   elect,
   FIVE,
+  feed,
   genesis,
   passTime,
   preVote,
@@ -359,5 +360,35 @@ describe('a campaign', () => {
     expect(node.core.status()).toMatchObject({ phase: 'follower', view: 2, height: 2 });
     deliver(node, C, vote(2));
     expect(node.core.status().phase).toBe('follower');
+  });
+});
+
+describe('a leader that the host suspects', () => {
+  function suspecting(self: typeof A, validator = A, silentMs = 0) {
+    const node = startCore({ self, validators: FIVE });
+    deliver(node, A, append(1, []));
+    node.now += silentMs;
+    takeEffects(node);
+    feed(node, { type: 'suspected', validator });
+    return node;
+  }
+
+  it('is challenged early by the next two servers, one after the other', () => {
+    expect([B, C, D].map(self => delayOf(suspecting(self), 'election'))).toEqual([50, 550, undefined]);
+    expect(delayOf(suspecting(C, B), 'election')).toBeUndefined();
+  });
+
+  it('is not challenged later than without the suspicion', () => {
+    const { timers, now } = suspecting(C, B);
+    expect(delayOf(suspecting(C, A, timers.get('election')! - now - 1), 'election')).toBeUndefined();
+  });
+
+  it('no longer keeps servers from voting, until it is heard again', () => {
+    const node = suspecting(C);
+    deliver(node, B, preVote(2));
+    deliver(node, A, append(1, []));
+    expect(delayOf(node, 'election')).toBeGreaterThanOrEqual(1000);
+    deliver(node, B, preVote(2));
+    expect(takeMessages(node)).toEqual(['pre-vote 2 yes to B', 'pre-vote 1 no to B']);
   });
 });

@@ -1,22 +1,32 @@
-import { expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
-import { createOutages, type OutagePorts, SIGN_OF_LIFE_MS, UNCERTAIN_MS } from '../../../../node/agreement/outages.ts';
+import {
+  createOutages,
+  type OutagePorts,
+  SIGN_OF_LIFE_MS,
+  SUSPICION_DELAY_MS,
+  UNCERTAIN_MS,
+} from '../../../../node/agreement/outages.ts';
 import type { Peer } from '../../../../node/network/network.ts';
 import { key } from '../../ledger/fixtures.ts';
 
 const validators = [1, 2, 3, 4].map(seed => ({ key: key(seed), power: 1 }));
 const peerOf = (seed: number) => ({ key: key(100 + seed), hello: { validator: { key: key(seed) } } }) as Peer;
 
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
 /** Validator 1, which is connected to 2 and 3 but not to 4, and has run for long enough to ask them. */
 function setup(ports: Partial<OutagePorts> = {}) {
   const world = { now: 0, peers: [peerOf(2), peerOf(3)] };
+  const suspect = vi.fn();
   const outages = createOutages({
     ...{ rule: BYZANTINE_COMMIT, self: key(1), isNamed: () => true, validators: () => validators },
-    ...{ peers: () => world.peers, now: () => world.now, ...ports },
+    ...{ peers: () => world.peers, now: () => world.now, suspect, ...ports },
   });
   expect(outages.areUnconnectedDown()).toBe(false);
   world.now = UNCERTAIN_MS;
-  return { world, outages };
+  return { world, outages, suspect };
 }
 
 it('a validator is down only in the eyes of a node that is connected to a quorum', () => {
@@ -62,4 +72,25 @@ it('signs of life of connected validators and of this one say nothing about the 
   const { outages } = setup();
   for (const each of [key(1), key(2), peerOf(3).key]) outages.noteSignOfLife(each);
   expect(outages.areUnconnectedDown()).toBe(true);
+});
+
+it('a validator is suspected once, shortly after its connection is closed', () => {
+  const { outages, suspect } = setup();
+  for (const seed of [1, 4, 9]) outages.peerDown(peerOf(seed));
+  vi.advanceTimersByTime(SUSPICION_DELAY_MS - 1);
+  expect(suspect).not.toHaveBeenCalled();
+  vi.runAllTimers();
+  expect(suspect.mock.calls).toEqual([[key(4)]]);
+});
+
+it.each<[string, (node: ReturnType<typeof setup>) => void]>([
+  ['it has connected again', ({ world }) => world.peers.push(peerOf(4))],
+  ['its messages arrive by gossip', ({ outages }) => outages.noteSignOfLife(key(4))],
+  ['the connected validators are no quorum', ({ world }) => world.peers.pop()],
+])('it is not suspected if %s', (_, meanwhile) => {
+  const node = setup();
+  node.outages.peerDown(peerOf(4));
+  meanwhile(node);
+  vi.runAllTimers();
+  expect(node.suspect).not.toHaveBeenCalled();
 });
