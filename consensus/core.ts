@@ -115,6 +115,8 @@ export type Event<M> =
    * until it hears from that validator again.
    */
   | { readonly type: 'suspected'; readonly validator: NodeId }
+  /** A validator has connected, so the host does not suspect it. It may still have to catch up. */
+  | { readonly type: 'connected'; readonly validator: NodeId }
   /** This node has the block, and its body matches the transactions root in the header. */
   | { readonly type: 'block'; readonly id: BlockId; readonly header: Header }
   /** Answers a `build` request. null: there is no block for now, and the core may ask again later. */

@@ -147,6 +147,9 @@ export function dispatchMessage<S, M extends { readonly type: string }>(
   handlers[message.type as M['type']](state, from, message as never, signature);
 }
 
+/** The handler for events that an engine has no use for. */
+export function ignore(): void {}
+
 /** Records since when the oldest eligible transaction has been waiting; null if none is. */
 export function onWork<M>(state: { work: Millis | null }, { since }: EventOf<M, 'work'>): void {
   state.work = since;

@@ -81,6 +81,7 @@ const createCore = (deps: Deps): ConsensusCore<Message> =>
       message: onMessage,
       work: onWork,
       suspected: onSuspected,
+      connected: ({ suspects }, { validator }) => suspects.delete(validator),
       block: (state, { id, header }) => noteBlock(state, id, header),
       built: onBuilt,
       validated: onValidated,
@@ -126,6 +127,7 @@ function initial({ leaderOf, ...deps }: Deps, now: Millis, resume: Resume): Stat
     record: emptyRecord(stored?.votesFrom ?? 0, height, base.certificate),
     futureRecord: stored !== null && stored.height >= height ? stored : null,
     early: new Map(),
+    missedLeaders: new Set(),
     suspects: new Set(),
     viewChanges: 0,
   };
@@ -143,7 +145,10 @@ function begin(state: State, { blocks }: Resume): void {
 
 function onMessage(state: State, event: EventOf<Message, 'message'>): void {
   const { from, message } = event;
-  if (isValidator(state, from) && provesLiveness(state, from, message)) state.suspects.delete(from);
+  if (isValidator(state, from) && provesLiveness(state, from, message)) {
+    state.missedLeaders.delete(from);
+    state.suspects.delete(from);
+  }
   dispatchMessage(MESSAGE_HANDLERS, state, event);
 }
 
@@ -188,7 +193,7 @@ function onBuilt(state: State, { job, block }: EventOf<Message, 'built'>): void 
 function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
   if (event.header.height < state.instance.height) return;
   advanceHead(state, event, byzantineQuorum);
-  forgetNonValidators(key => isValidator(state, key), [state.suspects]);
+  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders, state.suspects]);
   setTimer(state, 'view', null);
   openHeight(state);
   resumeHeight(state);

@@ -220,8 +220,9 @@ function decide(state: State): void {
 }
 
 /**
- * Sets the view timer, after which this validator leaves the view. A suspected leader gets no time: one that could
- * propose would have voted since, or reported that it is about to catch up. This affects only progress, never safety.
+ * Sets the view timer, after which this validator leaves the view. A leader that missed its last turn and has been
+ * silent since gets no time: one that could propose would have voted in between, or reported that it is about to catch
+ * up. Nor does one that the host suspects. This affects only progress, never safety.
  */
 function armViewTimer(state: State): void {
   const { instance, params, record } = state;
@@ -229,7 +230,8 @@ function armViewTimer(state: State): void {
     setTimer(state, 'view', null);
     return;
   }
-  const isSkipped = instance.proposal === null && state.suspects.has(leaderAt(state, record.view));
+  const isAbsent = (leader: NodeId): boolean => state.missedLeaders.has(leader) || state.suspects.has(leader);
+  const isSkipped = instance.proposal === null && isAbsent(leaderAt(state, record.view));
   setTimer(state, 'view', viewStart(state) + (isSkipped ? 0 : viewTimeout(params, record.view)));
 }
 
@@ -243,7 +245,7 @@ function viewStart({ instance, params, record, lastBlockAt, work }: State): Mill
 /** Leaves the view when its timer fires. */
 export function onViewTimeout(state: State): void {
   const { view } = state.record;
-  if (state.instance.proposal === null) state.suspects.add(leaderAt(state, view));
+  if (state.instance.proposal === null) state.missedLeaders.add(leaderAt(state, view));
   changeView(state, view + 1);
 }
 

@@ -72,7 +72,9 @@ export interface State extends HeightState<Message> {
   futureRecord: VoteRecord | null;
   /** Messages about later heights: at most one for each validator, type and height. */
   readonly early: Map<NodeId, readonly EarlyMessage[]>;
-  /** Validators that missed their last turn to lead, or that the host suspected, and that have not been heard since. */
+  /** Leaders that missed their last turn and have not been heard since. */
+  readonly missedLeaders: Set<NodeId>;
+  /** Validators that the host suspected, and that have neither connected nor been heard since. */
   readonly suspects: Set<NodeId>;
   viewChanges: number;
 }

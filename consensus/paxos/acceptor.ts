@@ -5,7 +5,7 @@ import { allowAnswer, isValidator, recordFinalHeight } from '../catch-up.ts';
 import { armResend, extendsHead, fetchBlock, requestValidation } from '../instance.ts';
 import { send, setTimer } from '../state-machine.ts';
 import { answerLaggingPeer } from '../status.ts';
-import { endBallot, hasLeader, renewLease } from './lease.ts';
+import { endBallot, hasLeader, leaseEnd, renewLease } from './lease.ts';
 import type { Accept, Beat, Prepare } from './messages.ts';
 import { acceptedAt } from './proposer.ts';
 import { permits } from './record.ts';
@@ -26,11 +26,12 @@ function refuse(state: State, proposer: NodeId, round: number): void {
 /**
  * Answers a prepare (phase 1). The promise applies to `height` and all later heights. Therefore an acceptor gives it
  * only if it knows of no decision at `height` and has accepted nothing above it. While there is a live leader, higher
- * ballots of other proposers get no answer.
+ * ballots of other proposers get no answer yet.
  */
-export function onPrepare(state: State, from: NodeId, { height, round }: Prepare): void {
+export function onPrepare(state: State, from: NodeId, prepare: Prepare): void {
   if (from === state.self || !isValidator(state, from)) return;
-  const { instance, record } = state;
+  const { instance, record, leader } = state;
+  const { height, round } = prepare;
   recordSeenRound(state, round);
   recordFinalHeight(state, from, height - 1);
   if (height < instance.height || (height === instance.height && instance.decision !== null)) {
@@ -44,7 +45,10 @@ export function onPrepare(state: State, from: NodeId, { height, round }: Prepare
     return;
   }
   if (record.promised?.round !== round) {
-    if (hasLeader(state) && state.leader?.proposer !== from) return;
+    if (hasLeader(state) && leader?.proposer !== from) {
+      if (leader !== null && state.ownBallot === null) leader.challenge = { from, prepare };
+      return;
+    }
     endBallot(state);
     updateRecord(state, { promised: ballot });
     renewLease(state, ballot);
@@ -52,6 +56,20 @@ export function onPrepare(state: State, from: NodeId, { height, round }: Prepare
   const { header } = state.head;
   const accepted = acceptedAt(state, height);
   send(state, [from], { type: 'promise', height, round, proposer: from, accepted, final: header.height });
+}
+
+/**
+ * Answers the prepare that had to wait for the end of a lease, as if it arrived only now. Leases end at different times,
+ * and this node would otherwise compete with a proposer to which the others have promised.
+ */
+export function answerChallenge(state: State): void {
+  const { leader } = state;
+  if (leader?.challenge && !hasLeader(state)) {
+    const { from, prepare } = leader.challenge;
+    leader.challenge = null;
+    onPrepare(state, from, prepare);
+  }
+  setTimer(state, 'lease', leader?.challenge ? leaseEnd(state, leader) : null);
 }
 
 export function onBeat(state: State, from: NodeId, { height, round }: Beat): void {

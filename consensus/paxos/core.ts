@@ -37,7 +37,7 @@ import { markAlive, missingAfterMs, missingValidators, observeMessage, observeSt
 import { adopt, armResend, markDecided, onValidated } from '../instance.ts';
 import { crashQuorum } from '../quorum.ts';
 import { advanceHead, initialHeightState, sameValidators } from '../state.ts';
-import { coreOf, dispatchMessage, type EventOf, type MessageHandlers, onWork } from '../state-machine.ts';
+import { coreOf, dispatchMessage, type EventOf, ignore, type MessageHandlers, onWork } from '../state-machine.ts';
 import {
   armStallTimer,
   awaitedValidators,
@@ -47,7 +47,15 @@ import {
   requestInitialStatus,
   STATUS_TIMER_HANDLERS,
 } from '../status.ts';
-import { onAccept, onBeat, onPrepare, processProposal, replayEarly, sendAccepted } from './acceptor.ts';
+import {
+  answerChallenge,
+  onAccept,
+  onBeat,
+  onPrepare,
+  processProposal,
+  replayEarly,
+  sendAccepted,
+} from './acceptor.ts';
 import { EXTRA_HEIGHTS_SKIPPED } from './amnesia.ts';
 import { catchUp, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
@@ -83,6 +91,8 @@ function createCore(deps: CoreDeps): ConsensusCore<Message> {
       message: onMessage,
       work: onWork,
       suspected: onSuspected,
+      // A node that still leads says so with its next heartbeat.
+      connected: ignore,
       block: (state, { id, header }) => noteBlock(state, id, header),
       built: onBuilt,
       validated: onValidated,
@@ -156,6 +166,7 @@ function begin(state: State, { blocks }: Resume): void {
 
 function advance(state: State): void {
   recover(state, EXTRA_HEIGHTS_SKIPPED);
+  answerChallenge(state);
   becomeLeader(state);
   build(state);
   processProposal(state);

@@ -20,7 +20,7 @@ export const nextProposalAt = ({ params, lastBlockAt, work }: State): Millis => 
  * When the lease ends: after the base timeout without a message from the leader, or when nothing has been decided for
  * `viewTimeoutMsMax` although a proposal was due.
  */
-function leaseEnd(state: State, { since, lastContactAt }: Leader): Millis {
+export function leaseEnd(state: State, { since, lastContactAt }: Leader): Millis {
   const { viewTimeoutMs, viewTimeoutMsMax } = state.params;
   return Math.min(lastContactAt + viewTimeoutMs, Math.max(nextProposalAt(state), since) + viewTimeoutMsMax);
 }
@@ -43,10 +43,11 @@ export function renewLease(state: State, { round, proposer }: Ballot): void {
   if (ownBallot !== null && ownBallot.round < round) endBallot(state);
   if (leader !== null && leader.round === round && leader.proposer === proposer) {
     leader.lastContactAt = state.now;
+    leader.challenge = null;
     return;
   }
   if (leader !== null && leader.round > round && hasLeader(state)) return;
-  state.leader = { round, proposer, since: state.now, lastContactAt: state.now };
+  state.leader = { round, proposer, since: state.now, lastContactAt: state.now, challenge: null };
   state.leaderChanges++;
   drawBackoff(state, state.params.viewTimeoutMs);
 }

@@ -83,7 +83,13 @@ export function becomeLeader(state: State): void {
   if (powerOf(state.validators, key => ownBallot.promises.has(key)) < state.quorum) return;
   ownBallot.leading = true;
   ownBallot.since = state.now;
-  state.leader = { round: ownBallot.round, proposer: self, since: state.now, lastContactAt: state.now };
+  state.leader = {
+    round: ownBallot.round,
+    proposer: self,
+    since: state.now,
+    lastContactAt: state.now,
+    challenge: null,
+  };
   state.leaderChanges++;
 }
 

@@ -6,7 +6,7 @@ import { type EarlyDecisions, isValidator } from '../catch-up.ts';
 import { type BaseInstance, baseInstance, cacheHeader } from '../instance.ts';
 import type { HeightState } from '../state.ts';
 import type { Votes } from '../votes.ts';
-import type { Accept, Accepted, Message } from './messages.ts';
+import type { Accept, Accepted, Message, Prepare } from './messages.ts';
 import type { AcceptorRecord, Ballot } from './record.ts';
 
 /** Maximum number of equivocations reported per height. */
@@ -51,6 +51,8 @@ export interface OwnBallot {
 export interface Leader extends Ballot {
   readonly since: Millis;
   lastContactAt: Millis;
+  /** The latest prepare of another proposer since that contact. It is answered if the lease ends. */
+  challenge: { readonly from: NodeId; readonly prepare: Prepare } | null;
 }
 
 export interface State extends HeightState<Message> {

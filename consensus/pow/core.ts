@@ -24,7 +24,7 @@ import type { ChainId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { chainWork } from '../../ledger/types/work/seal.ts';
 import type { ConsensusCore, CoreModule, Resume, Status } from '../core.ts';
 import { forkTree } from '../fork-tree.ts';
-import { coreOf, type EventOf, initialCoreState, onWork } from '../state-machine.ts';
+import { coreOf, type EventOf, ignore, initialCoreState, onWork } from '../state-machine.ts';
 import {
   addBlock,
   adoptBest,
@@ -68,7 +68,8 @@ const createCore = (deps: Deps): ConsensusCore<Message> =>
       message: onTip,
       work: onWork,
       // Miners wait for nobody.
-      suspected: () => {},
+      suspected: ignore,
+      connected: ignore,
       block: onBlock,
       built: onBuilt,
       validated: onValidated,

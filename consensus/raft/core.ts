@@ -28,7 +28,15 @@ import type { ConsensusCore, CoreDeps, CoreModule, Resume, Status } from '../cor
 import { missingAfterMs } from '../failure-detector.ts';
 import { crashQuorum } from '../quorum.ts';
 import { configure, initialVotingState } from '../state.ts';
-import { coreOf, dispatchMessage, type EventOf, type MessageHandlers, onWork, setTimer } from '../state-machine.ts';
+import {
+  coreOf,
+  dispatchMessage,
+  type EventOf,
+  ignore,
+  type MessageHandlers,
+  onWork,
+  setTimer,
+} from '../state-machine.ts';
 import { awaitedValidators, onAnswerTimeout, requestInitialStatus } from '../status.ts';
 import { catchUp, onStatus, onStatusRequest, onStatusTimeout, recover, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
@@ -75,6 +83,8 @@ function createCore(deps: CoreDeps): ConsensusCore<Message> {
       message: onMessage,
       work: onWork,
       suspected: onSuspected,
+      // A node that still leads says so with its next heartbeat.
+      connected: ignore,
       block: (state, { id, header }) => noteBlock(state, id, header),
       built: onBuilt,
       validated: onValidated,

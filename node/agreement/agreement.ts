@@ -292,8 +292,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const outages = createOutages({
     ...{ rule, self, validators: () => chain.head.validators },
     isNamed: () => self === null || isValidatorNode(nodeKey),
-    ...{ peers: () => network.peers(), now: () => performance.now() },
-    suspect: key => post({ type: 'suspected', validator: key }),
+    ...{ peers: () => network.peers(), now: () => performance.now(), post },
   });
   const { areUnconnectedDown, noteSignOfLife } = outages;
   const incoming = createIncoming({

@@ -7,6 +7,7 @@
  * the two have an honest peer in common, which names it. If it is not, it gossips its own messages.
  */
 import { isValidator } from '../../consensus/catch-up.ts';
+import type { Event } from '../../consensus/core.ts';
 import { powerOf } from '../../consensus/quorum.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
@@ -33,8 +34,8 @@ export interface OutagePorts {
   validators(): ValidatorSet;
   peers(): readonly Pick<Peer, 'key' | 'hello'>[];
   now(): Millis;
-  /** A validator has probably stopped, and this node is connected to a quorum without it. */
-  suspect(validator: NodeId): void;
+  /** Informs the engine. */
+  post(event: Extract<Event<never>, { type: 'suspected' | 'connected' }>): void;
 }
 
 export interface Outages {
@@ -47,7 +48,7 @@ export interface Outages {
   peerDown(peer: Pick<Peer, 'hello'>): boolean;
 }
 
-export function createOutages({ rule, self, isNamed, validators, peers, now, suspect }: OutagePorts): Outages {
+export function createOutages({ rule, self, isNamed, validators, peers, now, post }: OutagePorts): Outages {
   /** Validators and their nodes that are not connected but alive, with the time until which that is believed. */
   const aliveUntil = new Map<NodeId | PublicKey, Millis>();
   let uncertainUntil = now() + UNCERTAIN_MS;
@@ -66,7 +67,8 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, sus
   }
 
   function suspectIfDown(validator: NodeId): void {
-    if (!isConnected(validator) && !aliveUntil.has(validator) && isQuorumConnected()) suspect(validator);
+    if (!isConnected(validator) && !aliveUntil.has(validator) && isQuorumConnected())
+      post({ type: 'suspected', validator });
   }
 
   return {
@@ -76,7 +78,9 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, sus
     },
     peerUp({ key, hello }) {
       aliveUntil.delete(key);
-      if (hello.validator) aliveUntil.delete(hello.validator.key);
+      if (!hello.validator) return;
+      aliveUntil.delete(hello.validator.key);
+      post({ type: 'connected', validator: hello.validator.key });
     },
     peerDown({ hello }) {
       if (!hello.validator || !isValidator({ validators: validators() }, hello.validator.key)) return false;

@@ -52,24 +52,28 @@ async function measurePause(
 ): Promise<number> {
   async function load(targets: typeof nodes, seconds: number) {
     const transfers = packTransfers(genesis.chainId, senders, steadyPlan(PER_SECOND * seconds, PER_SECOND), () => {});
-    return offerLoad(targets, transfers, { perSecond: PER_SECOND, seconds }, done =>
+    const offered = await offerLoad(targets, transfers, { perSecond: PER_SECOND, seconds }, done =>
       onProgress(Math.floor(done), seconds),
     );
+    const { unfinished, broken } = await offered.waitForAnswers();
+    if (unfinished.length + broken > 0) throw new Error('some transfers did not become final');
   }
-  await (await load(nodes, WARM_UP_SECONDS)).waitForAnswers();
+  await load(nodes, WARM_UP_SECONDS);
+  // Under pbft it may no longer lead when it fails, but its turn comes within a few blocks.
   const leader = await leaderOf(nodes);
   const others = nodes.filter(each => each !== leader);
   const pid = runningPid(leader.home)!;
   const watcher = watchBlocks(others[0]!, await finalHeight(others[0]!));
-  const [offered, failedAt] = await Promise.all([
-    load(others, 1 + FAILED_SECONDS),
-    sleep(1_000).then(() => {
+  try {
+    const failing = sleep(1_000).then(() => {
       process.kill(pid, signal);
       return performance.now();
-    }),
-  ]).finally(() => signal === 'SIGSTOP' && process.kill(pid, 'SIGKILL'));
-  const { unfinished } = await offered.waitForAnswers();
-  const { times } = await watcher.stop();
-  if (unfinished.length > 0) throw new Error(`${unfinished.length} transfers did not become final without the leader`);
-  return rounded(longestGap(times, failedAt));
+    });
+    const [, failedAt] = await Promise.all([load(others, 1 + FAILED_SECONDS), failing]);
+    return rounded(longestGap((await watcher.stop()).times, failedAt));
+  } finally {
+    // A frozen process would not stop on request.
+    if (signal === 'SIGSTOP') process.kill(pid, 'SIGKILL');
+    await watcher.stop();
+  }
 }

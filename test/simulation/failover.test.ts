@@ -33,6 +33,8 @@ describe.each(certifyingEngines)('%s', engine => {
     return Math.max(...Array.from({ length: 5 }, () => measureBlockTime(world, WITHIN_MS)));
   }
   const pausesMs = (incident: Incident): number[] => SEEDS.map(seed => pauseMs(seed, incident));
+  const meanFailoverMs = (delayMs: number, suspecting: number): number =>
+    mean(pausesMs({ delayMs, isKilled: true, suspecting }));
 
   it('a killed leader is replaced within a quarter of a timeout', () => {
     const pauses = pausesMs({ delayMs: 1, isKilled: true, suspecting: 3 });
@@ -40,8 +42,11 @@ describe.each(certifyingEngines)('%s', engine => {
   });
 
   it.each([50, 150])('it is replaced sooner than by a timeout if packets take %i ms', delayMs => {
-    const meanMs = (suspecting: number) => mean(pausesMs({ delayMs, isKilled: true, suspecting }));
-    expect(meanMs(3)).toBeLessThan(meanMs(0) - PARAMS.viewTimeoutMs / 2);
+    expect(meanFailoverMs(delayMs, 3)).toBeLessThan(meanFailoverMs(delayMs, 0) - PARAMS.viewTimeoutMs / 2);
+  });
+
+  it.each([1, 2])('it is replaced hardly later than by a timeout if only %i of three suspect it', suspecting => {
+    expect(meanFailoverMs(1, suspecting)).toBeLessThan(meanFailoverMs(1, 0) + PARAMS.viewTimeoutMs / 4);
   });
 
   it.each([1, 2, 3])('blocks go on if %i nodes suspect a leader that is running', suspecting => {

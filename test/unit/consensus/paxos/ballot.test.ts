@@ -256,9 +256,17 @@ describe('Paxos Made Simple 2.4, the distinguished proposer', () => {
     takeEffects(node);
     deliver(node, C, prepare(2));
     expect(takeMessages(node)).toEqual([]);
-    passTime(node, 200);
+    passTime(node, 100);
+    expect(takeEffects(node)).toEqual(['persist', 'promise 2 to C']);
+  });
+
+  it('makes acceptors forget the prepare of another proposer when it is heard again', () => {
+    const node = startCore();
+    deliver(node, A, beat(1));
     deliver(node, C, prepare(2));
-    expect(takeMessages(node)).toEqual(['promise 2 to C']);
+    deliver(node, A, beat(1));
+    passTime(node, 2000);
+    expect(takeMessages(node)).toEqual([]);
   });
 
   it('the lease does not affect safety: the proposal of a higher ballot is accepted despite it', () => {

@@ -398,6 +398,19 @@ describe('timers', () => {
     expect(viewTimer(node)).toBe('timer view 1000');
   });
 
+  it('a suspected leader that connects again is waited for, unless it has missed a turn', () => {
+    const node = startCore();
+    feed(node, { type: 'work', since: node.now });
+    feed(node, { type: 'suspected', validator: A });
+    feed(node, { type: 'connected', validator: A });
+    expect(viewTimer(node)).toBe('timer view 1020');
+    feed(node, { type: 'suspected', validator: A });
+    passTime(node, 20, 'view');
+    feed(node, { type: 'connected', validator: A });
+    apply(node, blockBy(D));
+    expect(viewTimer(node)).toBe('timer view 20');
+  });
+
   it('replayed messages of a dead leader neither extend its timeout nor hide that it is missing', () => {
     const node = startCore();
     const old = [vote('prepare', block), vote('commit', block), roundChange(1)];

@@ -19,14 +19,14 @@ afterEach(() => void vi.useRealTimers());
 /** Validator 1, which is connected to 2 and 3 but not to 4, and has run for long enough to ask them. */
 function setup(ports: Partial<OutagePorts> = {}) {
   const world = { now: 0, peers: [peerOf(2), peerOf(3)] };
-  const suspect = vi.fn();
+  const post = vi.fn();
   const outages = createOutages({
     ...{ rule: BYZANTINE_COMMIT, self: key(1), isNamed: () => true, validators: () => validators },
-    ...{ peers: () => world.peers, now: () => world.now, suspect, ...ports },
+    ...{ peers: () => world.peers, now: () => world.now, post, ...ports },
   });
   expect(outages.areUnconnectedDown()).toBe(false);
   world.now = UNCERTAIN_MS;
-  return { world, outages, suspect };
+  return { world, outages, post };
 }
 
 it('a validator is down only in the eyes of a node that is connected to a quorum', () => {
@@ -74,13 +74,15 @@ it('signs of life of connected validators and of this one say nothing about the 
   expect(outages.areUnconnectedDown()).toBe(true);
 });
 
-it('a validator is suspected once, shortly after its connection is closed', () => {
-  const { outages, suspect } = setup();
+it('a validator is suspected from shortly after its connection is closed until it connects again', () => {
+  const { outages, post } = setup();
   for (const seed of [1, 4, 9]) outages.peerDown(peerOf(seed));
   vi.advanceTimersByTime(SUSPICION_DELAY_MS - 1);
-  expect(suspect).not.toHaveBeenCalled();
+  expect(post).not.toHaveBeenCalled();
   vi.runAllTimers();
-  expect(suspect.mock.calls).toEqual([[key(4)]]);
+  expect(post.mock.calls).toEqual([[{ type: 'suspected', validator: key(4) }]]);
+  outages.peerUp(peerOf(4));
+  expect(post).toHaveBeenLastCalledWith({ type: 'connected', validator: key(4) });
 });
 
 it.each<[string, (node: ReturnType<typeof setup>) => void]>([
@@ -92,5 +94,5 @@ it.each<[string, (node: ReturnType<typeof setup>) => void]>([
   node.outages.peerDown(peerOf(4));
   meanwhile(node);
   vi.runAllTimers();
-  expect(node.suspect).not.toHaveBeenCalled();
+  expect(node.post).not.toHaveBeenCalled();
 });
