@@ -61,7 +61,9 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
         `${lost.length} acknowledged transactions are not recorded up to height ${height}: ${lost[0]} of block ${acknowledged.get(lost[0]!)}`,
       );
     const survivors = observed.filter((_, i) => i !== victim);
-    const value = Math.max(...survivors.map(each => longestGap(each.times, killedAt)));
+    const longestGapMs = (from: number, until = Number.POSITIVE_INFINITY): number =>
+      Math.max(...survivors.map(each => longestGap(timesBefore(each.times, until), from)));
+    const value = longestGapMs(killedAt);
     const limit = Number(genesis.consensus.params.viewTimeoutMs);
     const duringOutage = survivors[0]!.blocks.filter(
       (_, i) => survivors[0]!.times[i]! > killedAt && survivors[0]!.times[i]! < startedAt,
@@ -72,9 +74,8 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
       figures: {
         ...{ validators, seconds, delayMs, capacityPerSecond: rounded(tps), offeredPerSecond: rounded(perSecond) },
         downMs: rounded(startedAt - killedAt),
-        longestGapBeforeMs: rounded(
-          Math.max(...survivors.map(each => longestGap(timesBefore(each.times, killedAt), 0))),
-        ),
+        longestGapBeforeMs: rounded(longestGapMs(0, killedAt)),
+        longestGapWhileDownMs: rounded(longestGapMs(killedAt, startedAt)),
         committedPerSecondWhileDown: rounded(
           (duringOutage.reduce((sum, each) => sum + each.transactions.length, 0) * 1_000) / (startedAt - killedAt),
         ),
