@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runningPid } from '../../cli/network/process.ts';
 import { type BenchNetwork, type BenchNode, startBenchNetwork } from './bench-network.ts';
-import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
-import { packTransfers, steadyPlan } from './packed-transfers.ts';
+import { finalityTimes } from './finality-times.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 export interface RejoinOptions {
@@ -14,8 +13,6 @@ export interface RejoinOptions {
 }
 
 const ENGINES = ['pbft', 'raft', 'paxos'];
-/** Enough for one block to follow the other without a gap. */
-const PER_SECOND = 100;
 const PAUSE_SECONDS = 1;
 const RECOVERY_SECONDS = 3;
 
@@ -50,14 +47,14 @@ async function measure(network: BenchNetwork, seconds: number, onProgress: (done
   async function pauseAndMeasure() {
     await pause(observer);
     await sleep(RECOVERY_SECONDS * 1_000);
-    return await finalityTimes(network, observer, seconds);
+    return await finalityTimes(network, [observer], seconds);
   }
   // The first load warms the nodes up. When it ends, the observer is at the head whatever happened meanwhile.
-  await finalityTimes(network, observer, 2 * seconds, done => onProgress(done, total));
-  const before = await finalityTimes(network, observer, seconds, done => onProgress(2 * seconds + done, total));
+  await finalityTimes(network, [observer], 2 * seconds, done => onProgress(done, total));
+  const before = await finalityTimes(network, [observer], seconds, done => onProgress(2 * seconds + done, total));
   const [after] = await Promise.all([
     pauseAndMeasure(),
-    finalityTimes(network, network.nodes[0]!, total - 3 * seconds, done => onProgress(3 * seconds + done, total)),
+    finalityTimes(network, [network.nodes[0]!], total - 3 * seconds, done => onProgress(3 * seconds + done, total)),
   ]);
   return { before, after };
 }
@@ -67,18 +64,4 @@ async function pause({ home }: BenchNode): Promise<void> {
   process.kill(pid, 'SIGSTOP');
   await sleep(PAUSE_SECONDS * 1_000);
   process.kill(pid, 'SIGCONT');
-}
-
-async function finalityTimes(
-  { genesis, senders }: BenchNetwork,
-  node: BenchNode,
-  seconds: number,
-  onProgress: (seconds: number) => void = () => {},
-) {
-  const transfers = packTransfers(genesis.chainId, senders, steadyPlan(PER_SECOND * seconds, PER_SECOND));
-  const load = await offerLoad([node], transfers, { perSecond: PER_SECOND, seconds }, done =>
-    onProgress(Math.floor(done)),
-  );
-  const { samples, unfinished } = await load.waitForAnswers();
-  return { ...finalityPercentiles(samples), unfinished: unfinished.length };
 }

@@ -13,6 +13,7 @@ import { benchHistory } from './history.ts';
 import { benchJoin } from './join.ts';
 import { benchKv } from './kv.ts';
 import { benchLargeIndex } from './large-index.ts';
+import { benchLateValidator } from './late-validator.ts';
 import { benchLatency } from './latency.ts';
 import { benchLibrary } from './library.ts';
 import { benchLock } from './lock.ts';
@@ -120,6 +121,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 10, syncMs: 100 },
     short: null,
     run: benchSlowDisk,
+  }),
+  'late-validator': bench({
+    about: 'time from submission to finality while the disk or the line of one validator is too slow for it to lead',
+    defaults: { validators: VALIDATORS, seconds: 60, syncMs: 600, delayMs: 600 },
+    short: null,
+    run: benchLateValidator,
   }),
   observer: bench({
     about: 'time from submission to finality at an observer that reaches all validators, and at one that reaches one',
