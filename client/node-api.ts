@@ -35,6 +35,8 @@ export interface NodeInfo {
     readonly leader: string | null;
     /** Validators that have not been heard from lately. */
     readonly missing: readonly string[];
+    /** Under `pbft` and `pos`: validators whose last three turns to propose have timed out. */
+    readonly late: readonly string[];
     readonly voting: boolean;
     readonly viewChanges: number;
     readonly equivocations: number;

@@ -224,6 +224,8 @@ export interface Status {
   readonly leader: NodeId | null;
   /** Validators not heard from in the last few heights or, if nothing is being decided, for a long time. */
   readonly missing: readonly NodeId[];
+  /** Validators whose last turns have timed out. Set only by engines whose leaders take turns. */
+  readonly late?: readonly NodeId[];
   /**
    * Whether this node votes now. False for an observer and for a validator that is still recovering from lost records.
    */

@@ -3,11 +3,11 @@
  * be honest.
  */
 
-import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
+import type { Height, Millis } from '../../ledger/types/ids.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import { isValidator, syncIfBehind, syncTo } from '../catch-up.ts';
 import { highestReachedBy, weakQuorum } from '../quorum.ts';
-import { requestStatus, type StatusRequest } from '../status.ts';
+import { requestStatus } from '../status.ts';
 import type { State } from './state.ts';
 
 /** A validator is close to the head if it lacks no more than the blocks of this time. */
@@ -40,9 +40,6 @@ export function requestSync(state: State): void {
   if (height > head.header.height + 1 && isClose && isValidator(state, state.self)) requestStatus(state, 'all');
 }
 
-/** Whether a validator reports a new height that is close to the head. Old reports can be replayed by anyone. */
-export function isClosingIn(state: State, from: NodeId, { height }: StatusRequest): boolean {
-  const { finalHeights, head, params } = state;
-  const leastMs = (head.header.height - height) * Math.max(1, params.blockIntervalMinMs);
-  return height > (finalHeights.get(from) ?? -1) && leastMs <= closeMs(state);
-}
+/** Whether a validator at `height` may be close to the head, judged by the shortest time between blocks. */
+export const isCloseToHead = (state: State, height: Height): boolean =>
+  (state.head.header.height - height) * Math.max(1, state.params.blockIntervalMinMs) <= closeMs(state);

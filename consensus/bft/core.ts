@@ -48,13 +48,14 @@ import {
   STATUS_TIMER_HANDLERS,
 } from '../status.ts';
 import { proposalDue } from '../timers.ts';
-import { catchUp, isClosingIn, requestSync } from './catch-up.ts';
+import { catchUp, isCloseToHead, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
 import { onViewMessage, replayEarly } from './message-handlers.ts';
 import { claimsOf, type Message, signed } from './messages.ts';
 import { applyRules, onViewTimeout, propose, resend, resumeHeight } from './phases.ts';
 import { emptyRecord, recordIn, writeOf } from './record.ts';
 import { judgeSigning } from './signing.ts';
+import { isLate } from './skipped-leaders.ts';
 import { type LeaderOf, leaderAt, mayVote, openHeight, openInstance, type State } from './state.ts';
 
 /**
@@ -129,6 +130,7 @@ function initial({ leaderOf, ...deps }: Deps, now: Millis, resume: Resume): Stat
     early: new Map(),
     missedLeaders: new Set(),
     suspects: new Set(),
+    lostTurns: new Map(),
     viewChanges: 0,
   };
   openHeight(state);
@@ -145,7 +147,8 @@ function begin(state: State, { blocks }: Resume): void {
 
 function onMessage(state: State, event: EventOf<Message, 'message'>): void {
   const { from, message } = event;
-  if (isValidator(state, from) && provesLiveness(state, from, message)) {
+  // A validator that restarts votes or proposes at its old height, long before it can lead again.
+  if (isValidator(state, from) && provesLiveness(state, from, message) && isCloseToHead(state, message.height)) {
     state.missedLeaders.delete(from);
     state.suspects.delete(from);
   }
@@ -161,7 +164,8 @@ const MESSAGE_ORDER = ['round-change', 'proposal', 'prepare', 'commit'];
 
 function provesLiveness(state: State, from: NodeId, message: Message): boolean {
   if (message.type === 'status') return observeStatus(state, from, message);
-  if (message.type === 'status-request') return isClosingIn(state, from, message);
+  // Only a new height counts, because anyone can replay old requests.
+  if (message.type === 'status-request') return message.height > (state.finalHeights.get(from) ?? -1);
   const step = MESSAGE_ORDER.indexOf(message.type);
   return (
     'view' in message &&
@@ -193,7 +197,8 @@ function onBuilt(state: State, { job, block }: EventOf<Message, 'built'>): void 
 function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
   if (event.header.height < state.instance.height) return;
   advanceHead(state, event, byzantineQuorum);
-  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders, state.suspects]);
+  forgetNonValidators(key => isValidator(state, key), [state.missedLeaders, state.suspects, state.lostTurns]);
+  state.lostTurns.delete(event.header.proposer);
   setTimer(state, 'view', null);
   openHeight(state);
   resumeHeight(state);
@@ -220,6 +225,7 @@ function status(state: State): Status {
     phase: phaseOf(state),
     leader: leaderAt(state, record.view),
     missing: missingValidators(state, proposalDue(params, lastBlockAt, work)),
+    late: [...state.lostTurns.keys()].filter(key => isLate(state, key)),
     voting: mayVote(state),
     ...(state.futureRecord === null ? {} : { votesFrom: record.votesFrom }),
     awaited: awaitedValidators(state),

@@ -14,6 +14,7 @@ import { proposalDue, viewTimeout } from '../timers.ts';
 import { findQuorum, signersOf, votersPower } from '../votes.ts';
 import { provenFinal } from './catch-up.ts';
 import type { Message } from './messages.ts';
+import { countLostTurn, isLeaderSkipped } from './skipped-leaders.ts';
 import { type AcceptedProposal, type Instance, leaderAt, mayVote, type State, updateRecord } from './state.ts';
 import type { Justification } from './statement.ts';
 import { hasBegun, jumpTarget, requiredProposal } from './view-change.ts';
@@ -57,6 +58,7 @@ function beginView(state: State): void {
  */
 export function enterView(state: State, view: number): void {
   const { instance } = state;
+  if (instance.begun) countLostTurn(state, viewStart(state));
   cancelBuild(state);
   instance.begun = view === 0;
   instance.proposal = null;
@@ -219,20 +221,14 @@ function decide(state: State): void {
   if (found !== null) markDecided(state, { view: found.view, block: found.block, signatures: found.signers });
 }
 
-/**
- * Sets the view timer, after which this validator leaves the view. A leader that missed its last turn and has been
- * silent since gets no time: one that could propose would have voted in between, or reported that it is about to catch
- * up. Nor does one that the host suspects. This affects only progress, never safety.
- */
+/** Sets the view timer, after which this validator leaves the view. */
 function armViewTimer(state: State): void {
   const { instance, params, record } = state;
   if (!mayVote(state) || instance.decision !== null || !instance.begun) {
     setTimer(state, 'view', null);
     return;
   }
-  const isAbsent = (leader: NodeId): boolean => state.missedLeaders.has(leader) || state.suspects.has(leader);
-  const isSkipped = instance.proposal === null && isAbsent(leaderAt(state, record.view));
-  setTimer(state, 'view', viewStart(state) + (isSkipped ? 0 : viewTimeout(params, record.view)));
+  setTimer(state, 'view', viewStart(state) + (isLeaderSkipped(state) ? 0 : viewTimeout(params, record.view)));
 }
 
 /** The time of view 0 starts when there is something to propose; on an idle network that is the next heartbeat. */
@@ -245,8 +241,10 @@ function viewStart({ instance, params, record, lastBlockAt, work }: State): Mill
 /** Leaves the view when its timer fires. */
 export function onViewTimeout(state: State): void {
   const { view } = state.record;
-  if (state.instance.proposal === null) state.missedLeaders.add(leaderAt(state, view));
+  const isMissed = state.instance.proposal === null;
   changeView(state, view + 1);
+  // Only now, or the view would seem to have been skipped, and not count as a lost turn.
+  if (isMissed) state.missedLeaders.add(leaderAt(state, view));
 }
 
 /**

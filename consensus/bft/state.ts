@@ -76,6 +76,8 @@ export interface State extends HeightState<Message> {
   readonly missedLeaders: Set<NodeId>;
   /** Validators that the host suspected, and that have neither connected nor been heard since. */
   readonly suspects: Set<NodeId>;
+  /** How often each leader was waited for in vain since its last final block, and when to wait again if it is late. */
+  readonly lostTurns: Map<NodeId, { readonly count: number; readonly retryAt: Millis }>;
   viewChanges: number;
 }
 

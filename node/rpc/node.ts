@@ -19,6 +19,7 @@ const consensusObject = v.object({
   phase: v.string(),
   leader: nullable(keyText),
   missing: v.array(keyText),
+  late: v.array(keyText),
   voting: v.boolean(),
   viewChanges: countNumber,
   equivocations: countNumber,
@@ -58,6 +59,7 @@ function presentConsensus(status: Status): ValueOf<typeof consensusObject> {
     ...{ height, view, phase, voting, viewChanges, equivocations, itemsInMemory: held },
     leader: keyOrNull(status.leader),
     missing: status.missing.map(publicKeyText),
+    late: status.late?.map(publicKeyText) ?? [],
   };
 }
 

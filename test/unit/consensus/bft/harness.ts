@@ -167,6 +167,10 @@ export function takeMessages(node: CoreHarness): string[] {
   return takeEffects(node).filter(each => !each.startsWith('persist') && !each.startsWith('status-request'));
 }
 
+/** Takes the effects, and returns the last setting of the view timer among them. */
+export const viewTimer = (node: CoreHarness): string | undefined =>
+  takeEffects(node, true).findLast(each => each.startsWith('timer view'));
+
 function line(node: CoreHarness, effect: Effect<Message>): string {
   const name = (id: string): string => node.names.get(id) ?? id.slice(0, 6);
   const list = (ids: readonly string[]): string => ids.map(name).join('');

@@ -20,6 +20,7 @@ import {
   startCore,
   takeEffects,
   takeMessages,
+  viewTimer,
   vote,
 } from '../bft/harness.ts';
 
@@ -305,11 +306,6 @@ describe('QBFT, proposal justification', () => {
 });
 
 describe('timers', () => {
-  const viewTimer = (node: ReturnType<typeof startCore>) =>
-    takeEffects(node, true)
-      .filter(line => line.startsWith('timer view'))
-      .at(-1);
-
   it('on an idle network the view lasts until the heartbeat plus one timeout', () => {
     expect(viewTimer(startCore())).toBe('timer view 11000');
   });
@@ -335,101 +331,6 @@ describe('timers', () => {
     const node = startCore();
     deliver(node, A, proposal(block));
     expect(viewTimer(node)).toBe('timer view 1000');
-  });
-
-  it('a leader that missed its turn is skipped when its block is due, until it is heard again', () => {
-    const node = startCore();
-    passTime(node, 11_000, 'view');
-    const second = blockBy(D);
-    apply(node, second);
-    feed(node, { type: 'work', since: node.now });
-    expect(node.core.status().leader).toBe(A);
-    expect(viewTimer(node)).toBe('timer view 20');
-    deliver(node, A, vote('prepare', blockBy(A, 0, second)));
-    expect(viewTimer(node)).toBe('timer view 1020');
-  });
-
-  it('such a leader is waited for when it reports a new height close to the head', () => {
-    const node = startCore();
-    passTime(node, 11_000, 'view');
-    let head = blockBy(D);
-    // Two timeouts are a hundred block intervals.
-    while (head.header.height < 102) head = blockBy(D, 0, head);
-    apply(node, head);
-    feed(node, { type: 'work', since: node.now });
-    const report = (height: number) => deliver(node, A, { type: 'status-request', height, nonce: 1, time: node.now });
-    report(1);
-    expect(viewTimer(node)).toBe('timer view 20');
-    report(2);
-    expect(viewTimer(node)).toBe('timer view 1020');
-    report(head.header.height - 1);
-    passTime(node, 1_020, 'view');
-    apply(node, blockBy(D, 0, head));
-    report(head.header.height - 1);
-    expect(viewTimer(node)).toBe('timer view 20');
-  });
-
-  it('such a leader is also skipped in a later view, once a quorum is there', () => {
-    const node = startCore({ self: D });
-    const reachView = (view: number, height: number) => {
-      deliver(node, C, { type: 'round-change', height, view, prepared: null });
-      deliver(node, A, { type: 'round-change', height, view, prepared: null });
-    };
-    passTime(node, 11_000, 'view');
-    reachView(1, 1);
-    expect(viewTimer(node)).toBe('timer view 2000');
-    passTime(node, 2_000, 'view');
-    apply(node, blockBy(D));
-    passTime(node, 11_000, 'view');
-    expect(node.core.status()).toMatchObject({ view: 1, leader: B, phase: 'view-change' });
-    reachView(1, 2);
-    expect(viewTimer(node)).toBe('timer view 0');
-  });
-
-  it('so is a leader that the host suspects, unless it has proposed', () => {
-    const node = startCore();
-    feed(node, { type: 'work', since: node.now });
-    feed(node, { type: 'suspected', validator: C });
-    expect(viewTimer(node)).toBe('timer view 1020');
-    feed(node, { type: 'suspected', validator: A });
-    expect(viewTimer(node)).toBe('timer view 20');
-    deliver(node, A, proposal(block));
-    feed(node, { type: 'suspected', validator: A });
-    expect(viewTimer(node)).toBe('timer view 1000');
-  });
-
-  it('a suspected leader that connects again is waited for, unless it has missed a turn', () => {
-    const node = startCore();
-    feed(node, { type: 'work', since: node.now });
-    feed(node, { type: 'suspected', validator: A });
-    feed(node, { type: 'connected', validator: A });
-    expect(viewTimer(node)).toBe('timer view 1020');
-    feed(node, { type: 'suspected', validator: A });
-    passTime(node, 20, 'view');
-    feed(node, { type: 'connected', validator: A });
-    apply(node, blockBy(D));
-    expect(viewTimer(node)).toBe('timer view 20');
-  });
-
-  it('replayed messages of a dead leader neither extend its timeout nor hide that it is missing', () => {
-    const node = startCore();
-    const old = [vote('prepare', block), vote('commit', block), roundChange(1)];
-    for (const message of old) deliver(node, A, message);
-    let head = block;
-    for (let height = 1; height <= 4; height++) {
-      apply(node, head);
-      head = blockBy(D, 0, head);
-      for (const message of old) deliver(node, A, message);
-      for (const key of [C, D]) deliver(node, key, vote('prepare', head));
-    }
-    expect(node.core.status().missing).toEqual([A]);
-    expect(node.core.status().leader).toBe(A);
-    passTime(node, 11_000, 'view');
-    apply(node, head);
-    apply(node, blockBy(D, 0, head));
-    feed(node, { type: 'work', since: node.now });
-    for (const message of old) deliver(node, A, message);
-    expect(viewTimer(node)).toBe('timer view 20');
   });
 
   it('if nothing is decided, only answers to the latest status request count as signs of life', () => {
