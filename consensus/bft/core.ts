@@ -52,7 +52,7 @@ import { catchUp, isCloseToHead, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
 import { onViewMessage, replayEarly } from './message-handlers.ts';
 import { claimsOf, type Message, signed } from './messages.ts';
-import { applyRules, onViewTimeout, propose, resend, resumeHeight } from './phases.ts';
+import { applyRules, onViewTimeout, propose, remindLeader, resend, resumeHeight } from './phases.ts';
 import { emptyRecord, recordIn, writeOf } from './record.ts';
 import { judgeSigning } from './signing.ts';
 import { isLate } from './skipped-leaders.ts';
@@ -90,6 +90,7 @@ const createCore = (deps: Deps): ConsensusCore<Message> =>
     },
     timeouts: {
       view: onViewTimeout,
+      reminder: remindLeader,
       resend,
       sync: requestSync,
       ...STATUS_TIMER_HANDLERS,

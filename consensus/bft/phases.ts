@@ -7,9 +7,11 @@ import { assert } from '../../ledger/types/assert.ts';
 import { EMPTY } from '../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../ledger/types/certificate.ts';
 import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
+import { quarterTimeoutMs } from '../catch-up.ts';
 import { VIEW_MAX } from '../certificate.ts';
 import { adopt, armResend, cancelBuild, extendsHead, fetchBlock, markDecided, requestValidation } from '../instance.ts';
 import { send, setTimer } from '../state-machine.ts';
+import { answerLaggingPeer } from '../status.ts';
 import { proposalDue, viewTimeout } from '../timers.ts';
 import { findQuorum, signersOf, votersPower } from '../votes.ts';
 import { provenFinal } from './catch-up.ts';
@@ -29,6 +31,7 @@ export function applyRules(state: State): void {
   decide(state);
   adopt(state, BYZANTINE_COMMIT, ({ block }) => holdersOf(state, block));
   armViewTimer(state);
+  armReminder(state);
 }
 
 /** PBFT 4.5.2, liveness rule 2: follows f + 1 validators, at least one of them honest, to a later view. */
@@ -166,16 +169,20 @@ function checkProposal(state: State): void {
   if (!isEarly) requestValidation(state, block);
 }
 
-/** The nodes that should have the block: the leader, and all validators known to have voted for it. */
+/**
+ * The nodes that should have the block, in the order in which to ask them: the leader, and all validators known to have
+ * voted for it. A leader whose proposal has not arrived comes last, as its answer may not arrive either.
+ */
 function holdersOf(state: State, block: BlockId): readonly NodeId[] {
   const { instance } = state;
-  const from = [leaderAt(state, state.record.view)];
+  const leader = leaderAt(state, state.record.view);
+  const from: NodeId[] = [];
   if (instance.proposal?.block === block) from.push(...instance.proposal.holders);
   for (const votes of [instance.prepares, instance.commits]) {
     for (const [signer, vote] of votes) if (vote.block === block) from.push(signer);
   }
   if (instance.decision?.block === block) from.push(...instance.decision.signatures.map(each => each.signer));
-  return from;
+  return instance.proposal === null ? [...from.filter(each => each !== leader), leader] : [leader, ...from];
 }
 
 /**
@@ -236,6 +243,23 @@ function viewStart({ instance, params, record, lastBlockAt, work }: State): Mill
   if (record.view > 0) return instance.begunAt;
   const due = Math.max(proposalDue(params, lastBlockAt, work), instance.begunAt);
   return Math.min(due, instance.proposedAt ?? due);
+}
+
+/**
+ * Sets the timer for {@link remindLeader}. A leader that was kept from the last block would otherwise learn of it only
+ * after its own timeout, when its turn is over. A single validator could so make the next one seem late for good.
+ */
+function armReminder(state: State): void {
+  const { instance, record, certificate } = state;
+  const isWaiting = record.view === 0 && instance.proposal === null && instance.decision === null;
+  const isDue = isWaiting && certificate !== null && !instance.isLeaderReminded && mayVote(state);
+  setTimer(state, 'reminder', isDue ? viewStart(state) + quarterTimeoutMs(state) : null);
+}
+
+/** Sends the last decision to a leader whose proposal is overdue, once for each height. */
+export function remindLeader(state: State): void {
+  state.instance.isLeaderReminded = true;
+  answerLaggingPeer(state, leaderAt(state, 0), state.head.header.height, true);
 }
 
 /** Leaves the view when its timer fires. */

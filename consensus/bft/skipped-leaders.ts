@@ -49,10 +49,11 @@ export function countLostTurn(state: State, startedAt: Millis): void {
 
 /**
  * Returns the start of the next period after a lost turn. A leader needs a quorum to wait for the same turn, so periods
- * are the same for all nodes, and a turn belongs to a period only if it began in it on every honest clock.
+ * are the same for all nodes, and a turn belongs to a period only if it began well within it. Clocks differ, and so do
+ * the moments at which nodes learn of the block before.
  */
 function nextRetry({ viewTimeoutMs, driftMs }: Params, startedAt: Millis): Millis {
-  const skewMs = 2 * driftMs;
-  const periodMs = RETRY_TIMEOUTS * Math.max(viewTimeoutMs, skewMs);
-  return (Math.floor((startedAt - skewMs) / periodMs) + 1) * periodMs;
+  const marginMs = Math.max(viewTimeoutMs, 2 * driftMs);
+  const periodMs = RETRY_TIMEOUTS * marginMs;
+  return (Math.floor((startedAt - marginMs) / periodMs) + 1) * periodMs;
 }

@@ -54,6 +54,8 @@ export interface Instance extends BaseInstance {
   proposal: AcceptedProposal | null;
   /** When the first proposal arrived. From then on view 0 counts as busy, even if no transaction waits at this node. */
   proposedAt: Millis | null;
+  /** Whether the leader of view 0 was sent the decision of the height below. */
+  isLeaderReminded: boolean;
   proposals: Votes;
   prepares: Votes;
   commits: Votes;
@@ -93,6 +95,7 @@ export function openInstance(height: Height, now: Millis): Instance {
     begunAt: now,
     proposal: null,
     proposedAt: null,
+    isLeaderReminded: false,
     proposals: new Map(),
     prepares: new Map(),
     commits: new Map(),

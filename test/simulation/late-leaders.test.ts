@@ -1,5 +1,6 @@
 /** Validators whose messages take longer than a timeout (docs/decisions/0044-late-leaders.md). */
 import { expect, it } from 'vitest';
+import { linkKey } from './network.ts';
 import { kill, tip } from './replica.ts';
 import { startWorld, submitTo } from './scenario.ts';
 import { PARAMS, run, type World } from './world.ts';
@@ -48,4 +49,18 @@ it('a repaired validator leads again if its quorum needs nodes whose minutes beg
   headersDuring(world, MINUTE_MS - (world.now % MINUTE_MS) - 1_000);
   headersDuring(world, 2_000, PARAMS.blockIntervalMinMs);
   expect(countProposers(world)).toBe(6);
+});
+
+it.each([
+  [4, []],
+  [7, [3]],
+])('one of %i that sends nothing to the next leader does not cost it its turns (down: %j)', (validators, down) => {
+  const world = startWorld({ powers: Array.from({ length: validators }, () => 1) });
+  world.network.blocked.add(linkKey(0, 1));
+  for (const slot of down) kill(world, world.replicas[slot]!);
+  const proposers = headersDuring(world, 10_000, 50).map(each => each.proposer);
+  const [attacker, victim] = world.replicas.map(({ key }) => proposers.filter(each => each === key).length);
+  expect(attacker).toBeGreaterThan(10);
+  expect(victim).toBeGreaterThanOrEqual(attacker! - 1);
+  expect(world.replicas.at(-1)!.runtime!.core.status().late).toEqual([]);
 });

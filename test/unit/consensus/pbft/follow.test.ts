@@ -53,7 +53,7 @@ describe('a decision sent by a peer', () => {
     const node = startCore();
     node.names.set(block.id, 'X');
     deliver(node, D, decision());
-    expect(takeMessages(node)).toEqual(['fetch X from ACD']);
+    expect(takeMessages(node)).toEqual(['fetch X from CDA']);
     receiveBlock(node, block);
     reportVerdict(node, block);
     expect(takeMessages(node)).toEqual(['validate X', 'adopt X at 1 by 0,2,3']);
@@ -136,7 +136,7 @@ describe('a peer that is behind', () => {
     node.names.set(block.id, 'X');
     for (const key of [A, C, D]) deliver(node, key, vote('commit', block));
     deliver(node, C, roundChange(1));
-    expect(takeMessages(node)).toEqual(['fetch X from ACD', 'decision X in 0 to C']);
+    expect(takeMessages(node)).toEqual(['fetch X from CDA', 'decision X in 0 to C']);
   });
 });
 

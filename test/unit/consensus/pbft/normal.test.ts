@@ -229,11 +229,11 @@ describe('PBFT 4.2, rejected messages', () => {
 });
 
 describe('a decided block', () => {
-  it('is fetched from its voters if it is not here, and adopted once', () => {
+  it('is fetched from its voters if it is not here, from a silent leader last, and adopted once', () => {
     const node = startCore();
     node.names.set(block.id, 'X');
     for (const key of [A, C, D]) deliver(node, key, vote('commit', block));
-    expect(takeMessages(node)).toEqual(['fetch X from ACD']);
+    expect(takeMessages(node)).toEqual(['fetch X from CDA']);
     receiveBlock(node, block);
     expect(takeMessages(node)).toEqual(['validate X']);
     reportVerdict(node, block);

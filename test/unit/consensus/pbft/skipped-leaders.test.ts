@@ -14,7 +14,9 @@ import {
   passTime,
   proposal,
   roundChange,
+  signatures,
   startCore,
+  takeMessages,
   viewTimer,
   vote,
 } from '../bft/harness.ts';
@@ -134,8 +136,8 @@ describe('leaders that vote, but are late', () => {
   const MINUTE_STARTS = 1_020_000;
 
   /** A core with work, at which all validators have voted for each block. A leads after a block of D. */
-  function startScript(self = B, validators = FOUR) {
-    const node = startCore({ self, validators, now: MINUTE_STARTS });
+  function startScript(self = B, validators = FOUR, params = {}) {
+    const node = startCore({ self, validators, params, now: MINUTE_STARTS });
     let head = genesis;
     feed(node, { type: 'work', since: node.now });
     function finalise(proposer = D): void {
@@ -173,20 +175,23 @@ describe('leaders that vote, but are late', () => {
     expect(viewTimer(node)).toBe('timer view 0');
   });
 
-  it('are tried again in the next minute, until a turn that began in that minute on all clocks', () => {
-    const { node, timeOut, finalise } = startScript();
-    timeOut(3);
-    node.now = MINUTE_STARTS + 59_000;
-    finalise();
-    expect(viewTimer(node)).toBe(SKIPPED);
-    node.now = MINUTE_STARTS + 60_900;
-    finalise();
-    expect(viewTimer(node)).toBe(AWAITED);
-    timeOut(1);
-    expect(viewTimer(node)).toBe(AWAITED);
-    timeOut(1);
-    expect(viewTimer(node)).toBe(SKIPPED);
-  });
+  it.each([500, 10])(
+    'are tried again in the next minute, until a turn began in it on all nodes (drift %i)',
+    driftMs => {
+      const { node, timeOut, finalise } = startScript(B, FOUR, { driftMs });
+      timeOut(3);
+      node.now = MINUTE_STARTS + 59_000;
+      finalise();
+      expect(viewTimer(node)).toBe(SKIPPED);
+      node.now = MINUTE_STARTS + 60_900;
+      finalise();
+      expect(viewTimer(node)).toBe(AWAITED);
+      timeOut(1);
+      expect(viewTimer(node)).toBe(AWAITED);
+      timeOut(1);
+      expect(viewTimer(node)).toBe(SKIPPED);
+    },
+  );
 
   it('start afresh when a block of theirs is final', () => {
     const { node, timeOut, finalise } = startScript();
@@ -274,5 +279,38 @@ describe('leaders that vote, but are late', () => {
     const { node, timeOut } = startScript(A);
     timeOut(3);
     expect(viewTimer(node)).toBe(AWAITED);
+  });
+});
+
+describe('a leader that may lack the last block', () => {
+  const decision = {
+    ...({ type: 'decision', height: 1, view: 0, block: block.id } as const),
+    signatures: signatures('commit', block, 0, [A, C, D]),
+  };
+
+  /** C has decided a block of A, and waits for B to propose. */
+  function startWaiting() {
+    const node = startCore({ self: C });
+    node.names.set(block.id, 'first');
+    deliver(node, D, decision);
+    apply(node, block);
+    passTime(node, 5_000);
+    feed(node, { type: 'work', since: node.now });
+    takeMessages(node);
+    return node;
+  }
+
+  it('is sent its decision once, a quarter of a timeout after the proposal was due', () => {
+    const node = startWaiting();
+    expect(node.timers.get('reminder')).toBe(node.now + 250);
+    passTime(node, 250, 'reminder');
+    expect(takeMessages(node)).toEqual(['decision first in 0 to B']);
+    expect(node.timers.has('reminder')).toBe(false);
+  });
+
+  it('unless it has proposed', () => {
+    const node = startWaiting();
+    deliver(node, B, proposal(blockBy(B, 0, block)));
+    expect(node.timers.has('reminder')).toBe(false);
   });
 });
