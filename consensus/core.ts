@@ -166,9 +166,9 @@ export type Effect<M> =
   /** Requests execution of a block. The request stays pending until it is answered or the block's height is final. */
   | { readonly type: 'validate'; readonly block: BlockId }
   /**
-   * Fetches a block's body from `from`, the nodes known to have it. The answer is a `block` event. `count` is set for
-   * an old block that nobody publishes any more: the core will request its ancestors next, so the host can fetch
-   * `count` blocks at once, this one included.
+   * Fetches a block's body from `from`, the nodes known to have it, the likeliest to answer first. The answer is a
+   * `block` event. `count` is set for an old block that nobody publishes any more: the core will request its ancestors
+   * next, so the host can fetch `count` blocks at once, this one included.
    */
   | { readonly type: 'fetch'; readonly block: BlockId; readonly from: readonly NodeId[]; readonly count?: number }
   /**

@@ -11,7 +11,6 @@ import { quarterTimeoutMs } from '../catch-up.ts';
 import { VIEW_MAX } from '../certificate.ts';
 import { adopt, armResend, cancelBuild, extendsHead, fetchBlock, markDecided, requestValidation } from '../instance.ts';
 import { send, setTimer } from '../state-machine.ts';
-import { answerLaggingPeer } from '../status.ts';
 import { proposalDue, viewTimeout } from '../timers.ts';
 import { findQuorum, signersOf, votersPower } from '../votes.ts';
 import { provenFinal } from './catch-up.ts';
@@ -171,18 +170,18 @@ function checkProposal(state: State): void {
 
 /**
  * The nodes that should have the block, in the order in which to ask them: the leader, and all validators known to have
- * voted for it. A leader whose proposal has not arrived comes last, as its answer may not arrive either.
+ * voted for it. A leader whose proposal of it has not arrived comes last, as its answer may not arrive either.
  */
 function holdersOf(state: State, block: BlockId): readonly NodeId[] {
   const { instance } = state;
   const leader = leaderAt(state, state.record.view);
-  const from: NodeId[] = [];
-  if (instance.proposal?.block === block) from.push(...instance.proposal.holders);
+  const proposal = instance.proposal?.block === block ? instance.proposal : null;
+  const from = [...(proposal?.holders ?? [])];
   for (const votes of [instance.prepares, instance.commits]) {
     for (const [signer, vote] of votes) if (vote.block === block) from.push(signer);
   }
   if (instance.decision?.block === block) from.push(...instance.decision.signatures.map(each => each.signer));
-  return instance.proposal === null ? [...from.filter(each => each !== leader), leader] : [leader, ...from];
+  return proposal === null ? [...from.filter(each => each !== leader), leader] : [leader, ...from];
 }
 
 /**
@@ -256,10 +255,16 @@ function armReminder(state: State): void {
   setTimer(state, 'reminder', isDue ? viewStart(state) + quarterTimeoutMs(state) : null);
 }
 
-/** Sends the last decision to a leader whose proposal is overdue, once for each height. */
+/**
+ * Sends the last decision to a leader whose proposal is overdue. This must not count against the limit on answers, which
+ * anyone can use up by replaying the leader's messages.
+ */
 export function remindLeader(state: State): void {
-  state.instance.isLeaderReminded = true;
-  answerLaggingPeer(state, leaderAt(state, 0), state.head.header.height, true);
+  const { instance, head, certificate, self } = state;
+  instance.isLeaderReminded = true;
+  const leader = leaderAt(state, 0);
+  if (certificate !== null && leader !== self)
+    send(state, [leader], { type: 'decision', height: head.header.height, ...certificate });
 }
 
 /** Leaves the view when its timer fires. */

@@ -308,7 +308,23 @@ describe('a leader that may lack the last block', () => {
     expect(node.timers.has('reminder')).toBe(false);
   });
 
-  it('unless it has proposed', () => {
+  it('even if a replayed request has used up its answers', () => {
+    const node = startWaiting();
+    passTime(node, 200);
+    deliver(node, B, { type: 'status-request', height: 0, nonce: 1, time: 0 });
+    passTime(node, 50, 'reminder');
+    expect(takeMessages(node)).toEqual(['status 1 to B', 'decision first in 0 to B']);
+  });
+
+  it('asks a leader that has proposed another block to it last', () => {
+    const node = startCore();
+    node.names.set(block.id, 'first');
+    deliver(node, A, proposal(blockBy(A, 1)));
+    deliver(node, D, decision);
+    expect(takeMessages(node).at(-1)).toBe('fetch first from CDA');
+  });
+
+  it('is not sent it once it has proposed', () => {
     const node = startWaiting();
     deliver(node, B, proposal(blockBy(B, 0, block)));
     expect(node.timers.has('reminder')).toBe(false);
