@@ -138,7 +138,8 @@ export function answerLaggingPeer(state: HeightState, to: NodeId, height: Height
   send(state, [to], decisionAt(state, height) ?? statusOf(state, state.statusRequests.get(to)?.nonce ?? 0));
 }
 
-function decisionAt({ instance, head, certificate }: HeightState, height: Height): Decision | null {
+/** Returns the decision of the open height or of the head; null for other heights, or if this node does not have it. */
+export function decisionAt({ instance, head, certificate }: HeightState, height: Height): Decision | null {
   const open = height === instance.height ? instance.decision : null;
   const found = open ?? (height === head.header.height ? certificate : null);
   return found && { type: 'decision', height, ...found };

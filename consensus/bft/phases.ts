@@ -11,6 +11,7 @@ import { quarterTimeoutMs } from '../catch-up.ts';
 import { VIEW_MAX } from '../certificate.ts';
 import { adopt, armResend, cancelBuild, extendsHead, fetchBlock, markDecided, requestValidation } from '../instance.ts';
 import { send, setTimer } from '../state-machine.ts';
+import { decisionAt } from '../status.ts';
 import { proposalDue, viewTimeout } from '../timers.ts';
 import { findQuorum, signersOf, votersPower } from '../votes.ts';
 import { provenFinal } from './catch-up.ts';
@@ -260,11 +261,10 @@ function armReminder(state: State): void {
  * anyone can use up by replaying the leader's messages.
  */
 export function remindLeader(state: State): void {
-  const { instance, head, certificate, self } = state;
-  instance.isLeaderReminded = true;
+  state.instance.isLeaderReminded = true;
   const leader = leaderAt(state, 0);
-  if (certificate !== null && leader !== self)
-    send(state, [leader], { type: 'decision', height: head.header.height, ...certificate });
+  const decision = decisionAt(state, state.head.header.height);
+  if (decision !== null && leader !== state.self) send(state, [leader], decision);
 }
 
 /** Leaves the view when its timer fires. */
