@@ -5,7 +5,7 @@ import { put } from '../../ledger/modules/kv/put.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
-import { kvHistoryId } from '../storage/account-history.ts';
+import { kvHistoryId } from '../storage/history-entries.ts';
 import { fault } from './errors.ts';
 import { HISTORY_ERRORS, historyPage, historyParams } from './history.ts';
 import { type Method, method } from './method.ts';

@@ -1,163 +1,161 @@
 /**
  * An index of the transactions that concern an account or a key of the kv module: those that the account sent, those
- * whose events name it, and those that changed the key. An operator can turn it off: it costs two more entries for a
- * payment, and consensus does not use it.
+ * whose events name it, and those that changed the key. An operator can turn it off, as consensus does not use it.
+ *
+ * The entries of accounts reach the database when their span of blocks ends (`history-entries.ts`). Until then they are
+ * in memory, and after a start they are made again from the stored blocks.
  */
-
-import { isKeyChange } from '../../ledger/modules/kv/changes.ts';
-import { pathsOf } from '../../ledger/state/path.ts';
-import { ADDRESS_BYTES, ADDRESS_LENGTH, type Address, addressBytes, isAddress } from '../../ledger/types/address.ts';
-import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
-import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
-import { decode, encode, list, uint } from '../../ledger/types/codec.ts';
-import { HASH_LENGTH, type Height } from '../../ledger/types/ids.ts';
-import type { Receipt } from '../../ledger/types/receipt.ts';
-import { summaryOf } from '../../ledger/types/transaction.ts';
-import type { TransactionPosition } from './block-store.ts';
-import { BUCKET, forEachHashKey, heightInKey, newestFirstKey } from './database-keys.ts';
-import { storeDamaged } from './fault.ts';
-import type { Level, LevelBatch } from './level.ts';
+import type { FaultError } from '../../ledger/types/errors.ts';
+import type { Height } from '../../ledger/types/ids.ts';
+import type { BlockStore, StoredBlock, TransactionPosition } from './block-store.ts';
+import { heightInKey, newestFirstKey } from './database-keys.ts';
+import { isDamage, storeDamaged } from './fault.ts';
+import {
+  aboveSpanOf,
+  type BlockIndexes,
+  createHistoryWriter,
+  decodeEntry,
+  type HistoryId,
+  type HistoryWriter,
+  prefixOf,
+} from './history-entries.ts';
+import { type Level, type LevelBatch, PAGE_ENTRIES_MAX } from './level.ts';
 import { deleteMeta, FINAL, HISTORY, putMeta, readMeta } from './metadata.ts';
-import { encodeIntegers } from './scratch.ts';
 
 export interface AccountHistory {
   /** Blocks below this height are not covered: the index was off, or they were deleted. */
   readonly from: Height;
   /**
-   * Returns the positions of up to `limit` (below 1000) transactions older than `after` that concern an address, or a
-   * kv key given by its {@link kvHistoryId}. The newest come first.
+   * Returns the positions of up to `limit` transactions older than `after` that concern an address, or a kv key given by
+   * its `kvHistoryId`. The newest come first.
    */
   page(id: HistoryId, after: TransactionPosition, limit: number): Promise<readonly TransactionPosition[]>;
 }
 
-/** An account, or a kv key. */
-export type HistoryId = Address | KvHistoryId;
-type KvHistoryId = `kv/${string}`;
+export interface GrowingAccountHistory extends AccountHistory {
+  /** Adds the next blocks, with the batch that stores them. The batch before must have been written. */
+  put(batch: LevelBatch, blocks: readonly StoredBlock[]): void;
+}
 
-/** Returns the id under which changes of a kv key are indexed. */
-export const kvHistoryId = (key: string): KvHistoryId => `kv/${key}`;
+/** One entry may have thousands of positions, or one. So a page first reads few entries, and then more and more. */
+const FIRST_ENTRIES = 16;
+const ENTRIES_GROWTH = 4;
+
+const DISCARDED: LevelBatch = { put() {}, delete() {} };
+
+/** Yields the blocks of each entry of an id in the database, the newest first. Omits most of those above `height`. */
+async function* storedBlocks(level: Level, id: HistoryId, height: Height): AsyncGenerator<BlockIndexes[]> {
+  const prefix = prefixOf(id);
+  let after = newestFirstKey(prefix, aboveSpanOf(height));
+  for (let count = FIRST_ENTRIES; ; count = Math.min(count * ENTRIES_GROWTH, PAGE_ENTRIES_MAX)) {
+    const entries = await level.page(prefix, after, count);
+    // Of the entries above the height, only the lowest can reach down to it.
+    const lowestAbove = entries.findLastIndex(([key]) => heightInKey(key) >= height);
+    for (const [key, value] of entries.slice(Math.max(0, lowestAbove))) {
+      const blocks = decodeEntry(key, value);
+      if (!blocks.ok) throw storeDamaged(level.path, 'an entry of an account’s history does not decode');
+      yield blocks.value;
+      after = key;
+    }
+    if (entries.length < count) return;
+  }
+}
+
+/** Collects up to `limit` positions that are older than `after`, and not below the height `from`. */
+function createPage(after: TransactionPosition, from: Height, limit: number) {
+  const positions: TransactionPosition[] = [];
+  return {
+    positions,
+    /** Takes blocks, the newest first. Skips those that it has already. Returns whether the page is complete. */
+    take(blocks: Iterable<BlockIndexes>): boolean {
+      for (const { height, indexes } of blocks) {
+        if (height < from) return true;
+        const last = positions.at(-1) ?? after;
+        if (height > last.height) continue;
+        const older = height < last.height ? indexes : indexes.filter(index => index < last.index);
+        for (let i = older.length - 1; i >= 0 && positions.length < limit; i--)
+          positions.push({ height, index: older[i]! });
+        if (positions.length >= limit) return true;
+      }
+      return false;
+    },
+  };
+}
 
 /**
- * Number of bytes of a hash in database keys. Every payment has two such keys. Nobody can find two hashes that begin
- * with the same 20 bytes.
+ * Turns the index on or off as `isEnabled` says; undefined leaves it as it is. When turned on, it starts with the block
+ * at the height `next`.
  */
-const HASH_BYTES = 20;
-
-/** What all keys begin with, with room for the id. */
-const PREFIX: Bytes = new Uint8Array(1 + HASH_BYTES).fill(BUCKET.history, 0, 1);
-
-/** Returns a hash for each address, concatenated. Only its first bytes are set: those with which the address ends. */
-function accountHashes(addresses: readonly Address[]): Bytes {
-  const hashes = new Uint8Array(HASH_LENGTH * addresses.length);
-  for (let index = 0; index < addresses.length; index++) {
-    const bytes = addressBytes(addresses[index]!)!;
-    for (let i = 0; i < HASH_BYTES; i++) hashes[HASH_LENGTH * index + i] = bytes[ADDRESS_BYTES - HASH_BYTES + i]!;
-  }
-  return hashes;
-}
-
-/** Returns what all keys of an id begin with. */
-function prefixOf(id: HistoryId): Bytes {
-  const prefix = PREFIX.slice();
-  prefix.set((isAddress(id) ? accountHashes([id]) : pathsOf([id])).subarray(0, HASH_BYTES), 1);
-  return prefix;
-}
-
-const indexes = list(uint(BLOCK_TRANSACTIONS_MAX), BLOCK_TRANSACTIONS_MAX);
-
-/** The indexes of a block's transactions that concern one id. Most have only one, for which no array is allocated. */
-type Concerning = number | number[];
-
-function note<K>(found: Map<K, Concerning>, name: K, index: number): void {
-  const existing = found.get(name);
-  if (existing === undefined) found.set(name, index);
-  else if (typeof existing === 'number') {
-    if (existing !== index) found.set(name, [existing, index]);
-  } else if (existing.at(-1) !== index) existing.push(index);
-}
-
-/** Returns the transactions of a block by the accounts and by the kv keys that they concern. */
-function concernedBy({ transactions }: IdentifiedBlock, receipts: readonly Receipt[]) {
-  const accounts = new Map<Address, Concerning>();
-  const keys = new Map<string, Concerning>();
-  // Looking an address up takes less time than checking it again.
-  const isAccount = (text: string): text is Address =>
-    text.length === ADDRESS_LENGTH && (accounts.has(text as Address) || isAddress(text));
-  for (let index = 0; index < transactions.length; index++) {
-    const { sender } = summaryOf(transactions[index]!);
-    note(accounts, sender, index);
-    for (const { kind, attributes } of receipts[index]!.events) {
-      if (isKeyChange(kind)) note(keys, attributes.key!, index);
-      for (const name in attributes) {
-        const value = attributes[name]!;
-        if (value !== sender && isAccount(value)) note(accounts, value, index);
-      }
-    }
-  }
-  return { accounts, keys };
-}
-
-/** The first number of a list is its length. */
-const encodeIndexes = (at: Concerning): Bytes => (typeof at === 'number' ? encodeIntegers(1, at) : encode(indexes, at));
-
-/** Adds a block's index entries to the batch, or deletes them if `isKept` is false. */
-function changeEntries(batch: LevelBatch, block: IdentifiedBlock, receipts: readonly Receipt[], isKept: boolean): void {
-  const { accounts, keys } = concernedBy(block, receipts);
-  const hashes = concatBytes(accountHashes([...accounts.keys()]), pathsOf([...keys.keys()].map(kvHistoryId)));
-  const values = [...accounts.values(), ...keys.values()];
-  // All entries share one key buffer, in which only the hash changes: the batch copies it.
-  const key = newestFirstKey(PREFIX, block.header.height);
-  forEachHashKey(key, HASH_BYTES, hashes, i =>
-    isKept ? batch.put(key, encodeIndexes(values[i]!)) : batch.delete(key),
+async function applySetting(level: Level, next: Height, isEnabled?: boolean): Promise<void> {
+  if (isEnabled === undefined || isEnabled === (readMeta(level, HISTORY) !== null)) return;
+  await level.write(
+    batch => (isEnabled ? putMeta(batch, HISTORY, { from: next, open: next }) : deleteMeta(batch, HISTORY)),
+    true,
   );
 }
 
-export const putHistory = (batch: LevelBatch, block: IdentifiedBlock, receipts: readonly Receipt[]): void =>
-  changeEntries(batch, block, receipts, true);
-
-export const pruneHistory = (batch: LevelBatch, block: IdentifiedBlock, receipts: readonly Receipt[]): void =>
-  changeEntries(batch, block, receipts, false);
+/**
+ * The index if a block of its open span is damaged. It must not keep the node from running, nor return pages with a gap.
+ * It is turned off with the next block, so that the next start begins it anew.
+ */
+const damagedHistory = (from: Height, fault: FaultError): GrowingAccountHistory => ({
+  from,
+  put: batch => deleteMeta(batch, HISTORY),
+  page: () => Promise.reject(fault),
+});
 
 /**
- * Turns the index on or off as `isEnabled` says; undefined leaves it as it is. Returns the height from which on it
- * covers all blocks, or null if it is off. When turned on, it starts with the next block.
+ * Opens the index; null if it is off. `isEnabled` turns it on or off, and undefined leaves it as it is. Blocks below
+ * `oldest()` may have been deleted.
  */
-export async function applyHistorySetting(level: Level, isEnabled?: boolean): Promise<Height | null> {
-  const since = readMeta(level, HISTORY);
-  if (isEnabled === undefined || isEnabled === (since !== null)) return since?.from ?? null;
-  if (!isEnabled) {
-    await level.write(batch => deleteMeta(batch, HISTORY), true);
-    return null;
+export async function openAccountHistory(
+  level: Level,
+  blocks: BlockStore,
+  oldest: () => Height,
+  isEnabled?: boolean,
+): Promise<GrowingAccountHistory | null> {
+  const next = (readMeta(level, FINAL)?.height ?? -1) + 1;
+  await applySetting(level, next, isEnabled);
+  const stored = readMeta(level, HISTORY);
+  if (stored === null) return null;
+  const writer = createHistoryWriter(stored.open);
+  try {
+    // Retention may be set to keep fewer blocks than a span has.
+    for (let height = Math.max(stored.open, oldest()); height < next; height++) {
+      const [block, receipts] = [blocks.block(height), blocks.receipts(height)];
+      if (block === null || receipts?.length !== block.transactions.length)
+        throw storeDamaged(level.path, `the block at height ${height} is incomplete`);
+      writer.put(DISCARDED, block, receipts);
+    }
+  } catch (error) {
+    if (isDamage(error)) return damagedHistory(stored.from, error);
+    throw error;
   }
-  const from = (readMeta(level, FINAL)?.height ?? -1) + 1;
-  await level.write(batch => putMeta(batch, HISTORY, { from }), true);
-  return from;
+  return historyOf(level, writer, stored.from, oldest);
 }
 
-/**
- * Opens the index. `start` is the result of {@link applyHistorySetting}; blocks below `oldest()` may have been deleted.
- */
-export function openAccountHistory(level: Level, start: Height, oldest: () => Height): AccountHistory {
+function historyOf(level: Level, writer: HistoryWriter, start: Height, oldest: () => Height): GrowingAccountHistory {
   const first = (): Height => Math.max(start, oldest());
+  /** The open span, and those whose batch may still be on its way to the database. The newest comes first. */
+  let unwritten = [writer.open];
   return {
     get from() {
       return first();
     },
-    async page(id, after, limit) {
-      const from = first();
-      const prefix = prefixOf(id);
-      const positions: TransactionPosition[] = [];
-      // One entry more than asked for: the first may be that of `after`'s own block, with nothing older in it.
-      for (const [key, value] of await level.page(prefix, newestFirstKey(prefix, after.height + 1), limit + 1)) {
-        const height = heightInKey(key);
-        // One entry may hold thousands of positions, so entries beyond the limit are not decoded.
-        if (height < from || positions.length >= limit) break;
-        const found = decode(indexes, value);
-        if (!found.ok) throw storeDamaged(level.path, 'an entry of an account’s history does not decode');
-        for (const index of found.value.toReversed())
-          if (height < after.height || index < after.index) positions.push({ height, index });
+    put(batch, blocks) {
+      const before = writer.open;
+      unwritten = [before];
+      for (const { block, receipts } of blocks) {
+        writer.put(batch, block, receipts);
+        if (writer.open !== unwritten[0]) unwritten.unshift(writer.open);
       }
-      return positions.slice(0, limit);
+      if (writer.open !== before) putMeta(batch, HISTORY, { from: start, open: writer.open.first });
+    },
+    async page(id, after, limit) {
+      const page = createPage(after, first(), limit);
+      if (!unwritten.some(span => page.take(span.blocksOf(id, after.height))))
+        for await (const each of storedBlocks(level, id, after.height)) if (page.take(each)) break;
+      return page.positions;
     },
   };
 }

@@ -32,7 +32,7 @@ export const BUCKET = {
   event: 11,
   /** position → a node of the history tree over 2^`CACHED_LEVEL` blocks */
   historyNode: 12,
-  /** account or kv key, descending height → the transactions that concern it: account-history.ts */
+  /** account or kv key, descending height → the transactions that concern it: history-entries.ts */
   history: 13,
 } as const;
 export type Bucket = (typeof BUCKET)[keyof typeof BUCKET];
@@ -91,12 +91,18 @@ const HEIGHT_TOP = 2 ** (8 * HEIGHT_BYTES) - 1;
 export function newestFirstKey(prefix: Bytes, height: Height): Bytes {
   const key = new Uint8Array(prefix.length + HEIGHT_BYTES);
   key.set(prefix);
-  let rest = HEIGHT_TOP - height;
-  for (let i = key.length - 1; i >= prefix.length; i--) {
-    key[i] = rest % 0x100;
-    rest = Math.floor(rest / 0x100);
-  }
+  setHeightInKey(key, height);
   return key;
+}
+
+/** Replaces the height in a {@link newestFirstKey}. */
+export function setHeightInKey(key: Bytes, height: Height): void {
+  let rest = HEIGHT_TOP - height;
+  for (let i = key.length - 1; i >= key.length - HEIGHT_BYTES; i--) {
+    const higher = Math.floor(rest / 0x100);
+    key[i] = rest - higher * 0x100;
+    rest = higher;
+  }
 }
 
 /** Returns the height of an entry from its {@link newestFirstKey}. */

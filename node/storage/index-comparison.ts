@@ -8,16 +8,19 @@ import { type Bytes, equalOptionalBytes } from '../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../ledger/types/coroutine.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import { putHistory } from './account-history.ts';
 import { putHeight, putPositions } from './block-store.ts';
 import { BUCKET, type Bucket, heightInKey, heightKey } from './database-keys.ts';
 import { postingsOf, putPostings } from './event-index.ts';
+import { createHistoryWriter } from './history-entries.ts';
 import type { Level, LevelBatch } from './level.ts';
 
 export interface IndexComparison {
   /** Whether exactly these receipts are stored for the block at `height`. */
   hasReceipts(height: Height, receipts: readonly Receipt[]): boolean;
-  /** Compares the entries of a block. Returns the names of the indexes in which one is missing or different. */
+  /**
+   * Compares the entries that were written with a block. Must be called for each block, in order. Returns the names of
+   * the indexes in which one is missing or different.
+   */
   compare(block: IdentifiedBlock, receipts: readonly Receipt[]): string[];
   /** Returns the names of the indexes that have further entries. Call it after all blocks were compared. */
   findSurplus(): Promise<string[]>;
@@ -44,7 +47,7 @@ export function compareIndexes(level: Level, historyFrom: Height | null, eventsF
     {
       ...{ name: 'the history of accounts', bucket: BUCKET.history, from: historyFrom ?? Number.POSITIVE_INFINITY },
       heightOf: heightInKey,
-      put: putHistory,
+      put: createHistoryWriter(historyFrom ?? 0).put,
     },
     {
       ...{ name: 'the index of supply events', bucket: BUCKET.event, from: eventsFrom },

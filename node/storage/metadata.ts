@@ -11,10 +11,10 @@ import { type BlockRef, blockRef, type Recovered } from './recovery.ts';
 import type { LogContent } from './write-ahead-log.ts';
 
 /**
- * Version 1 has every value in LevelDB, and versions 1 and 2 have the account history under other keys, where it is not
- * used any more. Both are still readable without a conversion.
+ * Version 1 has every value in LevelDB, and versions 1 to 3 have the account history under other keys, where it is not
+ * used any more. All are still readable without a conversion.
  */
-const FORMAT_VERSION = 3;
+const FORMAT_VERSION = 4;
 
 interface Meta<T> {
   readonly name: string;
@@ -51,8 +51,14 @@ export const SNAPSHOT_BASE: Meta<BlockRef> = { name: 'base', codec: blockRef };
  */
 export const OLDEST_KEPT: Meta<{ readonly from: Height }> = { name: 'kept', codec: struct({ from: height }) };
 
-/** The height from which on the account history is complete; absent while it is off. */
-export const HISTORY: Meta<{ readonly from: Height }> = { name: 'accounts', codec: struct({ from: height }) };
+/**
+ * The height from which on the account history is complete, and the first height of its span that has not ended. Absent
+ * while it is off.
+ */
+export const HISTORY: Meta<{ readonly from: Height; readonly open: Height }> = {
+  name: 'spans',
+  codec: struct({ from: height, open: height }),
+};
 
 /** The height from which on the index of supply events is complete. */
 export const EVENTS: Meta<{ readonly from: Height }> = { name: 'events', codec: struct({ from: height }) };

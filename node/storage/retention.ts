@@ -8,12 +8,12 @@ import type { Header } from '../../ledger/types/header.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { heightAtTime } from '../height-at-time.ts';
-import { pruneHistory } from './account-history.ts';
 import { type BlockStore, pruneBlock, prunePositions } from './block-store.ts';
 import { createCompactor } from './compaction.ts';
 import { BUCKET, heightOf } from './database-keys.ts';
 import { computePostings, type Postings, prunePostings } from './event-index.ts';
 import { isDamage } from './fault.ts';
+import { pruneHistory } from './history-entries.ts';
 import type { Level, LevelBatch } from './level.ts';
 import { OLDEST_KEPT, putMeta, readMeta, SNAPSHOT_BASE } from './metadata.ts';
 

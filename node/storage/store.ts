@@ -8,7 +8,7 @@
  *   what the log contains, and `recovery.ts` its entries and how they are read back.
  * - database: `level.ts`, with long values in `blobs.ts`. `database-keys.ts` says what it contains. On it `metadata.ts`,
  *   `block-store.ts` with `lazy-list.ts`, `state-store.ts` and `block-history.ts`, and two indexes,
- *   `account-history.ts` and `event-index.ts`. `index-comparison.ts` finds damage in the indexes.
+ *   `account-history.ts` with `history-entries.ts`, and `event-index.ts`. `index-comparison.ts` finds damage in them.
  * - between the two: `write-behind.ts`. `retention.ts` deletes old blocks and frees their space with `compaction.ts`.
  *   `snapshot-stage.ts` replaces the database.
  */
@@ -22,7 +22,7 @@ import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Hash, Height, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import { type AccountHistory, applyHistorySetting, openAccountHistory, putHistory } from './account-history.ts';
+import { type AccountHistory, type GrowingAccountHistory, openAccountHistory } from './account-history.ts';
 import { type BlockHistory, openBlockHistory, putFrontier } from './block-history.ts';
 import {
   type BlockStore,
@@ -242,10 +242,9 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
   try {
     if (level.isNew) await setUpDatabase(level, genesisId);
     await putStateSentinel(level);
-    const historyFrom = await applyHistorySetting(level, options.accountHistory);
-    const history = historyFrom === null ? null : openAccountHistory(level, historyFrom, oldest);
     const events = await openEventIndex(level, oldest);
     retention = await createRetention(level, blocks, options.retention ?? { keptMs: Number.POSITIVE_INFINITY });
+    const history = await openAccountHistory(level, blocks, oldest, options.accountHistory);
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();
     const parts = { level, oldest, blocks, history, events, retention, log, recovered, logState, unused, failed };
@@ -260,7 +259,7 @@ interface Parts {
   readonly level: Level;
   readonly oldest: () => Height;
   readonly blocks: BlockStore;
-  readonly history: AccountHistory | null;
+  readonly history: GrowingAccountHistory | null;
   readonly events: EventIndex;
   readonly retention: Retention;
   readonly log: WriteAheadLog;
@@ -291,7 +290,7 @@ async function startStore(parts: Parts): Promise<Store> {
         postings.set(block.header.height, await computePostings(block, receipts));
       await level.write(batch => {
         for (const each of taken) putBlock(batch, each);
-        if (history !== null) for (const { block, receipts } of taken) putHistory(batch, block, receipts);
+        history?.put(batch, taken);
         for (const [height, blockPostings] of postings) putPostings(batch, height, blockPostings);
         putState(
           batch,

@@ -1,10 +1,16 @@
-import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
-import { type Address, addressBytes } from '../../../../ledger/types/address.ts';
-import { type Bytes, toHex } from '../../../../ledger/types/bytes.ts';
+import { address, addressBytes } from '../../../../ledger/types/address.ts';
+import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { decodeTrusted } from '../../../../ledger/types/codec.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
-import { putHistory } from '../../../../node/storage/account-history.ts';
+import { openAccountHistory } from '../../../../node/storage/account-history.ts';
+import { encodeBlock, openBlockStore } from '../../../../node/storage/block-store.ts';
+import { BUCKET, heightKey } from '../../../../node/storage/database-keys.ts';
+import { kvHistoryId, SPAN_BLOCKS, SPAN_BYTES } from '../../../../node/storage/history-entries.ts';
+import { openLevel } from '../../../../node/storage/level.ts';
 import type { CommittedBlock, Store } from '../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { makeChain } from './chain.ts';
@@ -39,52 +45,141 @@ it('lists the transactions that an account sent or that name it, newest first', 
       expect(await positionsOf(store, SENDER, { height: height!, index: index! }, limit)).toEqual(
         sent.slice(at + 1, at + 1 + limit),
       );
-  // An address that differs only in its last character has no history. Anyone can pay to such an address.
-  expect(await positionsOf(store, `${PAYEE.slice(0, -1)}${PAYEE.endsWith('q') ? 'p' : 'q'}` as Address)).toEqual([]);
   await store.close();
 });
 
-it('does not mistake text for an address if only the low bytes of its characters match', async () => {
-  const store = await open(temporaryDirectory(), { accountHistory: true });
-  const similar =
-    PAYEE.slice(0, 3) + String.fromCharCode(...Array.from(PAYEE.slice(3), each => each.charCodeAt(0) + 0x100));
-  await store.commit(paying(finals[0]!, similar));
-  expect(await positionsOf(store)).toEqual([]);
-  await store.close();
+const ALL = { height: 1_000, index: 0 };
+const long = makeChain(2 * SPAN_BLOCKS + 20, { transactions: 3 }).finals.map(each => paying(each));
+const heightsBelow = (end: number) => Array.from({ length: end }, (_, i) => end - 1 - i);
+const paidHeights = async (store: Store) => (await store.history!.page(PAYEE, ALL, 999)).map(each => each.height);
+
+/** Returns what `node verify` would find in the indexes. */
+async function differences(store: Store, stored: readonly CommittedBlock[]): Promise<string[]> {
+  await store.flush();
+  const comparison = store.compareIndexes();
+  const found = stored.flatMap(({ block, receipts }) => comparison.compare(block, receipts));
+  return [...found, ...(await comparison.findSurplus())];
+}
+
+it('returns any page as a list of all positions would, wherever spans end and the node restarts', async () => {
+  const small = makeChain(SPAN_BLOCKS + 10, { transactions: 3 }).finals;
+  // So large that a span ends early.
+  const large = makeChain(SPAN_BLOCKS, { transactions: 3, payloadBytes: SPAN_BYTES / 100 }).finals;
+  const step = fc.record({ paid: fc.subarray([0, 1, 2]), restarts: fc.nat(15).map(each => each === 0) });
+  const query = fc.record({
+    height: fc.nat(SPAN_BLOCKS + 12),
+    index: fc.nat(3),
+    limit: fc.integer({ min: 1, max: 120 }),
+  });
+  const steps = fc.array(fc.tuple(step, query), { minLength: small.length, maxLength: small.length });
+  for (const chain of [small, large])
+    await fc.assert(
+      fc.asyncProperty(steps, async all => {
+        const directory = temporaryDirectory();
+        let store = await open(directory, { accountHistory: true });
+        const stored: CommittedBlock[] = [];
+        const positions: { height: number; index: number }[] = [];
+        for (const [height, final] of chain.entries()) {
+          const [{ paid, restarts }, { limit, ...after }] = all[height]!;
+          const events = [{ kind: 'kv.changed', attributes: { key: 'lock', by: PAYEE } }];
+          stored.push({
+            ...final,
+            receipts: final.receipts.map((each, i) => (paid.includes(i) ? { ...each, events } : each)),
+          });
+          await store.commit(stored[height]!);
+          for (const index of paid) positions.unshift({ height, index });
+          if (restarts) {
+            await store.close();
+            store = await open(directory);
+          }
+          const older = positions.filter(each => (each.height - after.height || each.index - after.index) < 0);
+          for (const id of [PAYEE, kvHistoryId('lock')])
+            expect(await store.history!.page(id, after, limit)).toEqual(older.slice(0, limit));
+        }
+        expect(await differences(store, stored)).toEqual([]);
+        await store.close();
+      }),
+      { numRuns: 2 },
+    );
 });
 
-it('writes the entries that existing databases have, in ascending order', () => {
-  const { block, receipts } = paying(finals[1]!);
-  // A key may look like an address.
-  const events = [PAYEE, 'lock', 'lock'].map(key => ({ kind: 'kv.changed', attributes: { key } }));
-  const written: string[] = [];
-  const batch = { put: (key: Bytes, value: Bytes) => written.push(`${toHex(key)} ${toHex(value)}`), delete() {} };
-  putHistory(batch, block, receipts.with(1, { ...receipts[1]!, events }));
-  const ofAccount = (address: Address) => toHex(addressBytes(address)!).slice(-40);
-  const ofKey = (key: string) => hash('sha256', `kv/${key}`).slice(0, 40);
-  const entries = [
-    [ofAccount(SENDER), '03000102'],
-    [ofAccount(PAYEE), '020102'],
-    [ofKey(PAYEE), '0101'],
-    [ofKey('lock'), '0101'],
+it('misses no position while the entries of a span are on their way to the database', async () => {
+  const directory = temporaryDirectory();
+  const level = await openLevel(directory);
+  const history = (await openAccountHistory(level, openBlockStore(level), () => 0, true))!;
+  const stored = long.map(each => ({ ...each, encoded: encodeBlock(each.block) }));
+  const heights = async () => (await history.page(PAYEE, ALL, 999)).map(each => each.height);
+  const entries: [Bytes, Bytes][] = [];
+  history.put({ put: (key, value) => entries.push([key.slice(), value.slice()]), delete() {} }, stored);
+  expect(await heights()).toEqual(heightsBelow(long.length));
+  await level.write(batch => {
+    for (const entry of entries) batch.put(...entry);
+  });
+  expect(await heights()).toEqual(heightsBelow(long.length));
+  await level.close();
+});
+
+it('does not mistake other text, or another address, for an account', async () => {
+  const bytes = addressBytes(PAYEE)!;
+  const lookalikes = [
+    // Only the low bytes of its characters match.
+    PAYEE.slice(0, 3) + String.fromCharCode(...Array.from(PAYEE.slice(3), each => each.charCodeAt(0) + 0x100)),
+    // Anyone can pay to these, although nobody has their keys.
+    ...[2, bytes.length - 1].map(at => decodeTrusted(address, bytes.with(at, bytes[at]! ^ 1))),
   ];
-  expect(written).toEqual(entries.map(([id, indexes]) => `0d${id}fffffffffffe ${indexes}`).sort());
+  const stored = long.map((each, height) => (height === 5 ? each : paying(each, lookalikes[height % 3])));
+  const store = await open(temporaryDirectory(), { accountHistory: true });
+  for (const each of stored) await store.commit(each);
+  expect(await paidHeights(store)).toEqual([5]);
+  expect(await differences(store, stored)).toEqual([]);
+  await store.close();
 });
+
+/** Opens a store, commits the blocks below `to`, and returns where its history begins and in which blocks PAYEE was paid. */
+async function run(directory: string, to: number, accountHistory?: boolean) {
+  const store = await open(directory, accountHistory === undefined ? {} : { accountHistory });
+  try {
+    for (const each of long.slice((store.final?.height ?? -1) + 1, to)) await store.commit(each);
+    const found = store.history && [store.history.from, await paidHeights(store)];
+    expect(await differences(store, long.slice(0, to))).toEqual([]);
+    return found;
+  } finally {
+    await store.close();
+  }
+}
+
+const covering = (from: number, to: number) => [from, heightsBelow(to).slice(0, to - from)];
 
 it('starts with the next block when turned on, and stays as it was without a setting', async () => {
   const directory = temporaryDirectory();
-  const run = async (from: number, to: number, accountHistory?: boolean) => {
-    const store = await open(directory, accountHistory === undefined ? {} : { accountHistory });
-    await commit(store, from, to);
-    const found = store.history && [store.history.from, (await positionsOf(store)).map(([height]) => height)];
-    await store.close();
-    return found;
-  };
-  expect(await run(0, 2)).toBeNull();
-  expect(await run(2, 4, true)).toEqual([2, [3, 2]]);
-  expect(await run(4, 5)).toEqual([2, [4, 3, 2]]);
-  expect(await run(5, 6, false)).toBeNull();
-  expect(await run(6, 7)).toBeNull();
+  expect(await run(directory, 2)).toBeNull();
+  expect(await run(directory, 4, true)).toEqual(covering(2, 4));
+  expect(await run(directory, 70)).toEqual(covering(2, 70));
+  expect(await run(directory, 71, false)).toBeNull();
+  expect(await run(directory, 72)).toBeNull();
   // Entries from before the gap are ignored: they would look like a complete history.
-  expect(await run(7, 9, true)).toEqual([7, [8, 7]]);
+  expect(await run(directory, long.length, true)).toEqual(covering(72, long.length));
+});
+
+it('refuses pages if a block of the open span is damaged, and begins anew after further blocks', async () => {
+  const directory = temporaryDirectory();
+  await run(directory, 70, true);
+  const level = await openLevel(join(directory, 'level'));
+  await level.write(batch => batch.delete(heightKey(BUCKET.body, 66)));
+  await level.close();
+  for (const to of [70, 75]) await expect(run(directory, to, true)).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
+  expect(await run(directory, 80, true)).toEqual(covering(75, 80));
+});
+
+it('keeps the positions of a span whose first blocks were deleted', async () => {
+  const directory = temporaryDirectory();
+  const retention = { keptMs: 0, keptBlocks: SPAN_BLOCKS, stepBlocks: 1 };
+  let store = await open(directory, { accountHistory: true, retention });
+  for (const each of long) await store.commit(each);
+  await store.flush();
+  await expect.poll(() => store.oldest).toBe(long.length - SPAN_BLOCKS);
+  await store.close();
+  store = await open(directory);
+  expect(await paidHeights(store)).toEqual(heightsBelow(long.length).slice(0, SPAN_BLOCKS));
+  await store.close();
 });

@@ -44,6 +44,9 @@ export async function expectAcknowledged(directory: string, { voted, final }: Ac
   if (voted > head) expect(pending.map(({ id }) => id)).toContain(chain.blocks[voted]!.id);
   await store.flush();
   expect(await stateOf(store)).toEqual(makeChain(head + 1, SHAPE).state);
+  const { sender } = chain.blocks[0]!.transactions[0]!.body;
+  const sent = await store.history?.page(sender, { height: COUNT, index: 0 }, Number.POSITIVE_INFINITY);
+  expect(sent?.length ?? 0).toBe((head + 1) * SHAPE.transactions);
   await store.close();
   return replay.length;
 }

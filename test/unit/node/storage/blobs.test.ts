@@ -122,7 +122,7 @@ describe('long values of blocks', () => {
     expect(again.block(3)).toEqual(blocks[3]);
     await again.close();
     const now = await openLevel(join(directory, 'level'));
-    expect(now.get(format)![0]).toBe(3);
+    expect(now.get(format)![0]).toBe(4);
     await now.close();
   });
 });

@@ -14,6 +14,7 @@ const store = await openStore(directory!, {
   failed: fault => {
     throw fault;
   },
+  accountHistory: true,
   segmentBytesMax: 100_000,
 });
 for (const { block } of store.recovered.replay) await store.commit(finals[block.header.height]!);

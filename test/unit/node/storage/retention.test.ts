@@ -8,6 +8,7 @@ import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
 import { openBlockStore } from '../../../../node/storage/block-store.ts';
 import { BUCKET, heightKey, heightOf } from '../../../../node/storage/database-keys.ts';
+import { SPAN_BLOCKS } from '../../../../node/storage/history-entries.ts';
 import { BLOB_BYTES_MIN, openLevel } from '../../../../node/storage/level.ts';
 import { putMeta, SNAPSHOT_BASE } from '../../../../node/storage/metadata.ts';
 import { createRetention, type Retention, type RetentionOptions } from '../../../../node/storage/retention.ts';
@@ -78,7 +79,7 @@ it('deletes everything of old blocks except headers and certificates', async () 
   const left = COUNT - oldest;
   expect(await countsOf(directory)).toMatchObject({
     ...{ header: COUNT, height: COUNT, certificate: COUNT - 1 },
-    ...{ body: left, receipts: left, transaction: left, history: left },
+    ...{ body: left, receipts: left, transaction: left, history: Math.ceil(left / SPAN_BLOCKS) },
   });
 });
 
