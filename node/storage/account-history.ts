@@ -41,8 +41,6 @@ export interface GrowingAccountHistory extends AccountHistory {
 const FIRST_ENTRIES = 16;
 const ENTRIES_GROWTH = 4;
 
-const DISCARDED: LevelBatch = { put() {}, delete() {} };
-
 /** Yields the blocks of each entry of an id in the database, the newest first. Omits most of those above `height`. */
 async function* storedBlocks(level: Level, id: HistoryId, height: Height): AsyncGenerator<BlockIndexes[]> {
   const prefix = prefixOf(id);
@@ -125,7 +123,7 @@ export async function openAccountHistory(
       const [block, receipts] = [blocks.block(height), blocks.receipts(height)];
       if (block === null || receipts?.length !== block.transactions.length)
         throw storeDamaged(level.path, `the block at height ${height} is incomplete`);
-      writer.put(DISCARDED, block, receipts);
+      writer.open.add(block, receipts);
     }
   } catch (error) {
     if (isDamage(error)) return damagedHistory(stored.from, error);
