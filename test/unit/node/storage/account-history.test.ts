@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
-import { address, addressBytes } from '../../../../ledger/types/address.ts';
+import { type Address, address, addressBytes } from '../../../../ledger/types/address.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
@@ -131,6 +131,8 @@ it('does not mistake other text, or another address, for an account', async () =
   const store = await open(temporaryDirectory(), { accountHistory: true });
   for (const each of stored) await store.commit(each);
   expect(await paidHeights(store)).toEqual([5]);
+  // Text that differs only in its last character has no history.
+  expect(await positionsOf(store, `${PAYEE.slice(0, -1)}${PAYEE.endsWith('q') ? 'p' : 'q'}` as Address)).toEqual([]);
   expect(await differences(store, stored)).toEqual([]);
   await store.close();
 });

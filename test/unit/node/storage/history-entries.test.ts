@@ -43,7 +43,7 @@ function written(blocks: readonly CommittedBlock[]): string[][] {
   });
 }
 
-it('names a transaction once for each account and key that it concerns', () => {
+it('names a transaction once for each account and key that it concerns, keys and accounts each in ascending order', () => {
   // A key may look like an address.
   const block = naming(naming(finals[63]!, [2], 'tokens.minted', [PAYEE]), [1], 'kv.changed', [PAYEE, 'lock', 'lock']);
   const entries = [
@@ -51,8 +51,8 @@ it('names a transaction once for each account and key that it concerns', () => {
     [hashOf(PAYEE), '020102'],
     [hashOf(`kv/${PAYEE}`), '0101'],
     [hashOf('kv/lock'), '0101'],
-  ];
-  expect(written([block])[0]!.sort()).toEqual(entries.map(([id, indexes]) => `0d${id}ffffffffffc0 ${indexes}`).sort());
+  ].map(([id, indexes]) => `0d${id}ffffffffffc0 ${indexes}`);
+  expect(written([block])).toEqual([[...entries.slice(2).sort(), ...entries.slice(0, 2).sort()]]);
 });
 
 it('writes one entry for an account at the end of a span, under the newest block that concerns it', () => {
