@@ -12,6 +12,7 @@ export const GROWTH_MIN = 110;
 const GROWTH_MAX = 300;
 /** The heap grows by more than the minimum if full collections would otherwise be more frequent than this. */
 const INTERVAL_MS = 10_000;
+const UPDATE_MS = INTERVAL_MS / 10;
 /**
  * Bounds on what the heap grows beyond the minimum: in bytes, and as a share of all that V8 may use. Without them, a
  * node with a large state would take gigabytes more while it catches up.
@@ -25,17 +26,21 @@ const SPREAD = 0.2;
 export interface Cycle {
   /** The growth that was allowed, in percent. */
   readonly growth: number;
-  readonly durationMs: Millis;
-  /** The size of the heap at the end, and its limit. */
+  /** The size of the heap at the beginning, and its limit. */
   readonly liveBytes: number;
   readonly limitBytes: number;
 }
 
-/** Returns the growth, in percent, with which such a cycle takes {@link INTERVAL_MS}, as far as the bounds allow. */
-export function growthAfter({ growth, durationMs, liveBytes, limitBytes }: Cycle): number {
+/** Returns the growth, in percent, with which a cycle like this one takes {@link INTERVAL_MS}, within the bounds. */
+export function growthAfter({ growth, liveBytes, limitBytes }: Cycle, durationMs: Millis): number {
   const extraBytes = Math.min(EXTRA_BYTES_MAX, EXTRA_SHARE_MAX * limitBytes);
   const affordable = GROWTH_MIN + (100 * extraBytes) / liveBytes;
   return Math.max(GROWTH_MIN, Math.min((growth * INTERVAL_MS) / durationMs, affordable, GROWTH_MAX));
+}
+
+function beginCycle(growth: number): Cycle & { readonly since: Millis } {
+  const { used_heap_size: liveBytes, heap_size_limit: limitBytes } = v8.getHeapStatistics();
+  return { growth, liveBytes, limitBytes, since: performance.now() };
 }
 
 const isFullCollection = ({ detail }: PerformanceEntry & { readonly detail?: unknown }): boolean =>
@@ -47,23 +52,23 @@ const isFullCollection = ({ detail }: PerformanceEntry & { readonly detail?: unk
  */
 export function adaptHeapGrowth(): void {
   const scale = 1 - SPREAD * Math.random();
-  let growth = GROWTH_MIN;
-  // V8 reads the flag during a collection, so a new value only applies to the cycle after the one that has just begun.
   let nextGrowth = GROWTH_MIN;
-  let collectedAt = performance.now();
-  const setFlag = () => v8.setFlagsFromString(`--heap-growing-percent=${Math.round(scale * nextGrowth)}`);
+  let cycle = beginCycle(nextGrowth);
 
-  function collected({ startTime }: PerformanceEntry): void {
-    const { used_heap_size: liveBytes, heap_size_limit: limitBytes } = v8.getHeapStatistics();
-    const cycle = { growth, durationMs: startTime - collectedAt, liveBytes, limitBytes };
-    collectedAt = startTime;
-    growth = nextGrowth;
-    nextGrowth = growthAfter(cycle);
+  /** V8 reads the flag during a collection. So it must always hold what is right if the cycle ends now. */
+  function updateFlag(): void {
+    const growth = growthAfter(cycle, performance.now() - cycle.since);
+    if (growth === nextGrowth) return;
+    nextGrowth = growth;
     setFlag();
   }
 
+  const setFlag = () => v8.setFlagsFromString(`--heap-growing-percent=${Math.round(scale * nextGrowth)}`);
   setFlag();
-  new PerformanceObserver(list => list.getEntries().filter(isFullCollection).forEach(collected)).observe({
-    type: 'gc',
-  });
+  setInterval(updateFlag, UPDATE_MS).unref();
+  new PerformanceObserver(list => {
+    if (!list.getEntries().some(isFullCollection)) return;
+    cycle = beginCycle(nextGrowth);
+    updateFlag();
+  }).observe({ type: 'gc' });
 }

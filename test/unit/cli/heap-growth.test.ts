@@ -15,8 +15,8 @@ it.each([
   ['very busy with a large state', 110, 1, 960, 4_096, 130],
   ['very busy in a small container', 110, 1, 64, 256, 160],
 ])('chooses the growth for a node that is %s', (_, growth, seconds, live, limit, expected) => {
-  const cycle = { growth, durationMs: 1_000 * seconds, liveBytes: live * MIB, limitBytes: limit * MIB };
-  expect(growthAfter(cycle)).toBe(expected);
+  const cycle = { growth, liveBytes: live * MIB, limitBytes: limit * MIB };
+  expect(growthAfter(cycle, 1_000 * seconds)).toBe(expected);
 });
 
 /** Replaces 30 MB of live objects again and again. */
