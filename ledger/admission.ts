@@ -91,6 +91,8 @@ type Form = Result<readonly DecodedOperation[], TransactionRefusal>;
 /**
  * Stateless checks: whether the transaction is well-formed on this network. Refuses, in this order: WRONG_CHAIN,
  * TRANSACTION_TOO_LARGE, TOO_MANY_OPERATIONS, then for each operation UNKNOWN_OPERATION, MALFORMED_PAYLOAD.
+ *
+ * Do not keep the result while a transaction waits: decoded payloads can take twenty times the memory of their bytes.
  */
 export function checkForm(rules: Rules, transaction: IdentifiedTransaction): Form {
   const { size } = transaction;
@@ -99,9 +101,7 @@ export function checkForm(rules: Rules, transaction: IdentifiedTransaction): For
   if (chainId !== rules.chainId) return refusal('WRONG_CHAIN', chainId);
   if (size > rules.limits.transactionBytesMax) return refusal('TRANSACTION_TOO_LARGE', size);
   if (operationCount > rules.limits.operationsMax) return refusal('TOO_MANY_OPERATIONS', operationCount);
-  // The result stays with the transaction: it is needed at admission, when a block is built and when it is validated.
-  summary.decoded ??= decodeOperations(summary.operations);
-  return summary.decoded as Form;
+  return decodeOperations(summary.operations);
 }
 
 function decodeOperations(operations: readonly Operation[]): Form {

@@ -1,7 +1,6 @@
 /** What the mempool may hold, and how that is counted. */
-import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
 
-/** Bounds of the pool. Bytes are measured by {@link weightOf}. */
+/** Bounds of the pool. Bytes are those of the encodings, which is the form in which transactions wait. */
 export interface MempoolLimits {
   readonly bytesMax: number;
   readonly transactionsMax: number;
@@ -30,12 +29,6 @@ export const MEMPOOL_LIMITS: MempoolLimits = {
  * for one that never arrives could block everyone else for weeks.
  */
 const HELD_SHARE = 8;
-
-/** Memory of a decoded operation beyond its bytes. The bound on the number of transactions covers the first of each. */
-const OPERATION_BYTES = 300;
-
-export const weightOf = (transaction: IdentifiedTransaction): number =>
-  transaction.size + OPERATION_BYTES * (summaryOf(transaction).operationCount - 1);
 
 /** How much is in the pool, and how much of that is held back. `cost` is that of the signatures. */
 export interface Load {

@@ -22,15 +22,7 @@ import {
 } from './admission.ts';
 import type { TransactionSource } from './build.ts';
 import { append, appendLink, type Link, type Linked, type LinkedList, remove } from './linked-list.ts';
-import {
-  addLoad,
-  countedCost,
-  isOver,
-  type Load,
-  MEMPOOL_LIMITS,
-  type MempoolLimits,
-  weightOf,
-} from './mempool-limits.ts';
+import { addLoad, countedCost, isOver, type Load, MEMPOOL_LIMITS, type MempoolLimits } from './mempool-limits.ts';
 import { memberOf } from './sender-cache.ts';
 import type { Address } from './types/address.ts';
 import { err, ok, type Result } from './types/errors.ts';
@@ -64,14 +56,14 @@ export interface Mempool extends TransactionSource {
   /**
    * Adds a transaction whose signatures are valid. It replaces an unverified one with the same id. `now` is a time of
    * the clock that {@link oldestWaitingSince} uses. Refuses, in this order: ALREADY_WAITING, POOL_FULL, MEMBER_FULL,
-   * SENDER_FULL, and what `checkForm` and `checkAgainstState` refuse. These two checks are skipped if `isChecked`: the
-   * caller has run both with this very context.
+   * SENDER_FULL, and what `checkForm` and `checkAgainstState` refuse. A caller that has run both passes the context
+   * that it used as `checkedIn`. The first is then skipped, and the second too if that is this very context.
    */
   admit(
     now: Millis,
     context: AdmissionContext,
     transaction: IdentifiedTransaction,
-    isChecked?: boolean,
+    checkedIn?: AdmissionContext,
   ): Result<null, PoolRefusal>;
   /**
    * Same as {@link admit}, for a transaction whose signatures this node has not verified. Whoever builds a block with
@@ -81,7 +73,7 @@ export interface Mempool extends TransactionSource {
     now: Millis,
     context: AdmissionContext,
     transaction: IdentifiedTransaction,
-    isChecked?: boolean,
+    checkedIn?: AdmissionContext,
   ): Result<null, PoolRefusal>;
   /**
    * Reports whether the signatures of an unverified transaction are valid. If not, it is dropped. Does nothing if the
@@ -156,6 +148,8 @@ const NO_LOAD: Readonly<Load> = { transactions: 0, bytes: 0, cost: 0, heldTransa
 
 const alreadyWaiting = (id: TransactionId): Result<null, PoolRefusal> => err({ code: 'ALREADY_WAITING', concerns: id });
 
+const errorOf = <E>(result: Result<unknown, E>): E | null => (result.ok ? null : result.error);
+
 export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMITS): Mempool {
   const all = new Map<TransactionId, Waiting>();
   /** Transactions that could go into a block, longest waiting first. */
@@ -195,27 +189,27 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   }
 
   /** Counts a transaction that is added to a queue. */
-  function countIn(queue: Queue, sender: Address, weight: number, cost: number): void {
+  function countIn(queue: Queue, sender: Address, size: number, cost: number): void {
     const { memberLoad } = queue;
     if (queue.transactions === 0) {
       queues.set(sender, queue);
       append(turnOrder, queue);
       if (memberLoad.transactions === 0) members.set(memberLoad.member, memberLoad);
     }
-    addLoad(queue, 1, weight, cost);
-    addLoad(memberLoad, 1, weight, cost);
-    addLoad(total, 1, weight, cost);
+    addLoad(queue, 1, size, cost);
+    addLoad(memberLoad, 1, size, cost);
+    addLoad(total, 1, size, cost);
   }
 
   /**
    * Counts a transaction that is removed. The sender moves to the end of the order, so that no sender always comes
    * after the same others.
    */
-  function countOut(queue: Queue, sender: Address, weight: number, cost: number): void {
+  function countOut(queue: Queue, sender: Address, size: number, cost: number): void {
     const { memberLoad } = queue;
-    addLoad(queue, -1, -weight, -cost);
-    addLoad(memberLoad, -1, -weight, -cost);
-    addLoad(total, -1, -weight, -cost);
+    addLoad(queue, -1, -size, -cost);
+    addLoad(memberLoad, -1, -size, -cost);
+    addLoad(total, -1, -size, -cost);
     remove(turnOrder, queue);
     if (queue.transactions > 0) append(turnOrder, queue);
     else queues.delete(sender);
@@ -245,7 +239,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   }
 
   function countHeld({ transaction, queue }: Waiting, more: 1 | -1): void {
-    const bytes = more * weightOf(transaction);
+    const bytes = more * transaction.size;
     for (const each of [queue, queue.memberLoad, total]) {
       each.heldTransactions += more;
       each.heldBytes += bytes;
@@ -269,14 +263,13 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     if (waiting === undefined) return;
     const { transaction, queue } = waiting;
     const { sender, after, signatureCost } = summaryOf(transaction);
-    const weight = weightOf(transaction);
     all.delete(id);
     if (suspects.size > 0) suspects.delete(id);
     if (waiting.readyLink !== null) {
       remove(ready, waiting.readyLink);
       remove(queue, waiting);
     } else countHeld(waiting, -1);
-    countOut(queue, sender, weight, signatureCost);
+    countOut(queue, sender, transaction.size, signatureCost);
     recount(queue);
     if (after === null) return;
     const siblings = held.get(after);
@@ -290,21 +283,14 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   /** Returns which bound one more transaction in a sender's queue would exceed. */
   function capacityRefusalOf(queue: Queue, transaction: IdentifiedTransaction, isHeld: boolean): PoolRefusal | null {
     const { memberLoad } = queue;
-    const weight = weightOf(transaction);
-    if (isOver(total, weight, isHeld, limits.transactionsMax, limits.bytesMax))
+    const { size } = transaction;
+    if (isOver(total, size, isHeld, limits.transactionsMax, limits.bytesMax))
       return { code: 'POOL_FULL', concerns: String(total.bytes) };
-    if (isOver(memberLoad, weight, isHeld, limits.memberTransactionsMax, limits.memberBytesMax))
+    if (isOver(memberLoad, size, isHeld, limits.memberTransactionsMax, limits.memberBytesMax))
       return { code: 'MEMBER_FULL', concerns: String(memberLoad.member) };
-    if (isOver(queue, weight, isHeld, limits.senderTransactionsMax, limits.senderBytesMax))
+    if (isOver(queue, size, isHeld, limits.senderTransactionsMax, limits.senderBytesMax))
       return { code: 'SENDER_FULL', concerns: summaryOf(transaction).sender };
     return null;
-  }
-
-  /** Returns why no block in this context can record the transaction. */
-  function admissionRefusal(context: AdmissionContext, transaction: IdentifiedTransaction): TransactionRefusal | null {
-    const form = checkForm(rules, transaction);
-    const sender = form.ok ? checkAgainstState(rules, context, transaction) : form;
-    return sender.ok ? null : sender.error;
   }
 
   /**
@@ -334,14 +320,15 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     context: AdmissionContext,
     transaction: IdentifiedTransaction,
     isVerified: boolean,
-    isChecked: boolean,
+    checkedIn: AdmissionContext | undefined,
   ): Result<null, PoolRefusal> {
     const summary = summaryOf(transaction);
     const after = mustHold(context, transaction) ? summary.after : null;
     const queue = queueOf(context, summary.sender);
     const refusal =
       capacityRefusalOf(queue, transaction, after !== null) ??
-      (isChecked ? null : admissionRefusal(context, transaction));
+      (checkedIn === undefined ? errorOf(checkForm(rules, transaction)) : null) ??
+      (checkedIn === context ? null : errorOf(checkAgainstState(rules, context, transaction)));
     if (refusal !== null) return err(refusal);
     const waiting: Waiting = {
       transaction,
@@ -353,7 +340,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       next: null,
     };
     all.set(transaction.id, waiting);
-    countIn(queue, summary.sender, weightOf(transaction), summary.signatureCost);
+    countIn(queue, summary.sender, transaction.size, summary.signatureCost);
     nextSweep = Math.min(nextSweep, sweepAfter(summary.validUntil));
     if (after === null) makeReady(waiting, now);
     else hold(waiting, after);
@@ -398,19 +385,19 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return waiting?.isVerified === true && waiting.transaction.signaturesHash === signaturesHash;
     },
     get: id => all.get(id)?.transaction ?? null,
-    admit(now, context, transaction, isChecked = false) {
+    admit(now, context, transaction, checkedIn) {
       const waiting = all.get(transaction.id);
-      if (waiting === undefined) return insert(now, context, transaction, true, isChecked);
+      if (waiting === undefined) return insert(now, context, transaction, true, checkedIn);
       if (waiting.isVerified) return alreadyWaiting(transaction.id);
       if (waiting.transaction.signaturesHash === transaction.signaturesHash) {
         waiting.isVerified = true;
         return ok(null);
       }
       drop(transaction.id);
-      return insert(now, context, transaction, true, isChecked);
+      return insert(now, context, transaction, true, checkedIn);
     },
-    admitUnverified: (now, context, transaction, isChecked = false) =>
-      all.has(transaction.id) ? alreadyWaiting(transaction.id) : insert(now, context, transaction, false, isChecked),
+    admitUnverified: (now, context, transaction, checkedIn) =>
+      all.has(transaction.id) ? alreadyWaiting(transaction.id) : insert(now, context, transaction, false, checkedIn),
     applySignatureVerdict({ id, signaturesHash }, isValid) {
       const waiting = all.get(id);
       if (waiting === undefined || waiting.isVerified || waiting.transaction.signaturesHash !== signaturesHash) return;

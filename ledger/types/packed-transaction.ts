@@ -56,7 +56,7 @@ const signers = ascending(
 );
 
 /** A transaction that is known to be well-formed, with the offsets of its parts. */
-export interface Outline extends Omit<TransactionSummary, 'operations' | 'decoded'> {
+export interface Outline extends Omit<TransactionSummary, 'operations'> {
   readonly operationsAt: number;
   readonly bodyLength: number;
 }
@@ -101,7 +101,6 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   declare readonly signatureCount: number;
   declare readonly signatureCost: number;
   declare readonly soleKey: PublicKey | null;
-  declare decoded: unknown;
   readonly #memory: Bytes;
   readonly #start: number;
   readonly #operationsAt: number;
@@ -122,7 +121,6 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
     this.signatureCount = parts.signatureCount;
     this.signatureCost = parts.signatureCost;
     this.soleKey = parts.soleKey;
-    this.decoded = null;
     this.#memory = memory;
     this.#start = start;
     this.#operationsAt = parts.operationsAt;

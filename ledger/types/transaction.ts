@@ -135,8 +135,6 @@ export interface TransactionSummary extends Omit<TransactionBody, 'salt'> {
   readonly signatureCost: number;
   /** The key of the signature, if there is exactly one. */
   readonly soleKey: PublicKey | null;
-  /** Room for the decoded payloads, which `checkForm` owns. A WeakMap would cost more than decoding them again. */
-  decoded: unknown;
 }
 
 const summarise = ({ body, signatures }: Transaction): TransactionSummary => ({
@@ -149,7 +147,6 @@ const summarise = ({ body, signatures }: Transaction): TransactionSummary => ({
   signatureCount: signatures.length,
   signatureCost: costOfSignatures(signatures.map(each => each.key)),
   soleKey: signatures.length === 1 ? signatures[0]!.key : null,
-  decoded: null,
 });
 
 /**

@@ -130,10 +130,10 @@ export function createIntake(ports: IntakePorts): Intake {
     candidate: IdentifiedTransaction,
     now: Millis,
     context: AdmissionContext,
-    isAlreadyChecked: boolean,
+    checkedIn: AdmissionContext,
   ): Admission {
     const { id } = candidate;
-    const outcome = pool.admit(now, context, candidate, isAlreadyChecked);
+    const outcome = pool.admit(now, context, candidate, checkedIn);
     if (outcome.ok) ports.broadcast(encodeTransaction(candidate));
     if (outcome.ok || outcome.error.code === 'ALREADY_WAITING') return { type: 'admitted', id };
     // It became final while its signatures were being verified.
@@ -212,7 +212,7 @@ export function createIntake(ports: IntakePorts): Intake {
       valid = valid.slice(count);
       for (const candidate of sent) {
         while (answers[at] !== undefined) at++;
-        answers[at] = admit(candidate, now, context, context === before);
+        answers[at] = admit(candidate, now, context, before);
       }
       ports.arrived(sent);
     }

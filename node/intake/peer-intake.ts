@@ -152,7 +152,7 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
     const now = ports.now();
     const context = refreshContext(before, ports.admissionContext());
     const leads = ports.isLeader();
-    if (!leads) for (const candidate of fresh) pool.admitUnverified(now, context, candidate, context === before);
+    if (!leads) for (const candidate of fresh) pool.admitUnverified(now, context, candidate, before);
     const checked = leads ? [...fresh, ...contested] : contested;
     return checked.length === 0 || (await verifyAndAdmit(checked, before, member)) === 'accept' ? 'accept' : 'ignore';
   }
@@ -190,7 +190,7 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
     const context = refreshContext(before, ports.admissionContext());
     for (let i = 0; i < fresh.length; i++) {
       const verdict = verdicts[i] ?? (isVerified(fresh[i]!) || null);
-      if (verdict) pool.admit(now, context, fresh[i]!, context === before);
+      if (verdict) pool.admit(now, context, fresh[i]!, before);
       allVerified &&= verdict !== null;
     }
     if (verdicts.includes(false)) return 'reject';

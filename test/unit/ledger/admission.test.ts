@@ -8,15 +8,7 @@ const { rules } = createTestLedger();
 const pay = (amount: bigint) => op(transfer, { token: 'QRT', to: bob.address, amount });
 
 describe('checkForm', () => {
-  it('caches its result, whether accepted or refused', () => {
-    for (const each of [
-      transaction(clerk, [pay(1n), pay(2n)]),
-      transaction(clerk, [{ ...pay(1n), kind: 'tokens.steal' }]),
-    ])
-      expect(checkForm(rules, each)).toBe(checkForm(rules, each));
-  });
-
-  it('does not cache checks that depend on the rules of the network', () => {
+  it('returns the payloads, unless the network allows fewer operations', () => {
     const each = transaction(clerk, [pay(1n), pay(2n)]);
     const narrow = { ...rules, limits: { ...rules.limits, operationsMax: 1 } };
     expect(checkForm(rules, each)).toMatchObject({
@@ -26,7 +18,7 @@ describe('checkForm', () => {
     expect(checkForm(narrow, each)).toMatchObject({ error: { code: 'TOO_MANY_OPERATIONS' } });
   });
 
-  it('does not use the cached result for a modified copy', () => {
+  it('decodes a modified copy, not its original', () => {
     const each = transaction(clerk, [pay(1n)]);
     checkForm(rules, each);
     const changed = { ...each, body: { ...each.body, operations: [pay(7n)] } };

@@ -15,6 +15,7 @@ import { genesisBlock } from '../../../ledger/genesis-block.ts';
 import { parseGenesis } from '../../../ledger/genesis-file.ts';
 import type { OperationDefinition } from '../../../ledger/modules/operation.ts';
 import { stakingParams } from '../../../ledger/modules/staking/params.ts';
+import { admit } from '../../../ledger/modules/supply/admit.ts';
 import { holdings } from '../../../ledger/modules/tokens/token.ts';
 import { nextState } from '../../../ledger/next-state.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
@@ -171,6 +172,12 @@ export const op = <P>(definition: OperationDefinition<P>, payload: NoInfer<P>): 
   kind: definition.kind,
   payload: encode(definition.schema, payload),
 });
+
+/** Returns some 120 KB of operations that take twenty times as much memory when they are decoded. */
+export function bulkyOperations(): Operation[] {
+  const amounts = Array(1_000).fill({ lot: '', quantity: '', unit: null });
+  return Array(40).fill(op(admit, { heldSince: 0, ids: [], amounts }));
+}
 
 let salts = 0;
 

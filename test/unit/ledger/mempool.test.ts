@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../ledger/admission.ts';
 import type { SelectionResult } from '../../../ledger/build.ts';
-import { identify } from '../../../ledger/crypto/ids.ts';
+import { identify, packTransactions } from '../../../ledger/crypto/ids.ts';
 import { createMempool, type Mempool } from '../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../ledger/mempool-limits.ts';
 import { moveAccount } from '../../../ledger/modules/members/move-account.ts';
@@ -10,12 +10,14 @@ import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
 import type { ChainId, TransactionId } from '../../../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
+import { encodeTransaction, type IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
+import { collectGarbage } from '../../garbage-collection.ts';
 import {
   alice,
   applyTransactions,
   board,
   bob,
+  bulkyOperations,
   clerk,
   createTestLedger,
   GENESIS_TIME,
@@ -52,6 +54,11 @@ function takenIds(from: Mempool, room = 1_000): TransactionId[] {
   };
   runToCompletion(from.selectTransactions(take));
   return ids;
+}
+/** Returns a transaction in the form in which a node receives it. */
+function packed(each: IdentifiedTransaction): IdentifiedTransaction {
+  const result = packTransactions([encodeTransaction(each)]);
+  return result.ok ? result.value[0]! : expect.fail(result.error.reason);
 }
 const nothing = 'f'.repeat(64) as TransactionId;
 const FULL: [string, string, Partial<MempoolLimits>, TestAccount[]][] = [
@@ -172,18 +179,18 @@ describe('admission', () => {
     expect(figures()).toEqual([0, 0, 0, 10]);
   });
 
-  it('includes the memory of decoded operations in the size of a transaction', () => {
-    const transfers = Array.from({ length: 100 }, () => op(transfer, { token: 'QRT', to: bob.address, amount: 1n }));
-    const one = transaction(alice, transfers);
-    const room = pay(alice).size + one.size + 99 * 300;
-    const verdicts = [room, room - 1].map(senderBytesMax => {
-      const waiting = pool({ senderBytesMax });
-      return [pay(alice), one].map(each => admit(waiting, each));
-    });
-    expect(verdicts).toEqual([
-      ['ok', 'ok'],
-      ['ok', 'SENDER_FULL'],
-    ]);
+  it('takes no more memory than it counts, however large the payloads are when decoded', () => {
+    const bulky = () => packed(transaction(alice, bulkyOperations()));
+    const memory = () => {
+      collectGarbage();
+      return process.memoryUsage().heapUsed;
+    };
+    // Compiles the decoders.
+    admit(pool(), bulky());
+    const waiting = pool();
+    const before = memory();
+    for (let i = 0; i < 16; i++) expect(admit(waiting, bulky())).toBe('ok');
+    expect(memory() - before).toBeLessThan(waiting.bytes);
   });
 
   it('determines whether it is full from a number of bytes', () => {

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { checkAgainstState, createAdmissionContext } from '../../../../ledger/admission.ts';
 import type { BlockState } from '../../../../ledger/block-state.ts';
 import { createDedupWindow } from '../../../../ledger/dedup-window.ts';
@@ -14,7 +14,6 @@ import { resumeState } from '../../../../ledger/resume.ts';
 import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
-import { summaryOf } from '../../../../ledger/types/transaction.ts';
 import {
   alice,
   applyTransactions,
@@ -134,10 +133,12 @@ describe('the version of the rules', () => {
   });
 
   it('decides which operations exist, without decoding what an unknown sender sends', () => {
+    const decodes = vi.spyOn(check.schema, 'read');
+    onTestFinished(() => decodes.mockRestore());
     const codeOf = (from: BlockState, sender = alice) => {
       const sent = transaction(sender, [op(check, { key: 'none', condition: ABSENT })]);
       const result = checkAgainstState(newer, createAdmissionContext(from, from.header.time + 1), sent);
-      expect(summaryOf(sent).decoded).toBeNull();
+      expect(decodes).not.toHaveBeenCalled();
       return result.ok ? 'ok' : result.error.code;
     };
     expect([codeOf(start), codeOf(start, stranger)]).toEqual(['ok', 'UNKNOWN_SENDER']);
