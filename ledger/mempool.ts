@@ -54,10 +54,10 @@ export interface Mempool extends TransactionSource {
    */
   capacityRefusal(context: AdmissionContext, transaction: IdentifiedTransaction): PoolRefusal | null;
   /**
-   * Adds a transaction whose signatures are valid. It replaces an unverified one with the same id. `now` is a time of
-   * the clock that {@link oldestWaitingSince} uses. Refuses, in this order: ALREADY_WAITING, POOL_FULL, MEMBER_FULL,
-   * SENDER_FULL, and what `checkForm` and `checkAgainstState` refuse. A caller that has run both passes the context
-   * that it used as `checkedIn`. The first is then skipped, and the second too if that is this very context.
+   * Adds a transaction whose signatures are valid. It replaces one with the same id, unless that {@link isSigned}.
+   * `now` is a time of the clock that {@link oldestWaitingSince} uses. Refuses, in this order: ALREADY_WAITING,
+   * POOL_FULL, MEMBER_FULL, SENDER_FULL, and what `checkForm` and `checkAgainstState` refuse. A caller that has run both
+   * passes the context that it used as `checkedIn`. The first is then skipped, and so is the second if it is `context`.
    */
   admit(
     now: Millis,
@@ -90,8 +90,11 @@ export interface Mempool extends TransactionSource {
    * pool, including this one. Negative if the member exceeds its share.
    */
   remainingShare(member: MemberId, max: number): number;
-  /** Returns whether a transaction with this id is in the pool and its signatures were verified. */
-  isVerified(id: TransactionId): boolean;
+  /**
+   * Returns whether a transaction with this id is in the pool and needs no other signatures: its own were verified, and
+   * are by keys that its sender still has.
+   */
+  isSigned(context: AdmissionContext, id: TransactionId): boolean;
   /** Returns whether this transaction is in the pool with the same signatures, and they were verified. */
   hasVerified(transaction: IdentifiedTransaction): boolean;
   get(id: TransactionId): IdentifiedTransaction | null;
@@ -280,6 +283,10 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   const mustHold = (context: AdmissionContext, transaction: IdentifiedTransaction): boolean =>
     summaryOf(transaction).after !== null && !checkDependency(rules, context, transaction).ok;
 
+  const isSigned = (context: AdmissionContext, waiting: Waiting | undefined): boolean =>
+    waiting?.isVerified === true &&
+    errorOf(checkAgainstState(rules, context, waiting.transaction))?.code !== 'WRONG_KEYS';
+
   /** Returns which bound one more transaction in a sender's queue would exceed. */
   function capacityRefusalOf(queue: Queue, transaction: IdentifiedTransaction, isHeld: boolean): PoolRefusal | null {
     const { memberLoad } = queue;
@@ -379,7 +386,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       const waiting = countedCost(members.get(member) ?? NO_LOAD);
       return max / (members.size + (waiting === 0 ? 1 : 0)) - waiting;
     },
-    isVerified: id => all.get(id)?.isVerified === true,
+    isSigned: (context, id) => isSigned(context, all.get(id)),
     hasVerified({ id, signaturesHash }) {
       const waiting = all.get(id);
       return waiting?.isVerified === true && waiting.transaction.signaturesHash === signaturesHash;
@@ -388,11 +395,12 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     admit(now, context, transaction, checkedIn) {
       const waiting = all.get(transaction.id);
       if (waiting === undefined) return insert(now, context, transaction, true, checkedIn);
-      if (waiting.isVerified) return alreadyWaiting(transaction.id);
       if (waiting.transaction.signaturesHash === transaction.signaturesHash) {
+        if (waiting.isVerified) return alreadyWaiting(transaction.id);
         waiting.isVerified = true;
         return ok(null);
       }
+      if (isSigned(context, waiting)) return alreadyWaiting(transaction.id);
       drop(transaction.id);
       return insert(now, context, transaction, true, checkedIn);
     },

@@ -29,6 +29,11 @@ import type { SignatureVerdict, Verifier } from './verifier.ts';
 
 /** When a client that was refused with BUSY should retry. */
 const BUSY_RETRY_MS = 250;
+/**
+ * Bytes of a request whose payloads are decoded before other work gets its turn: 40 ms at worst, for which a client needs
+ * no key. Usual requests are shorter, and so count against the verifier's capacity before the next one is looked at.
+ */
+export const SLICE_BYTES = 512 * 1024;
 
 export interface IntakePorts extends OutcomePorts {
   readonly pool: Mempool;
@@ -92,7 +97,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const sender = checkAgainstState(rules, context, candidate);
     const final = sender.ok ? null : finalOf(id, sender.error);
     if (final !== null) return { type: 'final', final };
-    if (pool.isVerified(id)) return { type: 'admitted', id };
+    if (pool.isSigned(context, id)) return { type: 'admitted', id };
     const form = checkForm(rules, candidate);
     if (!form.ok) return refused(refusalFault(form.error));
     if (!sender.ok) return refused(refusalOf(candidate, sender.error));
@@ -173,6 +178,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const candidates = packEach(transactions);
     const pending: IdentifiedTransaction[] = [];
     let extraCost = 0;
+    let sliceBytes = 0;
     for (let at = 0; at < candidates.length; at++) {
       if (extraCost >= backlogMax) {
         answers.fill(refused(busy(), candidates.length - at), at);
@@ -187,10 +193,11 @@ export function createIntake(ports: IntakePorts): Intake {
       if (decided === null) {
         pending.push(candidate);
         extraCost += summaryOf(candidate).signatureCost - 1;
-        continue;
-      }
-      answers[at] = decided;
-      // Looking up the receipt of a recorded transaction may take as long as checking a thousand others.
+        sliceBytes += candidate.size;
+        if (sliceBytes < SLICE_BYTES) continue;
+        sliceBytes = 0;
+      } else answers[at] = decided;
+      // Also after each answer: looking up a receipt may take as long as checking a thousand transactions.
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     }
     const verdicts = await verifyTransactions(verifier, pending, 'client', undefined, caller);

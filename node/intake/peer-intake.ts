@@ -73,8 +73,8 @@ export interface PeerIntake {
 interface SortedBatch {
   readonly fresh: IdentifiedTransaction[];
   /**
-   * Transactions that are in the pool unverified, with other signatures. One of the two versions is invalid, and must
-   * not keep out the other.
+   * Transactions that are in the pool with other signatures, which are unverified or by former keys. These must not keep
+   * out valid ones.
    */
   readonly contested: IdentifiedTransaction[];
   /** Whether a transaction was dropped that other nodes may be able to record. */
@@ -106,7 +106,7 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
       // already, may have been fine when they were sent. Their signatures are not verified: anyone can create keys, and
       // sign any number of useless transactions that every node would have to verify.
       const isUseful =
-        (held === null || !pool.isVerified(candidate.id)) &&
+        (held === null || !pool.isSigned(context, candidate.id)) &&
         checkAgainstState(rules, context, candidate).ok &&
         pool.capacityRefusal(context, candidate) === null &&
         checkForm(rules, candidate).ok;
@@ -131,7 +131,7 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
     const { fresh, contested, hasSkipped } = sorted;
     const outcome = canTrustMembers(ports.certificate)
       ? await admitTrusted(fresh, contested, context, member)
-      : await verifyAndAdmit(fresh, context, member);
+      : await verifyAndAdmit([...fresh, ...contested], context, member);
     for (const group of [fresh, contested]) if (group.length > 0) ports.arrived(group);
     // Relays a batch only if all of it was checked. A node that knows less could find a part invalid, and hold that
     // against this node.

@@ -227,7 +227,11 @@ describe('an unverified transaction', () => {
     admit(waiting, verified);
     expect(waiting.admitUnverified(0, context, pay(board))).toMatchObject({ ok: false, error: { code: 'POOL_FULL' } });
     expect(takenIds(waiting)).toEqual([unverified.id, verified.id]);
-    expect([unverified.id, verified.id, nothing].map(waiting.isVerified)).toEqual([false, true, false]);
+    expect([unverified.id, verified.id, nothing].map(id => waiting.isSigned(context, id))).toEqual([
+      false,
+      true,
+      false,
+    ]);
     expect([unverified, verified, signedOtherwise(verified), pay(board)].map(waiting.hasVerified)).toEqual([
       false,
       true,
@@ -236,7 +240,7 @@ describe('an unverified transaction', () => {
     ]);
     waiting.applySignatureVerdict(pay(board), true);
     waiting.applySignatureVerdict(unverified, true);
-    expect(waiting.isVerified(unverified.id)).toBe(true);
+    expect(waiting.hasVerified(unverified)).toBe(true);
   });
 
   it('is dropped if its signatures are invalid, but a verified one never is', () => {
@@ -256,11 +260,11 @@ describe('an unverified transaction', () => {
     const [first, second] = [pay(alice), pay(alice)];
     for (const each of [first, second]) waiting.admitUnverified(0, context, each);
     expect(admit(waiting, first)).toBe('ok');
-    expect([first.id, second.id].map(waiting.isVerified)).toEqual([true, false]);
+    expect([first, second].map(waiting.hasVerified)).toEqual([true, false]);
     expect(takenIds(waiting)).toEqual([first.id, second.id]);
     const genuine = signedOtherwise(second);
     expect(admit(waiting, genuine)).toBe('ok');
-    expect([waiting.get(second.id), waiting.isVerified(second.id)]).toEqual([genuine, true]);
+    expect([waiting.get(second.id), waiting.hasVerified(genuine)]).toEqual([genuine, true]);
     expect([waiting.transactions, waiting.bytes]).toEqual([2, first.size + genuine.size]);
     expect(admit(waiting, second)).toBe('ALREADY_WAITING');
   });

@@ -267,7 +267,7 @@ describe('a client', () => {
       { type: 'admitted', id: sound.id },
       { type: 'refused', fault: { code: 'BAD_SIGNATURE' } },
     ]);
-    expect([pool.isVerified(sound.id), pool.has(forged.id), checks()]).toEqual([true, false, 2]);
+    expect([pool.hasVerified(sound), pool.has(forged.id), checks()]).toEqual([true, false, 2]);
   });
 
   it.each(CRASH)('is neither trusted nor refused because of an unverified copy in the pool under %s', async engine => {
@@ -279,7 +279,7 @@ describe('a client', () => {
     expect(refused).toMatchObject({ type: 'refused', fault: { code: 'BAD_SIGNATURE' } });
     const [admitted] = await intake.submit([encodeTransaction(sound)]);
     expect(admitted).toEqual({ type: 'admitted', id: sound.id });
-    expect([pool.get(sound.id), pool.isVerified(sound.id), pool.transactions]).toEqual([sound, true, 1]);
+    expect([pool.get(sound.id), pool.hasVerified(sound), pool.transactions]).toEqual([sound, true, 1]);
     expect(broadcasts).toEqual([encodeTransaction(sound)]);
   });
 });
@@ -290,7 +290,7 @@ describe('a batch from another node', () => {
     const all = [payment(alice), forgedPayment()];
     expect(await intake.takeBatch(batchOf(...all))).toBe('accept');
     expect(await intake.takeBatch(batchOf(...all))).toBe('accept');
-    expect(all.map(({ id }) => [pool.has(id), pool.isVerified(id)])).toEqual(all.map(() => [true, false]));
+    expect(all.map(each => [pool.has(each.id), pool.hasVerified(each)])).toEqual(all.map(() => [true, false]));
     expect(checks()).toBe(0);
   });
 
@@ -300,7 +300,7 @@ describe('a batch from another node', () => {
     expect(sound.id).toBe(forged.id);
     expect(await intake.takeBatch(batchOf(forged))).toBe('accept');
     expect(await intake.takeBatch(batchOf(sound))).toBe('accept');
-    expect([pool.get(sound.id), pool.isVerified(sound.id), checks()]).toEqual([sound, true, 1]);
+    expect([pool.get(sound.id), pool.hasVerified(sound), checks()]).toEqual([sound, true, 1]);
     expect(await intake.takeBatch(batchOf(forged))).toBe('ignore');
     expect(checks()).toBe(1);
     build('1/1');
@@ -323,7 +323,7 @@ describe('a batch from another node', () => {
     const { intake, pool, build, posted, checks } = node(engine, true);
     const [sound, forged] = [payment(alice), forgedPayment()];
     expect(await intake.takeBatch(batchOf(sound, forged))).toBe('ignore');
-    expect([pool.isVerified(sound.id), pool.has(forged.id), checks()]).toEqual([true, false, 2]);
+    expect([pool.hasVerified(sound), pool.has(forged.id), checks()]).toEqual([true, false, 2]);
     build('1/1');
     expect(posted).toMatchObject([{ type: 'built', job: '1/1' }]);
   });
@@ -332,7 +332,7 @@ describe('a batch from another node', () => {
     const { intake, pool, checks } = node(engine);
     const [sound, forged] = [payment(alice), forgedPayment()];
     expect(await intake.takeBatch(batchOf(sound, forged))).toBe('reject');
-    expect([pool.isVerified(sound.id), pool.has(forged.id), checks()]).toEqual([true, false, 2]);
+    expect([pool.hasVerified(sound), pool.has(forged.id), checks()]).toEqual([true, false, 2]);
   });
 
   it('is rejected if it, or one transaction in it, does not decode', async () => {
@@ -711,7 +711,7 @@ it('a waiting transaction with an invalid signature is dropped instead of being 
   onTestFinished(rebroadcast.stop);
   await vi.advanceTimersByTimeAsync(2 * REBROADCAST_MS);
   expect(published).toEqual([batchOf(sound)]);
-  expect([pool.isVerified(sound.id), pool.has(forged.id)]).toEqual([true, false]);
+  expect([pool.hasVerified(sound), pool.has(forged.id)]).toEqual([true, false]);
 });
 
 it('a transaction from a peer counts as repeated only if the pool has it with the same signatures', async () => {

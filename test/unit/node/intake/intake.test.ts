@@ -1,0 +1,118 @@
+/** Submissions that the intake must not take at face value: new signatures for a known id, and costly payloads. */
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
+import { engines } from '../../../../consensus/registry.ts';
+import { createAdmissionContext } from '../../../../ledger/admission.ts';
+import { createMempool } from '../../../../ledger/mempool.ts';
+import { rotateKeys } from '../../../../ledger/modules/members/rotate-keys.ts';
+import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { encode } from '../../../../ledger/types/codec.ts';
+import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
+import { createIntake, SLICE_BYTES } from '../../../../node/intake/intake.ts';
+import { createPeerIntake } from '../../../../node/intake/peer-intake.ts';
+import { createVerifier } from '../../../../node/intake/verifier.ts';
+import { transactionBatch } from '../../../../node/network/transaction-batches.ts';
+import {
+  alice,
+  applyTransactions,
+  board,
+  bob,
+  bulkyOperations,
+  clerk,
+  createTestLedger,
+  key,
+  op,
+  transaction,
+} from '../../ledger/fixtures.ts';
+import { unpaced } from './unpaced.ts';
+
+const pay = [op(transfer, { token: 'QRT', to: bob.address, amount: 1n })];
+
+/** A node that does not lead, and takes every signature for valid. */
+function node(engine = 'pbft') {
+  const { rules, start } = createTestLedger();
+  let state = start;
+  const pool = createMempool(rules);
+  const broadcasts: Bytes[] = [];
+  const admissionContext = () => createAdmissionContext(state, state.header.time + 1);
+  const ports = {
+    ...{ rules, pool, admissionContext, verifier: createVerifier({ uncheckedTransactions: true }) },
+    ...{ now: () => 0, arrived() {} },
+  };
+  const clients = createIntake({
+    ...{ ...ports, backlogMax: () => 1_000, pacer: unpaced(), rejected() {}, isSyncing: () => false },
+    ...{ finalReceipt: () => null, blockTimeRange: () => ({ from: 0, until: state.header.time }) },
+    broadcast: bytes => broadcasts.push(bytes),
+  });
+  const { certificate } = engines.get(engine)!.spec;
+  const peers = createPeerIntake({ ...ports, certificate, isLeader: () => false, repeated() {} });
+  return {
+    pool,
+    broadcasts,
+    submit: (...all: IdentifiedTransaction[]) => clients.submit(all.map(encodeTransaction)),
+    takeBatch: (each: IdentifiedTransaction) =>
+      peers.takeBatch(encode(transactionBatch, [encodeTransaction(each)]), key(200)),
+    /** Returns the ids that the pool drops. */
+    record(each: IdentifiedTransaction) {
+      ({ state } = applyTransactions(rules, state, [each]));
+      return pool.onBlockFinal(0, admissionContext(), [each.id]);
+    },
+  };
+}
+
+describe('a waiting transaction that is signed again', () => {
+  const predecessor = transaction(alice, pay);
+  const body = { salt: 1_000, after: predecessor.id };
+  const [withOldKey, withNewKey] = [
+    transaction(clerk, pay, body),
+    transaction(clerk, pay, { ...body, keys: [key(77)] }),
+  ];
+  const rotation = transaction(clerk, [op(rotateKeys, { holders: { threshold: 1, keys: [key(77)] } })]);
+
+  it('is replaced and sent on if the account has other keys by now', async () => {
+    const { pool, broadcasts, submit, record } = node();
+    await submit(withOldKey);
+    record(rotation);
+    expect(await submit(withOldKey)).toMatchObject([{ fault: { code: 'WRONG_KEYS' } }]);
+    expect(await submit(withNewKey)).toEqual([{ type: 'admitted', id: withOldKey.id }]);
+    expect(broadcasts).toEqual([withOldKey, withNewKey].map(encodeTransaction));
+    expect(record(predecessor)).toEqual([]);
+    expect([pool.hasVerified(withNewKey), pool.ready, pool.bytes]).toEqual([true, 1, withNewKey.size]);
+  });
+
+  it.each(['pbft', 'raft'])('is then replaced by the other nodes too, under %s', async engine => {
+    const { pool, submit, takeBatch, record } = node(engine);
+    await submit(withOldKey);
+    record(rotation);
+    expect(await takeBatch(withNewKey)).toBe('accept');
+    expect(await takeBatch(withOldKey)).toBe('ignore');
+    expect(pool.hasVerified(withNewKey)).toBe(true);
+  });
+
+  it('stays as it is while its signatures are by the keys of the account', async () => {
+    const { pool, broadcasts, submit, takeBatch } = node();
+    const signedBy = (from: number) => transaction(board, pay, { ...body, keys: board.keys.slice(from, from + 2) });
+    const [first, second] = [signedBy(0), signedBy(1)];
+    await submit(first);
+    expect(await submit(second)).toEqual([{ type: 'admitted', id: first.id }]);
+    expect(await takeBatch(second)).toBe('ignore');
+    expect([pool.hasVerified(first), broadcasts.length]).toEqual([true, 1]);
+  });
+});
+
+test('the payloads of a large request are decoded in slices, between which other work runs', async () => {
+  const { pool, submit } = node();
+  const request = Array.from({ length: 15 }, () => transaction(clerk, bulkyOperations()));
+  const decoded = vi.spyOn(pool, 'capacityRefusal');
+  // Each transaction takes ten milliseconds.
+  const start = performance.now();
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => start + 10 * decoded.mock.calls.length);
+  onTestFinished(() => clock.mockRestore());
+  const answers = submit(...request);
+  const counts = new Set([decoded.mock.calls.length]);
+  for (let turn = 0; turn < 5; turn++) counts.add(await setImmediate().then(() => decoded.mock.calls.length));
+  const inSlice = Math.ceil(SLICE_BYTES / request[0]!.size);
+  expect([...counts]).toEqual([inSlice, 2 * inSlice, request.length]);
+  expect(await answers).toEqual(request.map(({ id }) => ({ type: 'admitted', id })));
+});
