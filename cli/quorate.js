@@ -19,7 +19,8 @@ const NODE_FLAGS = [
   '--max-semi-space-size=16',
   // Percent. V8 starts concurrent marking once the heap can grow by less than the size of the young generation; if it
   // started later, the program would pause until marking is complete. With a lower value the heap could never grow by
-  // more than that, and marking would never stop. A running node adapts the value to its load: `heap-growth.ts`.
+  // more than that, and marking would never stop. `node start` sets a slightly lower, random value. It cannot be chosen
+  // here, because the compile cache is only valid for one set of flags.
   '--heap-growing-percent=110',
   // Give the garbage collector and the compiler half of the cores, and leave the rest for work that clients and other
   // nodes wait for.

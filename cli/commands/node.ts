@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import v8 from 'node:v8';
 import type { Command } from 'commander';
 import { publicKeyOf } from '#crypto';
 import { everyItem } from '../../client/pages.ts';
@@ -10,7 +11,6 @@ import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { configText } from '../../node/config.ts';
 import { createKey, createValidatorKey } from '../../node/keys.ts';
 import { type Context, contextOf } from '../context.ts';
-import { adaptHeapGrowth } from '../heap-growth.ts';
 import { indentedText } from '../indented-text.ts';
 import { readTextBytes } from '../input-files.ts';
 import { fieldTable } from '../layout.ts';
@@ -89,6 +89,15 @@ async function create({ observer, genesis }: { observer?: true; genesis?: string
   );
 }
 
+/**
+ * The most that the heap may grow between collections, in percent. `node start` subtracts a random number below
+ * HEAP_GROWTH_SPREAD: validators do the same work, so with equal heaps all of them would collect garbage after the same
+ * block. It is set only after all code is loaded, because the compile cache is valid only for the flags under which the
+ * code was loaded.
+ */
+const HEAP_GROWTH_MAX = 110;
+const HEAP_GROWTH_SPREAD = 22;
+
 /** How long a node that had to stop may take to close everything. */
 const CLOSE_TIMEOUT_MS = 10_000;
 
@@ -106,7 +115,7 @@ async function start({ home, output }: Context, votesLost: boolean): Promise<voi
     checkNotRunning(home);
     const running = await startNode({ home, votesLost });
     hasStarted = true;
-    adaptHeapGrowth();
+    v8.setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_MAX - Math.floor(Math.random() * HEAP_GROWTH_SPREAD)}`);
     const stopRequested = new Promise<void>(resolve => {
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
     });
