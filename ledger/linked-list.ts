@@ -31,6 +31,12 @@ export function remove<T extends Linked<T>>(list: LinkedList<T>, member: T): voi
   member.next = null;
 }
 
+/** Moves a member to the end of the list that it is in. */
+export function moveToEnd<T extends Linked<T>>(list: LinkedList<T>, member: T): void {
+  remove(list, member);
+  append(list, member);
+}
+
 /**
  * A separate list node, for members that are in several lists at once. A removed link references no other link, so it
  * keeps no other member in memory.

@@ -40,6 +40,15 @@ export interface Load {
   heldCost: number;
 }
 
+export const NO_LOAD: Readonly<Load> = {
+  transactions: 0,
+  bytes: 0,
+  cost: 0,
+  heldTransactions: 0,
+  heldBytes: 0,
+  heldCost: 0,
+};
+
 /** What counts against the share of a sender or a member. A held transaction delays nobody, so it counts as 1. */
 export const countedCost = (load: Load): number => load.cost - load.heldCost + load.heldTransactions;
 
@@ -47,6 +56,14 @@ export function addLoad(load: Load, transactions: number, bytes: number, cost: n
   load.transactions += transactions;
   load.bytes += bytes;
   load.cost += cost;
+}
+
+/** Adds all of `part` to `load`, or subtracts it. */
+export function addWholeLoad(load: Load, part: Load, sign: 1 | -1): void {
+  addLoad(load, sign * part.transactions, sign * part.bytes, sign * part.cost);
+  load.heldTransactions += sign * part.heldTransactions;
+  load.heldBytes += sign * part.heldBytes;
+  load.heldCost += sign * part.heldCost;
 }
 
 /** Returns whether one more transaction of `more` bytes would exceed the bounds. */

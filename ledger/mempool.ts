@@ -2,8 +2,7 @@
  * Transactions that wait for a block. The pool is bounded in bytes and number: in total, for each member, and for each
  * sender. When it is full, it refuses new transactions; it never evicts accepted ones.
  *
- * Blocks are filled round robin: senders take turns, and each sender's transactions are taken in order of arrival. A
- * sender that floods the pool therefore delays only itself.
+ * Members and senders take turns to fill a block: see `mempool-queues.ts`.
  *
  * A transaction that names another one as `after` is held back until that one is recorded. It can wait for as long as
  * it is valid, so held transactions may use only an eighth of each bound.
@@ -17,13 +16,14 @@ import {
   checkAgainstState,
   checkDependency,
   checkForm,
+  isOffline,
   type Rules,
   type TransactionRefusal,
 } from './admission.ts';
 import type { TransactionSource } from './build.ts';
-import { append, appendLink, type Link, type Linked, type LinkedList, remove } from './linked-list.ts';
-import { addLoad, countedCost, isOver, type Load, MEMPOOL_LIMITS, type MempoolLimits } from './mempool-limits.ts';
-import { memberOf } from './sender-cache.ts';
+import { append, appendLink, type Link, type LinkedList, remove } from './linked-list.ts';
+import { countedCost, isOver, MEMPOOL_LIMITS, type MempoolLimits, NO_LOAD } from './mempool-limits.ts';
+import { createQueues, type Queue, type Waiting } from './mempool-queues.ts';
 import type { Address } from './types/address.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { MemberId, Millis, TransactionId } from './types/ids.ts';
@@ -107,47 +107,14 @@ export interface Mempool extends TransactionSource {
   oldestWaitingSince(): Millis | null;
 }
 
-interface Waiting extends Linked<Waiting> {
-  readonly transaction: IdentifiedTransaction;
-  isVerified: boolean;
-  /** When the transaction was added, or released after being held back. */
-  since: Millis;
-  /** The queue of its sender. The transaction is linked into it once it could go into a block. */
-  readonly queue: Queue;
-  /** Link in the list of all transactions that could go into a block; null while it is held back. */
-  readyLink: Link<Waiting> | null;
-}
-
-/** Totals for all senders of one member. */
-interface MemberLoad extends Load {
-  /** Null for senders without an account. */
-  readonly member: MemberId | null;
-}
-
-/**
- * Transactions of one sender that could go into a block, in order of arrival, with the totals for that sender. Queues
- * are themselves linked in the order in which senders take turns.
- */
-interface Queue extends LinkedList<Waiting>, Linked<Queue>, Load {
-  /** The totals of the member to which the sender belonged when the queue was created. */
-  readonly memberLoad: MemberLoad;
-  /** How much of this sender counts in the backlog. */
-  inBacklog: number;
-}
-
 /** After skipping this many invalid transactions of a sender, a block takes no more from it: the search must end. */
 const SKIPPED_MAX = 8;
 
 /** Expired transactions are dropped at full seconds, so that the whole pool is searched at most once in each. */
 const sweepAfter = (validUntil: Millis): Millis => validUntil - (validUntil % 1_000) + 1_000;
 
-/** How far the transactions of one sender were offered to a block. */
-interface Turn {
-  next: Waiting | null;
-  skipped: number;
-}
-
-const NO_LOAD: Readonly<Load> = { transactions: 0, bytes: 0, cost: 0, heldTransactions: 0, heldBytes: 0, heldCost: 0 };
+/** Held transactions that are checked again and kept after each block. Checking all could take a tenth of a second. */
+export const HELD_REVIEWS_MAX = 32;
 
 const alreadyWaiting = (id: TransactionId): Result<null, PoolRefusal> => err({ code: 'ALREADY_WAITING', concerns: id });
 
@@ -157,67 +124,17 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   const all = new Map<TransactionId, Waiting>();
   /** Transactions that could go into a block, longest waiting first. */
   const ready: LinkedList<Link<Waiting>> = { first: null, last: null };
-  const queues = new Map<Address, Queue>();
-  const members = new Map<MemberId | null, MemberLoad>();
-  /** The same queues, in the order in which senders take turns. */
-  const turnOrder: LinkedList<Queue> = { first: null, last: null };
+  const queues = createQueues();
+  const { total, bySender, byMember, queueOf } = queues;
   /** Ids of held transactions by the id that they wait for. */
   const held = new Map<TransactionId, Set<TransactionId>>();
+  /** The same transactions, in the order in which they are checked again. */
+  const toReview = new Set<Waiting>();
   /** Ids of transactions that a block skipped. They are checked again when the next block is final. */
   const suspects = new Set<TransactionId>();
   /** The block time from which on the pool may have expired transactions. */
   let nextSweep = Number.POSITIVE_INFINITY;
   let backlog = 0;
-  const total: Load = { ...NO_LOAD };
-
-  /** Returns the sender's queue, or a new one. A new queue is registered when its first transaction is counted. */
-  function queueOf(context: AdmissionContext, sender: Address): Queue {
-    const known = queues.get(sender);
-    if (known !== undefined) return known;
-    const member = memberOf(context.senders, context.state, sender);
-    return {
-      first: null,
-      last: null,
-      transactions: 0,
-      bytes: 0,
-      cost: 0,
-      heldTransactions: 0,
-      heldBytes: 0,
-      heldCost: 0,
-      memberLoad: members.get(member) ?? { ...NO_LOAD, member },
-      inBacklog: 0,
-      previous: null,
-      next: null,
-    };
-  }
-
-  /** Counts a transaction that is added to a queue. */
-  function countIn(queue: Queue, sender: Address, size: number, cost: number): void {
-    const { memberLoad } = queue;
-    if (queue.transactions === 0) {
-      queues.set(sender, queue);
-      append(turnOrder, queue);
-      if (memberLoad.transactions === 0) members.set(memberLoad.member, memberLoad);
-    }
-    addLoad(queue, 1, size, cost);
-    addLoad(memberLoad, 1, size, cost);
-    addLoad(total, 1, size, cost);
-  }
-
-  /**
-   * Counts a transaction that is removed. The sender moves to the end of the order, so that no sender always comes
-   * after the same others.
-   */
-  function countOut(queue: Queue, sender: Address, size: number, cost: number): void {
-    const { memberLoad } = queue;
-    addLoad(queue, -1, -size, -cost);
-    addLoad(memberLoad, -1, -size, -cost);
-    addLoad(total, -1, -size, -cost);
-    remove(turnOrder, queue);
-    if (queue.transactions > 0) append(turnOrder, queue);
-    else queues.delete(sender);
-    if (memberLoad.transactions === 0) members.delete(memberLoad.member);
-  }
 
   /** Updates the backlog. Call this when the number of a sender's ready transactions has changed. */
   function recount(queue: Queue): void {
@@ -241,9 +158,12 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     countHeld(waiting, 1);
   }
 
-  function countHeld({ transaction, queue }: Waiting, more: 1 | -1): void {
+  function countHeld(waiting: Waiting, more: 1 | -1): void {
+    const { transaction, queue } = waiting;
+    if (more === 1) toReview.add(waiting);
+    else toReview.delete(waiting);
     const bytes = more * transaction.size;
-    for (const each of [queue, queue.memberLoad, total]) {
+    for (const each of [queue, queue.owner, total]) {
       each.heldTransactions += more;
       each.heldBytes += bytes;
       each.heldCost += more * summaryOf(transaction).signatureCost;
@@ -269,10 +189,12 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     all.delete(id);
     if (suspects.size > 0) suspects.delete(id);
     if (waiting.readyLink !== null) {
+      // A large transaction that did not fit into a block must not lose its place because a later small one did.
+      if (queue.first === waiting) queues.endTurn(queue);
       remove(ready, waiting.readyLink);
       remove(queue, waiting);
     } else countHeld(waiting, -1);
-    countOut(queue, sender, transaction.size, signatureCost);
+    queues.countOut(queue, sender, transaction.size, signatureCost);
     recount(queue);
     if (after === null) return;
     const siblings = held.get(after);
@@ -289,27 +211,43 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
 
   /** Returns which bound one more transaction in a sender's queue would exceed. */
   function capacityRefusalOf(queue: Queue, transaction: IdentifiedTransaction, isHeld: boolean): PoolRefusal | null {
-    const { memberLoad } = queue;
+    const { owner } = queue;
     const { size } = transaction;
     if (isOver(total, size, isHeld, limits.transactionsMax, limits.bytesMax))
       return { code: 'POOL_FULL', concerns: String(total.bytes) };
-    if (isOver(memberLoad, size, isHeld, limits.memberTransactionsMax, limits.memberBytesMax))
-      return { code: 'MEMBER_FULL', concerns: String(memberLoad.member) };
+    if (isOver(owner, size, isHeld, limits.memberTransactionsMax, limits.memberBytesMax))
+      return { code: 'MEMBER_FULL', concerns: String(owner.member) };
     if (isOver(queue, size, isHeld, limits.senderTransactionsMax, limits.senderBytesMax))
       return { code: 'SENDER_FULL', concerns: summaryOf(transaction).sender };
     return null;
   }
 
   /**
-   * Returns whether to drop a transaction because the next block could not record it. Two reasons do not count, as they
-   * pass with time: its `validUntil` is too far ahead, or the transaction that it waits for is not recorded yet.
+   * Returns whether to drop a transaction because the next block could not record it. Reasons that pass with time do not
+   * count: its `validUntil` is too far ahead of `context`, which is old while a node catches up, or the transaction that
+   * it waits for is not recorded yet.
    */
-  function isUnrecordable(context: AdmissionContext, { transaction, readyLink }: Waiting): boolean {
-    const sender = checkAgainstState(rules, context, transaction);
-    if (!sender.ok) return sender.error.code !== 'BEYOND_WINDOW';
+  function isUnrecordable(now: Millis, context: AdmissionContext, { transaction, readyLink }: Waiting): boolean {
+    const code = errorOf(checkAgainstState(rules, context, transaction))?.code;
+    if (code === 'OFFLINE_FULL') return readyLink !== null && isOffline(rules, summaryOf(transaction), now);
+    if (code !== undefined) return code !== 'BEYOND_WINDOW';
     // It is ready, so its predecessor was recorded. If the check fails now, that was so long ago that its id is
     // forgotten.
     return readyLink !== null && !checkDependency(rules, context, transaction).ok;
+  }
+
+  /** No block is offered a held transaction. Without this, those of a suspended account would stay for weeks. */
+  function reviewHeld(now: Millis, context: AdmissionContext, dropUnrecorded: (waiting: Waiting) => void): void {
+    const kept: Waiting[] = [];
+    for (const waiting of toReview) {
+      if (isUnrecordable(now, context, waiting)) dropUnrecorded(waiting);
+      else if (kept.push(waiting) === HELD_REVIEWS_MAX) break;
+    }
+    for (const waiting of kept) {
+      queueOf(context, summaryOf(waiting.transaction).sender);
+      toReview.delete(waiting);
+      toReview.add(waiting);
+    }
   }
 
   function sweep(time: Millis, dropExpired: (waiting: Waiting) => void): void {
@@ -347,7 +285,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       next: null,
     };
     all.set(transaction.id, waiting);
-    countIn(queue, summary.sender, transaction.size, summary.signatureCost);
+    queues.countIn(queue, summary.sender, transaction.size, summary.signatureCost);
     nextSweep = Math.min(nextSweep, sweepAfter(summary.validUntil));
     if (after === null) makeReady(waiting, now);
     else hold(waiting, after);
@@ -378,13 +316,13 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     },
     has: id => all.has(id),
     get senders() {
-      return queues.size;
+      return bySender.size;
     },
-    costBySender: sender => countedCost(queues.get(sender) ?? NO_LOAD),
-    memberOf: sender => queues.get(sender)?.memberLoad.member ?? null,
+    costBySender: sender => countedCost(bySender.get(sender) ?? NO_LOAD),
+    memberOf: sender => bySender.get(sender)?.owner.member ?? null,
     remainingShare(member, max) {
-      const waiting = countedCost(members.get(member) ?? NO_LOAD);
-      return max / (members.size + (waiting === 0 ? 1 : 0)) - waiting;
+      const waiting = countedCost(byMember.get(member) ?? NO_LOAD);
+      return max / (byMember.size + (waiting === 0 ? 1 : 0)) - waiting;
     },
     isSigned: (context, id) => isSigned(context, all.get(id)),
     hasVerified({ id, signaturesHash }) {
@@ -425,44 +363,41 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       if (context.time >= nextSweep) sweep(context.time, dropUnrecorded);
       for (const id of [...suspects]) {
         const waiting = all.get(id)!;
-        if (isUnrecordable(context, waiting)) dropUnrecorded(waiting);
+        if (isUnrecordable(now, context, waiting)) dropUnrecorded(waiting);
       }
       suspects.clear();
+      reviewHeld(now, context, dropUnrecorded);
       // The age of the oldest transaction triggers new blocks. One that no block can record must not keep triggering
       // them.
-      while (ready.first !== null && isUnrecordable(context, ready.first.member)) dropUnrecorded(ready.first.member);
+      while (ready.first !== null && isUnrecordable(now, context, ready.first.member))
+        dropUnrecorded(ready.first.member);
       return dropped;
     },
     oldestWaitingSince: () => ready.first?.member.since ?? null,
     *selectTransactions(offer) {
-      let turns: Turn[] = [];
-      for (let queue = turnOrder.first; queue !== null; queue = queue.next)
-        turns.push({ next: queue.first, skipped: 0 });
-      while (turns.length > 0) {
-        const round = turns;
-        turns = [];
-        for (const turn of round) {
-          if (turn.next === null) continue;
-          const { transaction, next } = turn.next;
-          turn.next = next;
-          const result = offer(transaction);
-          if (result.type === 'full') return;
-          // Any transaction may be dropped while this is suspended. If that is a sender's next one, it is still
-          // offered, so the caller has to check it, and then the sender's turn is over.
-          yield;
-          if (result.type === 'postponed') continue;
-          // The transaction is recorded already on the branch that this block extends, above the final block. That is
-          // not the sender's fault.
-          const isRepeated = result.type === 'skipped' && result.reason.code === 'DUPLICATE';
-          if (result.type === 'skipped') {
-            if (result.reason.code === 'SENDER_SHARE_EXCEEDED') continue;
-            if (all.has(transaction.id)) suspects.add(transaction.id);
-            if (!isRepeated && ++turn.skipped === SKIPPED_MAX) continue;
-          }
-          if (result.type === 'taken' || isRepeated)
-            for (const id of held.get(transaction.id) ?? []) turns.push({ next: all.get(id)!, skipped: 0 });
-          turns.push(turn);
+      const turns = queues.beginTurns();
+      for (let turn = turns.next(); turn !== null; turn = turns.next()) {
+        const { transaction, next } = turn.waiting;
+        const result = offer(transaction);
+        if (result.type === 'full') return;
+        // Any transaction may be dropped while this is suspended. If that is a sender's next one, it is still offered,
+        // so the caller has to check it, and then the sender's turn is over.
+        yield;
+        if (result.type === 'postponed') continue;
+        turns.charge(turn, transaction.size);
+        // The transaction is recorded already on the branch that this block extends, above the final block. That is not
+        // the sender's fault.
+        const isRepeated = result.type === 'skipped' && result.reason.code === 'DUPLICATE';
+        if (result.type === 'skipped') {
+          if (result.reason.code === 'SENDER_SHARE_EXCEEDED') continue;
+          if (all.has(transaction.id)) suspects.add(transaction.id);
+          if (!isRepeated && ++turn.skipped === SKIPPED_MAX) continue;
         }
+        if (result.type === 'taken' || isRepeated)
+          for (const id of held.get(transaction.id) ?? []) turns.add(all.get(id)!);
+        if (next === null) continue;
+        turn.waiting = next;
+        turns.again(turn);
       }
     },
   };

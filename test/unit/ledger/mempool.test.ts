@@ -3,10 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../ledger/admission.ts';
 import type { SelectionResult } from '../../../ledger/build.ts';
 import { identify, packTransactions } from '../../../ledger/crypto/ids.ts';
-import { createMempool, type Mempool } from '../../../ledger/mempool.ts';
+import { createMempool, HELD_REVIEWS_MAX, type Mempool } from '../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../ledger/mempool-limits.ts';
+import { TURN_BYTES } from '../../../ledger/mempool-queues.ts';
 import { moveAccount } from '../../../ledger/modules/members/move-account.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
+import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
 import type { ChainId, TransactionId } from '../../../ledger/types/ids.ts';
@@ -36,6 +38,8 @@ const TIME = GENESIS_TIME + 1_000;
 const context = createAdmissionContext(net.start, TIME);
 const pay = (sender: TestAccount, options: Options = {}) =>
   transaction(sender, [op(transfer, { token: 'QRT', to: bob.address, amount: 1n })], options);
+const contextAfter = (...recorded: IdentifiedTransaction[]) =>
+  createAdmissionContext(applyTransactions(net.rules, net.start, recorded).state, TIME);
 const pool = (limits: Partial<MempoolLimits> = {}) => createMempool(net.rules, { ...MEMPOOL_LIMITS, ...limits });
 const admit = (into: Mempool, each: IdentifiedTransaction, now = 0) => {
   const full = into.capacityRefusal(context, each);
@@ -120,23 +124,28 @@ describe('admission', () => {
     expect(verdicts).toEqual(['ok', 'ok', 'MEMBER_FULL', 'ok']);
   });
 
-  it('counts an account for the member that it had when its queue was created', () => {
-    const waiting = pool({ memberTransactionsMax: 2 });
-    const move = op(moveAccount, { account: clerk.address, member: member('org1'), roles: ['submit'], consents: [] });
-    const later = createAdmissionContext(
-      applyTransactions(net.rules, net.start, [transaction(alice, [move])]).state,
-      TIME,
+  it.each([
+    ['sends another', null],
+    ['has one held', nothing],
+  ])('counts the transactions of an account for its new member if it %s', (_, after) => {
+    const waiting = pool();
+    const before = [pay(clerk), pay(clerk, after === null ? {} : { after }), pay(manager)];
+    for (const each of before) admit(waiting, each);
+    const later = contextAfter(
+      transaction(alice, [
+        op(moveAccount, { account: clerk.address, member: member('org1'), roles: ['submit'], consents: [] }),
+      ]),
     );
-    const verdict = (each: IdentifiedTransaction) => {
-      const result = waiting.admit(0, later, each);
-      return result.ok ? 'ok' : result.error.code;
-    };
-    const before = [pay(clerk), pay(clerk)];
-    expect([admit(waiting, before[0]!), verdict(before[1]!)]).toEqual(['ok', 'ok']);
-    expect([manager, bob, bob].map(sender => verdict(pay(sender)))).toEqual(['MEMBER_FULL', 'ok', 'ok']);
-    const ids = before.map(({ id }) => id);
-    waiting.onBlockFinal(0, later, ids);
-    expect([manager, clerk].map(sender => verdict(pay(sender)))).toEqual(['ok', 'MEMBER_FULL']);
+    if (after === null) waiting.capacityRefusal(later, pay(clerk));
+    else waiting.onBlockFinal(0, later, []);
+    const shares = () => ['org1', 'org2'].map(id => waiting.remainingShare(member(id), 100));
+    expect([waiting.memberOf(clerk.address), ...shares()]).toEqual(['org1', 48, 49]);
+    waiting.onBlockFinal(
+      0,
+      later,
+      before.map(({ id }) => id),
+    );
+    expect([...shares(), waiting.bytes, takenIds(waiting)]).toEqual([100, 100, 0, []]);
   });
 
   it('limits the bytes of held transactions, and releases them again', () => {
@@ -271,30 +280,48 @@ describe('an unverified transaction', () => {
 });
 
 describe('the order in which transactions are offered', () => {
-  it('is round robin between senders, and by arrival for each sender', () => {
+  const paymentsOf = (...senders: TestAccount[]) => senders.map(sender => [pay(sender), pay(sender), pay(sender)]);
+  /** For each id, the index of the list that has it. */
+  const sendersOf = (ids: readonly TransactionId[], lists: readonly IdentifiedTransaction[][]) =>
+    ids.map(id => lists.findIndex(list => list.some(each => each.id === id)));
+
+  it('is round robin between members, then between their senders, and by arrival for each sender', () => {
     const waiting = pool();
-    const [a, b, c] = [alice, clerk, board].map((sender, i) => Array.from({ length: 4 - i }, () => pay(sender))) as [
-      IdentifiedTransaction[],
-      IdentifiedTransaction[],
-      IdentifiedTransaction[],
-    ];
-    for (const each of [...a, ...b, ...c]) admit(waiting, each);
-    const expected = [a[0], b[0], c[0], a[1], b[1], c[1], a[2], b[2], a[3]].map(each => each!.id);
-    expect(takenIds(waiting)).toEqual(expected);
-    expect(takenIds(waiting, 2)).toEqual(expected.slice(0, 2));
+    const lists = paymentsOf(clerk, manager, alice);
+    for (const each of lists.flat()) admit(waiting, each);
+    const ids = takenIds(waiting);
+    expect(sendersOf(ids, lists)).toEqual([0, 2, 1, 2, 0, 2, 1, 0, 1]);
+    expect([ids[0], ids[4], ids[7]]).toEqual(lists[0]!.map(({ id }) => id));
+    expect(takenIds(waiting, 2)).toEqual(ids.slice(0, 2));
   });
 
-  it('starts with the sender whose last turn was longest ago, so that small blocks serve everyone', () => {
+  it('starts with those whose last turn was longest ago, so that small blocks serve everyone', () => {
     const waiting = pool();
-    const mine = [alice, clerk, board].map(sender => Array.from({ length: 3 }, () => pay(sender)));
-    for (const each of mine.flat()) admit(waiting, each);
-    const served: number[] = [];
-    for (let i = 0; i < 9; i++) {
-      const [id] = takenIds(waiting, 1);
-      served.push(mine.findIndex(all => all.some(each => each.id === id)));
-      waiting.onBlockFinal(0, context, [id!]);
-    }
-    expect(served).toEqual([0, 1, 2, 0, 1, 2, 0, 1, 2]);
+    const lists = paymentsOf(clerk, manager, alice);
+    for (const each of lists.flat()) admit(waiting, each);
+    const served = lists.flat().map(() => {
+      const ids = takenIds(waiting, 1);
+      waiting.onBlockFinal(0, context, ids);
+      return ids[0]!;
+    });
+    expect(sendersOf(served, lists)).toEqual([0, 2, 1, 2, 0, 2, 1, 0, 1]);
+  });
+
+  it('gives a member fewer turns if its transactions are large', () => {
+    const waiting = pool();
+    const large = () => transaction(clerk, Array(20).fill(pay(clerk).body.operations[0]));
+    expect(Math.floor(large().size / TURN_BYTES)).toBe(2);
+    const lists = [[large(), large(), large()], paymentsOf(alice, alice).flat()];
+    for (const each of lists.flat()) admit(waiting, each);
+    expect(sendersOf(takenIds(waiting), lists)).toEqual([0, 1, 1, 1, 0, 1, 1, 1, 0]);
+  });
+
+  it('keeps the place of a transaction that was left out, if a later one of its sender is recorded', () => {
+    const waiting = pool();
+    const [leftOut, recorded, other] = [pay(alice), pay(alice), pay(clerk)];
+    for (const each of [leftOut, recorded, other]) admit(waiting, each);
+    waiting.onBlockFinal(0, context, [recorded.id]);
+    expect(takenIds(waiting)).toEqual([leftOut.id, other.id]);
   });
 
   it('stops offering transactions of a sender that has reached its limit, or whose transactions are invalid', () => {
@@ -325,29 +352,34 @@ describe('the order in which transactions are offered', () => {
   });
 });
 
-/** A reference implementation of the order: a list of ids for each sender, and a list of senders. */
+/** The first of each list, then the second of each, and so on. */
+function interleave<T>(lists: readonly (readonly T[])[]): T[] {
+  const longest = Math.max(0, ...lists.map(each => each.length));
+  return Array.from({ length: longest }, (_, round) => lists.flatMap(each => each.slice(round, round + 1))).flat();
+}
+
+/** A reference implementation of the order of short transactions. Maps keep members and senders in line. */
 function referenceOrder() {
-  let line: { readonly sender: string; readonly ids: TransactionId[] }[] = [];
+  const members = new Map<boolean, Map<string, TransactionId[]>>();
+  function put<K, V>(line: Map<K, V>, key: K, value: V, isLast: boolean, isEmpty: boolean): void {
+    if (isLast || isEmpty) line.delete(key);
+    if (!isEmpty) line.set(key, value);
+  }
+  function change({ body: { sender } }: IdentifiedTransaction, to: (ids: TransactionId[]) => TransactionId[]): void {
+    // All other senders belong to one member.
+    const owner = sender === alice.address;
+    const senders = members.get(owner) ?? new Map<string, TransactionId[]>();
+    const before = senders.get(sender) ?? [];
+    const ids = to(before);
+    const wasServed = ids[0] !== before[0] && before.length > 0;
+    put(senders, sender, ids, wasServed, ids.length === 0);
+    put(members, owner, senders, wasServed, senders.size === 0);
+  }
   return {
-    add({ id, body: { sender } }: IdentifiedTransaction) {
-      const known = line.find(each => each.sender === sender);
-      if (known) known.ids.push(id);
-      else line.push({ sender, ids: [id] });
-    },
-    remove(id: TransactionId) {
-      const [served] = line.filter(each => each.ids.includes(id));
-      if (served === undefined) return;
-      line = line.filter(each => each !== served);
-      const ids = served.ids.filter(each => each !== id);
-      if (ids.length > 0) line.push({ ...served, ids });
-    },
-    takenIds(room: number): TransactionId[] {
-      const longest = Math.max(0, ...line.map(each => each.ids.length));
-      const rounds = Array.from({ length: longest }, (_, round) =>
-        line.flatMap(each => each.ids.slice(round, round + 1)),
-      );
-      return rounds.flat().slice(0, room);
-    },
+    add: (each: IdentifiedTransaction) => change(each, ids => [...ids, each.id]),
+    remove: (each: IdentifiedTransaction) => change(each, ids => ids.filter(id => id !== each.id)),
+    takenIds: (room: number) =>
+      interleave([...members.values()].map(senders => interleave([...senders.values()]))).slice(0, room),
   };
 }
 
@@ -365,17 +397,21 @@ it('offers transactions in the same order as the reference implementation', () =
     fc.property(fc.array(action, { maxLength: 60 }), actions => {
       const waiting = pool();
       const reference = referenceOrder();
-      const ids: TransactionId[] = [];
+      const admitted: IdentifiedTransaction[] = [];
       for (const each of actions) {
         if (each.type === 'admit') {
           const next = pay([alice, clerk, board][each.sender]!);
           expect(admit(waiting, next)).toBe('ok');
           reference.add(next);
-          ids.push(next.id);
+          admitted.push(next);
         } else if (each.type === 'settle') {
-          const recorded = [...new Set(each.which.flatMap(index => ids[index] ?? []))];
-          waiting.onBlockFinal(0, context, recorded);
-          for (const id of recorded) reference.remove(id);
+          const recorded = [...new Set(each.which.flatMap(index => admitted[index] ?? []))];
+          waiting.onBlockFinal(
+            0,
+            context,
+            recorded.map(({ id }) => id),
+          );
+          for (const settled of recorded) reference.remove(settled);
         } else expect(takenIds(waiting, each.room)).toEqual(reference.takenIds(each.room));
       }
       expect(takenIds(waiting)).toEqual(reference.takenIds(1_000));
@@ -414,6 +450,20 @@ describe('a transaction that depends on another', () => {
     const waiting = pool();
     waiting.admit(0, createAdmissionContext(state, state.header.time + 1), second);
     expect(takenIds(waiting)).toEqual([second.id]);
+  });
+
+  it('is dropped if its sender is suspended, however many others are held before it', () => {
+    const waiting = pool();
+    const orphans = (count: number, sender: TestAccount) =>
+      Array.from({ length: count }, () => pay(sender, { after: nothing }));
+    const suspended = orphans(3 * HELD_REVIEWS_MAX, clerk);
+    for (const each of [...orphans(HELD_REVIEWS_MAX, alice), ...suspended]) admit(waiting, each);
+    const later = contextAfter(
+      transaction(manager, [op(updateAccount, { account: clerk.address, roles: [], suspended: true })]),
+    );
+    const dropped = [1, 2, 3].map(() => waiting.onBlockFinal(0, later, []));
+    expect(dropped).toEqual([[], suspended.map(({ id }) => id), []]);
+    expect(waiting.transactions).toBe(HELD_REVIEWS_MAX);
   });
 
   it('expires like others, and releases all memory', () => {
@@ -470,6 +520,17 @@ describe('after a block has become final', () => {
     expect(admit(waiting, late)).toBe('ok');
     expect(waiting.onBlockFinal(0, createAdmissionContext(net.start, TIME - 50), [])).toEqual([]);
     expect(waiting.has(late.id)).toBe(true);
+  });
+
+  it('a transaction is kept if it counts as an offline one only at the time of that block', () => {
+    const waiting = pool();
+    const { windowMs, offlineTransactionsMax } = net.rules.limits;
+    const now = TIME + 6 * windowMs;
+    const offline = () => pay(alice, { validUntil: now + 2 * windowMs });
+    const [ordinary, excess] = [pay(alice, { validUntil: now + 1_000 }), offline()];
+    for (const each of [excess, ordinary]) admit(waiting, each);
+    const full = contextAfter(...Array.from({ length: offlineTransactionsMax }, offline));
+    expect(waiting.onBlockFinal(now, full, [])).toEqual([excess.id]);
   });
 
   it('recorded transactions are dropped', () => {

@@ -69,7 +69,8 @@ it.each([
 
 it('still takes cheap transactions, and costly ones within the share of another member', () => {
   const [flood, cheap, others] = [crowd.map(pay), pay(clerk), crowd.map(() => pay(ofOtherMember))];
-  expect(select('pbft', [...flood, cheap, ...others])).toEqual([...flood.slice(0, 6), cheap, ...others.slice(0, 3)]);
+  const taken = select('pbft', [...flood, cheap, ...others]);
+  expect(new Set(taken)).toEqual(new Set([...flood.slice(0, 3), cheap, ...others.slice(0, 3)]));
 });
 
 it('does not count transactions that are left out', () => {

@@ -126,7 +126,7 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
     ...{ ...peers, takeBatch: (batch: Bytes, from = NODE0) => peers.takeBatch(batch, from) },
   };
   const held = createHeldBlocks();
-  const compacts = createCompactBlocks(pool, intake.findUnverified, held.isWanted);
+  const compacts = createCompactBlocks(pool, intake.findUnverified, held.isWanted, chain.rules.limits);
   const posted: Event<unknown>[] = [];
   let stopped = false;
   const warnings: unknown[] = [];

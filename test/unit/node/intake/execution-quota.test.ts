@@ -133,7 +133,7 @@ test('long transactions that are not slow for their size get their share, and th
   const long = transaction(clerk, [op(capture, { type: 'event', event, ignoreFields: [] })]);
   for (const waiting of [[long], [], []]) expect(await built(...waiting)).toEqual([long.id]);
   const short = [pay(board, 1n), pay(alice, 1n), pay(alice, 3n)];
-  expect(await built(...short)).toEqual(short.map(each => each.id));
+  expect(new Set(await built(...short))).toEqual(new Set(short.map(each => each.id)));
   clock += 3_000;
   expect(await built()).toEqual([long.id]);
 });

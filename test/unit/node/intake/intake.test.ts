@@ -62,8 +62,9 @@ function node(engine = 'pbft') {
 }
 
 describe('a waiting transaction that is signed again', () => {
-  const predecessor = transaction(alice, pay);
-  const body = { salt: 1_000, after: predecessor.id };
+  /** The pool checks only the oldest transaction after a block. */
+  const older = transaction(alice, pay);
+  const body = { salt: 1_000 };
   const [withOldKey, withNewKey] = [
     transaction(clerk, pay, body),
     transaction(clerk, pay, { ...body, keys: [key(77)] }),
@@ -72,18 +73,18 @@ describe('a waiting transaction that is signed again', () => {
 
   it('is replaced and sent on if the account has other keys by now', async () => {
     const { pool, broadcasts, submit, record } = node();
-    await submit(withOldKey);
+    await submit(older, withOldKey);
     record(rotation);
     expect(await submit(withOldKey)).toMatchObject([{ fault: { code: 'WRONG_KEYS' } }]);
     expect(await submit(withNewKey)).toEqual([{ type: 'admitted', id: withOldKey.id }]);
-    expect(broadcasts).toEqual([withOldKey, withNewKey].map(encodeTransaction));
-    expect(record(predecessor)).toEqual([]);
+    expect(broadcasts).toEqual([older, withOldKey, withNewKey].map(encodeTransaction));
+    expect(record(older)).toEqual([]);
     expect([pool.hasVerified(withNewKey), pool.ready, pool.bytes]).toEqual([true, 1, withNewKey.size]);
   });
 
   it.each(['pbft', 'raft'])('is then replaced by the other nodes too, under %s', async engine => {
     const { pool, submit, takeBatch, record } = node(engine);
-    await submit(withOldKey);
+    await submit(older, withOldKey);
     record(rotation);
     expect(await takeBatch(withNewKey)).toBe('accept');
     expect(await takeBatch(withOldKey)).toBe('ignore');
