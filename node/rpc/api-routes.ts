@@ -7,11 +7,11 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { endOfTurn } from '../scheduler.ts';
 import { BINARY_BODY_BYTES_MAX, splitTransactions } from './binary-submit.ts';
-import { fault } from './errors.ts';
+import { cancelled, fault } from './errors.ts';
 import { finalHeightHeader } from './health.ts';
 import { sendError, sendJson } from './http-response.ts';
-import { type Dispatcher, errorText, respond } from './json-rpc.ts';
-import { type CallContext, LARGE_BYTES } from './method.ts';
+import { type Dispatcher, errorText, respond, tooManyLargeRequests } from './json-rpc.ts';
+import { type CallContext, LARGE_REQUEST_BYTES } from './method.ts';
 import type { Admission, ChainReader, NodeReader, Submitter } from './ports.ts';
 import { presentAdmission } from './tx.ts';
 
@@ -37,7 +37,7 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
   app.addHook('onRequest', (request, reply, pass) => {
     const length = request.headers['content-length'];
     const bytes = length === undefined ? UNKNOWN_BYTES : Number(length);
-    if (bytes < LARGE_BYTES || contextOf(request, reply).tryReserve(bytes)) pass();
+    if (bytes < LARGE_REQUEST_BYTES || contextOf(request, reply).tryReserve(bytes)) pass();
     else sendError(reply, tooManyLargeRequests());
   });
 
@@ -49,23 +49,24 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     if (text === null) return reply.code(204).send();
     reply.header('quorate-final-height', finalHeight(from));
     await endOfTurn();
-    return refused?.code === 'RATE_LIMITED' ? sendError(reply, refused, text) : sendJson(reply, text);
+    const isTemporary = refused?.code === 'RATE_LIMITED' || refused?.code === 'BUSY';
+    return isTemporary ? sendError(reply, refused, text) : sendJson(reply, text);
   });
 
   app.post('/v1/transactions', { bodyLimit: BINARY_BODY_BYTES_MAX }, async (request, reply) => {
     const transactions = splitTransactions(bodyOf(request));
     if (!transactions.ok) return sendError(reply, transactions.error);
-    const { charge, caller } = contextOf(request, reply);
-    const limited = charge(transactions.value.length);
+    const context = contextOf(request, reply);
+    const limited = context.charge(transactions.value.length);
     if (limited) return sendError(reply, limited);
-    const admissions = await submitter.submit(transactions.value, caller);
+    // Many bodies can be complete at the same time, and decoding them all at once would take seconds.
+    while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
+    if (context.isCancelled) return sendError(reply, cancelled());
+    const admissions = await submitter.submit(transactions.value, context.caller);
     const busy = busyForAll(admissions);
     return busy ? sendError(reply, busy) : sendJson(reply, admissionsText(admissions));
   });
 }
-
-const tooManyLargeRequests = (): Fault =>
-  fault('BUSY', 'too many large requests are in progress', { hint: 'send less at a time' });
 
 /** The body of a request; empty if there is none. */
 const bodyOf = (request: FastifyRequest): Buffer => (Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0));

@@ -4,6 +4,7 @@ import type { BlockId, Height } from '../../ledger/types/ids.ts';
 import { clientScheduler, createFairMutex } from '../scheduler.ts';
 import { VERSION } from '../version.ts';
 import { fault } from './errors.ts';
+import { RESPONSE_BYTES_MAX, tooLarge } from './json-rpc.ts';
 import { type CallContext, type Method, method } from './method.ts';
 import { encodeCursor, numericCursor, pageObject, pageParams } from './pagination.ts';
 import type { ChainReader, StoredBlock } from './ports.ts';
@@ -59,6 +60,11 @@ const statusObject = v.object({
 
 /** Transactions of a full block that count as one call. As many headers of a list count as one. */
 const ITEMS_PER_CALL = 10;
+/**
+ * Bytes of transactions that count as one call: presenting a large one takes as long as hundreds of small ones. With
+ * the default limits, a caller can read about one block of the largest size in a second.
+ */
+export const BYTES_PER_CALL = 2 * 1024;
 
 const blockObject = v.object({
   id: hashText,
@@ -122,8 +128,12 @@ function getBlock(chain: ChainReader): Method {
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
       const stored = chain.block(heightOrId);
       if (!stored) return err(noBlock(heightOrId, chain));
-      const refusal = charge(Math.floor(stored.block.transactions.length / ITEMS_PER_CALL));
-      return refusal ? err(refusal) : present(stored, await presentTransactions(chain, stored));
+      const { transactions } = stored.block;
+      const bytes = transactions.reduce((sum, each) => sum + each.size, 0);
+      const refusal = charge(Math.floor(Math.max(transactions.length / ITEMS_PER_CALL, bytes / BYTES_PER_CALL)));
+      if (refusal) return err(refusal);
+      const presented = await presentTransactions(chain, stored);
+      return presented ? present(stored, presented) : err(tooLarge());
     });
 
   async function wait(height: Height, timeoutMs: number, { signal, caller }: CallContext): Promise<Fault | null> {
@@ -185,14 +195,21 @@ export function notFoundFault(message: string, oldest: Height, data: Readonly<Re
   });
 }
 
-/** Lets other work run between transactions, which can have tens of thousands of operations together. */
+/**
+ * Lets other work run between transactions, which can have tens of thousands of operations together. Returns null as
+ * soon as it is clear that no response can hold them.
+ */
 async function presentTransactions(chain: ChainReader, { block }: StoredBlock) {
   const receipts = chain.receipts(block.header.height);
   const presented = [];
+  let length = 0;
   for (const [i, transaction] of block.transactions.entries()) {
     while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     const receipt = receipts?.[i];
     presented.push({ ...presentTransaction(transaction), receipt: receipt ?? null });
+    // Measuring small transactions would slow down ordinary blocks.
+    if (transaction.size >= BYTES_PER_CALL) length += JSON.stringify(presented.at(-1)).length;
+    if (length > RESPONSE_BYTES_MAX) return null;
   }
   return presented;
 }

@@ -11,7 +11,7 @@ import { didYouMean } from '../../ledger/types/edit-distance.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
 import { createGroupScheduler, type Scheduler } from '../scheduler.ts';
 import { cancelled, ERRORS, errorObject, fault } from './errors.ts';
-import { type CallContext, LARGE_BYTES, type Method, type Params } from './method.ts';
+import { type CallContext, LARGE_BYTES, LARGE_REQUEST_BYTES, type Method, type Params, VALUE_BYTES } from './method.ts';
 import type { Reporter } from './ports.ts';
 
 /**
@@ -60,7 +60,8 @@ interface Call {
 export async function respond(text: string, dispatcher: Dispatcher, context: CallContext): Promise<Response> {
   /** Parsing an invalid request costs as much as a call, so it counts as one. */
   const refuseAsCall = (reason: Fault): Response => refuse(context.charge(1) ?? reason);
-  if (hasTooManyValues(text))
+  const values = countValues(text);
+  if (values > VALUES_MAX)
     return refuseAsCall(fault('REQUEST_TOO_LARGE', `the request has more than ${VALUES_MAX} JSON values`));
   let request: unknown;
   try {
@@ -68,8 +69,11 @@ export async function respond(text: string, dispatcher: Dispatcher, context: Cal
   } catch {
     return refuseAsCall(fault('PARSE_ERROR', 'Parse error'));
   }
+  // The text and what was parsed from it stay in memory for as long as a call waits.
+  const bytes = 2 * text.length + values * VALUE_BYTES;
+  const admit = (calls: number): Fault | null => context.charge(calls) ?? reserveRequest(bytes, context);
   if (!Array.isArray(request)) {
-    const limited = context.charge(1);
+    const limited = admit(1);
     if (limited) return refuse(limited, readId(request));
     const text = await respondToCall(request, dispatcher, context);
     const hasNoRoom = text !== null && text.length >= LARGE_BYTES && !context.tryReserve(text.length);
@@ -83,18 +87,24 @@ export async function respond(text: string, dispatcher: Dispatcher, context: Cal
     return refuseAsCall(
       fault('BATCH_TOO_LARGE', `a batch of ${request.length} calls is above the limit of ${BATCH_CALLS_MAX}`),
     );
-  const limited = context.charge(request.length);
+  const limited = admit(request.length);
   return limited ? refuse(limited) : { text: await answerBatch(request, dispatcher, context), refused: null };
 }
 
 /** Counts the characters that every further value needs, wherever they are: long texts in requests are base64. */
-function hasTooManyValues(text: string): boolean {
+function countValues(text: string): number {
   let count = 0;
   for (const character of ['[', '{', ','])
     for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1))
-      if (++count > VALUES_MAX) return true;
-  return false;
+      if (++count > VALUES_MAX) return count;
+  return count;
 }
+
+const reserveRequest = (bytes: number, context: CallContext): Fault | null =>
+  bytes < LARGE_REQUEST_BYTES || context.tryReserve(bytes) ? null : tooManyLargeRequests();
+
+export const tooManyLargeRequests = (): Fault =>
+  fault('BUSY', 'too many large requests are in progress', { hint: 'send less at a time' });
 
 function refuse(reason: Fault, id: Id = null): Response {
   return { text: errorText(id, reason), refused: reason };
@@ -185,7 +195,7 @@ function serialize(value: unknown): Result<string, Fault> {
   return Buffer.byteLength(json) > RESPONSE_BYTES_MAX ? err(afterExecution(tooLarge())) : ok(json);
 }
 
-function tooLarge(): Fault {
+export function tooLarge(): Fault {
   return fault('RESPONSE_TOO_LARGE', `the response would exceed ${RESPONSE_BYTES_MAX} bytes`);
 }
 

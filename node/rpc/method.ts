@@ -12,8 +12,16 @@ import { type ErrorCode, fault } from './errors.ts';
 import type { ValueOf } from './schemas.ts';
 import type { Subscriptions } from './subscriber.ts';
 
-/** Requests and responses of at least this size count against the quota of {@link CallContext.tryReserve}. */
+/** Responses of at least this size count against the quota of {@link CallContext.tryReserve}. */
 export const LARGE_BYTES = 64 * 1024;
+/**
+ * The same for the body of a request, and for the memory that it takes once parsed. Ordinary calls stay below it, and
+ * save the time of a reservation. A connection has one such request in progress over HTTP, or 16 over a WebSocket: with
+ * the default of 1,000 connections, they take at most 64 MB besides the headers of each connection.
+ */
+export const LARGE_REQUEST_BYTES = 4 * 1024;
+/** An estimate of the memory that a parsed value takes besides its text. A single character can begin a value. */
+export const VALUE_BYTES = 128;
 
 /** What a handler can use of the call that it answers. */
 export interface CallContext {

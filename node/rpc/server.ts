@@ -3,7 +3,7 @@
  * origin, size of the body, rate limit of the caller. Then it is handled as JSON-RPC or by one of the plain routes. No
  * response ever contains a stack trace.
  */
-import type { Server as HttpServer } from 'node:http';
+import type { Server as HttpServer, ServerResponse } from 'node:http';
 import cors from '@fastify/cors';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Fault } from '../../ledger/types/errors.ts';
@@ -16,7 +16,7 @@ import { fault } from './errors.ts';
 import { createCancellation, HttpContext } from './http-context.ts';
 import { handleClientError, sendError } from './http-response.ts';
 import type { Dispatcher } from './json-rpc.ts';
-import type { Method } from './method.ts';
+import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from './method.ts';
 import { type AllowedOrigins, checkOrigin } from './origin-check.ts';
 import type { ChainReader, NodeReader, Reporter, Submitter, SupplyReader } from './ports.ts';
 import { createQuotas, type QuotaOptions } from './quota.ts';
@@ -34,6 +34,8 @@ const TIMEOUT_CHECK_INTERVAL_MS = 1_000;
  */
 const SOCKET_IDLE_MS = 90_000;
 const KEEP_ALIVE_MS = 30_000;
+/** Reserved for a pipelined request. Fits its headers, and a body and a response that are too small to reserve any. */
+const PIPELINED_BYTES = 2 * LARGE_BYTES;
 
 /** Headers that pages of other origins may read, in addition to those that browsers always expose. */
 const EXPOSED_HEADERS = ['Link', 'Quorate-Final-Height', 'Quorate-Recorded-Since', 'Retry-After'];
@@ -94,6 +96,22 @@ function shareConnections(server: HttpServer, { connectionsMax, limitLoopback }:
   });
 }
 
+/**
+ * Reserves memory for requests whose responses queue behind another one, which may wait for a minute. Without this
+ * bound, a connection could keep any number of small requests in memory.
+ */
+function limitPipelining(server: HttpServer, contextOf: (response: ServerResponse) => CallContext): void {
+  server.prependListener('request', ({ url = '', rawHeaders, socket }, response) => {
+    if (response.socket !== null) return;
+    // The query of a URL is parsed into values, too.
+    const bytes = PIPELINED_BYTES + (url.length + rawHeaders.length) * VALUE_BYTES;
+    // A refusal would wait in the same queue, and keep the request in memory.
+    if (!contextOf(response).tryReserve(bytes)) socket.destroy();
+  });
+  // Node would queue a refusal of its own, for which nothing is reserved.
+  server.on('checkExpectation', (request, response) => server.emit('request', request, response));
+}
+
 function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSignal): FastifyInstance {
   const app = fastify({
     bodyLimit: BODY_BYTES_MAX,
@@ -106,6 +124,8 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
       headersTimeout: HEADERS_TIMEOUT_MS,
       connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
       maxHeaderSize: HEADER_BYTES_MAX,
+      // `checkOrigin` refuses these requests. Those that Node refuses would escape `limitPipelining`.
+      requireHostHeader: false,
       // A refused upgrade is handled like any other request, with the same response and the same limits.
       shouldUpgradeCallback: request => isWebSocketUpgrade(request) && checkOrigin(request.headers, options) === null,
     },
@@ -116,6 +136,7 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   const quotaOf = createQuotas(options);
   const cancellation = createCancellation(closing);
   const contextOf: ContextOf = (request, reply) => new HttpContext(quotaOf(request.socket), reply.raw, cancellation);
+  limitPipelining(app.server, response => new HttpContext(quotaOf(response.req.socket), response, cancellation));
   const dispatcher: Dispatcher = {
     ...ports.reporter,
     methods: new Map(ports.methods.map(each => [each.name, each])),

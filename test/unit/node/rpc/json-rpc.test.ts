@@ -338,6 +338,26 @@ describe('batches', () => {
   });
 });
 
+describe('the memory of a request', () => {
+  const noRoom = { ...unlimited, tryReserve: () => false };
+
+  test.each([
+    ['long', 'x'.repeat(5_000)],
+    ['short, but has many values', Array(100).fill([])],
+  ])('is reserved before any call is executed if the request is %s', async (_what, padding) => {
+    const padded = { ...call('test_echo', ['a'], 7), padding };
+    const error = { data: { code: 'BUSY' } };
+    executed.length = 0;
+    expect(JSON.parse((await raw(JSON.stringify(padded), noRoom))!)).toMatchObject({ id: 7, error });
+    expect(JSON.parse((await raw(JSON.stringify([padded]), noRoom))!)).toMatchObject({ id: null, error });
+    expect(executed).toEqual([]);
+  });
+
+  test('is not reserved for an ordinary call', async () => {
+    expect(await raw(JSON.stringify(call('test_echo', ['x'.repeat(1_000)])), noRoom)).toContain('"result"');
+  });
+});
+
 describe('the rate limit', () => {
   test('counts a batch of n calls as n, before any of them is executed', async () => {
     const limiter = rateLimiter({ callsPerSecond: 10, addressesMax: 10 });

@@ -149,6 +149,35 @@ describe('chain', () => {
     status.mockRestore();
     expect(charged).toEqual([40, 0]);
   });
+
+  /** A server whose blocks consist of 16 transactions of 128 KiB, with `saltBytes` of salt to lengthen their JSON. */
+  async function withLargeTransactions(saltBytes?: number) {
+    const own = await rpcServer();
+    const stored = sampleBlock();
+    const sample = stored.block.transactions[0]!;
+    const salt = saltBytes === undefined ? sample.body.salt : new Uint8Array(saltBytes);
+    const large = { ...sample, body: { ...sample.body, salt }, size: 128 * 1024 };
+    const transactions = Array(16).fill(large);
+    vi.spyOn(own.ledger.chain, 'block').mockReturnValue({ ...stored, block: { ...stored.block, transactions } });
+    vi.spyOn(own.ledger.pool, 'get').mockReturnValue(large);
+    return own;
+  }
+
+  test.each([
+    ['chain_getBlock', { full: true }, 1_024],
+    ['tx_get', { id: '0'.repeat(64) }, 64],
+  ])('%s counts large transactions by their bytes', async (name, params, calls) => {
+    const { methods } = await withLargeTransactions();
+    const charge = vi.fn(() => null);
+    await methods.find(each => each.name === name)!.call(params, { ...unlimited, charge });
+    expect(charge.mock.calls).toEqual([[calls]]);
+  });
+
+  test('getBlock gives up on a full block that no response can hold', async () => {
+    const { methods } = await withLargeTransactions(1_000_000);
+    const answer = await methods.find(each => each.name === 'chain_getBlock')!.call({ full: true }, unlimited);
+    expect(answer.ok || answer.error.code).toBe('RESPONSE_TOO_LARGE');
+  });
 });
 
 describe('tx', () => {

@@ -10,6 +10,7 @@ import { BODY_BYTES_MAX } from '../../../../node/rpc/api-routes.ts';
 import { BINARY_BODY_BYTES_MAX } from '../../../../node/rpc/binary-submit.ts';
 import { callerOf } from '../../../../node/rpc/caller.ts';
 import { checkOrigin, hostName } from '../../../../node/rpc/origin-check.ts';
+import { clientScheduler } from '../../../../node/scheduler.ts';
 import { waitUntil } from '../../../wait-until.ts';
 import { type Json, rpcServer } from './harness.ts';
 import { base64Of, CHAIN, transferOf, WAITERS_MAX } from './ledger.ts';
@@ -458,6 +459,24 @@ describe('binary submission', () => {
     expect(body).toMatchObject([{ id: fresh.id }, { error: { code: -32001 } }, { error: { code: -32602 } }]);
   });
 
+  test('waits for its turn, and is dropped if the server closes meanwhile', async () => {
+    const own = await rpcServer();
+    const submitted = vi.spyOn(own.ledger.submitter, 'submit');
+    const turn = Promise.withResolvers<void>();
+    const shouldYield = vi.spyOn(clientScheduler, 'shouldYield').mockReturnValueOnce(true).mockReturnValue(false);
+    const nextSlice = vi.spyOn(clientScheduler, 'nextSlice').mockReturnValue(turn.promise);
+    onTestFinished(() => {
+      for (const each of [shouldYield, nextSlice]) each.mockRestore();
+    });
+    const body = frame(Uint8Array.of(1));
+    const answered = fetch(`${own.url}/v1/transactions`, { method: 'POST', body }).catch(() => null);
+    await waitUntil(() => nextSlice.mock.calls.length + submitted.mock.calls.length > 0);
+    await own.server.close();
+    turn.resolve();
+    await Promise.all([turn.promise, answered]);
+    expect(submitted).not.toHaveBeenCalled();
+  });
+
   test('returns a single error if the node is too busy for all transactions', async () => {
     const body = frame(...['alice', 'bob'].map(sender => encodeTransaction(transferOf(sender, 'carol', 2n))));
     rpc.ledger.condition.busy = true;
@@ -534,10 +553,46 @@ describe('connections', () => {
     }
     await waitUntil(() => refused >= 30);
     expect((await wide.post(STATUS)).status).toBe(200);
-    expect((await wide.post(STATUS.padEnd(BODY_BYTES_MAX / 2))).status).toBe(200);
+    expect((await wide.post(STATUS.padEnd(BODY_BYTES_MAX / 4))).status).toBe(200);
     for (const socket of stalled) socket.destroy();
     // Their reservations are released, so that the largest body fits again.
     await waitUntil(async () => (await wide.post(STATUS.padEnd(BODY_BYTES_MAX))).status === 200);
+  });
+
+  const WAIT = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tx_wait', params: ['77'.repeat(32), 60_000] });
+
+  /** A server whose memory for requests this caller has used up. */
+  async function exhaustedServer() {
+    const own = await rpcServer({ limitLoopback: true, connectionsMax: 500 });
+    let isFull = false;
+    for (const socket of await Promise.all(Array.from({ length: 90 }, () => open(own.url)))) {
+      socket.once('data', () => (isFull = true));
+      socket.write(`POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${BODY_BYTES_MAX}\r\n\r\n`);
+    }
+    await waitUntil(() => isFull);
+    return own;
+  }
+
+  test('of a caller that has used up its memory get 503, except for ordinary calls', async () => {
+    const own = await exhaustedServer();
+    const binary = await fetch(`${own.url}/v1/transactions`, { method: 'POST', body: new Uint8Array(5_000) });
+    const nested = await own.post(STATUS.replace('}', `,"x":${'['.repeat(100)}${']'.repeat(100)}}`));
+    expect([binary.status, nested.status]).toEqual([503, 503]);
+    await own.call('tx_submit', [base64Of(transferOf('bob', 'carol', 2n))]);
+  });
+
+  test.each([
+    ['a page', 'Host: localhost\r\n'],
+    ['a request without a host', ''],
+    ['an unknown expectation', 'Host: localhost\r\nExpect: more\r\n'],
+  ])('are closed if there is no memory to queue %s behind a call that waits', async (_what, headers) => {
+    const own = await exhaustedServer();
+    const socket = await open(own.url);
+    socket.write(`POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${WAIT.length}\r\n\r\n${WAIT}`);
+    await waitUntil(() => own.ledger.condition.waits.waiting === 1);
+    socket.write(`GET /version HTTP/1.1\r\n${headers}\r\n`);
+    await closed(socket);
+    expect(socket.bytesRead).toBe(0);
   });
 
   test('beyond the maximum are closed immediately', async () => {
@@ -593,14 +648,13 @@ describe('connections', () => {
     const own = await rpcServer();
     const { waits } = own.ledger.condition;
     const waiting = (count: number) => waitUntil(() => waits.waiting === count);
-    const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tx_wait', params: ['77'.repeat(32), 60_000] });
     const abort = new AbortController();
-    const gone = fetch(own.url, { method: 'POST', body, signal: abort.signal }).catch(() => null);
+    const gone = fetch(own.url, { method: 'POST', body: WAIT, signal: abort.signal }).catch(() => null);
     await waiting(1);
     abort.abort();
     await gone;
     await waiting(0);
-    const left = own.post(body).catch(() => null);
+    const left = own.post(WAIT).catch(() => null);
     await waiting(1);
     await own.server.close();
     await left;
