@@ -4,6 +4,7 @@
  */
 import { createAdmissionContext, isDuplicate } from './admission.ts';
 import type { Candidate, Chain } from './chain.ts';
+import { pack } from './crypto/ids.ts';
 import type { Mempool } from './mempool.ts';
 import type { Millis, TransactionId } from './types/ids.ts';
 
@@ -32,7 +33,8 @@ export function reinjectTransactions(
   for (const { block } of before) {
     for (const transaction of block.transactions) {
       if (isDuplicate(rules, onNewBranch, transaction)) continue;
-      pool.admit(now, aboveFinal, transaction);
+      // The pool counts only the size. A transaction from the disk is decoded, and keeps its whole block in memory.
+      pool.admit(now, aboveFinal, pack(transaction));
       if (pool.has(transaction.id)) waiting.push(transaction.id);
     }
   }

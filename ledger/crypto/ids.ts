@@ -2,7 +2,7 @@
 import { hexDigests, sha256Each, sha256Hex } from '#crypto';
 import { assert } from '../types/assert.ts';
 import { allocatePooled, type Bytes, concatBytes, EMPTY, fromHex, writeHex } from '../types/bytes.ts';
-import { type DecodeError, decode, encode } from '../types/codec.ts';
+import { type DecodeError, decode, decodeTrusted, encode } from '../types/codec.ts';
 import { tagPrefix } from '../types/domain-tags.ts';
 import { ok, type Result } from '../types/errors.ts';
 import { type Header, header } from '../types/header.ts';
@@ -10,6 +10,7 @@ import { type BlockId, type ChainId, HASH_LENGTH, type Hash, type TransactionId 
 import { type Outline, outline, PackedTransaction } from '../types/packed-transaction.ts';
 import {
   type EncodedTransaction,
+  encodeTransaction,
   type IdentifiedTransaction,
   type Transaction,
   type TransactionBody,
@@ -47,8 +48,9 @@ export function identify(transaction: Transaction): IdentifiedTransaction {
   return withIdentity(encoded, idOf(encoded.bytes, parts), signaturesHashOf(encoded.bytes, parts));
 }
 
-/** Same as {@link identify} for many transactions, in two thirds of the time. */
-export function identifyAll(transactions: readonly Transaction[]): IdentifiedTransaction[] {
+/** Same as {@link identify} for many transactions, in two thirds of the time. Packed ones stay packed. */
+export function identifyAll(transactions: readonly Transaction[]): readonly IdentifiedTransaction[] {
+  if (transactions.every(each => each instanceof PackedTransaction)) return transactions;
   const all = transactions.map(withEncoding);
   const hashes = hashAll(
     all.map(({ bytes }) => bytes),
@@ -68,8 +70,20 @@ export function packTransactions(encodings: readonly Bytes[]): Result<Identified
     if (!decoded.ok) return decoded;
     outlines.push(decoded.value);
   }
+  return ok(packOutlined(encodings, outlines));
+}
+
+/** Same as {@link packTransactions}, if the caller has read the outline of each encoding. */
+export function packOutlined(encodings: readonly Bytes[], outlines: readonly Outline[]): IdentifiedTransaction[] {
   const { ids, signatures } = hashAll(encodings, outlines);
-  return ok(outlines.map((each, i) => new PackedTransaction(encodings[i]!, each, ids[i]!, signatures[i]!)));
+  return outlines.map((each, i) => new PackedTransaction(encodings[i]!, each, ids[i]!, signatures[i]!));
+}
+
+/** Returns the transaction as a {@link PackedTransaction}; the same object if it is one already. */
+export function pack(transaction: IdentifiedTransaction): IdentifiedTransaction {
+  if (transaction instanceof PackedTransaction) return transaction;
+  const bytes = encodeTransaction(transaction);
+  return new PackedTransaction(bytes, decodeTrusted(outline, bytes), transaction.id, transaction.signaturesHash);
 }
 
 /** Hashing fewer transactions together takes longer than one by one. */

@@ -61,17 +61,18 @@ export interface Outline extends Omit<TransactionSummary, 'operations'> {
   readonly bodyLength: number;
 }
 
-/** Accepts what the codec `transaction` accepts, and refuses the rest for the same reasons. It must start the frame. */
+/** Accepts what the codec `transaction` accepts, and refuses the rest for the same reasons. */
 export const outline: Decoder<Outline> = {
   read(reader) {
+    const start = reader.offset;
     const chainId = bodyFields.chainId.read(reader);
     const sender = bodyFields.sender.read(reader);
     const validUntil = bodyFields.validUntil.read(reader);
     reader.skip(SALT_BYTES);
     const after = bodyFields.after.read(reader);
-    const operationsAt = reader.offset;
+    const operationsAt = reader.offset - start;
     const operationCount = kinds.read(reader).length;
-    const bodyLength = reader.offset;
+    const bodyLength = reader.offset - start;
     const keys = signers.read(reader);
     return {
       chainId,

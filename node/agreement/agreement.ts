@@ -153,7 +153,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const now = createMonotonicClock(() => Math.max(earliestTime(), isEngineStarted ? ports.clock.now() : 0));
   const envelopes = createEnvelopes(chainId, module, core);
   const held = createHeldBlocks();
-  const compacts = createCompactBlocks(pool, ports.intake.findUnverified, held.isWanted);
+  const compacts = createCompactBlocks(pool, ports.intake.findUnverified, held.isWanted, chain.rules.limits);
   for (const block of store.recovered.pending) held.keep(block);
 
   const { certificate: rule } = module.spec;
@@ -350,6 +350,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const blockSync = createSyncClient({
     peers: () => network.peers().map(each => each.key),
     memberOf: peer => memberOfNode(chain.final.senders, chain.final.tree, peer),
+    limits: chain.rules.limits,
     request: network.request,
     height: () => chain.final.header.height,
     async apply(certified, from) {

@@ -7,7 +7,7 @@ import { hexDigests } from '#crypto';
 import { blockId } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
 import { rememberTransactionsRoot, rootOfLeaves } from '../../ledger/transactions-root.ts';
-import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { CompactBlock } from '../../ledger/types/compact-block.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { BlockId, Hash, Height, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
@@ -15,16 +15,20 @@ import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
 
+type Examined = IdentifiedBlock | 'mismatch' | 'incomplete' | 'oversized';
+
 export interface CompactBlocks {
   /**
    * Takes a compact block from a peer. Returns the block if it is complete, or:
    * - `mismatch`: the leaves do not match the header, or contain a transaction twice. No honest peer sends such a
    *   block.
    * - `incomplete`: transactions are missing. The block is kept until they arrive.
+   * - `oversized`: the transactions that this node has are more bytes than a block may have. The peer may have relayed
+   *   the block without having them.
    * - `excess`: the block was only deferred, because the peer has sent too many since the last {@link prune}. A block
    *   that this node has requested does not count, unless it is already stored as incomplete.
    */
-  offer(compact: CompactBlock, from: PublicKey): IdentifiedBlock | 'mismatch' | 'incomplete' | 'excess';
+  offer(compact: CompactBlock, from: PublicKey): Examined | 'excess';
   /**
    * Stores a block without examining it, among the latest few of its peer. A node that is behind needs these when block
    * sync ends. If it had to request them, it would be behind again by the time they arrive.
@@ -34,6 +38,7 @@ export interface CompactBlocks {
   examineDeferred(id: BlockId): IdentifiedBlock | null;
   /**
    * New transactions have arrived. Calls `take` for each block that they complete, with the peer that sent the block.
+   * Drops the blocks that they make oversized.
    */
   complete(
     transactions: readonly IdentifiedTransaction[],
@@ -55,6 +60,8 @@ interface Incomplete {
   readonly header: Header;
   readonly from: PublicKey;
   readonly found: (IdentifiedTransaction | null)[];
+  /** The size of the transactions in `found`. */
+  bytes: number;
   /** The missing transactions, each with its index in the block and the hash of its signatures. */
   readonly missing: Map<TransactionId, { readonly index: number; readonly signaturesHash: Hash }>;
 }
@@ -67,6 +74,7 @@ export function createCompactBlocks(
   pool: Pick<Mempool, 'get'>,
   findUnverified: PeerIntake['findUnverified'],
   isRequested: (id: BlockId) => boolean,
+  limits: BlockLimits,
 ): CompactBlocks {
   const blocks = new Map<BlockId, Incomplete>();
   const deferred = new Map<PublicKey, readonly { readonly id: BlockId; readonly compact: CompactBlock }[]>();
@@ -111,10 +119,12 @@ export function createCompactBlocks(
   }
 
   /** Adds a transaction that the block is missing, unless it has other signatures. Returns whether it was added. */
-  function fillIn({ found, missing }: Incomplete, transaction: IdentifiedTransaction): boolean {
+  function fillIn(block: Incomplete, transaction: IdentifiedTransaction): boolean {
+    const { found, missing } = block;
     const { index, signaturesHash } = missing.get(transaction.id)!;
     if (transaction.signaturesHash !== signaturesHash) return false;
     found[index] = transaction;
+    block.bytes += transaction.size;
     return missing.delete(transaction.id);
   }
 
@@ -130,11 +140,7 @@ export function createCompactBlocks(
     return count >= UNSOLICITED_BLOCKS_PER_PEER_MAX;
   }
 
-  function examine(
-    id: BlockId,
-    { header, leaves }: CompactBlock,
-    from: PublicKey,
-  ): IdentifiedBlock | 'mismatch' | 'incomplete' {
+  function examine(id: BlockId, { header, leaves }: CompactBlock, from: PublicKey): Examined {
     if (rootOfLeaves(leaves) !== header.transactionsRoot) return 'mismatch';
     if (blocks.has(id)) return 'incomplete';
     const ids = new Set<TransactionId>();
@@ -150,7 +156,9 @@ export function createCompactBlocks(
       if (found[index] === null) missing.set(each, { index, signaturesHash });
     }
     if (ids.size < count) return 'mismatch';
-    const block: Incomplete = { id, header, from, found, missing };
+    const bytes = found.reduce((sum, each) => sum + (each?.size ?? 0), 0);
+    if (bytes > limits.blockBytesMax) return 'oversized';
+    const block: Incomplete = { id, header, from, found, bytes, missing };
     if (missing.size === 0) return assemble(block);
     keep(block);
     return 'incomplete';
@@ -189,9 +197,10 @@ export function createCompactBlocks(
         for (const block of awaiting.get(transaction.id) ?? []) {
           if (!fillIn(block, transaction)) continue;
           stopAwaiting(block, transaction.id);
-          if (block.missing.size > 0) continue;
-          blocks.delete(block.id);
-          take(assemble(block), block.from);
+          const isOversized = block.bytes > limits.blockBytesMax || transaction.size > limits.transactionBytesMax;
+          if (block.missing.size > 0 && !isOversized) continue;
+          drop(block);
+          if (!isOversized) take(assemble(block), block.from);
         }
       }
     },

@@ -8,6 +8,12 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId, Height, PublicKey } from '../../ledger/types/ids.ts';
 import { HELD_BLOCKS_MAX, UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
 
+/**
+ * How far above the final height a block outlasts a prune. Without it, a block with an invented height stays until it
+ * is displaced. No engine executes a block that far ahead, and one that gets there later requests it again.
+ */
+export const HELD_HEIGHTS_MAX = 2 * HELD_BLOCKS_MAX;
+
 export interface HeldBlocks {
   get(id: BlockId): IdentifiedBlock | null;
   /** Stores a block that this node needs. */
@@ -24,7 +30,7 @@ export interface HeldBlocks {
    * an older one of the same peer.
    */
   offer(block: IdentifiedBlock, from: PublicKey): boolean;
-  /** Drops all blocks at or below a final height, and forgets which blocks are wanted. */
+  /** Drops all blocks at or below a final height or far above it, and forgets which blocks are wanted. */
   prune(final: Height): void;
   readonly size: number;
 }
@@ -77,7 +83,8 @@ export function createHeldBlocks(): HeldBlocks {
     },
     prune(final) {
       wanted.clear();
-      for (const [id, { header }] of blocks) if (header.height <= final) drop(id);
+      for (const [id, { header }] of blocks)
+        if (header.height <= final || header.height > final + HELD_HEIGHTS_MAX) drop(id);
       for (const [from, ids] of offered) {
         const remaining = ids.filter(id => blocks.has(id));
         if (remaining.length > 0) offered.set(from, remaining);

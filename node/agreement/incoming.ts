@@ -109,6 +109,8 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
       if (block === 'mismatch') return 'reject';
       // Blocks above the peer's quota are not relayed, because no honest proposer makes that many.
       if (block === 'excess') return 'ignore';
+      // An honest peer that lacks some of the transactions cannot know the size.
+      if (block === 'oversized') return 'ignore';
       if (block !== 'incomplete') offer(block, from.key);
       return 'accept';
     },

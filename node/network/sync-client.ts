@@ -2,7 +2,7 @@
  * Hosts the block sync state machine (`sync.ts`) in a node: performs its effects with real requests and timers and the
  * real ledger.
  */
-import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
@@ -20,6 +20,8 @@ export interface SyncClientOptions {
   /** The connected peers. */
   peers(): readonly PublicKey[];
   readonly memberOf: MemberOf;
+  /** A block that exceeds them is neither applied nor found. */
+  readonly limits: BlockLimits;
   readonly request: Network['request'];
   /** The final height of this node's ledger. */
   height(): Height;
@@ -76,7 +78,7 @@ interface PendingResponse {
 
 export function createSyncClient(options: SyncClientOptions): SyncClient {
   const { peers, request, height, apply, fatal } = options;
-  const sync = createSync(options.memberOf);
+  const sync = createSync(options.memberOf, options.limits);
   const responses = new Map<RequestId, PendingResponse>();
   const fetches = new Map<BlockId, PromiseWithResolvers<readonly IdentifiedBlock[]>>();
   const events: SyncEvent[] = [];

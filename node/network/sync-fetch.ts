@@ -1,12 +1,13 @@
 /** Fetches single blocks by id, or a block with its ancestors. The number of concurrent fetches is bounded. */
+import { blockId } from '../../ledger/crypto/ids.ts';
 import { identifyBlock } from '../../ledger/transactions-root.ts';
-import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { decode } from '../../ledger/types/codec.ts';
+import { type Decoder, decode } from '../../ledger/types/codec.ts';
 import type { BlockId, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { RequestFailure } from './requests.ts';
 import type { Fetch, SyncEvent, SyncState } from './sync.ts';
-import { branch } from './sync-messages.ts';
+import { expectedCertifiedBlock, OVERSIZED } from './sync-messages.ts';
 import {
   availablePeers,
   cancel,
@@ -86,31 +87,32 @@ function finish(state: SyncState, id: BlockId, blocks: readonly IdentifiedBlock[
   state.effects.push({ type: 'found', id, blocks });
 }
 
-/** Decodes a response: the requested block, then the parent of each block before. null if it is anything else. */
-function decodeBlocks({ id, count }: Fetch, bytes: Bytes): readonly IdentifiedBlock[] | null {
-  const decoded = decode(branch, bytes);
-  if (!decoded.ok || decoded.value.length === 0 || decoded.value.length > count) return null;
-  const blocks: IdentifiedBlock[] = [];
-  for (const { block } of decoded.value) {
-    const identified = identifyBlock(block);
-    if (!identified.ok || identified.value.id !== (blocks.at(-1)?.header.parent ?? id)) return null;
-    blocks.push(identified.value);
-  }
-  return blocks;
-}
+/** Reads a response: the requested block, then the parent of each block before. Refuses anything else. */
+const blocksOf = ({ id, count }: Fetch, limits: BlockLimits): Decoder<readonly IdentifiedBlock[]> => ({
+  read(reader) {
+    const blocks: IdentifiedBlock[] = [];
+    const next = expectedCertifiedBlock(limits, header => blockId(header) === (blocks.at(-1)?.header.parent ?? id));
+    do {
+      const identified = identifyBlock(next.read(reader).block);
+      blocks.push(identified.ok ? identified.value : reader.fail(identified.error.code));
+    } while (reader.remaining > 0 && blocks.length < count);
+    return blocks;
+  },
+});
 
 export function handleFetchFrame(state: SyncState, fetch: Fetch, request: PendingRequest, bytes: Bytes): void {
-  const blocks = decodeBlocks(fetch, bytes);
-  if (blocks !== null) {
+  const blocks = decode(blocksOf(fetch, state.limits), bytes);
+  if (blocks.ok) {
     for (const each of fetch.requests) {
       cancel(state, each);
       state.peerScores.recordLatency(each.peer, state.view.now - each.waitingSince!);
     }
-    finish(state, fetch.id, blocks);
+    finish(state, fetch.id, blocks.value);
     return;
   }
   cancel(state, request);
-  settle(state, fetch, request, 'lied');
+  // Earlier builds pass on an oversized proposal. Its proposer must not be able to get them banned.
+  settle(state, fetch, request, blocks.error.reason === OVERSIZED ? 'empty' : 'lied');
 }
 
 export function handleFetchEnd(

@@ -1,13 +1,15 @@
 /** Requests and responses of block sync and snapshot download (docs/protocol.md, "Block sync"). */
+import { packOutlined } from '../../ledger/crypto/ids.ts';
 import { CHUNKS_MAX, type ChunkEntries } from '../../ledger/state/outline.ts';
 import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
-import { BLOCK_TRANSACTIONS_MAX, type Block, block } from '../../ledger/types/block.ts';
+import { BLOCK_TRANSACTIONS_MAX, type Block, type BlockLimits, block } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
 import {
   bytes,
   byteViews,
   type Codec,
+  type Decoder,
   encode,
   list,
   mapped,
@@ -21,6 +23,8 @@ import {
 } from '../../ledger/types/codec.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
 import { hash, height } from '../../ledger/types/ids.ts';
+import { type Outline, outline } from '../../ledger/types/packed-transaction.ts';
+import type { Reader } from '../../ledger/types/reader.ts';
 import { TRANSACTION_BYTES_MAX } from '../../ledger/types/transaction.ts';
 import {
   NETWORK_MESSAGE_BYTES_MAX,
@@ -40,7 +44,46 @@ export interface CertifiedBlock {
 
 const optionalCertificate = option(certificate);
 
+/** The simple version. Nodes read what peers send with {@link expectedCertifiedBlock}. */
 export const certifiedBlock: Codec<CertifiedBlock> = zeroCopy(struct({ block, certificate: optionalCertificate }));
+
+/** The reason for which {@link expectedBlock} refuses a block that exceeds the limits. */
+export const OVERSIZED = 'the block exceeds the limits';
+
+/**
+ * Reads a block from a peer. Gives up as soon as the header is not the expected one or a limit is exceeded. The
+ * transactions are packed: decoded, empty operations would take thirty times their size in memory. No part of the
+ * block refers to the frame.
+ */
+export const expectedBlock = (limits: BlockLimits, isExpected: (header: Header) => boolean): Decoder<Block> => ({
+  read(reader) {
+    const first = header.read(reader);
+    if (!isExpected(first)) reader.fail('not the expected block');
+    return { header: first, transactions: readPacked(reader, limits) };
+  },
+});
+
+function readPacked(reader: Reader, limits: BlockLimits): Block['transactions'] {
+  const count = reader.varint();
+  if (count > limits.blockTransactionsMax) reader.fail(OVERSIZED);
+  const endMax = reader.offset + limits.blockBytesMax;
+  const encodings: Bytes[] = [];
+  const outlines: Outline[] = [];
+  while (outlines.length < count) {
+    const start = reader.offset;
+    outlines.push(outline.read(reader));
+    const size = reader.offset - start;
+    if (size > limits.transactionBytesMax || reader.offset > endMax) reader.fail(OVERSIZED);
+    reader.offset = start;
+    encodings.push(reader.view(size));
+  }
+  return packOutlined(encodings, outlines);
+}
+
+/** Same as {@link expectedBlock} for a {@link CertifiedBlock}. */
+export const expectedCertifiedBlock = (...args: Parameters<typeof expectedBlock>): Decoder<CertifiedBlock> => ({
+  read: reader => ({ block: expectedBlock(...args).read(reader), certificate: optionalCertificate.read(reader) }),
+});
 
 /** Encodes a {@link CertifiedBlock} from a block that is already encoded. */
 export const certifiedBlockBytes = (encodedBlock: Bytes, proof: Certificate | null): Bytes =>

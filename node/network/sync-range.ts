@@ -15,7 +15,7 @@ import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import { SYNC_RANGE_BLOCKS_MAX, SYNC_SHORT_RANGE_BLOCKS_MAX } from '../limits.ts';
 import type { RequestFailure } from './requests.ts';
 import type { ApplyVerdict, Range, SyncState } from './sync.ts';
-import { certifiedBlock } from './sync-messages.ts';
+import { expectedCertifiedBlock } from './sync-messages.ts';
 import {
   availablePeers,
   cancel,
@@ -121,8 +121,9 @@ const nextHeight = ({ from, delivered }: Range): Height => from + delivered;
 
 export function handleRangeFrame(state: SyncState, range: Range, bytes: Bytes): void {
   stopWaiting(state, range.request);
-  const decoded = range.delivered < range.count ? decode(certifiedBlock, bytes) : null;
-  if (!decoded?.ok || decoded.value.block.header.height !== nextHeight(range)) {
+  const next = expectedCertifiedBlock(state.limits, ({ height }) => height === nextHeight(range));
+  const decoded = range.delivered < range.count ? decode(next, bytes) : null;
+  if (!decoded?.ok) {
     close(state, range, 'lied');
     return;
   }

@@ -10,7 +10,7 @@
  *
  * Events of a request that has ended or was cancelled are ignored.
  */
-import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import { type BlockLimits, HIGHEST_BLOCK_LIMITS, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import { createPeerScores, type MemberOf, type PeerScores } from './peer-scores.ts';
@@ -85,7 +85,7 @@ export type SyncEffect =
   | { readonly type: 'apply'; readonly block: CertifiedBlock; readonly from: PublicKey }
   /**
    * The result of a `wanted` event: the block and the ancestors that came with it, highest first. Empty if no peer had
-   * the block.
+   * the block, or if it exceeds the limits.
    */
   | { readonly type: 'found'; readonly id: BlockId; readonly blocks: readonly IdentifiedBlock[] }
   | { readonly type: 'progress'; readonly height: Height; readonly target: Height }
@@ -136,6 +136,7 @@ export interface Fetch {
 
 export interface SyncState {
   readonly memberOf: MemberOf;
+  readonly limits: BlockLimits;
   readonly peerScores: PeerScores;
   /** The height that each peer claims to be at. */
   readonly claimedHeights: Map<PublicKey, Height>;
@@ -164,8 +165,9 @@ export interface SyncState {
   effects: SyncEffect[];
 }
 
-export function createSync(memberOf: MemberOf): Sync {
+export function createSync(memberOf: MemberOf, limits: BlockLimits = HIGHEST_BLOCK_LIMITS): Sync {
   const state: SyncState = {
+    limits,
     ...{ memberOf, peerScores: createPeerScores(memberOf), claimedHeights: new Map(), provenHeight: 0, holders: [] },
     ...{ ranges: [], applying: null, lastRangeMs: 0, tried: new Set(), shortRangePeers: new Set() },
     ...{ retryAt: 0, fetches: new Map(), lastRequestId: 0, paused: false, stopped: false },

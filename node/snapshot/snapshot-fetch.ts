@@ -10,10 +10,10 @@ import type { TrustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { isAncestorChain, type Manifest, manifest, verifyManifest } from '../../ledger/snapshot.ts';
 import { type Chunk, chunkFinder, verifyChunk } from '../../ledger/state/outline.ts';
 import { identifyBlock } from '../../ledger/transactions-root.ts';
-import { block } from '../../ledger/types/block.ts';
+import { HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
-import { type Codec, decode, encode } from '../../ledger/types/codec.ts';
+import { type Decoder, decode, encode } from '../../ledger/types/codec.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { Height, MemberId, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import {
@@ -24,7 +24,13 @@ import {
 } from '../limits.ts';
 import type { Network } from '../network/network.ts';
 import type { MemberOf } from '../network/peer-scores.ts';
-import { chunkEntries, headersBelow, type SyncQuestion, syncQuestion } from '../network/sync-messages.ts';
+import {
+  chunkEntries,
+  expectedBlock,
+  headersBelow,
+  type SyncQuestion,
+  syncQuestion,
+} from '../network/sync-messages.ts';
 import type { SnapshotStage } from '../storage/snapshot-stage.ts';
 
 /**
@@ -216,7 +222,7 @@ async function ask<T>(
   { request, signal, checkSpace }: SnapshotFetchPorts,
   peer: CurrentPeer,
   question: SyncQuestion,
-  codec: Codec<T>,
+  codec: Decoder<T>,
   take: (message: T) => Promise<void> | void,
 ): Promise<void> {
   await checkSpace();
@@ -391,10 +397,11 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
     // An empty response counts as a stall here, so only ask for what earlier builds answer, too.
     const count = Math.min(SYNC_SHORT_RANGE_BLOCKS_MAX, target.height - at + 1);
     const before = at;
-    await ask(ports, peer, { type: 'bodies', from: at, count }, block, async body => {
+    const isNext = (header: Header): boolean => at <= target.height && blockId(header) === stage.header(at)?.id;
+    const next = expectedBlock(HIGHEST_BLOCK_LIMITS, isNext);
+    await ask(ports, peer, { type: 'bodies', from: at, count }, next, async body => {
       const identified = identifyBlock(body);
-      if (!identified.ok || at > target.height || identified.value.id !== stage.header(at)?.id)
-        throw new PeerFailure('lied', 'bodies');
+      if (!identified.ok) throw new PeerFailure('lied', 'bodies');
       await stage.putBody(identified.value);
       at++;
     });

@@ -7,7 +7,7 @@ import { decode } from '../../ledger/types/codec.ts';
 import { runToCompletion } from '../../ledger/types/coroutine.ts';
 import { validateCertifiedBlock } from '../../node/agreement/block-import.ts';
 import { loadHome } from '../../node/home.ts';
-import { certifiedBlock, certifiedBlockBytes } from '../../node/network/sync-messages.ts';
+import { certifiedBlockBytes, expectedCertifiedBlock } from '../../node/network/sync-messages.ts';
 import { openStore } from '../../node/storage/store.ts';
 
 /**
@@ -35,8 +35,9 @@ export async function executionLimit(
     let spentMs = 0;
     for (let height = 1; height <= store.final!.height; height++) {
       const frame = certifiedBlockBytes(store.blockBytes(height)!, store.certificate(height));
+      const next = expectedCertifiedBlock(chain.rules.limits, header => header.height === height);
       const start = performance.now();
-      const decoded = decode(certifiedBlock, frame);
+      const decoded = decode(next, frame);
       if (!decoded.ok) throw new Error(`block ${height} does not decode: ${decoded.error.reason}`);
       const validated = runToCompletion(validateCertifiedBlock(chain, rule, decoded.value));
       if (validated.verdict !== 'ok') throw new Error(`block ${height} is ${validated.verdict}`);

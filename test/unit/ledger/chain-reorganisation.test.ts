@@ -11,6 +11,7 @@ import { treeRoot, update } from '../../../ledger/state/tree.ts';
 import type { IdentifiedBlock } from '../../../ledger/types/block.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import type { BlockId, TransactionId } from '../../../ledger/types/ids.ts';
+import { PackedTransaction } from '../../../ledger/types/packed-transaction.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import {
   alice,
@@ -206,6 +207,16 @@ describe('the mempool when the head moves', () => {
     expect([readmitted(), offeredIds()]).toEqual([[b.id], [b.id]]);
     adopt(second, 1);
     expect([readmitted(), offeredIds()]).toEqual([[], []]);
+  });
+
+  it('readmits transactions packed, because the pool counts only their size', () => {
+    const { start, block, adopt, pool } = ledger();
+    const payment = pay(alice, bob, 1n);
+    adopt(block(start.id, [payment]), 0);
+    adopt(block(start.id, [], Uint8Array.of(1)), 0);
+    expect(pool.get(payment.id)).toBeInstanceOf(PackedTransaction);
+    const { body, signatures, signaturesHash, size } = payment;
+    expect(pool.get(payment.id)).toMatchObject({ body, signatures, signaturesHash, size });
   });
 
   it('does not readmit expired transactions', () => {

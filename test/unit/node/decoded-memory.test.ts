@@ -29,7 +29,7 @@ function received(frame: Bytes): Block {
 }
 
 describe('a block', () => {
-  it('from a peer shares the buffer of its frame', () => {
+  it('that was decoded whole shares the buffer of its frame', () => {
     expect(buffersOf(received(FRAME))).toEqual(new Set([FRAME.buffer]));
   });
 

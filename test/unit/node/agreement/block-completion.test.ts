@@ -42,7 +42,7 @@ function setup(answers: readonly Answer[], hasCompact = true) {
   const held = createHeldBlocks();
   const present = block.transactions.filter((_, index) => !MISSING.includes(index));
   const find = (leaf: string) => present.find(each => leaf.startsWith(each.id)) ?? null;
-  const compacts = createCompactBlocks(createMempool(rules), find, held.isWanted);
+  const compacts = createCompactBlocks(createMempool(rules), find, held.isWanted, rules.limits);
   const incoming = createIncoming({ held, compacts, chain, post() {} } as unknown as IncomingPorts<never>);
   const peers = answers.map((_, i) => ({ key: key(i) }) as Peer);
   const asked: [peer: number, question: SyncQuestion][] = [];

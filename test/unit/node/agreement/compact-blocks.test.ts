@@ -32,6 +32,7 @@ function setup() {
     { get },
     () => null,
     id => wanted.has(id),
+    net.rules.limits,
   );
   return {
     compacts,

@@ -4,7 +4,7 @@ import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { toHex, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Header } from '../../../../ledger/types/header.ts';
 import type { BlockId, PublicKey } from '../../../../ledger/types/ids.ts';
-import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
+import { createHeldBlocks, HELD_HEIGHTS_MAX } from '../../../../node/agreement/held-blocks.ts';
 import { HELD_BLOCKS_MAX, UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../../../../node/limits.ts';
 
 const idOf = (name: string): BlockId => toHex(sha256(utf8(name))) as BlockId;
@@ -56,6 +56,15 @@ describe('held blocks', () => {
     expect(held.size).toBe(1);
     expect(held.isWanted(idOf('four'))).toBe(false);
     expect(held.offer(blockOf('four', 2), A)).toBe(false);
+  });
+
+  it('keeps a block far above the final height only until the next prune', () => {
+    const held = createHeldBlocks();
+    held.keep(blockOf('near', 5 + HELD_HEIGHTS_MAX));
+    held.keep(blockOf('far', 6 + HELD_HEIGHTS_MAX));
+    expect(held.size).toBe(2);
+    held.prune(5);
+    expect([held.size, held.get(idOf('far'))]).toEqual([1, null]);
   });
 
   it('limits the number of kept and wanted blocks', () => {

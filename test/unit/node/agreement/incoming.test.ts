@@ -6,6 +6,7 @@ import type { Event } from '../../../../consensus/core.ts';
 import { pbft } from '../../../../consensus/pbft/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
+import { blockId } from '../../../../ledger/crypto/ids.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
@@ -15,7 +16,7 @@ import { decode, encode } from '../../../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../../../ledger/types/compact-block.ts';
 import type { Header } from '../../../../ledger/types/header.ts';
 import type { BlockId, ChainId, Height, PublicKey } from '../../../../ledger/types/ids.ts';
-import { LEAF_BYTES } from '../../../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, LEAF_BYTES, leavesOf } from '../../../../ledger/types/transaction.ts';
 import { createCompactBlocks } from '../../../../node/agreement/compact-blocks.ts';
 import { createEnvelopes } from '../../../../node/agreement/envelope.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
@@ -25,7 +26,7 @@ import { createVerifier, type Priority } from '../../../../node/intake/verifier.
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX, UNSOLICITED_HEIGHTS_MAX } from '../../../../node/limits.ts';
 import type { Peer } from '../../../../node/network/network.ts';
 import { sealed } from '../../../sealed.ts';
-import { CHAIN_ID, createTestLedger, GENESIS_TIME, key } from '../../ledger/fixtures.ts';
+import { alice, CHAIN_ID, createTestLedger, GENESIS_TIME, key, transaction } from '../../ledger/fixtures.ts';
 
 /** A node at height 0 and the encoded compact blocks of the next heights, which are empty. The last is too high. */
 function setup() {
@@ -57,7 +58,9 @@ function setup() {
   const posted: Height[] = [];
   const held = createHeldBlocks();
   const pool = createMempool(net.rules);
-  const compacts = createCompactBlocks(pool, () => null, held.isWanted);
+  /** Transactions that are being verified, by leaf. */
+  const unverified = new Map<string, IdentifiedTransaction>();
+  const compacts = createCompactBlocks(pool, leaf => unverified.get(leaf) ?? null, held.isWanted, net.rules.limits);
   const incoming = createIncoming({
     envelopes: { open: () => 'malformed' } as unknown as IncomingPorts<never>['envelopes'],
     ...{
@@ -72,7 +75,8 @@ function setup() {
     proposed: (peer, { height }) => proposed.push([peer, height]),
   });
   const peer = { key: key(7) } as Peer;
-  return { incoming, compacts, limits: net.rules.limits, bodies, ids, siblings, claims, proposed, posted, held, peer };
+  const { limits } = net.rules;
+  return { incoming, compacts, limits, unverified, bodies, ids, siblings, claims, proposed, posted, held, peer };
 }
 
 function headerOf(body: Bytes): Header {
@@ -174,6 +178,49 @@ describe('a compact block from a peer', () => {
     };
     expect(incoming.receiveBlock(withTransactions(limits.blockTransactionsMax), peer, 'anyone')).toBe('accept');
     expect(incoming.receiveBlock(withTransactions(limits.blockTransactionsMax + 1), peer, 'anyone')).toBe('reject');
+  });
+});
+
+describe('the size of a compact block', () => {
+  const { blockBytesMax, transactionBytesMax } = createTestLedger().rules.limits;
+  const FULL: number[] = Array(blockBytesMax / transactionBytesMax).fill(transactionBytesMax);
+
+  /** Receives a block of transactions with these sizes, of which the node has the first `known`. */
+  function receive(sizes: readonly number[], known: number) {
+    const { incoming, compacts, unverified, bodies, held, peer } = setup();
+    const transactions = sizes.map(size => ({ ...transaction(alice, [{ kind: 'a.b', payload: EMPTY }]), size }));
+    for (const each of transactions.slice(0, known)) unverified.set(each.id + each.signaturesHash, each);
+    const leaves = leavesOf(transactions);
+    const header = { ...headerOf(bodies[0]!), transactionsRoot: rootOfLeaves(leaves) };
+    const verdict = incoming.receiveBlock(encode(compactBlock, { header, leaves }), peer, 'anyone');
+    return {
+      verdict,
+      arrive: (end?: number) => incoming.transactionsArrived(transactions.slice(known, end)),
+      isStored: () => held.size > 0 || compacts.missingIndexes(blockId(header)) !== null,
+      held,
+    };
+  }
+
+  it.each([1, FULL.length])('may reach the limit, with %i transactions known', known => {
+    const { verdict, arrive, held } = receive(FULL, known);
+    arrive();
+    expect([verdict, held.size]).toEqual(['accept', 1]);
+  });
+
+  it.each([1, 2])('above the limit is not held against the peer, and the block is not stored (%i more)', more => {
+    const { verdict, isStored } = receive([...FULL, ...Array(more).fill(1)], FULL.length + 1);
+    expect([verdict, isStored()]).toEqual(['ignore', false]);
+  });
+
+  it.each([
+    ['the last transaction', [...FULL, 1], undefined],
+    ['an earlier transaction', [...FULL, 1, 1], -1],
+    ['a single transaction', [1, transactionBytesMax + 1], undefined],
+  ])('drops the block when %s exceeds the limit', (_, sizes, end) => {
+    const { verdict, arrive, isStored } = receive(sizes, 1);
+    expect([verdict, isStored()]).toEqual(['accept', true]);
+    arrive(end);
+    expect(isStored()).toBe(false);
   });
 });
 
