@@ -21,7 +21,7 @@ import { findOperation, operationKinds } from '../../ledger/modules/registry.ts'
 import { readEvent } from '../../ledger/modules/supply/epcis/event.ts';
 import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import { bundle, workBundle } from '../../ledger/proof/bundle.ts';
-import { block } from '../../ledger/types/block.ts';
+import { block, HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import { type Bytes, EMPTY, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import { certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode, encode } from '../../ledger/types/codec.ts';
@@ -35,7 +35,7 @@ import { createEnvelopes } from '../../node/agreement/envelope.ts';
 import { createFrameReader } from '../../node/network/framing.ts';
 import { hello, validatorBinding } from '../../node/network/hello.ts';
 import { peersAnswer } from '../../node/network/peer-exchange.ts';
-import { branch, certifiedBlock, syncQuestion } from '../../node/network/sync-messages.ts';
+import { branch, certifiedBlock, expectedCertifiedBlock, syncQuestion } from '../../node/network/sync-messages.ts';
 import { transactionBatch } from '../../node/network/transaction-batches.ts';
 import { sealed } from '../sealed.ts';
 import { commission, declared, pack, ship, transform } from '../unit/ledger/modules/supply/event-builders.ts';
@@ -249,6 +249,18 @@ describe('decoding', () => {
       }
     }
     expect(operationKinds().length).toBeGreaterThan(10);
+  });
+
+  it('reads the blocks of peers like the simple version', () => {
+    const packing = expectedCertifiedBlock(HIGHEST_BLOCK_LIMITS, () => true);
+    let accepted = 0;
+    for (const bytes of hostileInputs('packed blocks', CODECS['sync answer']![1], allSamples)) {
+      const packed = decode(packing, bytes);
+      const again = packed.ok && toHex(encode(certifiedBlock, packed.value));
+      if (again !== (decode(certifiedBlock, bytes).ok && toHex(bytes))) expect.fail(toHex(bytes));
+      if (packed.ok) accepted++;
+    }
+    expect(accepted).toBeGreaterThan(0);
   });
 
   it('opens an envelope or reports it as malformed, and never throws', () => {
