@@ -50,7 +50,8 @@ export interface Queues {
   countOut(queue: Queue, sender: Address, size: number, cost: number): void;
   /** Moves a sender and its member to the end of the order, so that none always comes after the same others. */
   endTurn(queue: Queue): void;
-  beginTurns(): Turns;
+  /** `first` and its member come before all others. */
+  beginTurns(first?: Queue): Turns;
 }
 
 export function createQueues(): Queues {
@@ -132,7 +133,16 @@ export function createQueues(): Queues {
     moveToEnd(turnOrder, queue.owner);
   }
 
-  return { total, bySender, byMember, queueOf, countIn, countOut, endTurn, beginTurns: () => new Turns(turnOrder) };
+  function beginTurns(first?: Queue): Turns {
+    const turns = new Turns();
+    if (first?.first) turns.add(first.first);
+    for (let member = turnOrder.first; member !== null; member = member.next)
+      for (let queue = member.first; queue !== null; queue = queue.next)
+        if (queue.first !== null && queue !== first) turns.add(queue.first);
+    return turns;
+  }
+
+  return { total, bySender, byMember, queueOf, countIn, countOut, endTurn, beginTurns };
 }
 
 /** How far the transactions of one sender were offered to a block. */
@@ -159,12 +169,6 @@ export const TURN_BYTES = 512;
 class Turns {
   readonly #members = new Map<MemberQueue, MemberTurn>();
   readonly #line: LinkedList<MemberTurn> = { first: null, last: null };
-
-  constructor(members: LinkedList<MemberQueue>) {
-    for (let member = members.first; member !== null; member = member.next)
-      for (let queue = member.first; queue !== null; queue = queue.next)
-        if (queue.first !== null) this.add(queue.first);
-  }
 
   /** Gives a transaction a turn of its own, after the other senders of its member. */
   add(waiting: Waiting): void {

@@ -21,6 +21,7 @@ import {
   type TransactionRefusal,
 } from './admission.ts';
 import type { TransactionSource } from './build.ts';
+import type { InvalidTransaction } from './execute.ts';
 import { append, appendLink, type Link, type LinkedList, remove } from './linked-list.ts';
 import { countedCost, isOver, MEMPOOL_LIMITS, type MempoolLimits, NO_LOAD } from './mempool-limits.ts';
 import { createQueues, type Queue, type Waiting } from './mempool-queues.ts';
@@ -132,6 +133,11 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   const toReview = new Set<Waiting>();
   /** Ids of transactions that a block skipped. They are checked again when the next block is final. */
   const suspects = new Set<TransactionId>();
+  /**
+   * The oldest transaction for which a block had no room left. Its sender comes first until it is recorded: smaller ones
+   * that still fit would otherwise use up the turns of its sender and member, block after block.
+   */
+  let leftOut: Waiting | null = null;
   /** The block time from which on the pool may have expired transactions. */
   let nextSweep = Number.POSITIVE_INFINITY;
   let backlog = 0;
@@ -187,10 +193,10 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     const { transaction, queue } = waiting;
     const { sender, after, signatureCost } = summaryOf(transaction);
     all.delete(id);
+    if (waiting === leftOut) leftOut = null;
     if (suspects.size > 0) suspects.delete(id);
     if (waiting.readyLink !== null) {
-      // A large transaction that did not fit into a block must not lose its place because a later small one did.
-      if (queue.first === waiting) queues.endTurn(queue);
+      queues.endTurn(queue);
       remove(ready, waiting.readyLink);
       remove(queue, waiting);
     } else countHeld(waiting, -1);
@@ -248,6 +254,18 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       toReview.delete(waiting);
       toReview.add(waiting);
     }
+  }
+
+  function noteSkipped(id: TransactionId, code: InvalidTransaction['code']): void {
+    const waiting = all.get(id);
+    if (waiting === undefined) return;
+    suspects.add(id);
+    if (
+      code === 'BLOCK_FULL' &&
+      waiting.readyLink !== null &&
+      waiting.since < (leftOut?.since ?? Number.POSITIVE_INFINITY)
+    )
+      leftOut = waiting;
   }
 
   function sweep(time: Millis, dropExpired: (waiting: Waiting) => void): void {
@@ -375,7 +393,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     },
     oldestWaitingSince: () => ready.first?.member.since ?? null,
     *selectTransactions(offer) {
-      const turns = queues.beginTurns();
+      const turns = queues.beginTurns(leftOut?.queue);
       for (let turn = turns.next(); turn !== null; turn = turns.next()) {
         const { transaction, next } = turn.waiting;
         const result = offer(transaction);
@@ -390,7 +408,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
         const isRepeated = result.type === 'skipped' && result.reason.code === 'DUPLICATE';
         if (result.type === 'skipped') {
           if (result.reason.code === 'SENDER_SHARE_EXCEEDED') continue;
-          if (all.has(transaction.id)) suspects.add(transaction.id);
+          noteSkipped(transaction.id, result.reason.code);
           if (!isRepeated && ++turn.skipped === SKIPPED_MAX) continue;
         }
         if (result.type === 'taken' || isRepeated)

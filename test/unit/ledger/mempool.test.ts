@@ -316,12 +316,22 @@ describe('the order in which transactions are offered', () => {
     expect(sendersOf(takenIds(waiting), lists)).toEqual([0, 1, 1, 1, 0, 1, 1, 1, 0]);
   });
 
-  it('keeps the place of a transaction that was left out, if a later one of its sender is recorded', () => {
+  it.each([
+    ['its sender', clerk],
+    ['its member', manager],
+  ])('starts with the oldest one that did not fit, even if %s has had a turn since', (_, sender) => {
     const waiting = pool();
-    const [leftOut, recorded, other] = [pay(alice), pay(alice), pay(clerk)];
-    for (const each of [leftOut, recorded, other]) admit(waiting, each);
-    waiting.onBlockFinal(0, context, [recorded.id]);
-    expect(takenIds(waiting)).toEqual([leftOut.id, other.id]);
+    const [other, older, newer, small] = [pay(alice), pay(clerk), pay(bob), pay(sender)];
+    [other, older, newer, small].forEach((each, now) => void admit(waiting, each, now));
+    const take = (each: IdentifiedTransaction): SelectionResult =>
+      each === older || each === newer
+        ? { type: 'skipped', reason: { code: 'BLOCK_FULL', concerns: '', transaction: each.id } }
+        : { type: 'taken' };
+    runToCompletion(waiting.selectTransactions(take));
+    waiting.onBlockFinal(9, context, [small.id]);
+    expect(takenIds(waiting)).toEqual([older.id, other.id, newer.id]);
+    waiting.onBlockFinal(9, context, [older.id]);
+    expect(takenIds(waiting)).toEqual([other.id, newer.id]);
   });
 
   it('stops offering transactions of a sender that has reached its limit, or whose transactions are invalid', () => {
@@ -371,7 +381,7 @@ function referenceOrder() {
     const senders = members.get(owner) ?? new Map<string, TransactionId[]>();
     const before = senders.get(sender) ?? [];
     const ids = to(before);
-    const wasServed = ids[0] !== before[0] && before.length > 0;
+    const wasServed = ids.length < before.length;
     put(senders, sender, ids, wasServed, ids.length === 0);
     put(members, owner, senders, wasServed, senders.size === 0);
   }
