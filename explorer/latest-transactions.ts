@@ -6,7 +6,7 @@
 import type { KnownTransaction } from '../client/api.ts';
 import { EMPTY_ROOT } from '../ledger/crypto/merkle.ts';
 import { type Fault, ok, type Result } from '../ledger/types/errors.ts';
-import { type RpcCall, valuesOf, withinRateLimit } from './page-handler.ts';
+import { type RpcCall, valuesOf } from './page-handler.ts';
 
 /** Maximum number of headers that a node returns in one call. */
 export const HEADERS_MAX = 500;
@@ -39,7 +39,7 @@ export async function fetchNonEmptyHeights(
 
 /** Fetches transactions by their ids, and leaves out those that the node does not have. */
 export const fetchTransactions = async (call: RpcCall, ids: readonly string[]): Promise<readonly KnownTransaction[]> =>
-  valuesOf(await Promise.all(ids.map(id => withinRateLimit(() => call('tx_get', { id })))));
+  valuesOf(await Promise.all(ids.map(id => call('tx_get', { id }))));
 
 /** Creates a function that returns the latest transactions, newest first. */
 export function latestTransactions(): (call: RpcCall, finalHeight: number) => Promise<readonly KnownTransaction[]> {

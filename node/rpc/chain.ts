@@ -64,7 +64,7 @@ const ITEMS_PER_CALL = 10;
  * Bytes of transactions that count as one call: presenting a large one takes as long as hundreds of small ones. With
  * the default limits, a caller can read about one block of the largest size in a second.
  */
-export const BYTES_PER_CALL = 2 * 1024;
+const BYTES_PER_CALL = 2 * 1024;
 
 const blockObject = v.object({
   id: hashText,

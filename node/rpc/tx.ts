@@ -3,7 +3,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
-import { BYTES_PER_CALL, notFoundFault } from './chain.ts';
+import { notFoundFault } from './chain.ts';
 import { duplicateFault, type ErrorCode, errorObject, fault } from './errors.ts';
 import { type CallContext, type Method, method } from './method.ts';
 import type { Admission, ChainReader, PoolReader, Prover, Submitter } from './ports.ts';
@@ -239,16 +239,14 @@ function get(chain: ChainReader, pool: PoolReader): Method {
       'Returns a transaction by its id: final with its receipt and position, included in a block that is not final yet, or pending on this node.',
     params: { id: hashText },
     result: knownTransaction,
-    errors: ['NOT_FOUND', 'RATE_LIMITED'],
-    handler({ id }, { charge }) {
+    errors: ['NOT_FOUND'],
+    handler({ id }) {
       const included = chain.included(id as TransactionId);
       const pooled = pool.get(id as TransactionId);
       // The pool comes first: ids that the store does not have make it rewrite its index.
       const recorded = included ?? (pooled ? null : chain.transaction(id as TransactionId));
       const transaction = recorded?.transaction ?? pooled;
       if (!transaction) return err(notFoundFault(`no transaction ${id} here`, chain.oldestHeight));
-      const limited = charge(Math.floor(transaction.size / BYTES_PER_CALL));
-      if (limited) return err(limited);
       return ok({
         status: included ? 'included' : recorded ? 'final' : 'pending',
         transaction: presentTransaction(transaction),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fetchTransactions, HEADERS_MAX, latestTransactions } from '../../../explorer/latest-transactions.ts';
+import { HEADERS_MAX, latestTransactions } from '../../../explorer/latest-transactions.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
@@ -81,9 +81,4 @@ test('starts again from the newest block after a long time without views', async
   expect(await latest(call, 10)).toEqual(['1.0']);
   expect(await latest(call, 5_001)).toEqual(['5000.0']);
   expect(headersSince()).toBeLessThanOrEqual(2 * HEADERS_MAX);
-});
-
-test('waits for transactions that exceed the rate limit, instead of leaving them out', async () => {
-  const answers = [err({ code: 'RATE_LIMITED', message: '', hint: '', data: { retryAfterMs: 1 } }), ok('large')];
-  expect(await fetchTransactions((async () => answers.shift()) as RpcCall, ['id'])).toEqual(['large']);
 });

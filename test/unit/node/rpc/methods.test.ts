@@ -159,18 +159,14 @@ describe('chain', () => {
     const large = { ...sample, body: { ...sample.body, salt }, size: 128 * 1024 };
     const transactions = Array(16).fill(large);
     vi.spyOn(own.ledger.chain, 'block').mockReturnValue({ ...stored, block: { ...stored.block, transactions } });
-    vi.spyOn(own.ledger.pool, 'get').mockReturnValue(large);
     return own;
   }
 
-  test.each([
-    ['chain_getBlock', { full: true }, 1_024],
-    ['tx_get', { id: '0'.repeat(64) }, 64],
-  ])('%s counts large transactions by their bytes', async (name, params, calls) => {
+  test('getBlock counts large transactions by their bytes', async () => {
     const { methods } = await withLargeTransactions();
     const charge = vi.fn(() => null);
-    await methods.find(each => each.name === name)!.call(params, { ...unlimited, charge });
-    expect(charge.mock.calls).toEqual([[calls]]);
+    await methods.find(each => each.name === 'chain_getBlock')!.call({ full: true }, { ...unlimited, charge });
+    expect(charge.mock.calls).toEqual([[1_024]]);
   });
 
   test('getBlock gives up on a full block that no response can hold', async () => {
