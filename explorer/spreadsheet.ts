@@ -16,8 +16,6 @@ export interface SheetColumn<T> {
 
 /** The most rows that spreadsheet programs can open. */
 const ROWS_MAX = 1_048_576;
-/** Items whose rows are rendered at once, without letting other work run. An event can have a dozen rows. */
-const ITEMS_PER_PART = 5;
 
 export interface Spreadsheet<T, Row> {
   /** The name of the file, without extension. */
@@ -108,11 +106,12 @@ async function* workbook<T, Row>(
   );
   let rowCount = 1;
   for (let items = first; ; ) {
-    for (let i = 0; i < items.length; i += ITEMS_PER_PART) {
-      const rows = items.slice(i, i + ITEMS_PER_PART).flatMap(rowsOf);
+    for (const item of items) {
+      const rows = rowsOf(item);
       rowCount += rows.length;
       if (rowCount > ROWS_MAX) return yield err(tooLong());
-      yield part(SHEET, html`${rows.map(row => rowHtml(columns, row))}`);
+      // Other work runs between parts. One event can have a thousand rows, and each a thousand orders.
+      for (const row of rows) yield part(SHEET, rowHtml(columns, row));
     }
     const { value: page } = await pages.next();
     if (!page) break;

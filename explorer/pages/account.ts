@@ -121,8 +121,10 @@ const amountColumn = (
     ? null
     : { name, isNumber: true, cell: each => amountText(amountOf(each), each.decimals) };
 
-const unitsText = (units: bigint, token: string, names: Names): string =>
-  `${amountText(units.toString(), names.tokenDecimals.get(token) ?? 0)} ${token}`;
+function unitsText(units: bigint, token: string, names: Names): string {
+  const decimals = names.tokenDecimals.get(token);
+  return decimals === undefined ? `${units} base units of ${token}` : `${amountText(String(units), decimals)} ${token}`;
+}
 
 /** What a transaction changed, and the resulting balances. */
 const changesPart = (changes: Amounts, balances: Amounts | null, names: Names): Part =>

@@ -187,7 +187,7 @@ test('a spreadsheet has all pages of a list, or is not completed', async () => {
   await expect(sheetOf({ a: [last] }, 1_048_576)).rejects.toThrow('too long');
 });
 
-test('a spreadsheet renders its rows in small parts, so that a long list does not block the node', async () => {
+test('a spreadsheet renders one row at a time, so that a long list or a large event does not block the node', async () => {
   const events = changing(call, 'supply_findEvents', ({ items }) => ({
     items: new Array(100).fill(items[0]),
     next: null,
@@ -195,7 +195,7 @@ test('a spreadsheet renders its rows in small parts, so that a long list does no
   const answer = await pages['/events/sheet']!(events, { order: 'P-700' });
   if (!answer.ok || answer.value.type !== 'archive') throw new Error('no spreadsheet');
   for await (const part of answer.value.parts)
-    expect(part.ok && part.value.text.split('<row>').length).toBeLessThan(20);
+    expect(part.ok && part.value.text.split('<row>').length).toBeLessThanOrEqual(2);
 });
 
 test('many small parts are compressed together, and sent before the last one is made', async () => {

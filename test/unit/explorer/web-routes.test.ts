@@ -272,6 +272,18 @@ test('the page of a member can list only what a recall concerns, from all pages 
   expect(recalled).toMatch(/an unknown amount of <a [^>]+>Lot A</);
 });
 
+test('the history of an account shows base units if the decimals of a token are not known', async () => {
+  const query = { address: addressOf('alice') };
+  const attributes = { token: 'QRT', from: query.address, to: addressOf('bob'), amount: '5' };
+  const withEvents = changing(call, 'account_getHistory', ({ items }) => ({
+    items: items.map(each => ({ ...each, events: [{ kind: 'tokens.transferred', attributes }] })),
+  }));
+  const withoutTokens: RpcCall = async (method, params) =>
+    method === 'token_get' ? err({ code: 'RATE_LIMITED', message: '', hint: '' }) : withEvents(method, params);
+  expect(await visit(withEvents, '/account/:address', query)).toContain('−0.05 QRT');
+  expect(await visit(withoutTokens, '/account/:address', query)).toContain('−5 base units of QRT');
+});
+
 test('the summary of a recall covers all pages of results, or says that it is incomplete', async () => {
   const things = async (answer: Partial<Methods['supply_recall']['result']>) => {
     const changedCall: RpcCall = async (method, params) => {

@@ -229,6 +229,16 @@ test('a page makes no more calls once its reader has disconnected', async () => 
   expect(executed).toEqual([]);
 });
 
+test.each([
+  [300, true],
+  [100_000, false],
+])('a page whose reader has no memory left gets a transaction of %d characters: %s', async (length, isGiven) => {
+  const get = { ...list[0]!, call: () => ok({ raw: 'A'.repeat(length) }) };
+  const noRoom = { ...unlimited, tryReserve: () => false };
+  const client = inProcessClient({ ...dispatcher, methods: new Map([['tx_get', get]]) }, noRoom);
+  expect((await client('tx_get', { id: '' })).ok).toBe(isGiven);
+});
+
 test('other work can run before the search for a similar name, which can take long', async () => {
   let slices = 0;
   const scheduler = { shouldYield: () => slices === 0, nextSlice: async () => void slices++ };
