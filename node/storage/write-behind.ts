@@ -26,6 +26,9 @@ const WAITING_BYTES_MAX = 512 * 1024;
  * event loop.
  */
 const BATCH_BYTES_MAX = 512 * 1024;
+/** The same two limits for the state that blocks change and replace: deleting takes a hundredth of what it deletes. */
+const WAITING_STATE_BYTES_MAX = 16 * 1024 * 1024;
+const BATCH_STATE_BYTES_MAX = 4 * 1024 * 1024;
 /** How long a block waits for more blocks to be written with. */
 const GATHER_MS = 1_000;
 /** The same if a reader waits for it; and for more blocks to be synced with, if no vote is expected. */
@@ -38,7 +41,7 @@ const GATHER_BYTES_MAX = WAITING_BYTES_MAX / 4;
 const GATHER_BLOCKS_MAX = WAITING_BLOCKS_MAX / 2;
 /** A short transaction can change much of the state, which blocks the event loop when it is written. */
 const GATHER_STATE_BYTES_MAX = 256 * 1024;
-/** What a state entry counts besides its value. */
+/** What a state entry counts besides its key and value. */
 const ENTRY_BYTES = 64;
 /** Syncs that take no longer are over before the next block is built. */
 const FAST_SYNC_MS = 20;
@@ -97,7 +100,7 @@ const sizeOf = ({ encoded }: UnwrittenBlock): number => encoded.header.length + 
 function stateBytesOf({ changes, undo }: UnwrittenBlock): number {
   let bytes = 0;
   for (const values of [changes, undo])
-    for (const value of values.values()) bytes += ENTRY_BYTES + (value?.length ?? 0);
+    for (const [key, value] of values) bytes += ENTRY_BYTES + key.length + (value?.length ?? 0);
   return bytes;
 }
 
@@ -119,7 +122,8 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   /** How long the last sync for the engine took. null if there was none since the last one for blocks. */
   let voteSyncMs: Millis | null = null;
 
-  const isFull = (): boolean => queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX;
+  const isFull = (): boolean =>
+    queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX || stateBytes > WAITING_STATE_BYTES_MAX;
   const isDue = (): boolean =>
     written < hurried ||
     queue.length >= GATHER_BLOCKS_MAX ||
@@ -168,8 +172,12 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   /** Returns the blocks of the next batch. */
   function take(): readonly QueuedBlock[] {
     let size = 0;
+    let stateSize = 0;
     let count = 0;
-    while (isDurable(queue[count]) && size < BATCH_BYTES_MAX) size += sizeOf(queue[count++]!);
+    for (; isDurable(queue[count]) && size < BATCH_BYTES_MAX && stateSize < BATCH_STATE_BYTES_MAX; count++) {
+      size += sizeOf(queue[count]!);
+      stateSize += queue[count]!.stateBytes;
+    }
     return queue.slice(0, count);
   }
 

@@ -33,7 +33,7 @@ function start(syncMs = 0) {
     add(height: number, bytes = SMALL, replaced = [EMPTY]) {
       log.appended++;
       const undo = new Map(replaced.map((value, i) => [`${i}`, value]));
-      void queue.add({ ...finals[height]!, undo, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
+      return queue.add({ ...finals[height]!, undo, encoded: { header: EMPTY, body: new Uint8Array(bytes) } });
     },
     vote(durationMs: number) {
       log.durable = ++log.appended;
@@ -121,6 +121,16 @@ it('a batch ends with the block that fills it', async () => {
   const { add, eventsIn } = start();
   for (const height of [0, 1, 2]) add(height, LARGE);
   expect(await eventsIn(0)).toEqual(['sync', 'write 0,1', 'write 2']);
+});
+
+it('small blocks that delete much of the state fill the queue, and are written one by one', async () => {
+  const { add, eventsIn } = start(100);
+  const hasRoom = [false, false];
+  for (const height of [0, 1])
+    void add(height, SMALL, [new Uint8Array(10_000_000)]).then(() => (hasRoom[height] = true));
+  await eventsIn(0);
+  expect(hasRoom).toEqual([true, false]);
+  expect(await eventsIn(100)).toEqual(['write 0', 'write 1']);
 });
 
 describe('small blocks', () => {
