@@ -17,6 +17,8 @@ import { isEventType } from './fields.ts';
 
 /** Maximum size of a file, because a document is read as a whole. */
 const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
+/** What all events together may inherit from their document. Each gets a copy, so a megabyte could become gigabytes. */
+const INHERITED_BYTES_MAX = 128 * 1024 * 1024;
 
 /** One event, ready to be captured. */
 export interface SplitEvent {
@@ -57,6 +59,8 @@ export function splitDocument(bytes: Bytes): Result<SplitDocument, DocumentError
     return err({ code: 'NOT_EPCIS', concerns: 'no EPCIS 2.0 event, document or query document' });
   }
   const ofAll = [...document].find(([name]) => IGNORE_FIELDS.test(name))?.[1];
+  if (events.length * writeJson([contexts(document), ofAll ?? []]).length > INHERITED_BYTES_MAX)
+    return err({ code: 'NOT_EPCIS', concerns: `its @context is too long for ${events.length} events: divide it` });
   return ok({
     events: events.map(event => ({
       json: utf8(writeJson(withContext(event, document))),

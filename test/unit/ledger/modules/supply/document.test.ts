@@ -19,6 +19,12 @@ const code = (bytes: Uint8Array): string => {
 };
 
 describe('a document', () => {
+  it.each(['@context', 'ignoreFields'])('is refused if copying its %s to each event would fill the memory', name => {
+    const withEvents = (count: number) =>
+      document({ [name]: ['x'.repeat(50_000)], epcisBody: { eventList: Array(count).fill({}) } });
+    expect([100, 3_000].map(withEvents).map(code)).toEqual(['OK', 'NOT_EPCIS']);
+  });
+
   it('is split into events, each with the context it needs', () => {
     const events = [
       { ...bare, epcList: [SERIAL(1)], 'example:a': '1' },
