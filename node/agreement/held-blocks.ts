@@ -1,8 +1,8 @@
 /**
  * Stores the bodies of blocks that are not final yet. Blocks that this node has requested, built or voted for are kept
- * until their height is final. Of unrequested blocks only a few per peer are stored, so that a peer that floods
- * displaces only its own. The engine is informed of a block only once it is kept: peers must not be able to displace a
- * block that the engine relies on.
+ * until their height is final, unless that is far ahead. Of unrequested blocks only a few per peer are stored, so that a
+ * peer that floods displaces only its own. The engine is informed of a block only once it is kept: peers must not be
+ * able to displace a block that the engine relies on.
  */
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId, Height, PublicKey } from '../../ledger/types/ids.ts';
