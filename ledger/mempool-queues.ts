@@ -74,20 +74,8 @@ export function createQueues(): Queues {
       joinMember(known);
       return known;
     }
-    return {
-      first: null,
-      last: null,
-      transactions: 0,
-      bytes: 0,
-      cost: 0,
-      heldTransactions: 0,
-      heldBytes: 0,
-      heldCost: 0,
-      owner: memberQueueOf(member),
-      inBacklog: 0,
-      previous: null,
-      next: null,
-    };
+    const owner = memberQueueOf(member);
+    return { ...NO_LOAD, owner, inBacklog: 0, first: null, last: null, previous: null, next: null };
   }
 
   function joinMember(queue: Queue): void {

@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { BlockId, Height } from '../../ledger/types/ids.ts';
+import { totalSize } from '../../ledger/types/transaction.ts';
 import { clientScheduler, createFairMutex } from '../scheduler.ts';
 import { VERSION } from '../version.ts';
 import { fault } from './errors.ts';
@@ -129,7 +130,7 @@ function getBlock(chain: ChainReader): Method {
       const stored = chain.block(heightOrId);
       if (!stored) return err(noBlock(heightOrId, chain));
       const { transactions } = stored.block;
-      const bytes = transactions.reduce((sum, each) => sum + each.size, 0);
+      const bytes = totalSize(transactions);
       const refusal = charge(Math.floor(Math.max(transactions.length / ITEMS_PER_CALL, bytes / BYTES_PER_CALL)));
       if (refusal) return err(refusal);
       const presented = await presentTransactions(chain, stored);

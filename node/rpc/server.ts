@@ -135,8 +135,10 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   protect(app, options, ports.reporter);
   const quotaOf = createQuotas(options);
   const cancellation = createCancellation(closing);
-  const contextOf: ContextOf = (request, reply) => new HttpContext(quotaOf(request.socket), reply.raw, cancellation);
-  limitPipelining(app.server, response => new HttpContext(quotaOf(response.req.socket), response, cancellation));
+  const createContext = (response: ServerResponse) =>
+    new HttpContext(quotaOf(response.req.socket), response, cancellation);
+  const contextOf: ContextOf = (_request, reply) => createContext(reply.raw);
+  limitPipelining(app.server, createContext);
   const dispatcher: Dispatcher = {
     ...ports.reporter,
     methods: new Map(ports.methods.map(each => [each.name, each])),

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../ledger/admission.ts';
 import type { SelectionResult } from '../../../ledger/build.ts';
-import { identify, packTransactions } from '../../../ledger/crypto/ids.ts';
+import { identify, pack } from '../../../ledger/crypto/ids.ts';
 import { createMempool, HELD_REVIEWS_MAX, type Mempool } from '../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../ledger/mempool-limits.ts';
 import { TURN_BYTES } from '../../../ledger/mempool-queues.ts';
@@ -12,7 +12,7 @@ import { updateAccount } from '../../../ledger/modules/members/update-account.ts
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
 import type { ChainId, TransactionId } from '../../../ledger/types/ids.ts';
-import { encodeTransaction, type IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
+import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { collectGarbage } from '../../garbage-collection.ts';
 import {
   alice,
@@ -58,11 +58,6 @@ function takenIds(from: Mempool, room = 1_000): TransactionId[] {
   };
   runToCompletion(from.selectTransactions(take));
   return ids;
-}
-/** Returns a transaction in the form in which a node receives it. */
-function packed(each: IdentifiedTransaction): IdentifiedTransaction {
-  const result = packTransactions([encodeTransaction(each)]);
-  return result.ok ? result.value[0]! : expect.fail(result.error.reason);
 }
 const nothing = 'f'.repeat(64) as TransactionId;
 const FULL: [string, string, Partial<MempoolLimits>, TestAccount[]][] = [
@@ -189,7 +184,7 @@ describe('admission', () => {
   });
 
   it('takes no more memory than it counts, however large the payloads are when decoded', () => {
-    const bulky = () => packed(transaction(alice, bulkyOperations()));
+    const bulky = () => pack(transaction(alice, bulkyOperations()));
     const memory = () => {
       collectGarbage();
       return process.memoryUsage().heapUsed;
