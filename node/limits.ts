@@ -156,7 +156,7 @@ export const SYNC_BRANCH_BLOCKS_MAX = 32;
 
 /**
  * Sizes of a snapshot's chunks. The first one that results in few enough chunks is used: 512 KB for a state of up to 2
- * GB. Verifying such a chunk blocks the event loop for some ten milliseconds.
+ * GB. Verifying such a chunk takes some ten milliseconds.
  */
 export const SNAPSHOT_CHUNK_BYTES = [512 * KIB, 2 * MIB, 8 * MIB] as const;
 /**

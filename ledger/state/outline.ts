@@ -8,7 +8,7 @@ import type { Bytes } from '../types/bytes.ts';
 import { type Codec, list, struct, uint } from '../types/codec.ts';
 import type { Coroutine } from '../types/coroutine.ts';
 import { type Hash, hash } from '../types/ids.ts';
-import { hashWrites } from './change.ts';
+import { type Entry, hashWrites, sortByPath } from './change.ts';
 import { leafLength } from './leaf.ts';
 import {
   BRANCH_HEAD,
@@ -21,7 +21,7 @@ import {
   loadBranch,
   type Node,
 } from './node.ts';
-import { comparePaths, DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathOf, toHash } from './path.ts';
+import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathOf, toHash } from './path.ts';
 import { subtree, type Tree } from './tree.ts';
 
 /** Maximum number of chunks of a state. A larger state is cut into larger chunks. */
@@ -140,16 +140,44 @@ export function verifiedChunks(root: Hash, { shape, digests }: Outline): readonl
   return digest !== null && isComplete && toHash(digest) === root ? chunks : null;
 }
 
-/** Returns whether `entries`, in any order, are exactly the entries of the chunk. */
-export function verifyChunk({ prefix, digest }: Chunk, entries: ChunkEntries): boolean {
-  const sorted = hashWrites(entries);
-  sorted.sort((a, b) => comparePaths(a, 0, b, 0));
-  for (let i = 1; i < sorted.length; i++) if (comparePaths(sorted[i - 1]!, 0, sorted[i]!, 0) === 0) return false;
-  // The entries are sorted, so if the first and the last have the prefix, all others do.
-  const ends = [sorted.at(0), sorted.at(-1)];
-  if (!ends.every(end => end === undefined || prefixOf(end, prefix.length) === prefix)) return false;
-  const node = subtree(sorted, 0, sorted.length, prefix.length);
-  return toHash(node === null ? EMPTY_DIGEST : digestOf(node)) === digest;
+/** Entries that are hashed or sorted in one step. All those of a large chunk would block the event loop for a second. */
+export const CHUNK_ENTRIES_PER_STEP = 2_000;
+
+/** Returns whether `entries`, in any order, are exactly the entries of the chunk. Yields regularly. */
+export function* verifyChunk({ prefix, digest }: Chunk, entries: ChunkEntries): Coroutine<boolean> {
+  const keys = new Set<string>();
+  const hashed: Entry[] = [];
+  for (let at = 0; at < entries.length; at += CHUNK_ENTRIES_PER_STEP) {
+    const some = entries.slice(at, at + CHUNK_ENTRIES_PER_STEP);
+    for (const [key] of some) keys.add(key);
+    for (const entry of hashWrites(some)) {
+      if (prefixOf(entry, prefix.length) !== prefix) return false;
+      hashed.push(entry);
+    }
+    if (keys.size < hashed.length) return false;
+    yield;
+  }
+  return toHash(yield* digestInSteps(hashed, prefix.length)) === digest;
+}
+
+/** Returns the digest of the subtree at `depth` that has these entries, in any order. Their paths must be distinct. */
+function* digestInSteps(entries: Entry[], depth: number): Coroutine<Digest> {
+  if (entries.length <= CHUNK_ENTRIES_PER_STEP) {
+    sortByPath(entries);
+    const node = subtree(entries, 0, entries.length, depth);
+    return node === null ? EMPTY_DIGEST : digestOf(node);
+  }
+  const children = Array.from({ length: CHILDREN }, (): Entry[] => []);
+  for (const entry of entries) children[nibble(entry, depth)]!.push(entry);
+  let bitmap = 0;
+  let joined = '';
+  for (const [slot, child] of children.entries()) {
+    if (child.length === 0) continue;
+    yield;
+    bitmap |= 1 << slot;
+    joined += yield* digestInSteps(child, depth + 1);
+  }
+  return sha256Binary(branchBytes(bitmap, joined));
 }
 
 /** Returns the first nibbles of a path as hex digits. */

@@ -31,6 +31,7 @@ import {
   type SyncQuestion,
   syncQuestion,
 } from '../network/sync-messages.ts';
+import { runInSlices } from '../scheduler.ts';
 import type { SnapshotStage } from '../storage/snapshot-stage.ts';
 
 /**
@@ -334,7 +335,13 @@ async function fetchConsecutive(
 
   async function store(): Promise<void> {
     const chunk = chunks[index + received]!;
-    if (!verifyChunk(chunk, entries)) throw new PeerFailure('lied', question.type);
+    await runInSlices({
+      steps: verifyChunk(chunk, entries),
+      isWanted: () => true,
+      onDone(isValid) {
+        if (!isValid) throw new PeerFailure('lied', question.type);
+      },
+    });
     await ports.stage.putChunk(chunk, entries);
     entries = [];
     received++;

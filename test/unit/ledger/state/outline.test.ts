@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
+  CHUNK_ENTRIES_PER_STEP,
   type Chunk,
   type ChunkEntries,
   chunkFinder,
@@ -58,7 +59,7 @@ describe('a state in chunks', () => {
         );
         expect(parts.flat().length).toBe(count);
         for (const [place, chunk] of chunks.entries())
-          expect(verifyChunk(chunk, parts[place]!.toReversed())).toBe(true);
+          expect(runToCompletion(verifyChunk(chunk, parts[place]!.toReversed()))).toBe(true);
       }),
       { numRuns: 40 },
     );
@@ -79,8 +80,30 @@ describe('a state in chunks', () => {
   test('is a single empty chunk if the state is empty', () => {
     const root = treeRoot(emptyTree);
     const [chunk] = verifiedChunks(root, runToCompletion(cutTree(emptyTree, 1_000))!.outline)!;
-    expect(verifyChunk(chunk!, [])).toBe(true);
-    expect(verifyChunk(chunk!, entriesOf(1))).toBe(false);
+    expect(runToCompletion(verifyChunk(chunk!, []))).toBe(true);
+    expect(runToCompletion(verifyChunk(chunk!, entriesOf(1)))).toBe(false);
+  });
+});
+
+describe('a large chunk', () => {
+  const entries = entriesOf(20 * CHUNK_ENTRIES_PER_STEP);
+  const { chunks, parts } = cutOf(entries, 1_000_000);
+  const [chunk, part] = [chunks[3]!, parts[3]!];
+
+  test('is hashed in steps, and its subtree is built in steps', () => {
+    const whole = { prefix: '', digest: treeRoot(treeFrom(entries)) };
+    expect(runToCompletion(verifyChunk(whole, entries))).toBe(true);
+    expect([...verifyChunk(whole, entries)].length).toBeGreaterThan(2 * (entries.length / CHUNK_ENTRIES_PER_STEP));
+  });
+
+  test('is refused with a missing entry, or with a duplicate of an entry of an earlier step', () => {
+    expect(part.length).toBeGreaterThan(CHUNK_ENTRIES_PER_STEP);
+    const variants = [part, part.slice(1), [...part, part[0]!]];
+    expect(variants.map(each => runToCompletion(verifyChunk(chunk, each)))).toEqual([true, false, false]);
+  });
+
+  test('is refused in the first step that has an entry of another chunk', () => {
+    expect(verifyChunk(chunk, entries).next()).toEqual({ done: true, value: false });
   });
 });
 
@@ -141,7 +164,7 @@ describe('a wrong snapshot', () => {
             other: parts[next]!,
           };
           if (what === 'other' && next === place) return;
-          expect(verifyChunk(chunks[place]!, variants[what])).toBe(false);
+          expect(runToCompletion(verifyChunk(chunks[place]!, variants[what]))).toBe(false);
         },
       ),
       { numRuns: 150 },

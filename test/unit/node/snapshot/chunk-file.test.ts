@@ -28,13 +28,15 @@ async function roundTrip(sizes: readonly number[], chunkBytes: number, count: nu
 it('reads many small chunks with one read for each run', async () => {
   const { chunks, messages, runs, reads } = await roundTrip(new Array(2_000).fill(20_000), MIB / 2, 16);
   expect([runs, reads]).toEqual([2, 2]);
-  expect(messages.map((entries, i) => verifyChunk(chunks[i]!, entries))).toEqual(new Array(16).fill(true));
+  expect(messages.map((entries, i) => runToCompletion(verifyChunk(chunks[i]!, entries)))).toEqual(
+    new Array(16).fill(true),
+  );
 });
 
 it('splits a large chunk between its entries, and gives an entry that fills a message one of its own', async () => {
   const { chunks, messages } = await roundTrip([MIB, MIB, MIB, MIB, SNAPSHOT_FRAME_BYTES, 1], 16 * MIB, 1);
   expect(messages.map(each => each.length)).toEqual([3, 1, 1, 1]);
-  expect(verifyChunk(chunks[0]!, messages.flat())).toBe(true);
+  expect(runToCompletion(verifyChunk(chunks[0]!, messages.flat()))).toBe(true);
 });
 
 it('does not make up zeros for bytes that the file lacks', async () => {

@@ -362,6 +362,24 @@ test.each([
   expect(sent).toBeLessThanOrEqual(SNAPSHOT_FETCHES * framesMax);
 });
 
+test('lets other work run while it verifies a large chunk', async () => {
+  let now = 0;
+  // Every step uses up a time slice, however fast the machine is.
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 10));
+  onTestFinished(() => clock.mockRestore());
+  const order: string[] = [];
+  async function* chunks(): AsyncGenerator<Bytes> {
+    yield encode(
+      chunkEntries,
+      Array.from({ length: 10_000 }, (_, i) => [`${i}`, utf8('a lie')] as const),
+    );
+    setImmediate(() => order.push('other work'));
+  }
+  const source = { ...honest(10, Number.POSITIVE_INFINITY), chunks };
+  await run(temporaryDirectory(), { liar: { source } }, () => ({ peerFailed: ({ outcome }) => order.push(outcome) }));
+  expect(order).toEqual(['other work', 'lied']);
+});
+
 test('installs the correct state, whatever byte of the data one peer changes', async () => {
   await fc.assert(
     fc.asyncProperty(fc.nat(40), fc.nat(), fc.integer({ min: 1, max: 255 }), async (which, at, flip) => {

@@ -11,6 +11,7 @@ import { type Tree, treeFrom, treeRoot } from '../../../../ledger/state/tree.ts'
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';
+import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
 import { SNAPSHOT_AGE_MS, SNAPSHOT_AGE_MS_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from '../../../../node/limits.ts';
 import { chunkEntries } from '../../../../node/network/sync-messages.ts';
@@ -111,7 +112,8 @@ it('sends as many whole chunks as fit into a response, each in one message even 
     const messages = await response(index, chunks.length);
     sizes.push(messages.reduce((sum, each) => sum + each.length, 0));
     expect(messages).not.toHaveLength(0);
-    for (const each of messages) expect(verifyChunk(chunks[index++]!, decodeTrusted(chunkEntries, each))).toBe(true);
+    for (const each of messages)
+      expect(runToCompletion(verifyChunk(chunks[index++]!, decodeTrusted(chunkEntries, each)))).toBe(true);
   }
   expect(sizes).toHaveLength(5);
   expect(Math.max(...sizes)).toBeLessThanOrEqual(SNAPSHOT_RESPONSE_BYTES_MAX);
