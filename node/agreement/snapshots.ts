@@ -101,7 +101,7 @@ export function snapshotFetcher(
     assert(rule, 'a snapshot needs an engine that makes certificates');
     return withStage(dataDirectory, networkId, stage =>
       fetchSnapshot({
-        ...{ genesis: trustedGenesis(genesis), rule, windowMs: chain.rules.limits.windowMs },
+        ...{ genesis: trustedGenesis(genesis), rule, limits: chain.rules.limits },
         ...{ ...search, stage, request },
         checkSpace: spaceCheck(dataDirectory, measure),
         memberOf: peer => memberOfNode(chain.final.senders, chain.final.tree, peer),

@@ -10,7 +10,7 @@ import type { TrustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { isAncestorChain, type Manifest, manifest, verifyManifest } from '../../ledger/snapshot.ts';
 import { type Chunk, chunkFinder, verifyChunk } from '../../ledger/state/outline.ts';
 import { identifyBlock } from '../../ledger/transactions-root.ts';
-import { HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
+import type { BlockLimits } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { type Decoder, decode, encode } from '../../ledger/types/codec.ts';
@@ -67,8 +67,8 @@ export const SNAPSHOT_STALLS_MAX = 16;
 export interface SnapshotFetchPorts {
   readonly genesis: TrustedGenesis;
   readonly rule: CertificateRule;
-  /** The ledger's deduplication window: how long it remembers the ids of transactions. */
-  readonly windowMs: Millis;
+  /** The limits in genesis. `windowMs` is the deduplication window: how long the ledger remembers transaction ids. */
+  readonly limits: BlockLimits & { readonly windowMs: Millis };
   readonly stage: SnapshotStage;
   /** Rejects if the disk is nearly full. */
   checkSpace(): Promise<void>;
@@ -392,8 +392,8 @@ async function lowestStaged(stage: SnapshotStage, from: Header): Promise<Header>
 
 /** Downloads the blocks of the deduplication window. The node needs their transaction ids to refuse duplicates. */
 async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target: Header): Promise<void> {
-  const { stage, windowMs } = ports;
-  const start = target.time - windowMs;
+  const { stage, limits } = ports;
+  const start = target.time - limits.windowMs;
   let from = target.height;
   while (from > 1 && stage.header(from - 1)!.header.time >= start) from--;
   for (let at = from; at <= target.height; ) {
@@ -405,7 +405,7 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
     const count = Math.min(SYNC_SHORT_RANGE_BLOCKS_MAX, target.height - at + 1);
     const before = at;
     const isNext = (header: Header): boolean => at <= target.height && blockId(header) === stage.header(at)?.id;
-    const next = expectedBlock(HIGHEST_BLOCK_LIMITS, isNext);
+    const next = expectedBlock(limits, isNext);
     await ask(ports, peer, { type: 'bodies', from: at, count }, next, async body => {
       const identified = identifyBlock(body);
       if (!identified.ok) throw new PeerFailure('lied', 'bodies');

@@ -28,6 +28,7 @@ import {
   cutAt,
   expectInstalled,
   honest,
+  LIMITS,
   type Peer,
   requestedChunks,
   run,
@@ -231,6 +232,15 @@ describe('detects invalid data, excludes the peer, and downloads the rest from a
     expect((await run(temporaryDirectory(), { liar: { source: honest(10), tamper } })).height).toBeNull();
   });
 });
+
+test.each(['blockTransactionsMax', 'blockBytesMax', 'transactionBytesMax'])(
+  'excludes a peer that sends a block above the %s of genesis',
+  async name => {
+    const limits = { ...LIMITS, [name]: 0 };
+    const { height, failures } = await run(temporaryDirectory(), { liar: { source: honest(10) } }, () => ({ limits }));
+    expect([height, failures]).toEqual([null, [{ peer: 'liar', outcome: 'lied', what: 'bodies' }]]);
+  },
+);
 
 test.each(['chunk', 'headers', 'bodies'] as const)(
   'treats a peer that no longer has the %s as stalled, and does not ask it endlessly',

@@ -5,7 +5,7 @@ import { buildFinality } from '../../../../ledger/proof/build.ts';
 import { manifest } from '../../../../ledger/snapshot.ts';
 import { type ChunkEntries, chunkFinder, cutTree } from '../../../../ledger/state/outline.ts';
 import { treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
-import { block as blockCodec } from '../../../../ledger/types/block.ts';
+import { block as blockCodec, HIGHEST_BLOCK_LIMITS } from '../../../../ledger/types/block.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
 import { decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
@@ -24,7 +24,7 @@ import { stateEntries } from '../../../../node/storage/state-store.ts';
 import { makeChain, setOf, stateKey } from '../../ledger/proof/proof-chain.ts';
 
 const LENGTH = 12;
-const WINDOW_MS = 3_000;
+export const LIMITS = { ...HIGHEST_BLOCK_LIMITS, windowMs: 3_000 };
 
 export const chain = makeChain({
   length: LENGTH,
@@ -116,7 +116,7 @@ export async function run(
   const ports: Omit<SnapshotFetchPorts, 'stage'> = {
     genesis: chain.genesis,
     rule: BYZANTINE_COMMIT,
-    windowMs: WINDOW_MS,
+    limits: LIMITS,
     heightMin: () => 2,
     async checkSpace() {},
     fetchStarted() {},
