@@ -3,8 +3,9 @@ import { blockId } from '../../ledger/crypto/ids.ts';
 import { identifyBlock } from '../../ledger/transactions-root.ts';
 import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { type Decoder, decode } from '../../ledger/types/codec.ts';
+import { decode } from '../../ledger/types/codec.ts';
 import type { BlockId, Millis, PublicKey } from '../../ledger/types/ids.ts';
+import type { Reader } from '../../ledger/types/reader.ts';
 import type { RequestFailure } from './requests.ts';
 import type { Fetch, SyncEvent, SyncState } from './sync.ts';
 import { expectedCertifiedBlock, OVERSIZED } from './sync-messages.ts';
@@ -39,7 +40,7 @@ export function fetchBlocks(state: SyncState, { id, from, count }: Wanted): void
   const pending = state.fetches.get(id);
   if (pending !== undefined) addHolders(pending, from);
   else if (state.stopped || state.fetches.size >= FETCHES_MAX) finish(state, id, []);
-  else requestNext(state, { id, from: new Set(from), count, tried: new Set(), requests: [] });
+  else requestNext(state, { id, from: new Set(from), count, tried: new Set(), oversized: new Map(), requests: [] });
 }
 
 /**
@@ -87,32 +88,40 @@ function finish(state: SyncState, id: BlockId, blocks: readonly IdentifiedBlock[
   state.effects.push({ type: 'found', id, blocks });
 }
 
-/** Reads a response: the requested block, then the parent of each block before. Refuses anything else. */
-const blocksOf = ({ id, count }: Fetch, limits: BlockLimits): Decoder<readonly IdentifiedBlock[]> => ({
-  read(reader) {
-    const blocks: IdentifiedBlock[] = [];
-    const next = expectedCertifiedBlock(limits, header => blockId(header) === (blocks.at(-1)?.header.parent ?? id));
+/** The id of the block that follows `blocks` in a response: the requested block, then the parent of each block before. */
+const nextId = ({ id }: Fetch, blocks: readonly IdentifiedBlock[]): BlockId => blocks.at(-1)?.header.parent ?? id;
+
+/** Reads a response. Returns its blocks up to the first that is refused, and the reason; null if none is refused. */
+function readBlocks(fetch: Fetch, limits: BlockLimits, bytes: Bytes) {
+  const blocks: IdentifiedBlock[] = [];
+  const next = expectedCertifiedBlock(limits, header => blockId(header) === nextId(fetch, blocks));
+  function read(reader: Reader): void {
     do {
       const identified = identifyBlock(next.read(reader).block);
       blocks.push(identified.ok ? identified.value : reader.fail(identified.error.code));
-    } while (reader.remaining > 0 && blocks.length < count);
-    return blocks;
-  },
-});
+    } while (reader.remaining > 0 && blocks.length < fetch.count);
+  }
+  const decoded = decode({ read }, bytes);
+  return { blocks, refusal: decoded.ok ? null : decoded.error.reason };
+}
 
 export function handleFetchFrame(state: SyncState, fetch: Fetch, request: PendingRequest, bytes: Bytes): void {
-  const blocks = decode(blocksOf(fetch, state.limits), bytes);
-  if (blocks.ok) {
+  const { blocks, refusal } = readBlocks(fetch, state.limits, bytes);
+  if (refusal === null) {
     for (const each of fetch.requests) {
       cancel(state, each);
       state.peerScores.recordLatency(each.peer, state.view.now - each.waitingSince!);
     }
-    finish(state, fetch.id, blocks.value);
+    // An id determines the body. So if that is within the limits, a larger one was forged.
+    for (const [peer, id] of fetch.oversized)
+      if (blocks.some(each => each.id === id)) recordOutcome(state, peer, 'lied');
+    finish(state, fetch.id, blocks);
     return;
   }
   cancel(state, request);
   // Earlier builds pass on an oversized proposal. Its proposer must not be able to get them banned.
-  settle(state, fetch, request, blocks.error.reason === OVERSIZED ? 'empty' : 'lied');
+  if (refusal === OVERSIZED) fetch.oversized.set(request.peer, nextId(fetch, blocks));
+  settle(state, fetch, request, refusal === OVERSIZED ? 'empty' : 'lied');
 }
 
 export function handleFetchEnd(

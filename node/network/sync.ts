@@ -130,6 +130,8 @@ export interface Fetch {
   /** The peers that should have the block. */
   readonly from: Set<PublicKey>;
   readonly tried: Set<PublicKey>;
+  /** The peers that have sent a block that exceeds the limits, each with the id of that block. */
+  readonly oversized: Map<PublicKey, BlockId>;
   /** Pending requests, oldest first. */
   requests: readonly PendingRequest[];
 }

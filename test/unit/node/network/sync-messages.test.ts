@@ -1,13 +1,13 @@
 /** Tests how block sync reads blocks from peers: what it refuses, and what it keeps in memory. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { blockId } from '../../../../ledger/crypto/ids.ts';
+import { blockId, identifyAll } from '../../../../ledger/crypto/ids.ts';
 import { transactionsRoot } from '../../../../ledger/transactions-root.ts';
 import type { Block, BlockLimits } from '../../../../ledger/types/block.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import { outline, PackedTransaction } from '../../../../ledger/types/packed-transaction.ts';
 import { encodeTransaction, totalSize } from '../../../../ledger/types/transaction.ts';
 import { createSync, type SyncEffect, type SyncEvent } from '../../../../node/network/sync.ts';
-import { certifiedBlock } from '../../../../node/network/sync-messages.ts';
+import { branch, certifiedBlock } from '../../../../node/network/sync-messages.ts';
 import { alice, key, transaction } from '../../ledger/fixtures.ts';
 import { chainOf } from './block-chain.ts';
 
@@ -60,5 +60,52 @@ describe.each<[string, SyncEvent, boolean]>([
     expect(read).not.toHaveBeenCalled();
     answer(event, { ...LIMITS, blockBytesMax: LIMITS.transactionBytesMax });
     expect(read).toHaveBeenCalledTimes(2);
+  });
+});
+
+describe('a peer that answers a fetch with an oversized block', () => {
+  const OTHER = key(8);
+  const valid: Block = { header: HEADER, transactions: TRANSACTIONS };
+  const padded: Block = { header: HEADER, transactions: [...TRANSACTIONS, TRANSACTIONS[0]!] };
+  const oversized: Block = {
+    ...padded,
+    header: { ...HEADER, transactionsRoot: transactionsRoot(identifyAll(padded.transactions)) },
+  };
+  const childOf = ({ header }: Block): Block => ({
+    ...valid,
+    header: { ...HEADER, height: 2, parent: blockId(header) },
+  });
+
+  /** Two peers answer a fetch in turn. Returns those that are blamed, and the one that the next fetch asks first. */
+  function fetchFrom(...responses: readonly (readonly Block[])[]) {
+    const sync = createSync(peer => peer, LIMITS);
+    const view = { now: 0, height: 0, peers: [PEER, OTHER] };
+    const asked = responses[0]!;
+    const wanted: SyncEvent = { type: 'wanted', id: blockId(asked[0]!.header), from: [PEER], count: asked.length };
+    const effects = [...sync.step(view, wanted)];
+    for (const blocks of responses) {
+      const { request } = effects.findLast(each => each.type === 'ask')!;
+      const bytes = encode(
+        branch,
+        blocks.map(block => ({ block, certificate: null })),
+      );
+      effects.push(...sync.step(view, { type: 'frame', request, bytes }));
+    }
+    return {
+      blamed: effects.flatMap(each => (each.type === 'peer-failed' ? [[each.peer, each.outcome]] : [])),
+      next: sync.step(view, wanted).find(each => each.type === 'ask')!.peer,
+    };
+  }
+
+  it.each([
+    ['that block', []],
+    ['a branch with that block', [childOf(valid)]],
+  ])('is banned when another peer delivers %s within the limits', (_, above) => {
+    expect(fetchFrom([...above, padded], [...above, valid])).toEqual({ blamed: [[PEER, 'lied']], next: OTHER });
+  });
+
+  it('is not banned if the block really is oversized, even if another peer delivers its child', () => {
+    expect(fetchFrom([oversized], [oversized])).toEqual({ blamed: [], next: PEER });
+    expect(fetchFrom([childOf(oversized), oversized], [childOf(oversized)])).toEqual({ blamed: [], next: PEER });
   });
 });
