@@ -7,14 +7,12 @@ import { isValidator } from '../../consensus/catch-up.ts';
 import type { Config, CoreModule, Event, Evidence, Params } from '../../consensus/core.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
-import type { Limits } from '../../ledger/modules/operation.ts';
 import { unreachable } from '../../ledger/types/assert.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import type { BlockId, Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
-import { totalSize } from '../../ledger/types/transaction.ts';
 import { canTrustMembers, verifyTransactions } from '../intake/client-signatures.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import type { Verifier } from '../intake/verifier.ts';
@@ -86,9 +84,6 @@ export const otherValidators = (
 
 /** The engine's configuration for the height above a state. */
 export const configOf = ({ validators }: { readonly validators: Config['validators'] }): Config => ({ validators });
-
-const isOversized = ({ transactions }: IdentifiedBlock, { blockTransactionsMax, blockBytesMax }: Limits): boolean =>
-  transactions.length > blockTransactionsMax || totalSize(transactions) > blockBytesMax;
 
 export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
   const { envelopes, signer, chain, held, compacts, verifier, network, sync, log, post, intake } = ports;
@@ -163,8 +158,6 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
     if (known) return answer(id, configOf(known));
     const block = held.get(id);
     if (!block || validating.has(id) || ports.isStopped()) return;
-    // Check the size before the signatures, which are expensive to verify.
-    if (isOversized(block, chain.rules.limits)) return answer(id, null, { code: 'BLOCK_FULL' });
     validating.add(id);
     const areValid = await verifySignatures(block);
     if (ports.isStopped()) return;

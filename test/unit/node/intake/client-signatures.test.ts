@@ -403,14 +403,6 @@ describe('a proposal', () => {
     expect(await verdictOn({ id, header, transactions: [payment(clerk)] })).toBe(false);
   });
 
-  it('above the size limit is refused before any signature is verified', async () => {
-    const { chain, verdictOn, checks, warnings } = node('pbft');
-    const { blockBytesMax } = chain.rules.limits;
-    const { id, header } = proposal(payment(alice));
-    expect(await verdictOn({ id, header, transactions: [{ ...payment(alice), size: blockBytesMax + 1 }] })).toBe(false);
-    expect([checks(), warnings]).toMatchObject([0, [{ code: 'BLOCK_FULL' }]]);
-  });
-
   const long = (first: IdentifiedTransaction) =>
     proposal(first, ...Array.from({ length: 2 * VERIFY_BACKLOG }, (_, i) => payment(i % 2 ? alice : clerk)));
 
