@@ -6,13 +6,16 @@
  * Usually all nodes have the same transactions, and a copy from each to each grows with the square of their number. So
  * a node leaves out those that merely wait behind others, and those that other nodes have just sent again (the
  * suppression of Trickle, RFC 6206 §3).
+ *
+ * Members take turns to have their transactions repeated. Those at the front may be stuck for a reason that no broadcast
+ * removes, such as their member's execution quota, and must not hide a lost one behind them.
  */
 import type { Mempool } from '../../ledger/mempool.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { runToCompletion } from '../../ledger/types/coroutine.ts';
-import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
-import { encodeTransaction, type IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import type { MemberId, Millis, TransactionId } from '../../ledger/types/ids.ts';
+import { encodeTransaction, type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { BATCH_BYTES, BATCH_TRANSACTIONS_MAX } from '../limits.ts';
 import { transactionBatch } from '../network/transaction-batches.ts';
 import type { Pacer } from './pacer.ts';
@@ -65,6 +68,8 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
   let stopped = false;
   /** The transactions that were next in line at the last tick, each with how often peers have sent it again since. */
   let nextInLine = new Map<TransactionId, { readonly transaction: IdentifiedTransaction; repeats: number }>();
+  /** The members that have had their turn. They are left out of `nextInLine` until nothing of the others is stuck. */
+  const served = new Set<MemberId | null>();
   let sentBatch: Batch = [];
   let batchSentAt = Number.NEGATIVE_INFINITY;
   /** When the last complete transmission of the pool began. */
@@ -73,6 +78,15 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
   let poolDueAt = Number.NEGATIVE_INFINITY;
 
   const isWaiting = (transaction: IdentifiedTransaction): boolean => pool.get(transaction.id) === transaction;
+  const memberOf = (transaction: IdentifiedTransaction) => pool.memberOf(summaryOf(transaction).sender);
+
+  function noteNextInLine(): void {
+    const [batch = []] = nextBatches(pool, 1, each => served.has(memberOf(each)));
+    nextInLine = new Map(batch.map(transaction => [transaction.id, { transaction, repeats: 0 }]));
+    if (batch.length > 0 || served.size === 0) return;
+    served.clear();
+    noteNextInLine();
+  }
 
   /** Invalid transactions must not circulate for ever. Returns null if the verifier is busy. */
   async function validOf(batch: Batch): Promise<Batch | null> {
@@ -116,8 +130,8 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
 
   async function tick(): Promise<void> {
     const stuck = [...nextInLine.values()].filter(each => isWaiting(each.transaction));
-    const [batch = []] = nextBatches(pool, 1);
-    nextInLine = new Map(batch.map(transaction => [transaction.id, { transaction, repeats: 0 }]));
+    if (stuck.length === 0) served.clear();
+    noteNextInLine();
     const [time, since] = [now(), pool.oldestWaitingSince()];
     if (since === null || stuck.length === 0) return;
     const waitedMs = time - since;
@@ -134,6 +148,8 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     if (due.length === 0 || time - batchSentAt < pauseMs(waitedMs)) return;
     batchSentAt = time;
     sentBatch = due.map(each => each.transaction);
+    for (const each of sentBatch) served.add(memberOf(each));
+    noteNextInLine();
     publish((await validOf(sentBatch)) ?? []);
   }
 
@@ -151,11 +167,15 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
   };
 }
 
-/** Returns up to `countMax` batches of the transactions that blocks would take first. */
-function nextBatches(pool: Mempool, countMax: number): Batch[] {
+/**
+ * Returns up to `countMax` batches of the transactions that blocks would take first. A transaction that is left out
+ * takes the later ones of its sender with it.
+ */
+function nextBatches(pool: Mempool, countMax: number, isLeftOut?: (each: IdentifiedTransaction) => boolean): Batch[] {
   const batches: IdentifiedTransaction[][] = [];
   let bytes = 0;
   const selection = pool.selectTransactions(transaction => {
+    if (isLeftOut?.(transaction)) return { type: 'postponed' };
     const last = batches.at(-1);
     bytes += transaction.size;
     if (last !== undefined && bytes <= BATCH_BYTES && last.length < BATCH_TRANSACTIONS_MAX) last.push(transaction);

@@ -9,7 +9,7 @@ import type { IdentifiedTransaction } from '../../../../ledger/types/transaction
 import { REBROADCAST_MS, type RebroadcastPorts, startRebroadcast } from '../../../../node/intake/rebroadcast.ts';
 import { BATCH_BYTES } from '../../../../node/limits.ts';
 import { transactionBatch } from '../../../../node/network/transaction-batches.ts';
-import { alice, bob, createTestLedger, op, transaction } from '../../ledger/fixtures.ts';
+import { alice, bob, clerk, createTestLedger, op, transaction } from '../../ledger/fixtures.ts';
 import { unpaced } from './unpaced.ts';
 
 const { chain, rules, start } = createTestLedger();
@@ -82,6 +82,29 @@ it('transactions that wait in a line that moves are not broadcast, but one that 
   }
   expect(moving.sent).toEqual([]);
   expect(overtaken.sent).toEqual([2, 4].map(second => ({ second, ids: [passedOver!.id] })));
+});
+
+it('members whose transactions stay stuck at the front do not keep those of others from being broadcast', async () => {
+  const long = (sender: typeof alice) => transaction(sender, new Array(5).fill(captureOf(16 * 1024)));
+  const [first, second, lost] = [long(alice), long(bob), quarters(1, clerk)[0]!];
+  const { sent, record } = node([first, long(alice), second, lost]);
+  await seconds(8);
+  record([lost]);
+  await seconds(56);
+  const expected = [first, second, lost, first, second, first, second];
+  expect(sent.map(each => each.ids)).toEqual(expected.map(each => [each.id]));
+  expect(sent.map(each => each.second)).toEqual([2, 4, 8, 9, 18, 34, 50]);
+});
+
+it('a stuck transaction is broadcast as often as ever while those of another member come and go', async () => {
+  const stuck = quarters(1);
+  const { sent, admit, record } = node(stuck);
+  for (const passing of quarters(32, bob)) {
+    admit(passing);
+    await seconds(1);
+    record([passing]);
+  }
+  expect(sent).toEqual([2, 4, 8, 16, 32].map(second => ({ second, ids: idsOf(stuck) })));
 });
 
 it('broadcasts do not become rarer as long as they help', async () => {
