@@ -80,7 +80,7 @@ function packEach(encodings: readonly Bytes[]): readonly (IdentifiedTransaction 
 export function createIntake(ports: IntakePorts): Intake {
   const { rules, pool, verifier, pacer } = ports;
   const { shares } = verifier;
-  const { finalOf, refusalOf, explain, outcomeOf } = createOutcomes(ports);
+  const { finalOf, refusalOf, forgottenDependency, explain, outcomeOf } = createOutcomes(ports);
 
   const refused = (reason: Fault, transactions = 1): Admission => {
     ports.rejected(reason.code, transactions);
@@ -97,7 +97,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const sender = checkAgainstState(rules, context, candidate);
     const final = sender.ok ? null : finalOf(id, sender.error);
     if (final !== null) return { type: 'final', final };
-    if (pool.isSigned(context, id)) return { type: 'admitted', id };
+    if (pool.isSigned(context, id)) return outcomeOf(id, candidate);
     const form = checkForm(rules, candidate);
     if (!form.ok) return refused(refusalFault(form.error));
     if (!sender.ok) return refused(refusalOf(candidate, sender.error));
@@ -130,6 +130,13 @@ export function createIntake(ports: IntakePorts): Intake {
     const member = memberOf(senders, state, decoded.value.body.sender);
     return member === null ? capacity : pool.remainingShare(member, backlogMax);
   }
+
+  /**
+   * Each transaction of a chain names the `previous` one of its request, which is not in the pool yet. It must not be
+   * looked up: ids that the store does not have make it rewrite its index.
+   */
+  const dependencyFault = (candidate: IdentifiedTransaction, previous?: IdentifiedTransaction): Fault | null =>
+    summaryOf(candidate).after === previous?.id ? null : forgottenDependency(candidate);
 
   function admit(
     candidate: IdentifiedTransaction,
@@ -205,9 +212,14 @@ export function createIntake(ports: IntakePorts): Intake {
     for (let at = 0, next = 0; at < answers.length; at++) {
       if (answers[at] !== undefined) continue;
       const candidate = pending[next]!;
-      if (verdicts?.[next]) valid.push(candidate);
-      else answers[at] = refused(notVerified(candidate, verdicts?.[next]));
-      next++;
+      const verdict = verdicts?.[next++];
+      const reason = verdict ? dependencyFault(candidate, valid.at(-1)) : notVerified(candidate, verdict);
+      if (reason === null) valid.push(candidate);
+      else {
+        answers[at] = refused(reason);
+        // A receipt was looked up.
+        if (verdict) while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      }
     }
     // The valid transactions belong to the missing answers, in order.
     for (let at = 0, since = performance.now(); valid.length > 0; ) {

@@ -7,7 +7,7 @@ import { type AdmissionContext, checkAgainstState, type Rules, wasRecorded } fro
 import type { Mempool } from '../../ledger/mempool.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../finality-waiters.ts';
 import { duplicateFault, fault, type LedgerRefusal, refusalFault } from '../rpc/errors.ts';
 import type { Admission } from '../rpc/ports.ts';
@@ -34,6 +34,11 @@ export interface Outcomes {
   finalOf(id: TransactionId, refusal: LedgerRefusal): FinalReceipt | null;
   /** Returns the fault for a refused transaction that has no receipt here. */
   refusalOf(transaction: IdentifiedTransaction, refusal: LedgerRefusal): Fault;
+  /**
+   * Returns EXPIRED if no block can record a transaction because the ledger has forgotten the one that it names as
+   * `after`; otherwise null. Only a node that still has the block of that one can tell it from one that is yet to come.
+   */
+  forgottenDependency(transaction: IdentifiedTransaction): Fault | null;
   /** Returns the fault for a transaction that no block can record. Includes the receipt if the transaction is final. */
   explain(transaction: IdentifiedTransaction, refusal: LedgerRefusal): Fault;
   /**
@@ -82,22 +87,43 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
     return refusalFault(refusal);
   }
 
+  function forgottenDependency(transaction: IdentifiedTransaction): Fault | null {
+    const { id } = transaction;
+    const { after, validUntil } = summaryOf(transaction);
+    if (after === null || pool.has(after)) return null;
+    // Not the time of the clock: the next block may be as early as the last final one.
+    const context = { ...ports.admissionContext(), time: ports.blockTimeRange().until };
+    const mayBeFinal = validUntil < context.time || wasRecorded(rules, context, id);
+    if (mayBeFinal || wasRecorded(rules, context, after) || ports.finalReceipt(after) === null) return null;
+    return fault('EXPIRED', `transaction ${id} must follow ${after}, which was recorded too long ago for that`, {
+      hint: 'sign the transaction anew without `after`: the one that it names is final already',
+      data: { id, after },
+    });
+  }
+
   function explain(transaction: IdentifiedTransaction, refusal: LedgerRefusal): Fault {
+    if (refusal.code === 'AFTER_NOT_RECORDED') return forgottenDependency(transaction) ?? refusalFault(refusal);
     const final = finalOf(transaction.id, refusal);
     return final === null ? refusalOf(transaction, refusal) : duplicateFault(final);
   }
 
+  /** The outcome of a transaction that waits, here or on other nodes. */
+  function pendingOutcome(id: TransactionId, taken: IdentifiedTransaction | null): Admission {
+    const forgotten = taken && forgottenDependency(taken);
+    return forgotten ? { type: 'refused', fault: forgotten } : { type: 'admitted', id };
+  }
+
   function outcomeOf(id: TransactionId, taken: IdentifiedTransaction | null): Admission {
     // The pool comes first: ids that the store does not have make it rewrite its index.
-    if (pool.has(id)) return { type: 'admitted', id };
+    if (pool.has(id)) return pendingOutcome(id, taken);
     const final = ports.finalReceipt(id);
     if (final !== null) return { type: 'final', final };
     const context = ports.admissionContext();
     if (wasRecorded(rules, context, id)) return { type: 'refused', fault: withoutReceipt(id) };
     if (taken === null) return { type: 'admitted', id };
     const sender = checkAgainstState(rules, context, taken);
-    return sender.ok ? { type: 'admitted', id } : { type: 'refused', fault: refusalOf(taken, sender.error) };
+    return sender.ok ? pendingOutcome(id, taken) : { type: 'refused', fault: refusalOf(taken, sender.error) };
   }
 
-  return { finalOf, refusalOf, explain, outcomeOf };
+  return { finalOf, refusalOf, forgottenDependency, explain, outcomeOf };
 }

@@ -61,10 +61,19 @@ function node(ports: Partial<IntakePorts> = {}, at?: Millis) {
     ...{ cache: { update: async () => {} }, store: { commit: async () => {} } },
     fatal: (error: unknown) => expect.fail(String(error)),
   } satisfies FinalityPorts);
-  /** Adds the first block, and makes it final unless `final` is 0. */
-  async function record(time: Millis, transactions: readonly IdentifiedTransaction[] = [], final = 1): Promise<void> {
-    const { block } = chain.build(sourceOf(transactions), { parent: start.id, time, proposer: key(100), seal: EMPTY })!;
-    await finality.adopt(block.id, final, null);
+  /** Adds a block, and makes it final unless `isFinal` is false. */
+  async function record(
+    time: Millis,
+    transactions: readonly IdentifiedTransaction[] = [],
+    isFinal = true,
+  ): Promise<void> {
+    const { block } = chain.build(sourceOf(transactions), {
+      parent: chain.head.id,
+      time,
+      proposer: key(100),
+      seal: EMPTY,
+    })!;
+    await finality.adopt(block.id, isFinal ? block.header.height : chain.final.header.height, null);
   }
   const api = submitter({ rules, chain, pool, intake, waiters, now } satisfies SubmitterPorts);
   return { rules, chain, pool, late, validUntil, time, record, api };
@@ -142,6 +151,77 @@ it('a transaction that is waited for is looked up in the store only once it has 
   expect(await wait()).toBe('final');
 });
 
+describe('a transaction that names a recorded one as `after`', () => {
+  const { windowMs } = rules.limits;
+  const RECORDED_AT = time + 1;
+  const FORGOTTEN_AT = RECORDED_AT + windowMs + 1;
+  const payment = op(transfer, { token: 'QRT', to: bob.address, amount: 1n });
+  const following = (after: IdentifiedTransaction) =>
+    transaction(alice, [payment], { after: after.id, validUntil: FORGOTTEN_AT + 3 * windowMs });
+  const next = following(late);
+  const bytes = encodeTransaction(next);
+  const fault = { code: 'EXPIRED', hint: expect.stringContaining('without `after`'), data: { after: late.id } };
+
+  /** A node that has recorded the first transaction, and by whose clock the ledger has just forgotten that. */
+  async function later(ports: Partial<IntakePorts> = {}) {
+    const instance = node({ finalReceipt: id => (id === late.id ? FINAL : null), ...ports }, FORGOTTEN_AT);
+    await instance.record(RECORDED_AT, [late]);
+    return instance;
+  }
+
+  it('is refused with EXPIRED once the ledger has forgotten that one, and is not passed on', async () => {
+    const broadcast = vi.fn();
+    const { api, pool, record } = await later({ broadcast });
+    await record(FORGOTTEN_AT);
+    expect(await api.submit([bytes], null)).toMatchObject([{ fault }]);
+    expect(await api.simulate(bytes, null)).toMatchObject({ error: fault });
+    expect(pool.transactions).toBe(0);
+    expect(broadcast).not.toHaveBeenCalled();
+  });
+
+  it('is pending while a block with an earlier time may record it, and EXPIRED after that', async () => {
+    const { api, record } = await later();
+    const answers = async () => [
+      ...(await api.submit([bytes], null)),
+      await api.wait(next.id, 1, new AbortController().signal, null),
+    ];
+    await record(FORGOTTEN_AT - 1);
+    expect((await answers()).map(codeOf)).toEqual(['admitted', 'admitted']);
+    await record(FORGOTTEN_AT);
+    expect(await answers()).toMatchObject([{ fault }, { fault }]);
+  });
+
+  it('is not told EXPIRED if it is recorded itself while its signatures are verified', async () => {
+    const verifier = createVerifier({ verifyEach: claims => claims.map(() => true) });
+    const { api, record } = await later({ verifier });
+    const { verify } = verifier;
+    vi.spyOn(verifier, 'verify').mockImplementation(async (...all) => {
+      await record(FORGOTTEN_AT - 1, [next]);
+      await record(FORGOTTEN_AT);
+      return verify(...all);
+    });
+    expect((await api.submit([bytes], null)).map(codeOf)).toEqual(['PRUNED']);
+  });
+
+  it('is pending on a node that does not have the block of that one', async () => {
+    const { api, record } = await later({ finalReceipt: () => null });
+    await record(FORGOTTEN_AT);
+    expect((await api.submit([bytes], null)).map(codeOf)).toEqual(['admitted']);
+  });
+
+  it('causes no lookup in the store if that one is recent, in the pool or just before it in the request', async () => {
+    const finalReceipt = vi.fn(() => null);
+    const { api } = await later({ finalReceipt });
+    const third = following(next);
+    const answers = [
+      ...(await api.submit([next, third].map(encodeTransaction), null)),
+      ...(await api.submit([encodeTransaction(following(third))], null)),
+    ];
+    expect(answers.map(codeOf)).toEqual(['admitted', 'admitted', 'admitted']);
+    expect(finalReceipt).not.toHaveBeenCalled();
+  });
+});
+
 describe('a recorded transaction', () => {
   /** Returns the answers to submitting the transaction, waiting for it and simulating it. */
   const answersOf = async ({ api }: ReturnType<typeof node>) => {
@@ -178,7 +258,7 @@ describe('a recorded transaction', () => {
 
   it('in a block that is not final is answered with NOT_FINAL_YET when it is simulated', async () => {
     const instance = node({}, time + 1);
-    await instance.record(time + 1, [late], 0);
+    await instance.record(time + 1, [late], false);
     expect(await instance.api.simulate(encodeTransaction(late), null)).toMatchObject({
       error: { code: 'NOT_FINAL_YET' },
     });
