@@ -21,6 +21,12 @@ export const BODY_BYTES_MAX = 3 * 1024 * 1024;
 /** Bytes that are reserved for a request without a Content-Length. The body can be larger, but few are. */
 const UNKNOWN_BYTES = 1024 * 1024;
 
+/**
+ * A longer body waits for its turn before it is parsed. Without this bound, many that are complete at the same time
+ * would block the event loop for seconds. Ordinary calls stay below it.
+ */
+export const PARSE_AT_ONCE_BYTES_MAX = 1024;
+
 export interface CallPorts {
   readonly chain: ChainReader;
   readonly node: NodeReader;
@@ -43,9 +49,14 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
 
   app.post('/', async (request, reply) => {
     const body = bodyOf(request);
+    const context = contextOf(request, reply);
+    if (body.length > PARSE_AT_ONCE_BYTES_MAX) {
+      while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
+      if (context.isCancelled) return sendError(reply, cancelled());
+    }
     if (!isUtf8(body)) return sendJson(reply, errorText(null, fault('PARSE_ERROR', 'Parse error')));
     const from = chain.finalHeight;
-    const { text, refused } = await respond(body.toString('utf8'), dispatcher, contextOf(request, reply));
+    const { text, refused } = await respond(body.toString('utf8'), dispatcher, context);
     if (text === null) return reply.code(204).send();
     reply.header('quorate-final-height', finalHeight(from));
     await endOfTurn();

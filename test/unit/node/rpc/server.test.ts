@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeTransaction } from '../../../../ledger/types/transaction.ts';
 import { listenFault } from '../../../../node/listen-fault.ts';
-import { BODY_BYTES_MAX } from '../../../../node/rpc/api-routes.ts';
+import { BODY_BYTES_MAX, PARSE_AT_ONCE_BYTES_MAX } from '../../../../node/rpc/api-routes.ts';
 import { BINARY_BODY_BYTES_MAX } from '../../../../node/rpc/binary-submit.ts';
 import { callerOf } from '../../../../node/rpc/caller.ts';
 import { checkOrigin, hostName } from '../../../../node/rpc/origin-check.ts';
@@ -51,6 +51,28 @@ function send(
 }
 
 describe('JSON-RPC over HTTP', () => {
+  test.each([
+    ['a large request is parsed in its turn', PARSE_AT_ONCE_BYTES_MAX + 1, ['turn', 'parsed']],
+    ['a small request waits only for the turn of its call', PARSE_AT_ONCE_BYTES_MAX, ['parsed', 'turn']],
+  ])('%s', async (_, bytes, expected) => {
+    const body = STATUS.padEnd(bytes);
+    const steps: string[] = [];
+    const { parse } = JSON;
+    const spies = [
+      vi.spyOn(clientScheduler, 'shouldYield').mockImplementation(() => !steps.includes('turn')),
+      vi.spyOn(clientScheduler, 'nextSlice').mockImplementation(async () => void steps.push('turn')),
+      vi.spyOn(JSON, 'parse').mockImplementation((text, reviver) => {
+        if (text === body) steps.push('parsed');
+        return parse(text, reviver);
+      }),
+    ];
+    onTestFinished(() => {
+      for (const each of spies) each.mockRestore();
+    });
+    expect(await json(await rpc.post(body))).toHaveProperty('result');
+    expect(steps).toEqual(expected);
+  });
+
   test.each([
     'application/json',
     'application/json; charset=utf-8',
