@@ -46,20 +46,15 @@ const OVERSIZED_MAX = 32;
 
 interface BlockInProgress {
   readonly execution: BlockExecution;
-  /** How many more transactions the block may contain. */
-  room: number;
   oversized: number;
 }
 
 const FULL: SelectionResult = { type: 'full' };
 
 function take(building: BlockInProgress, transaction: IdentifiedTransaction): SelectionResult {
-  if (building.room === 0 || building.oversized >= OVERSIZED_MAX) return FULL;
+  if (building.execution.isFull() || building.oversized >= OVERSIZED_MAX) return FULL;
   const receipt = building.execution.applyTransaction(transaction);
-  if (receipt.ok) {
-    building.room--;
-    return { type: 'taken', work: building.execution.lastWork() };
-  }
+  if (receipt.ok) return { type: 'taken', work: building.execution.lastWork() };
   if (receipt.error.code === 'BLOCK_FULL') building.oversized++;
   return { type: 'skipped', reason: receipt.error };
 }
@@ -80,7 +75,7 @@ export function* buildBlock(
   request: BuildRequest,
 ): Coroutine<BuiltBlock> {
   const execution = new BlockExecution(rules, parent, request.time);
-  const building = { execution, room: rules.limits.blockTransactionsMax, oversized: 0 };
+  const building = { execution, oversized: 0 };
   yield* source.selectTransactions(transaction => take(building, transaction));
   yield;
   const executed = execution.finish();

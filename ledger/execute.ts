@@ -116,6 +116,7 @@ export class BlockExecution {
   readonly #successors: readonly Successor[];
   #admission: AdmissionContext;
   #bytes = 0;
+  #weight = 0;
 
   /** `time` must be later than the parent's. Throws RULES_TOO_NEW if this release does not know the rules of the block. */
   constructor(rules: Rules, parent: BlockState, time: Millis, successors: readonly Successor[] = NOBODY) {
@@ -127,6 +128,12 @@ export class BlockExecution {
     const dedupWindow = extendDedupWindow(parent.dedupWindow, time, this.#ids);
     const { senders, rulesVersion } = parent;
     this.#admission = { state: this.#state, senders, dedupWindow, time, rulesVersion };
+  }
+
+  /** Whether no further transaction may follow, however small it is. */
+  isFull(): boolean {
+    if (this.#transactions.length >= this.#rules.limits.blockTransactionsMax) return true;
+    return this.#weight >= FULL_WEIGHT && this.#admission.rulesVersion >= WEIGHT_LIMITED;
   }
 
   /**
@@ -145,7 +152,7 @@ export class BlockExecution {
     const { address } = sender.value;
     const share = this.#senderCounts.get(address) ?? 0;
     if (share >= limits.senderTransactionsMax) return invalid(id, { code: 'SENDER_SHARE_EXCEEDED', concerns: address });
-    if (this.#transactions.length >= limits.blockTransactionsMax || this.#bytes + size > limits.blockBytesMax)
+    if (this.isFull() || this.#bytes + size > limits.blockBytesMax)
       return invalid(id, { code: 'BLOCK_FULL', concerns: String(this.#transactions.length) });
     this.#ids.add(id);
     this.#bytes += size;
@@ -182,6 +189,7 @@ export class BlockExecution {
     state.meter.start(rulesVersion >= ACCESSES_LIMITED ? BASE_ACCESSES + payloadBytesOf(operations) : null);
     const receipt = applyOperations(state, context, operations, this.#failures);
     state.meter.stop();
+    this.#weight += state.meter.weight;
     // The next transaction must see a changed record, and the states that share the cache must not.
     if (state.wroteSince(checkpoint, changesSenderRecord)) {
       const keys = state.keysSince(checkpoint).filter(changesSenderRecord);
@@ -192,8 +200,8 @@ export class BlockExecution {
 
   /** The work of the transaction that {@link applyTransaction} has just recorded. */
   lastWork(): Work {
-    const { accesses, changes } = this.#state.meter;
-    return { accesses, changes };
+    const { accesses, weight, changes } = this.#state.meter;
+    return { accesses, weight, changes };
   }
 
   finish(): ExecutionResult {
@@ -218,6 +226,15 @@ retainHiddenClass(
  * the same time.
  */
 const collector = createEventCollector();
+
+/** The version of the rules from which on the weight of a block is limited. */
+const WEIGHT_LIMITED = 4;
+/**
+ * No transaction may follow once a block has this weight. Otherwise a dishonest proposer could fill a block with
+ * transactions that each take a second, or change tens of thousands of entries. The one that reaches it is valid, so
+ * that every transaction fits into a block, and a proposer never has to undo one.
+ */
+const FULL_WEIGHT = 200_000;
 
 /** The version of the rules from which on the accesses of a transaction are limited. */
 const ACCESSES_LIMITED = 3;

@@ -149,8 +149,8 @@ export const cachedEntry = <T, K extends readonly unknown[]>(
 ): Entry<T, K> => entry(codec, makePath.length === 1 || makePath.length === 2 ? cachedPaths(makePath) : makePath);
 
 /**
- * Like {@link cachedEntry}, for entries that many transactions of a block write. `codec` must not refuse any value
- * written.
+ * Like {@link cachedEntry}, for entries that many transactions of a block write. Their values must be short, and
+ * `codec` must not refuse any: see {@link Overlay.writeLazily}.
  */
 export function hotEntry<T, K extends readonly unknown[]>(
   codec: Codec<T>,

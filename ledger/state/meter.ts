@@ -1,9 +1,21 @@
-/** Counts what a transaction does with the state (docs/decisions/0041-count-state-accesses.md). */
+/**
+ * Counts what a transaction does with the state (docs/decisions/0041-count-state-accesses.md,
+ * docs/decisions/0047-weight-of-a-block.md).
+ */
+
+/** A write also updates the state tree and the database, which takes about as long as this many reads. */
+const WRITE_WEIGHT = 8;
+/** Each full multiple of this length of a value weighs as much as a read: it stays in memory with the block. */
+export const BYTES_PER_WEIGHT = 128;
+
+const weightOfBytes = (length: number): number => Math.floor(length / BYTES_PER_WEIGHT);
 
 /** The work of one transaction. It is the same on every node, whatever is cached there. */
 export interface Work {
   /** Reads and writes, including repeated ones and those that were rolled back. */
   readonly accesses: number;
+  /** The same, weighted by the time and memory that they take. */
+  readonly weight: number;
   /** Entries that the state tree has to update, without those of operations that write only a few. */
   readonly changes: number;
 }
@@ -13,12 +25,14 @@ export class AccessLimitError extends Error {}
 
 export class Meter implements Work {
   accesses = 0;
+  weight = 0;
   changes = 0;
   /** Null: no limit. */
   accessesMax: number | null = null;
 
   start(accessesMax: number | null): void {
     this.accesses = 0;
+    this.weight = 0;
     this.changes = 0;
     this.accessesMax = accessesMax;
   }
@@ -31,5 +45,13 @@ export class Meter implements Work {
   countAccess(): void {
     this.accesses++;
     if (this.accessesMax !== null && this.accesses > this.accessesMax) throw new AccessLimitError();
+  }
+
+  weighRead(length: number): void {
+    this.weight += 1 + weightOfBytes(length);
+  }
+
+  weighWrite(replacedLength: number, length: number): void {
+    this.weight += WRITE_WEIGHT + weightOfBytes(replacedLength) + weightOfBytes(length);
   }
 }

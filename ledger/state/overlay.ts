@@ -1,9 +1,9 @@
 /** Writes that are not part of a state tree yet: those of the block that is being executed. */
-import { InvariantError } from '../types/assert.ts';
+import { assert, InvariantError } from '../types/assert.ts';
 import { type Bytes, equalBytes } from '../types/bytes.ts';
 import { type Codec, decodeTrusted, encode } from '../types/codec.ts';
 import { retainHiddenClass } from '../types/hidden-class.ts';
-import { Meter } from './meter.ts';
+import { BYTES_PER_WEIGHT, Meter } from './meter.ts';
 
 /** Length of a key, which is ASCII text. Longer keys could neither be stored nor proven. */
 export const STATE_KEY_BYTES_MAX = 1_024;
@@ -29,8 +29,16 @@ class Content {
   }
 
   encoded(): Bytes | null {
-    if (this.bytes === undefined) this.bytes = encode(this.codec!, this.value);
+    if (this.bytes === undefined) {
+      this.bytes = encode(this.codec!, this.value);
+      assert(this.bytes.length < BYTES_PER_WEIGHT, 'the weight of a value depends on when it is encoded');
+    }
     return this.bytes;
+  }
+
+  /** 0 for a value that is not encoded yet, which is short. */
+  knownLength(): number {
+    return this.bytes?.length ?? 0;
   }
 
   decoded<T>(codec: Codec<T>): T | null {
@@ -118,7 +126,7 @@ export class Overlay implements StateReader {
   }
 
   get(key: string): Bytes | null {
-    return this.#cellOf(key).content.encoded();
+    return this.#lookUp(key).encoded();
   }
 
   /** Writes a value; null deletes. */
@@ -128,7 +136,7 @@ export class Overlay implements StateReader {
 
   /** Returns the value under a key, decoded by `codec`. */
   read<T>(codec: Codec<T>, key: string): T | null {
-    return this.#cellOf(key).content.decoded(codec);
+    return this.#lookUp(key).decoded(codec);
   }
 
   /** Same as {@link set} with the encoding of `value`; null deletes. */
@@ -139,7 +147,8 @@ export class Overlay implements StateReader {
   /**
    * Same as {@link write}, but encodes only the last value, after all transactions of the block. For values that many
    * transactions write. Do not use it for values that `codec` may refuse, because then it would be unknown which
-   * operation wrote them. Do not use it for long values either, because until they are encoded they count as short.
+   * operation wrote them. Values must be shorter than {@link BYTES_PER_WEIGHT}, because they count as such until
+   * they are encoded.
    */
   writeLazily<T>(codec: Codec<T>, key: string, value: T | null): void {
     this.#put(key, value === null ? ABSENT : new Content(undefined, codec as Codec<unknown>, value));
@@ -171,7 +180,7 @@ export class Overlay implements StateReader {
   hasFewWritesSince(checkpoint: number): boolean {
     if (this.#undoCells.length - checkpoint > FEW_WRITES) return false;
     for (let i = checkpoint; i < this.#undoCells.length; i++)
-      if ((this.#undoCells[i]!.content.bytes?.length ?? 0) > SHORT_BYTES) return false;
+      if (this.#undoCells[i]!.content.knownLength() > SHORT_BYTES) return false;
     return true;
   }
 
@@ -208,6 +217,12 @@ export class Overlay implements StateReader {
     return changes;
   }
 
+  #lookUp(key: string): Content {
+    const { content } = this.#cellOf(key);
+    this.meter.weighRead(content.knownLength());
+    return content;
+  }
+
   #cellOf(key: string): Cell {
     this.meter.countAccess();
     if (this.#newer?.key === key) return this.#newer;
@@ -233,6 +248,7 @@ export class Overlay implements StateReader {
       cell.written = true;
       this.#written.push(cell);
     }
+    this.meter.weighWrite(cell.content.knownLength(), content.knownLength());
     this.#undoCells.push(cell);
     this.#undoContents.push(cell.content);
     cell.content = content;

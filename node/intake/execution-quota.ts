@@ -33,7 +33,7 @@ const BYTES_PER_FREE_CHANGE = 5;
 /** An estimate, because the tree is updated later, and for a whole block. */
 const TREE_MS_PER_CHANGE = 0.01;
 
-const NO_WORK: Work = { accesses: 0, changes: 0 };
+const NO_WORK: Work = { accesses: 0, weight: 0, changes: 0 };
 
 function chargedMs(elapsedMs: number, size: number, { accesses, changes }: Work): number {
   const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);

@@ -14,15 +14,7 @@ import { fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import { type Operation, transaction } from '../../ledger/types/transaction.ts';
 import { acceptedBytes, largestNumbers } from './accepted-payloads.ts';
-import {
-  accessesOf,
-  type Ledger,
-  type RecordedPayload,
-  type Recording,
-  replay,
-  type Step,
-  startLedger,
-} from './step.ts';
+import { type Ledger, type RecordedPayload, type Recording, replay, type Step, startLedger, workOf } from './step.ts';
 
 /** How many blocks to keep for each combination of operations and result in the tests of one name. */
 const BLOCKS_EACH = 4;
@@ -75,9 +67,7 @@ function select(steps: readonly Step[], counts: Map<string, number>, selected: S
     const known = indexes.get(at);
     if (known !== undefined) return known;
     const added =
-      'genesis' in step
-        ? step
-        : { ...step, parent: add(step.parent), accesses: accessesOf(ledgers[step.parent]!, step) };
+      'genesis' in step ? step : { ...step, parent: add(step.parent), ...workOf(ledgers[step.parent]!, step) };
     indexes.set(at, selected.length);
     return selected.push(added) - 1;
   }

@@ -8,7 +8,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { fromHex } from '../../ledger/types/bytes.ts';
 import { acceptedBytes, largestNumbers } from './accepted-payloads.ts';
-import { accessesOf, type Ledger, type RecordedBlock, type Recording, replay, startLedger } from './step.ts';
+import { type Ledger, type RecordedBlock, type Recording, replay, startLedger, workOf } from './step.ts';
 
 const recordings = readdirSync(import.meta.dirname).filter(name => name.endsWith('.json.br'));
 const ADVICE = `see "Changing the ledger's rules" in CONTRIBUTING.md`;
@@ -18,8 +18,10 @@ function follow(parent: Ledger, recorded: RecordedBlock): Ledger {
   const what = `the ledger's rules have changed for ${operations.join('; ')} (test "${recorded.test}"): ${ADVICE}`;
   expect(results, what).toEqual(recorded.results);
   expect(ledger.state.id, `${what}. The events are the same, but not the state, or details`).toBe(recorded.id);
-  if (recorded.accesses)
-    expect(accessesOf(parent, recorded), `${what}. The number of reads and writes differs`).toEqual(recorded.accesses);
+  if (!recorded.accesses) return ledger;
+  const { accesses, weights } = workOf(parent, recorded);
+  expect(accesses, `${what}. The number of reads and writes differs`).toEqual(recorded.accesses);
+  if (recorded.weights) expect(weights, `${what}. The weight of reads and writes differs`).toEqual(recorded.weights);
   return ledger;
 }
 

@@ -34,8 +34,10 @@ export interface RecordedBlock {
   readonly id: string;
   /** See {@link resultOf}. */
   readonly results: readonly string[];
-  /** See {@link accessesOf}. Recorded since version 3, which limits them. */
+  /** See {@link workOf}. Recorded since version 3, which limits them. */
   readonly accesses?: readonly number[];
+  /** Recorded since version 4, which limits their sum. */
+  readonly weights?: readonly number[];
 }
 
 /** What a release did, as far as later ones are compared with it. */
@@ -78,13 +80,14 @@ export function startLedger({ genesis: encoded, rulesVersion }: RecordedGenesis)
 
 const transactionOf = (hex: string) => identify(decodeTrusted(transaction, fromHex(hex)!));
 
-/** How often each transaction of a block accesses the state. Results show that only close to the limit. */
-export function accessesOf({ rules, state }: Ledger, { time, successors, transactions }: RecordedBlock): number[] {
+/** The accesses of each transaction of a block, and their weight. Results show these only close to the limits. */
+export function workOf({ rules, state }: Ledger, { time, successors, transactions }: RecordedBlock) {
   const execution = new BlockExecution(rules, state, time, successors);
-  return transactions.map(each => {
+  const work = transactions.map(each => {
     execution.applyTransaction(transactionOf(each));
-    return execution.lastWork().accesses;
+    return execution.lastWork();
   });
+  return { accesses: work.map(each => each.accesses), weights: work.map(each => each.weight) };
 }
 
 export function replay({ rules, state: parent }: Ledger, { time, successors, ...step }: RecordedBlock): Replay {

@@ -1,0 +1,106 @@
+/** The limit on the weight of a block: docs/protocol.md, "Limits on effects". */
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { sourceOf } from '../../../ledger/build.ts';
+import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
+import { check } from '../../../ledger/modules/kv/check.ts';
+import { remove } from '../../../ledger/modules/kv/delete.ts';
+import { ABSENT, VALUE_BYTES_MAX } from '../../../ledger/modules/kv/key-value.ts';
+import { put } from '../../../ledger/modules/kv/put.ts';
+import { done, refuse } from '../../../ledger/modules/operation.ts';
+import { AMOUNT_MAX, holdings } from '../../../ledger/modules/tokens/token.ts';
+import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { Overlay } from '../../../ledger/state/overlay.ts';
+import { emptyTree, treeFrom } from '../../../ledger/state/tree.ts';
+import { EMPTY } from '../../../ledger/types/bytes.ts';
+import { bytes, uint } from '../../../ledger/types/codec.ts';
+import { runToCompletion } from '../../../ledger/types/coroutine.ts';
+import { alice, applyTransactions, clerk, createTestLedger, GENESIS_TIME, op, transaction } from './fixtures.ts';
+
+const time = GENESIS_TIME + 1_000;
+const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
+const pay = () => transaction(clerk, [op(transfer, { token: 'QRT', to: alice.address, amount: 1n })]);
+
+afterEach(() => vi.restoreAllMocks());
+
+describe('the weight of accesses', () => {
+  const base = treeFrom([127, 128, 1_000].map(length => [String(length), new Uint8Array(length)] as const));
+  it.each<[string, number, (state: Overlay) => unknown]>([
+    ['a read of nothing', 1, state => state.get('absent')],
+    ['a read of 127 bytes', 1, state => state.get('127')],
+    ['a read of 128 bytes', 2, state => state.get('128')],
+    ['a read that is repeated', 16, state => times(2, () => state.get('1000'))],
+    ['a write of 127 bytes over 127', 8, state => state.set('127', new Uint8Array(127))],
+    ['a write of 256 bytes over 1,000', 17, state => state.set('1000', new Uint8Array(256))],
+    ['a deletion of 1,000 bytes', 15, state => state.set('1000', null)],
+    ['a lazy write over 128 bytes', 9, state => state.writeLazily(uint(), '128', 1)],
+    ['a write on trial, which first reads the value', 23, state => new Overlay(state).set('1000', null)],
+  ])('%s: %i', (_, weight, access) => {
+    const state = new Overlay(base);
+    access(state);
+    expect(state.meter.weight).toBe(weight);
+  });
+
+  it('does not depend on when a value is encoded: the longest balance may be written lazily, a long value may not', () => {
+    const state = new Overlay(emptyTree);
+    const longest = { amount: AMOUNT_MAX, frozen: true, setAside: AMOUNT_MAX, staked: AMOUNT_MAX };
+    holdings.set(state, longest, 'QRT', alice.address);
+    expect(state.writes().size).toBe(1);
+    state.writeLazily(bytes(200), 'long', new Uint8Array(127));
+    expect(() => state.writes()).toThrow(/weight/);
+  });
+
+  it('does not include admission, which reads the sender only if it is not cached', () => {
+    const { rules, start } = createTestLedger();
+    const execution = new BlockExecution(rules, start, time);
+    expect(times(2, () => execution.applyTransaction(pay()).ok && execution.lastWork().weight)).toEqual([19, 19]);
+  });
+});
+
+describe('a block', () => {
+  /** A transaction with exactly this weight, which then fails if `weight` is negative. */
+  function weighing(weight: number) {
+    vi.spyOn(check, 'apply').mockImplementation(({ state }, { key }) => {
+      for (let i = Math.abs(Number(key)); i > 0; i--) state.get('absent');
+      return Number(key) < 0 ? refuse('CONDITION_FAILED') : done;
+    });
+    return transaction(clerk, [op(check, { key: String(weight), condition: ABSENT })]);
+  }
+
+  it.each([
+    ['just below the limit takes one more, however heavy', 4, [100_000, 99_999, 200_000], 'ok'],
+    ['at the limit takes no more, however light', 4, [100_000, 100_000, 0], 'BLOCK_FULL'],
+    ['counts failed transactions', 4, [-100_000, -100_000, 0], 'BLOCK_FULL'],
+    ['counts a transaction that was stopped', 4, [300_000, 0], 'BLOCK_FULL'],
+    ['has no limit under earlier rules', 3, [200_000, 200_000, 0], 'ok'],
+  ])('%s', (_, version, weights, expected) => {
+    const { rules, start } = createTestLedger(undefined, version);
+    const transactions = weights.map(weighing);
+    const executed = runToCompletion(executeBlock(rules, start, { time, transactions }));
+    expect(executed.ok ? 'ok' : executed.error.code).toBe(expected);
+    if (!executed.ok) expect(executed.error.transaction).toBe(transactions.at(-1)!.id);
+  });
+
+  it('of deletions keeps a bounded amount of old values, and its proposer leaves the rest for the next', () => {
+    const { rules, start, chain } = createTestLedger();
+    const value = new Uint8Array(VALUE_BYTES_MAX);
+    const keys = times(160, i => times(25, j => `${i}-${j}`));
+    let state = start;
+    for (const some of keys) {
+      const puts = some.map(key => op(put, { key, value, ttlMs: null, condition: null }));
+      const next = applyTransactions(rules, state, [transaction(clerk, puts)], state.header.time + 1);
+      state = next.state;
+      chain.validate(next.block);
+    }
+    const deleting = (key: string) => op(remove, { key, condition: null });
+    const deletions = keys.map(some => transaction(clerk, some.map(deleting)));
+    expect(() => applyTransactions(rules, state, deletions)).toThrow('BLOCK_FULL');
+
+    const attributes = { proposer: state.validators[0]!.key, seal: EMPTY };
+    const first = chain.build(sourceOf(deletions), { ...attributes, parent: state.id, time })!;
+    expect(first.undo.size * VALUE_BYTES_MAX).toBeLessThan(11e6);
+    expect(applyTransactions(rules, state, first.block.transactions, time).state.id).toBe(first.block.id);
+    const rest = deletions.slice(first.block.transactions.length);
+    const second = chain.build(sourceOf(rest), { ...attributes, parent: first.block.id, time: time + 1 })!;
+    expect(second.block.transactions).toEqual(rest);
+  });
+});
