@@ -16,6 +16,7 @@ import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import { faultOf } from '../fault.ts';
 import type { AcceptedDocument, AcceptedDocuments } from './accepted-documents.ts';
 import { type CaptureResult, type EventResult, TOGETHER_BYTES_MAX, TOGETHER_MAX } from './capture.ts';
+import { expandedBytes } from './document-limits.ts';
 
 /** An error of one event, in the form of RFC 7807. */
 interface Problem {
@@ -224,8 +225,9 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
     const read: SplitDocument[] = [];
     let bytes = 0;
     for (const { document } of queue.slice(0, countMax)) {
-      bytes += document.length;
-      if (read.length > 0 && bytes > TOGETHER_BYTES_MAX) break;
+      // A short document can have long events.
+      if (read.length > 0) bytes += Math.max(queue[read.length - 1]!.document.length, expandedBytes(read.at(-1)!));
+      if (read.length > 0 && bytes + document.length > TOGETHER_BYTES_MAX) break;
       try {
         read.push(await parse(document.read()));
       } catch (error) {

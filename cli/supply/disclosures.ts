@@ -91,10 +91,15 @@ export async function keepDisclosures(home: string, disclosures: readonly EventD
 export function createConcealer(fields: readonly string[], home: string): Conceal {
   // Report a field that cannot be concealed now, not to the first sender.
   unwrap(concealEvents([], fields));
+  // The parsed document must not be kept while the disk is awaited: those of all requests would be in memory at once.
+  function concealAsText(bytes: Bytes) {
+    const { document, ...rest } = concealDocument(bytes, fields, home);
+    return { ...rest, document: utf8(writeJson(document)) };
+  }
   return async bytes => {
-    const { document, disclosures, notices } = concealDocument(bytes, fields, home);
+    const { document, disclosures, notices } = concealAsText(bytes);
     await keepDisclosures(home, disclosures);
-    return { document: utf8(writeJson(document)), notices };
+    return { document, notices };
   };
 }
 

@@ -17,6 +17,19 @@ const ITEMS_PER_PART = [1_000, 250, 50];
  * the same way.
  */
 const FILL_RATIO_MAX = 0.9;
+/** Shorter events count as undivided where the limit of the network is not known. This is about half of its default. */
+const UNDIVIDED_BYTES = 64 * 1024;
+
+/** Returns how many bytes dividing an event can add at most: each part repeats everything except the items. */
+export function repeatedBytes({ json }: SplitEvent): number {
+  if (json.length <= UNDIVIDED_BYTES) return 0;
+  const read = parseJson(json, json.length);
+  if (!read.ok || !isJsonObject(read.value)) return 0;
+  const items = read.value.get('epcList');
+  if (!isJsonArray(items)) return 0;
+  const rest = utf8(writeJson(new Map(read.value).set('epcList', [])));
+  return rest.length * Math.floor(items.length / Math.min(...ITEMS_PER_PART));
+}
 
 /**
  * Divides an event. Returns the event itself if it has at most `bytesMax` bytes without its error declaration, or

@@ -14,13 +14,24 @@ import { writeJson } from '../../ledger/types/json.ts';
 import { checkOrigin } from '../../node/rpc/origin-check.ts';
 import { faultOf } from '../fault.ts';
 import type { CaptureJobs } from './capture-jobs.ts';
+import {
+  BODY_BYTES_MAX,
+  checkConverted,
+  checkEvents,
+  checkJson,
+  checkXml,
+  EVENTS_MAX,
+  LIMIT_EXCEEDED,
+  tooLong,
+} from './document-limits.ts';
 import { convertXml } from './epcis-xml.ts';
+import { decodeXml } from './xml.ts';
 
 const HOST = '127.0.0.1';
-/** About 500,000 serial numbers. While a document is parsed, which takes seconds, no other request is answered. */
-const BODY_BYTES_MAX = 50 * 1024 * 1024;
 /** Reserved at first for a document whose length is not known. Most are shorter. */
 const CHUNKED_BYTES = 256 * 1024;
+/** A notice stays in memory while its document waits, and can list millions of names. */
+const NOTICE_LENGTH_MAX = 1_000;
 const RETRY_AFTER_S = '30';
 /**
  * Longer than the pools of most clients keep a connection. If it is closed at the moment when a client uses it again,
@@ -32,6 +43,7 @@ const HEADERS = {
   'gs1-epcis-version': '2.0.0',
   'gs1-cbv-version': '2.0.0',
   'gs1-capture-error-behaviour': 'proceed',
+  'gs1-epcis-capture-limit': String(EVENTS_MAX),
   'gs1-epcis-capture-file-size-limit': String(BODY_BYTES_MAX),
 };
 
@@ -62,41 +74,76 @@ const refusal = (
   problem: { type: `epcisException:${type}Exception`, title, status, detail },
 });
 
-const TOO_LONG = refusal(
-  413,
-  'CaptureLimitExceeded',
-  'the document is too long',
-  `divide it: at most ${BODY_BYTES_MAX} bytes are accepted`,
-);
-
 const BUSY = refusal(503, 'Implementation', 'too many documents wait to be captured', 'send it again later', {
   'retry-after': RETRY_AFTER_S,
 });
 
 /**
  * Receives a document, or says why it is not accepted. Reserves space with `reserve` before reading, so that documents
- * which are being received fit into memory.
+ * which are being received fit into memory. Throws CAPTURE_LIMIT_EXCEEDED if it is too long.
  */
 async function bodyOf(request: IncomingMessage, reserve: (bytes: number) => boolean): Promise<Bytes | Answer> {
-  let reserved = Number(request.headers['content-length'] ?? CHUNKED_BYTES);
-  if (reserved > BODY_BYTES_MAX) return TOO_LONG;
-  if (!reserve(reserved)) return BUSY;
-  const chunks: Buffer[] = [];
+  const expected = Number(request.headers['content-length'] ?? CHUNKED_BYTES);
+  if (expected > BODY_BYTES_MAX) throw tooLong();
+  if (!reserve(expected)) return BUSY;
+  // A list of chunks would take a hundred times the memory if each had one byte.
+  let body = Buffer.alloc(expected);
   let length = 0;
   for await (const chunk of request) {
-    length += chunk.length;
-    if (length > BODY_BYTES_MAX) return TOO_LONG;
-    if (length > reserved) {
-      if (!reserve(BODY_BYTES_MAX - reserved)) return BUSY;
-      reserved = BODY_BYTES_MAX;
+    if (length + chunk.length > BODY_BYTES_MAX) throw tooLong();
+    if (length + chunk.length > body.length) {
+      if (!reserve(BODY_BYTES_MAX - body.length)) return BUSY;
+      const received = body;
+      body = Buffer.alloc(BODY_BYTES_MAX);
+      body.set(received);
     }
-    chunks.push(chunk);
+    body.set(chunk, length);
+    length += chunk.length;
   }
-  return Buffer.concat(chunks);
+  return body.subarray(0, length);
+}
+
+/** A document in JSON, and what was left out of it. */
+interface JsonDocument {
+  readonly document: Bytes;
+  readonly notices: readonly string[];
+}
+
+/** Copies the text, because a part of a string keeps the whole document in memory. */
+const shortened = (notice: string): string =>
+  Buffer.from(notice.length > NOTICE_LENGTH_MAX ? `${notice.slice(0, NOTICE_LENGTH_MAX)}…` : notice).toString();
+
+/** Converts XML. Throws BAD_XML, NOT_EPCIS or CAPTURE_LIMIT_EXCEEDED. */
+function fromXml(body: Bytes, charset: string | undefined): JsonDocument {
+  checkXml(decodeXml(body, charset));
+  const { document, notices } = convertXml(body, charset);
+  checkConverted(document);
+  return { document: utf8(writeJson(document)), notices: notices.map(shortened) };
+}
+
+/**
+ * Returns about how many bytes a document has when it is stored. Throws NOT_EPCIS or CAPTURE_LIMIT_EXCEEDED. What is
+ * parsed must not outlive this function: that of all requests would be in memory while they wait for the disk.
+ */
+function checkDocument(document: Bytes, willBeConcealed: boolean): number {
+  checkJson([document]);
+  const split = splitDocument(document);
+  if (!split.ok)
+    throw new FaultError({
+      code: 'NOT_EPCIS',
+      message: 'this is not an EPCIS 2.0 document',
+      hint: split.error.concerns,
+    });
+  checkEvents(split.value);
+  if (!willBeConcealed) return document.length;
+  // A concealed document consists of the events with all that they have inherited.
+  const events = split.value.events.map(({ json }) => json);
+  checkJson(events);
+  return events.reduce((sum, { length }) => sum + length, 0);
 }
 
 /** Conceals fields of a document, and keeps what is needed to read them. Returns the document to capture. */
-export type Conceal = (document: Bytes) => Promise<{ readonly document: Bytes; readonly notices: readonly string[] }>;
+export type Conceal = (document: Bytes) => Promise<JsonDocument>;
 
 async function capture({ jobs, conceal }: GatewayPorts, request: IncomingMessage): Promise<Answer> {
   const { headers } = request;
@@ -119,19 +166,21 @@ async function capture({ jobs, conceal }: GatewayPorts, request: IncomingMessage
       'send GS1-Capture-Error-Behaviour: proceed; a corrected document can be sent again as a whole',
     );
   const reserved: number[] = [];
+  const reserve = (bytes: number): boolean => jobs.reserve(bytes) && reserved.push(bytes) > 0;
   try {
-    const body = await bodyOf(request, bytes => jobs.reserve(bytes) && reserved.push(bytes) > 0);
+    const body = await bodyOf(request, reserve);
     if (!(body instanceof Uint8Array)) return body;
-    const converted = isXml ? convertXml(body, /\bcharset="?([\w-]+)/i.exec(type)?.[1]) : null;
-    const document = converted === null ? normaliseUtf8(body) : utf8(writeJson(converted.document));
-    const split = splitDocument(document);
-    if (!split.ok) return refusal(400, 'Validation', 'this is not an EPCIS 2.0 document', split.error.concerns);
+    const converted = isXml ? fromXml(body, /\bcharset="?([\w-]+)/i.exec(type)?.[1]) : null;
+    const document = converted?.document ?? normaliseUtf8(body);
+    const growthBytes = checkDocument(document, conceal !== null) - body.length;
+    if (growthBytes > 0 && !reserve(growthBytes)) return BUSY;
     const concealed = conceal === null ? { document, notices: [] } : await conceal(document);
-    const notices = [...(converted?.notices ?? []), ...concealed.notices];
+    const notices = [...(converted?.notices ?? []), ...concealed.notices.map(shortened)];
     const { captureID } = await jobs.add(concealed.document, notices);
     return { status: 202, headers: { location: `/capture/${captureID}` } };
   } catch (error) {
-    const { message, hint } = faultOf(error);
+    const { code, message, hint } = faultOf(error);
+    if (code === LIMIT_EXCEEDED) return refusal(413, 'CaptureLimitExceeded', message, hint);
     return error instanceof FaultError
       ? refusal(400, 'Validation', message, hint)
       : refusal(500, 'Implementation', message, hint);

@@ -31,6 +31,8 @@ const FOR_PARSERS: ReadonlySet<string> = new Set([
 ]);
 /** Without this limit, every text of a few letters could become arbitrarily long. */
 const NAMESPACE_LENGTH_MAX = 256;
+/** The same for names: in JSON, all names of a namespace get its first prefix. */
+const PREFIX_LENGTH_MAX = 256;
 const PREFIXED = /^([^\s:/?#]+):(?!\/\/)/;
 const DECLARED_ENCODING = /^<\?xml[^>]*\sencoding\s*=\s*["']([^"']*)/;
 
@@ -52,7 +54,8 @@ function encodingOf(bytes: Bytes, charset: string | undefined): string {
   return /^utf-?16/i.test(declared) ? 'utf-8' : declared;
 }
 
-function decode(bytes: Bytes, charset: string | undefined): string {
+/** Returns the text of a document. Throws BAD_XML if it is not in its encoding. */
+export function decodeXml(bytes: Bytes, charset: string | undefined): string {
   const encoding = encodingOf(bytes, charset);
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
@@ -83,6 +86,7 @@ export function parseXml(bytes: Bytes, charset?: string): XmlElement {
 
   function create(named: SaxesTagNS | SaxesAttributeNS, around: XmlElement | undefined): XmlElement {
     const { prefix, namespace } = named.uri === '' && around ? around : { ...named, namespace: named.uri };
+    if (prefix.length > PREFIX_LENGTH_MAX) fail(`a prefix of more than ${PREFIX_LENGTH_MAX} characters`);
     const isAttribute = 'value' in named;
     const text = isAttribute ? trimSpace(named.value) : '';
     return {
@@ -125,6 +129,6 @@ export function parseXml(bytes: Bytes, charset?: string): XmlElement {
     if (element.text !== '' && !element.members.every(each => each.isAttribute))
       fail(`text beside the elements in ${element.name}`);
   });
-  parser.write(decode(bytes, charset)).close();
+  parser.write(decodeXml(bytes, charset)).close();
   return root!;
 }

@@ -176,8 +176,12 @@ export function parseJson(bytes: Bytes, bytesMax: number): Result<Json, JsonErro
 
 /** Describes why `bytes` were refused to whoever corrects the file: with the line, from 1, instead of the offset. */
 export function jsonErrorText({ reason, offset }: JsonError, bytes: Bytes): string {
-  const before = offset === 0 ? undefined : fromUtf8(bytes)?.slice(0, offset).split('\n');
-  return before === undefined ? reason : `${reason} in line ${before.length}, column ${before.at(-1)!.length + 1}`;
+  const before = offset === 0 ? undefined : fromUtf8(bytes)?.slice(0, offset);
+  if (before === undefined) return reason;
+  // A list of the lines can take many times the memory of the text.
+  let line = 1;
+  for (let at = before.indexOf('\n'); at >= 0; at = before.indexOf('\n', at + 1)) line++;
+  return `${reason} in line ${line}, column ${before.length - before.lastIndexOf('\n')}`;
 }
 
 /** The escape of each character up to the last control character, by its code. */

@@ -1,0 +1,129 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { openAcceptedDocuments } from '../../../cli/supply/accepted-documents.ts';
+import type { CaptureResult } from '../../../cli/supply/capture.ts';
+import { type CaptureJob, type CaptureJobs, createCaptureJobs } from '../../../cli/supply/capture-jobs.ts';
+import { type Conceal, startGateway } from '../../../cli/supply/gateway.ts';
+import { parseDocument } from '../../../client/epcis.ts';
+import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
+import { temporaryDirectory } from '../../temporary-directory.ts';
+import { waitUntil } from '../../wait-until.ts';
+
+const ITEM = 'urn:epc:id:sgtin:9521001.000601.123456';
+const EVENT = {
+  ...{ type: 'ObjectEvent', eventTime: '2026-01-08T09:00:00Z', eventTimeZoneOffset: '+00:00', action: 'OBSERVE' },
+  ...{ epcList: [ITEM], bizStep: 'shipping', readPoint: { id: 'urn:epc:id:sgln:9521001.00001.0' } },
+};
+const XML_EVENT = `<ObjectEvent><eventTime>2026-01-08T09:00:00Z</eventTime><eventTimeZoneOffset>+00:00</eventTimeZoneOffset>
+  <epcList><epc>${ITEM}</epc></epcList><action>OBSERVE</action></ObjectEvent>`;
+
+const many = <T>(count: number, value: T): T[] => new Array<T>(count).fill(value);
+const json = (eventList: readonly object[], more: object = {}): string =>
+  JSON.stringify({ type: 'EPCISDocument', ...more, epcisBody: { eventList } });
+const xml = (events: string, header = ''): string =>
+  `<e:EPCISDocument xmlns:e="urn:epcglobal:epcis:xsd:1" xmlns:s="urn:${'s'.repeat(250)}">${header}
+  <EPCISBody><EventList>${events}</EventList></EPCISBody></e:EPCISDocument>`;
+
+/** A gateway whose queue has `freeBytes`, and only notes what is added. */
+async function scene({ conceal = null as Conceal | null, freeBytes = Number.POSITIVE_INFINITY } = {}) {
+  const added: { document: Bytes; notices: readonly string[] }[] = [];
+  let heldBytes = 0;
+  const jobs: Partial<CaptureJobs> = {
+    reserve(bytes) {
+      if (heldBytes + bytes > freeBytes) return false;
+      heldBytes += bytes;
+      return true;
+    },
+    release(bytes) {
+      heldBytes -= bytes;
+    },
+    add: async (document, notices = []) => ({ captureID: String(added.push({ document, notices })) }) as CaptureJob,
+  };
+  const gateway = await startGateway(jobs as CaptureJobs, 0, conceal);
+  onTestFinished(() => gateway.close());
+  const post = (text: string, body: string | ReadableStream = text) =>
+    fetch(`${gateway.url}/capture`, {
+      ...{ method: 'POST', body, duplex: 'half' },
+      headers: { 'content-type': text.startsWith('<') ? 'application/xml' : 'application/json' },
+    });
+  return { post, added };
+}
+
+it.each<[string, () => string]>([
+  ['millions of objects', () => `[${'{},'.repeat(2_000_000)}{}]`],
+  ['millions of escapes', () => json([{ ...EVENT, 'a:b': '\n'.repeat(5_000_000) }])],
+  ['too many events', () => json(many(100_001, {}))],
+  ['many ignored fields for many events', () => json(many(5_100, {}), { ignoreFields: many(5_100, '') })],
+  [
+    'a long field that each part of an event would repeat',
+    () => json([{ ...EVENT, 'a:b': 'x'.repeat(100_000), epcList: many(200_000, '') }]),
+  ],
+  ['millions of XML elements', () => xml('<a/>'.repeat(2_200_000))],
+  ['millions of line ends in XML', () => xml('\r'.repeat(9_000_000))],
+  [
+    'a long namespace in many values',
+    () => xml(`<ObjectEvent><epcList>${'<epc>s:</epc>'.repeat(220_000)}</epcList></ObjectEvent>`),
+  ],
+])('refuses a document with %s, and says what to do', async (_, documentOf) => {
+  const { post, added } = await scene();
+  const answer = await post(documentOf());
+  expect([answer.status, added.length]).toEqual([413, 0]);
+  expect(await answer.json()).toMatchObject({
+    type: 'epcisException:CaptureLimitExceededException',
+    detail: expect.stringMatching(/^divide /),
+  });
+});
+
+it('accepts tens of thousands of ordinary events, also in chunks', async () => {
+  const { post, added } = await scene();
+  const text = json(many(30_000, EVENT));
+  const answer = await post(text, new Blob([text]).stream());
+  expect([answer.status, answer.headers.get('gs1-epcis-capture-limit')]).toEqual([202, '100000']);
+  expect(Buffer.from(text).equals(added[0]!.document)).toBe(true);
+  expect((await post(xml(XML_EVENT.repeat(20_000)))).status).toBe(202);
+});
+
+it('counts what events inherit if they are to be concealed', async () => {
+  const { post } = await scene({ conceal: async document => ({ document, notices: [] }) });
+  expect((await post(json(many(2_000, EVENT), { '@context': many(1_000, {}) }))).status).toBe(413);
+});
+
+it('reserves space for what a document gains by its conversion', async () => {
+  const { post } = await scene({ freeBytes: 100_000 });
+  const answer = await post(xml(`<ObjectEvent><epcList>${'<epc>s:</epc>'.repeat(1_000)}</epcList></ObjectEvent>`));
+  expect(answer.status).toBe(503);
+});
+
+it('refuses a long prefix, which the conversion would repeat', async () => {
+  const { post } = await scene();
+  const prefix = 'p'.repeat(257);
+  const answer = await post(xml(`<ObjectEvent><${prefix}:a xmlns:${prefix}="urn:p"/></ObjectEvent>`));
+  expect(await answer.json()).toMatchObject({ status: 400, title: expect.stringMatching(/^a prefix of more than/) });
+});
+
+it('keeps only the beginning of a long notice', async () => {
+  const { post, added } = await scene();
+  await post(xml(XML_EVENT, '<s:skipped/>'.repeat(10_000)));
+  expect(added[0]!.notices.map(({ length }) => length)).toEqual([1_001]);
+});
+
+it('does not read short documents together whose events are long', async () => {
+  const documents = openAcceptedDocuments(temporaryDirectory());
+  const inflated = utf8(json(many(500, {}), { '@context': 'x'.repeat(10_000) }));
+  const left = await Promise.all(many(3, inflated).map(documents.add));
+  const none = { events: [], notices: [], firstUnrecorded: [] } as unknown as CaptureResult;
+  const together: number[] = [];
+  let ended = 0;
+  const jobs = createCaptureJobs({
+    documents: { ...documents, left },
+    parse: async document => unwrap(parseDocument(document)),
+    async capture(read) {
+      together.push(read.length);
+      return read.map(() => none);
+    },
+    ...{ statesOf: async () => [], onResult: () => ended++, onDelay() {} },
+  });
+  onTestFinished(async () => void (await jobs.stop()));
+  await waitUntil(() => ended === 3);
+  expect(together).toEqual([1, 1, 1]);
+});
