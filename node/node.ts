@@ -275,7 +275,7 @@ async function compose(
     intake: peerIntake,
     overdueMs,
     flushTransactions: batches.flush,
-    finalised({ block, changes, failures }, times) {
+    finalised({ block, changes, undo, failures }, times) {
       for (const failure of failures)
         log.error(
           { ...failure },
@@ -283,7 +283,7 @@ async function compose(
         );
       supply.apply(changes);
       tokenNames.apply(changes);
-      versions.prune();
+      versions.prune(undo);
       const { height } = block.header;
       const transactions = block.transactions.length;
       throughput.recordBlock(block.transactions);

@@ -69,6 +69,16 @@ export function memoryOf(node: Node | null): number {
   return bytes;
 }
 
+/** Returns the approximate memory that a subtree needs in addition to `base`, from which it was made by an update. */
+export function unsharedMemory(node: Node | null, base: Node | null): number {
+  if (node === base) return 0;
+  if (Array.isArray(node) && Array.isArray(base)) return leafMemory(node.filter(entry => !base.includes(entry)));
+  if (!isBranch(node) || !isBranch(base) || node.children === null || base.children === null) return memoryOf(node);
+  let bytes = BRANCH_BYTES + node.committed!.length + OBJECT_BYTES;
+  for (let slot = 0; slot < CHILDREN; slot++) bytes += unsharedMemory(node.children[slot]!, base.children[slot]!);
+  return bytes;
+}
+
 /**
  * Serialises everything below a branch to strings: the bytes of each branch, followed by those of its children in
  * order.

@@ -1,11 +1,12 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { type Chain, createChain } from '../../../../ledger/chain.ts';
 import { genesisId, rulesOf } from '../../../../ledger/genesis.ts';
 import { genesisBlock } from '../../../../ledger/genesis-block.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
-import { treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
-import { EMPTY } from '../../../../ledger/types/bytes.ts';
+import { pathOf } from '../../../../ledger/state/path.ts';
+import { partIndex, treeFrom, treeRoot, update } from '../../../../ledger/state/tree.ts';
+import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Hash, Height } from '../../../../ledger/types/ids.ts';
 import { clientScheduler } from '../../../../node/scheduler.ts';
 import { stateVersions } from '../../../../node/state/state-versions.ts';
@@ -112,10 +113,84 @@ describe('the state after an earlier block', () => {
     await grow(2);
     const state = new WeakRef((await versions.at(1))!);
     await grow(UNDO_BLOCKS);
-    versions.prune();
+    versions.prune(new Map());
     await waitUntil(() => {
       collectGarbage();
       return state.deref() === undefined;
     });
+  });
+});
+
+describe('the memory for earlier states', () => {
+  const MB = 1024 * 1024;
+  const LONG = new Uint8Array(4_096).fill(1);
+  const entries = (prefix: string, count: number, value: Bytes | null) =>
+    new Map(Array.from({ length: count }, (_, i) => [`${prefix}/${i}`, value]));
+
+  /** A chain whose blocks replaced these values, from height 1 on. */
+  function history(records: readonly Map<string, Bytes | null>[], bytesMax?: number, tree = treeFrom([])) {
+    const undo = vi.fn((height: Height) => records[height - 1]!);
+    const chain = { final: { tree, header: { height: records.length } } } as Chain;
+    return { versions: stateVersions(chain, { oldest: 0, undo }, bytesMax), undo };
+  }
+  /** Each block has deleted 200 KB. */
+  const deletions = (blocks: number) => Array.from({ length: blocks }, (_, i) => entries(`${i}`, 50, LONG));
+
+  it('suffices for all blocks of a busy ledger', async () => {
+    const records = Array.from({ length: UNDO_BLOCKS - 1 }, (_, i) => entries(`${i}`.padEnd(250, 'x'), 2_000, null));
+    expect(await history(records).versions.at(0)).not.toBeNull();
+  });
+
+  it('is not spent on a state before a block that has replaced too much', async () => {
+    const { versions, undo } = history([entries('a', 1, LONG), entries('b', 20_000, LONG), entries('c', 1, LONG)]);
+    expect(await Promise.all([versions.at(0), versions.at(1)])).toEqual([null, null]);
+    expect([versions.oldest, undo.mock.calls]).toEqual([2, [[1], [2]]]);
+    expect((await versions.at(2))!.get('c/0')).toEqual(LONG);
+  });
+
+  it('is not spent on a state before blocks that together have replaced too much', async () => {
+    const { versions, undo } = history(deletions(8), MB);
+    expect(await versions.at(0)).toBeNull();
+    expect([versions.oldest, undo.mock.calls.length]).toEqual([4, 5]);
+    expect((await versions.at(4))!.get('4/0')).toEqual(LONG);
+  });
+
+  it('counts the entries that are copied beside those that have changed', async () => {
+    const tree = treeFrom(entries('a', 30_000, new Uint8Array(120)) as Map<string, Bytes>);
+    expect(await history([entries('a', 900, null)], MB, tree).versions.at(0)).toBeNull();
+  });
+
+  it('does not count long values that states share', async () => {
+    const tree = treeFrom(entries('a', 2_000, LONG) as Map<string, Bytes>);
+    expect(await history([entries('a', 200, null)], MB, tree).versions.at(0)).not.toBeNull();
+  });
+
+  it('limits the cached states together', async () => {
+    const { versions, undo } = history(deletions(12), 4 * MB);
+    for (const height of [0, 1, 1]) await versions.at(height);
+    expect(undo).toHaveBeenCalledTimes(12 + 11);
+    await versions.at(0);
+    expect(undo).toHaveBeenCalledTimes(12 + 11 + 1);
+  });
+
+  it('includes what later blocks replace in a cached state', async () => {
+    const { versions } = history(deletions(1), MB);
+    const first = await versions.at(0);
+    versions.prune(entries('b', 100, LONG));
+    expect(await versions.at(0)).toBe(first);
+    versions.prune(entries('c', 100, LONG));
+    expect(await versions.at(0)).not.toBe(first);
+  });
+
+  it('is filled in short steps, even if all keys are in one part of the tree', async () => {
+    const record = new Map([...entries('a', 200_000, LONG)].filter(([each]) => partIndex(pathOf(each), 0) === 0));
+    const steps = vi.spyOn(clientScheduler, 'shouldYield').mockReturnValue(false);
+    onTestFinished(() => steps.mockRestore());
+    const stepsFor = async (values: Map<string, Bytes | null>) => {
+      steps.mockClear();
+      expect(treeRoot((await history([values]).versions.at(0))!)).toBe(treeRoot(update(treeFrom([]), values)));
+      return steps.mock.calls.length;
+    };
+    expect(await stepsFor(record)).toBeGreaterThan((await stepsFor(entries('a', 1, LONG))) + 20);
   });
 });
