@@ -12,7 +12,10 @@ import { repeatedBytes } from './event-chunks.ts';
 export const BODY_BYTES_MAX = 50 * 1024 * 1024;
 /** An event takes kilobytes of memory while it is captured, however short it is. */
 export const EVENTS_MAX = 100_000;
-/** Estimated memory of a parsed document: enough for 50 MB of ordinary events. Without it, one could take gigabytes. */
+/**
+ * Estimated memory of a parsed document: enough for 50 MB of ordinary events in JSON, and 25 MB in XML. Without it, one
+ * could take gigabytes.
+ */
 const PARSED_BYTES_MAX = 512 * 1024 * 1024;
 /** Of the events of a document, with all that is copied into them. Without it, a megabyte could become gigabytes. */
 const EXPANDED_BYTES_MAX = 192 * 1024 * 1024;

@@ -20,7 +20,7 @@ const REBUILT_MAX = 4;
  * Enough to undo {@link UNDO_BLOCKS} blocks of 2,000 new keys each. Without it, any client could make the node load
  * gigabytes: each block can delete a hundred times its size, or more.
  */
-const REBUILT_BYTES_MAX = 256 * 1024 * 1024;
+export const REBUILT_BYTES_MAX = 256 * 1024 * 1024;
 /** The share of that for one block. Its undo record is read in one step, which clients could repeat at will. */
 const BLOCK_SHARE_MAX = 1 / 4;
 /** Replaced entries that are handled in one step: a few milliseconds, for which consensus waits. */

@@ -9,7 +9,7 @@ import { partIndex, treeFrom, treeRoot, update } from '../../../../ledger/state/
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Hash, Height } from '../../../../ledger/types/ids.ts';
 import { clientScheduler } from '../../../../node/scheduler.ts';
-import { stateVersions } from '../../../../node/state/state-versions.ts';
+import { REBUILT_BYTES_MAX, stateVersions } from '../../../../node/state/state-versions.ts';
 import { UNDO_BLOCKS } from '../../../../node/storage/level.ts';
 import { openStore } from '../../../../node/storage/store.ts';
 import { collectGarbage } from '../../../garbage-collection.ts';
@@ -136,9 +136,14 @@ describe('the memory for earlier states', () => {
   /** Each block has deleted 200 KB. */
   const deletions = (blocks: number) => Array.from({ length: blocks }, (_, i) => entries(`${i}`, 50, LONG));
 
-  it('suffices for all blocks of a busy ledger', async () => {
-    const records = Array.from({ length: UNDO_BLOCKS - 1 }, (_, i) => entries(`${i}`.padEnd(250, 'x'), 2_000, null));
-    expect(await history(records).versions.at(0)).not.toBeNull();
+  it('suffices for all blocks of a busy ledger, here at an eighth of the size', async () => {
+    const records = Array.from({ length: UNDO_BLOCKS - 1 }, (_, i) =>
+      entries(`${i}`.padEnd(250, 'x'), 2_000 / 8, null),
+    );
+    const tree = treeFrom(
+      records.flatMap(record => [...record.keys()].map(each => [each, new Uint8Array(256)] as const)),
+    );
+    expect((await history(records, REBUILT_BYTES_MAX / 8, tree).versions.at(0))?.node).toBeNull();
   });
 
   it('is not spent on a state before a block that has replaced too much', async () => {
