@@ -169,6 +169,8 @@ export class BlockExecution {
     const { id } = transaction;
     const summary = summaryOf(transaction);
     const checkpoint = state.checkpoint();
+    // What admission has read must not count: it depends on the cache of senders.
+    state.meter.startTransaction();
     if (isOffline(this.#rules, summary, time))
       storeOfflineId(state, sender.address, { id, validUntil: summary.validUntil }, time);
     const { chainId, limits, quorum } = this.#rules;
@@ -185,8 +187,7 @@ export class BlockExecution {
       successors: this.#successors,
       emit: collector.emit,
     };
-    // Only the operations count: what admission reads depends on the cache of senders.
-    state.meter.start(rulesVersion >= ACCESSES_LIMITED ? BASE_ACCESSES + payloadBytesOf(operations) : null);
+    state.meter.startOperations(rulesVersion >= ACCESSES_LIMITED ? BASE_ACCESSES + payloadBytesOf(operations) : null);
     const receipt = applyOperations(state, context, operations, this.#failures);
     state.meter.stop();
     this.#weight += state.meter.weight;
@@ -298,6 +299,7 @@ function applyOperations(
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index]!;
     const before = state.checkpoint();
+    if (operation.operation.verifiesSignatures) state.meter.weighSignatures(operation.payloadBytes);
     let outcome = applyOne(context, operation, failures);
     if (outcome.ok && collector.isTooLarge()) outcome = refuse('RECEIPT_TOO_LARGE');
     // Most operations write only a few entries. That is cheap to detect, whereas measuring the changes is not.

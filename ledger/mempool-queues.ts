@@ -152,6 +152,11 @@ interface MemberTurn extends LinkedList<SenderTurn>, Linked<MemberTurn> {
  * block and the time that it may take both grow with its size.
  */
 export const TURN_BYTES = 512;
+/**
+ * The same for its weight, if that costs more turns. Reading a long value again and again takes neither bytes nor time,
+ * but fills the block.
+ */
+export const TURN_WEIGHT = 100;
 
 /** The turns of members and senders while one block is filled. */
 class Turns {
@@ -177,9 +182,9 @@ class Turns {
     member.isInLine = true;
   }
 
-  /** Charges the member of a sender for a transaction of `bytes`. */
-  charge({ member }: SenderTurn, bytes: number): void {
-    member.pause = Math.floor(bytes / TURN_BYTES);
+  /** Charges the member of a sender for a transaction of `bytes` and `weight`. */
+  charge({ member }: SenderTurn, bytes: number, weight: number): void {
+    member.pause = Math.floor(Math.max(bytes / TURN_BYTES, weight / TURN_WEIGHT));
   }
 
   /** Returns the sender whose turn it is, and takes it out of the line. Returns null if none is left. */

@@ -402,7 +402,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
         // so the caller has to check it, and then the sender's turn is over.
         yield;
         if (result.type === 'postponed') continue;
-        turns.charge(turn, transaction.size);
+        turns.charge(turn, transaction.size, (result.type === 'taken' && result.work?.weight) || 0);
         // The transaction is recorded already on the branch that this block extends, above the final block. That is not
         // the sender's fault.
         const isRepeated = result.type === 'skipped' && result.reason.code === 'DUPLICATE';

@@ -105,6 +105,8 @@ export interface OperationDefinition<P = unknown> {
   readonly kind: string;
   /** The version of the ledger's rules that introduced the operation; the first by default. */
   readonly since?: number;
+  /** Must be set if `apply` verifies signatures in the payload. The payload then counts towards the weight of the block. */
+  readonly verifiesSignatures?: true;
   readonly schema: Codec<P>;
   /** Checks and applies the operation. If it refuses, the caller rolls back its writes. */
   apply(context: Context, payload: P): Outcome;

@@ -7,14 +7,16 @@
 const WRITE_WEIGHT = 8;
 /** Each full multiple of this length of a value weighs as much as a read: it stays in memory with the block. */
 export const BYTES_PER_WEIGHT = 128;
+/** For each byte of a payload with signatures. The slowest curve then takes as long as the slowest accesses. */
+const SIGNED_BYTE_WEIGHT = 2;
 
 const weightOfBytes = (length: number): number => Math.floor(length / BYTES_PER_WEIGHT);
 
 /** The work of one transaction. It is the same on every node, whatever is cached there. */
 export interface Work {
-  /** Reads and writes, including repeated ones and those that were rolled back. */
+  /** Reads and writes of its operations, including repeated ones and those that were rolled back. */
   readonly accesses: number;
-  /** The same, weighted by the time and memory that they take. */
+  /** Stands for the time and memory of these, of those that keep its id, and of the signatures in its payloads. */
   readonly weight: number;
   /** Entries that the state tree has to update, without those of operations that write only a few. */
   readonly changes: number;
@@ -30,10 +32,14 @@ export class Meter implements Work {
   /** Null: no limit. */
   accessesMax: number | null = null;
 
-  start(accessesMax: number | null): void {
-    this.accesses = 0;
+  startTransaction(): void {
     this.weight = 0;
     this.changes = 0;
+  }
+
+  /** Accesses before this have a weight, but do not count towards the limit. */
+  startOperations(accessesMax: number | null): void {
+    this.accesses = 0;
     this.accessesMax = accessesMax;
   }
 
@@ -53,5 +59,9 @@ export class Meter implements Work {
 
   weighWrite(replacedLength: number, length: number): void {
     this.weight += WRITE_WEIGHT + weightOfBytes(replacedLength) + weightOfBytes(length);
+  }
+
+  weighSignatures(payloadBytes: number): void {
+    this.weight += SIGNED_BYTE_WEIGHT * payloadBytes;
   }
 }

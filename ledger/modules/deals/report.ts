@@ -12,6 +12,7 @@ import { provenState, remoteProofFields, trustedLedger } from './remote-ledgers.
  */
 export const report = operation({
   kind: 'deals.report',
+  verifiesSignatures: true,
   schema: struct({ ...remoteProofFields, deal: hash, payment: uint(PAYMENTS_MAX - 1) }),
   apply(context, remote) {
     const { state, time } = context;

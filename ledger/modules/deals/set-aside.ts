@@ -65,6 +65,7 @@ function findDeal({ state, chainId, transaction }: Context, which: TypeOf<typeof
  */
 export const setAside = operation({
   kind: 'deals.setAside',
+  verifiesSignatures: true,
   schema: struct({ which: dealReference, payment: uint(PAYMENTS_MAX - 1) }),
   apply(context, { which, payment: index }) {
     const { state, chainId, sender, time, transaction, emit } = context;

@@ -12,6 +12,7 @@ import { provenState, remoteLedgers, remoteProofFields } from './remote-ledgers.
  */
 export const settle = operation({
   kind: 'deals.settle',
+  verifiesSignatures: true,
   schema: struct({ ...remoteProofFields, deal: hash }),
   apply(context, remote) {
     const { state } = context;

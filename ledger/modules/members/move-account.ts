@@ -39,6 +39,7 @@ import {
  */
 export const moveAccount = operation({
   kind: 'members.moveAccount',
+  verifiesSignatures: true,
   schema: struct({ account: address, member: memberId, roles: roleSet, consents }),
   apply(context, { account: address, member: id, roles, consents: givenConsents }) {
     const { state, sender, emit } = context;

@@ -45,6 +45,7 @@ function addDeclaration(state: ModuleState, member: MemberId, validator: NodeId)
  */
 export const declare = operation({
   kind: 'staking.declare',
+  verifiesSignatures: true,
   schema: struct({ validator: publicKey, name, signature: fixed(SIGNATURE_BYTES) }),
   apply(context, { validator, name, signature }) {
     const { chainId, state, sender, emit } = context;

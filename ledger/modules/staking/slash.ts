@@ -36,6 +36,7 @@ function slashBond({ slashPercent }: StakingParams, bond: Bond, time: Millis): B
  */
 export const slash = operation({
   kind: 'staking.slash',
+  verifiesSignatures: true,
   schema: equivocation,
   apply(context, evidence) {
     const { state, time, emit } = context;

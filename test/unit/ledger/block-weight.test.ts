@@ -2,11 +2,13 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { sourceOf } from '../../../ledger/build.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
+import { settle } from '../../../ledger/modules/deals/settle.ts';
 import { check } from '../../../ledger/modules/kv/check.ts';
 import { remove } from '../../../ledger/modules/kv/delete.ts';
 import { ABSENT, VALUE_BYTES_MAX } from '../../../ledger/modules/kv/key-value.ts';
 import { put } from '../../../ledger/modules/kv/put.ts';
 import { done, refuse } from '../../../ledger/modules/operation.ts';
+import { findOperation, operationKinds } from '../../../ledger/modules/registry.ts';
 import { AMOUNT_MAX, holdings } from '../../../ledger/modules/tokens/token.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
@@ -14,11 +16,22 @@ import { emptyTree, treeFrom } from '../../../ledger/state/tree.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { bytes, uint } from '../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../ledger/types/coroutine.ts';
-import { alice, applyTransactions, clerk, createTestLedger, GENESIS_TIME, op, transaction } from './fixtures.ts';
+import type { ChainId } from '../../../ledger/types/ids.ts';
+import {
+  alice,
+  applyTransactions,
+  clerk,
+  createTestLedger,
+  GENESIS_TIME,
+  type Options,
+  op,
+  transaction,
+} from './fixtures.ts';
 
 const time = GENESIS_TIME + 1_000;
 const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
-const pay = () => transaction(clerk, [op(transfer, { token: 'QRT', to: alice.address, amount: 1n })]);
+const pay = (options: Options = {}) =>
+  transaction(clerk, [op(transfer, { token: 'QRT', to: alice.address, amount: 1n })], options);
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -53,6 +66,43 @@ describe('the weight of accesses', () => {
     const { rules, start } = createTestLedger();
     const execution = new BlockExecution(rules, start, time);
     expect(times(2, () => execution.applyTransaction(pay()).ok && execution.lastWork().weight)).toEqual([19, 19]);
+  });
+
+  it('includes keeping the id of an offline transaction, and deleting those that have expired', () => {
+    const { rules, start } = createTestLedger();
+    const offline = (at: number) => pay({ validUntil: at + 2 * rules.limits.windowMs });
+    const { state } = applyTransactions(
+      rules,
+      start,
+      times(3, () => offline(time)),
+      time,
+    );
+    const later = time + 3 * rules.limits.windowMs;
+    const execution = new BlockExecution(rules, state, later);
+    execution.applyTransaction(offline(later));
+    expect(execution.lastWork()).toMatchObject({ accesses: 5, weight: 19 + 1 + 8 + 8 + 3 * 8 });
+  });
+});
+
+describe('the weight of signatures in a payload', () => {
+  it('applies to the operations that the protocol names', () => {
+    expect(
+      operationKinds()
+        .filter(kind => findOperation(kind)!.verifiesSignatures)
+        .sort(),
+    ).toEqual([
+      ...['deals.report', 'deals.setAside', 'deals.settle'],
+      ...['members.moveAccount', 'staking.declare', 'staking.slash'],
+    ]);
+  });
+
+  it('is 2 for each byte, up to the operation that is refused', () => {
+    const { rules, start } = createTestLedger();
+    const settling = op(settle, { ledger: 'other' as ChainId, proof: new Uint8Array(1_000), deal: start.id });
+    const execution = new BlockExecution(rules, start, time);
+    execution.applyTransaction(transaction(clerk, [settling, settling]));
+    const { weight, accesses } = execution.lastWork();
+    expect(weight - accesses).toBe(2 * settling.payload.length);
   });
 });
 

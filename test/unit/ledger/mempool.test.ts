@@ -5,7 +5,7 @@ import type { SelectionResult } from '../../../ledger/build.ts';
 import { identify, pack } from '../../../ledger/crypto/ids.ts';
 import { createMempool, HELD_REVIEWS_MAX, type Mempool } from '../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../ledger/mempool-limits.ts';
-import { TURN_BYTES } from '../../../ledger/mempool-queues.ts';
+import { TURN_BYTES, TURN_WEIGHT } from '../../../ledger/mempool-queues.ts';
 import { moveAccount } from '../../../ledger/modules/members/move-account.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
@@ -309,6 +309,21 @@ describe('the order in which transactions are offered', () => {
     const lists = [[large(), large(), large()], paymentsOf(alice, alice).flat()];
     for (const each of lists.flat()) admit(waiting, each);
     expect(sendersOf(takenIds(waiting), lists)).toEqual([0, 1, 1, 1, 0, 1, 1, 1, 0]);
+  });
+
+  it('gives a member fewer turns if its transactions are heavy', () => {
+    const waiting = pool();
+    const lists = [paymentsOf(clerk).flat(), paymentsOf(alice, alice).flat()];
+    for (const each of lists.flat()) admit(waiting, each);
+    const ids: TransactionId[] = [];
+    runToCompletion(
+      waiting.selectTransactions(each => {
+        ids.push(each.id);
+        const weight = lists[0]!.includes(each) ? 2 * TURN_WEIGHT : TURN_WEIGHT - 1;
+        return { type: 'taken', work: { accesses: 1, weight, changes: 0 } };
+      }),
+    );
+    expect(sendersOf(ids, lists)).toEqual([0, 1, 1, 1, 0, 1, 1, 1, 0]);
   });
 
   it.each([
