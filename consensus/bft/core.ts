@@ -32,6 +32,7 @@ import type { Header } from '../../ledger/types/header.ts';
 import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { bindingRecord } from '../amnesia.ts';
 import { forgetNonValidators, isValidator, quarterTimeoutMs } from '../catch-up.ts';
+import { signersPower } from '../certificate.ts';
 import type { ConsensusCore, CoreDeps, CoreModule, Resume, Status } from '../core.ts';
 import { markAlive, missingValidators, observeMessage, observeStatus } from '../failure-detector.ts';
 import { acceptDecision, cacheHeader, onValidated } from '../instance.ts';
@@ -50,8 +51,8 @@ import {
 import { proposalDue } from '../timers.ts';
 import { catchUp, isCloseToHead, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
-import { onViewMessage, replayEarly } from './message-handlers.ts';
-import { claimsOf, type Message, signed } from './messages.ts';
+import { hasValidAttachments, onViewMessage, replayEarly } from './message-handlers.ts';
+import { ATTACHMENTS_UNVERIFIED, claimsOf, type Message, signed } from './messages.ts';
 import { applyRules, onViewTimeout, propose, remindLeader, resend, resumeHeight } from './phases.ts';
 import { emptyRecord, recordIn, writeOf } from './record.ts';
 import { judgeSigning } from './signing.ts';
@@ -206,16 +207,25 @@ function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
   replayEarly(state);
 }
 
+/**
+ * Attachments cost a hundred times as much to verify as a vote, and any validator can make any number of them from its
+ * own keys. So they are verified only if they can be of use, to this node or to those that it relays the message to.
+ */
 function claims(state: State, message: Message) {
-  const { instance } = state;
-  if ('signatures' in message && message.height < instance.height) return null;
-  // Verify the signatures even if this message is late or already known and will not be counted. This node relays it to
-  // nodes that may count it, and they would penalise this node for an invalid signature.
+  const { instance, validators, quorum } = state;
+  const { height } = message;
+  if (
+    message.type === 'decision' &&
+    (height < instance.height || signersPower(validators, message.signatures) < quorum)
+  )
+    return null;
   const claims = claimsOf(state.chainId, message);
-  // Beyond the next height, attachments are not worth their verification and their memory: votes and decisions show the
-  // same progress.
-  const isFarAhead = message.height > instance.height + 1 && message.type !== 'decision';
-  return isFarAhead && claims.length > 0 ? null : claims;
+  if (claims.length === 0 || (message.type !== 'proposal' && message.type !== 'round-change')) return claims;
+  // Peers may still work on the height of the head. Beyond the next height, votes and decisions show the same progress.
+  if (Math.abs(height - instance.height) <= 1 && hasValidAttachments(state, message)) return claims;
+  // The sender may need an answer, or contradict itself. But a later height may have opened when the message is handled,
+  // with other validators, among which the attachments would count.
+  return height <= instance.height ? ATTACHMENTS_UNVERIFIED : null;
 }
 
 function status(state: State): Status {

@@ -54,7 +54,7 @@ function keepEarly(state: State, from: NodeId, message: ViewMessage, signature: 
  * someone removed must not replace a complete one. A later height may have other validators; a message that is dropped
  * for that reason is sent again.
  */
-function hasValidAttachments({ validators, quorum }: State, message: ViewMessage): boolean {
+export function hasValidAttachments({ validators, quorum }: State, message: ViewMessage): boolean {
   if (message.type === 'round-change')
     return isRoundChangeJustified(validators, quorum, message.view, message.prepared);
   if (message.type !== 'proposal') return true;

@@ -3,6 +3,7 @@
  * engine's encoding, and the signature over the payload that the engine defines. Opening an envelope does not verify
  * signatures.
  */
+import { ATTACHMENTS_UNVERIFIED } from '../../consensus/bft/messages.ts';
 import type { Claim } from '../../consensus/certificate.ts';
 import type { ConsensusCore, CoreModule } from '../../consensus/core.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -25,6 +26,8 @@ export interface Opened<M> {
   readonly signature: Bytes;
   /** The signatures to verify before the engine may handle the message. The first one is that of the envelope. */
   readonly claims: readonly Claim[];
+  /** Whether the message has further signatures, which the engine does not need. It must not be relayed then. */
+  readonly hasUnverified: boolean;
 }
 
 export interface Envelopes<M> {
@@ -50,7 +53,8 @@ export function createEnvelopes<M>(chainId: ChainId, module: CoreModule<M>, core
       const claims = core.claims(inner.value);
       if (claims === null) return 'useless';
       const own = { signer: from, signed: module.signed(chainId, inner.value), signature };
-      return { from, message: inner.value, signature, claims: [own, ...claims] };
+      const hasUnverified = claims === ATTACHMENTS_UNVERIFIED;
+      return { from, message: inner.value, signature, claims: [own, ...claims], hasUnverified };
     },
   };
 }

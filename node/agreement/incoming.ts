@@ -40,7 +40,7 @@ export interface IncomingPorts<M> {
 export type Publisher = 'peer' | 'anyone';
 
 export interface Incoming {
-  /** Handles a consensus message. All nodes of a member share one quota of signature verifications. */
+  /** Handles a consensus message. All nodes of a member share its quotas of signature verifications. */
   receiveVote(bytes: Bytes, peer: PublicKey, publisher: Publisher): Promise<Verdict>;
   /** Handles a compact block. */
   receiveBlock(bytes: Bytes, from: Peer, publisher: Publisher): Verdict;
@@ -50,6 +50,17 @@ export interface Incoming {
 
 export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
   const { envelopes, verifier, held, compacts, chain, post } = ports;
+
+  /**
+   * The verifier keeps the jobs of a caller in order, and an honest peer relays whatever is valid. So its own votes must
+   * not share a caller with what it relays, nor relayed votes with costly attachments. The signer is not part of the
+   * caller: it is not verified yet, so a peer could name every validator and get a share for each.
+   */
+  function callerOf(peer: PublicKey, publisher: Publisher, hasAttachments: boolean): string {
+    const member = memberOfNode(chain.final.senders, chain.final.tree, peer);
+    if (publisher === 'peer') return member;
+    return `${hasAttachments ? 'gossiped attachments' : 'gossiped votes'} of ${member}`;
+  }
 
   function offer(block: IdentifiedBlock, from: PublicKey): void {
     if (held.offer(block, from)) post({ type: 'block', id: block.id, header: block.header });
@@ -70,20 +81,20 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
       const opened = envelopes.open(bytes);
       if (opened === 'malformed') return 'reject';
       if (opened === 'useless') return 'ignore';
-      const { from, message, signature, claims } = opened;
+      const { from, message, signature, claims, hasUnverified } = opened;
       const isFromValidator = isValidator(chain.head, from);
       const verdicts = await verifier.verify(
         claims.map(({ signer, signed, signature: by }) => ({ key: signer, message: signed, signature: by })),
         // Non-validators may send status requests. They can generate any number of keys, so their messages must not
         // delay votes.
         isFromValidator ? 'vote' : 'peer',
-        memberOfNode(chain.final.senders, chain.final.tree, peer),
+        callerOf(peer, publisher, claims.length > 1),
       );
       if (verdicts === null) return 'ignore';
       if (!verdicts.every(Boolean)) return 'reject';
       if (isFromValidator && publisher === 'anyone') ports.noteSignOfLife(from);
       post({ type: 'message', from, message, signature });
-      return 'accept';
+      return hasUnverified ? 'ignore' : 'accept';
     },
     receiveBlock(bytes, from, publisher) {
       const decoded = decode(compactBlock, bytes);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Message } from '../../../../consensus/bft/messages.ts';
+import { ATTACHMENTS_UNVERIFIED, type Message } from '../../../../consensus/bft/messages.ts';
 import type { NodeId } from '../../../../ledger/types/ids.ts';
 import { keyOf } from '../../../simulation/stub-keys.ts';
 import {
@@ -211,6 +211,33 @@ describe('when other validators are ahead', () => {
     expect(decidedScript().core.claims(roundChangeAt(1))).toHaveLength(3);
     deliver(node, A, proposal(block));
     expect(node.core.claims(proposal(block))).toEqual([]);
+  });
+
+  it('does not verify attachments whose signers are no quorum', () => {
+    const { core } = startCore();
+    const few = signatures('prepare', block, 0, [A, C]);
+    const prepared = { view: 0, block: block.id, signatures: few };
+    const justification = { roundChanges: few.map(each => ({ ...each, prepared: null })), prepares: [] };
+    const messagesAt = (height: number): Message[] => [
+      { type: 'round-change', height, view: 1, prepared },
+      { type: 'proposal', height, view: 1, block: block.id, justification },
+    ];
+    for (const message of messagesAt(1)) expect(core.claims(message)).toBe(ATTACHMENTS_UNVERIFIED);
+    for (const message of messagesAt(2)) expect(core.claims(message)).toBeNull();
+    for (const height of [1, 9]) expect(core.claims({ ...decision(block, [A, C]), height } as Message)).toBeNull();
+  });
+
+  it('answers a round change for a height below the head without verifying its attachments', () => {
+    const node = startCore();
+    const prepared = { view: 0, block: block.id, signatures: signatures('prepare', block, 0, [A, C, D]) };
+    const message: Message = { type: 'round-change', height: 1, view: 1, prepared };
+    apply(node, block);
+    expect(node.core.claims(message)).toHaveLength(3);
+    apply(node, blockBy(C, 0, block));
+    expect(node.core.claims(message)).toBe(ATTACHMENTS_UNVERIFIED);
+    takeMessages(node);
+    deliver(node, A, message);
+    expect(takeMessages(node)).toEqual([expect.stringContaining('status')]);
   });
 
   it.each([2, 9])('decides the last block by the votes that arrived while it was %i heights behind', behind => {

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sign } from '#crypto';
-import type { Message } from '../../../../consensus/bft/messages.ts';
+import { ATTACHMENTS_UNVERIFIED, type Message } from '../../../../consensus/bft/messages.ts';
 import type { Claim } from '../../../../consensus/certificate.ts';
 import type { Event } from '../../../../consensus/core.ts';
 import { pbft } from '../../../../consensus/pbft/core.ts';
@@ -235,7 +235,7 @@ describe('a consensus message', () => {
     const carried = (signer: number): Claim[] => [
       { signer: key(101), signed, signature: sign(secret(signer), signed) },
     ];
-    let claims: Claim[] | null = [];
+    let claims: readonly Claim[] | null = [];
     const core = { claims: () => claims } as unknown as ReturnType<typeof pbft.create>;
     const envelopeCodec = createEnvelopes(CHAIN_ID, pbft, core);
     const message = { type: 'commit', height: 1, view: 0, block: 'a'.repeat(64) } as Message;
@@ -258,9 +258,15 @@ describe('a consensus message', () => {
     claims = carried(101);
     expect(await incoming.receiveVote(seal(100), key(200), 'peer')).toBe('accept');
     expect(posted).toMatchObject([{ type: 'message', from: key(100), message }]);
+    // The engine gets a message whose attachments it does not need, but no other node does.
+    claims = ATTACHMENTS_UNVERIFIED;
+    expect(await incoming.receiveVote(seal(101), key(200), 'peer')).toBe('reject');
+    expect(await incoming.receiveVote(seal(100), key(200), 'peer')).toBe('ignore');
+    expect(posted).toHaveLength(2);
+    claims = [];
     verifier.stop();
     expect(await incoming.receiveVote(seal(100), key(200), 'peer')).toBe('ignore');
-    expect(posted).toHaveLength(1);
+    expect(posted).toHaveLength(2);
   });
 
   it('of a validator has priority over those of unknown senders', async () => {
@@ -315,5 +321,23 @@ describe('a consensus message', () => {
     );
     await Promise.all([...pending, incoming.receiveVote(Uint8Array.of(2), key(200), 'peer')]);
     expect(posted.indexOf(2)).toBeLessThan(3);
+  });
+
+  it.each([
+    ['its own vote', 'peer', 1, 1],
+    ['its own round change', 'peer', 4, 15],
+    ['a relayed vote', 'anyone', 1, 15],
+  ] as const)('does not wait for a flood that the same peer relays: %s', async (_, publisher, own, flooded) => {
+    const { chain } = createTestLedger();
+    const claim = { signer: key(100), signed: EMPTY, signature: EMPTY };
+    const posted: unknown[] = [];
+    const incoming = createIncoming<string>({
+      envelopes: { open: ([of, count]: Bytes) => ({ from: key(100), message: of, claims: Array(count).fill(claim) }) },
+      verifier: createVerifier({ verifyEach: claims => claims.map(() => true) }),
+      ...{ chain, post: ({ message }: { message: unknown }) => posted.push(message), noteSignOfLife() {} },
+    } as unknown as IncomingPorts<string>);
+    const flood = Array.from({ length: 50 }, () => incoming.receiveVote(Uint8Array.of(1, flooded), key(200), 'anyone'));
+    await Promise.all([...flood, incoming.receiveVote(Uint8Array.of(2, own), key(200), publisher)]);
+    expect(posted.indexOf(2)).toBeLessThan(5);
   });
 });
