@@ -212,7 +212,10 @@ export const BATCH_BYTES_MAX = 512 * KIB;
 
 /** Blocks above the final height that this node requested, built or voted on. Without it, failed views fill memory. */
 export const HELD_BLOCKS_MAX = 64;
-/** Blocks that one peer sent unrequested. Without it, one peer fills the memory with blocks that nobody proposed. */
+/**
+ * Blocks that one peer sent unrequested. The nodes of one validator count as one peer, and so do all other nodes of one
+ * member. Without it, a member fills the memory with blocks that nobody proposed.
+ */
 export const UNSOLICITED_BLOCKS_PER_PEER_MAX = 4;
 /**
  * Share of a node's time for one member's transactions that take long for their size. Without it, a member that repeats

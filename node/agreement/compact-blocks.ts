@@ -1,7 +1,8 @@
 /**
  * Reconstructs proposed blocks from their compact form, which lists transactions by hash. The transactions come from
  * the pool or are still being verified. Missing ones are usually on their way, and the block is complete when the last
- * one arrives. If they do not arrive in time, they must be requested.
+ * one arrives. If they do not arrive in time, they must be requested. Nodes with the same {@link BlockSender} count as
+ * one peer.
  */
 import { hexDigests } from '#crypto';
 import { blockId } from '../../ledger/crypto/ids.ts';
@@ -10,10 +11,11 @@ import { rememberTransactionsRoot, rootOfLeaves } from '../../ledger/transaction
 import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { CompactBlock } from '../../ledger/types/compact-block.ts';
 import type { Header } from '../../ledger/types/header.ts';
-import type { BlockId, Hash, Height, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
+import type { BlockId, Hash, Height, TransactionId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
+import type { BlockSender } from './held-blocks.ts';
 
 type Examined = IdentifiedBlock | 'mismatch' | 'incomplete' | 'oversized';
 
@@ -28,12 +30,12 @@ export interface CompactBlocks {
    * - `excess`: the block was only deferred, because the peer has sent too many since the last {@link prune}. A block
    *   that this node has requested does not count, unless it is already stored as incomplete.
    */
-  offer(compact: CompactBlock, from: PublicKey): Examined | 'excess';
+  offer(compact: CompactBlock, from: BlockSender): Examined | 'excess';
   /**
    * Stores a block without examining it, among the latest few of its peer. A node that is behind needs these when block
    * sync ends. If it had to request them, it would be behind again by the time they arrive.
    */
-  defer(compact: CompactBlock, from: PublicKey): void;
+  defer(compact: CompactBlock, from: BlockSender): void;
   /** Returns a deferred block that this node has now requested. An incomplete one is kept for {@link complete}. */
   examineDeferred(id: BlockId): IdentifiedBlock | null;
   /**
@@ -42,7 +44,7 @@ export interface CompactBlocks {
    */
   complete(
     transactions: readonly IdentifiedTransaction[],
-    take: (block: IdentifiedBlock, from: PublicKey) => void,
+    take: (block: IdentifiedBlock, from: BlockSender) => void,
   ): void;
   /** The missing transactions of a block, ascending; null if no peer has sent the block or if it is complete. */
   missingIndexes(id: BlockId): readonly number[] | null;
@@ -58,7 +60,7 @@ export interface CompactBlocks {
 interface Incomplete {
   readonly id: BlockId;
   readonly header: Header;
-  readonly from: PublicKey;
+  readonly from: BlockSender;
   readonly found: (IdentifiedTransaction | null)[];
   /** The size of the transactions in `found`. */
   bytes: number;
@@ -77,9 +79,9 @@ export function createCompactBlocks(
   limits: BlockLimits,
 ): CompactBlocks {
   const blocks = new Map<BlockId, Incomplete>();
-  const deferred = new Map<PublicKey, readonly { readonly id: BlockId; readonly compact: CompactBlock }[]>();
+  const deferred = new Map<BlockSender, readonly { readonly id: BlockId; readonly compact: CompactBlock }[]>();
   /** How many unrequested or repeated blocks each peer has sent since the last {@link CompactBlocks.prune}. */
-  const offeredCount = new Map<PublicKey, number>();
+  const offeredCount = new Map<BlockSender, number>();
   /**
    * The incomplete blocks by missing transaction. Searching all of them for every batch would take so long that any
    * peer could stall the node.
@@ -134,13 +136,13 @@ export function createCompactBlocks(
     return { id, header, transactions };
   }
 
-  function isExcess(from: PublicKey): boolean {
+  function isExcess(from: BlockSender): boolean {
     const count = offeredCount.get(from) ?? 0;
     offeredCount.set(from, count + 1);
     return count >= UNSOLICITED_BLOCKS_PER_PEER_MAX;
   }
 
-  function examine(id: BlockId, { header, leaves }: CompactBlock, from: PublicKey): Examined {
+  function examine(id: BlockId, { header, leaves }: CompactBlock, from: BlockSender): Examined {
     if (rootOfLeaves(leaves) !== header.transactionsRoot) return 'mismatch';
     if (blocks.has(id)) return 'incomplete';
     const ids = new Set<TransactionId>();
@@ -164,8 +166,10 @@ export function createCompactBlocks(
     return 'incomplete';
   }
 
-  function defer(id: BlockId, compact: CompactBlock, from: PublicKey): void {
-    const latest = [...(deferred.get(from) ?? []), { id, compact }];
+  function defer(id: BlockId, compact: CompactBlock, from: BlockSender): void {
+    // Several nodes of a member may relay the same block. Its copies must not displace other blocks.
+    const others = deferred.get(from)?.filter(each => each.id !== id) ?? [];
+    const latest = [...others, { id, compact }];
     deferred.set(from, latest.slice(-UNSOLICITED_BLOCKS_PER_PEER_MAX));
   }
 

@@ -5,7 +5,7 @@
  * able to displace a block that the engine relies on.
  */
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
-import type { BlockId, Height, PublicKey } from '../../ledger/types/ids.ts';
+import type { BlockId, Height, MemberId, PublicKey } from '../../ledger/types/ids.ts';
 import { HELD_BLOCKS_MAX, UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
 
 /**
@@ -13,6 +13,9 @@ import { HELD_BLOCKS_MAX, UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
  * is displaced. No engine executes a block that far ahead, and one that gets there later requests it again.
  */
 export const HELD_HEIGHTS_MAX = 2 * HELD_BLOCKS_MAX;
+
+/** Whose quota a block counts against: a validator, a member, or a node that the ledger does not list. */
+export type BlockSender = MemberId | PublicKey;
 
 export interface HeldBlocks {
   get(id: BlockId): IdentifiedBlock | null;
@@ -29,7 +32,7 @@ export interface HeldBlocks {
    * Stores a block from a peer. Returns whether it was wanted, so that it is kept from now on. If not, it may displace
    * an older one of the same peer.
    */
-  offer(block: IdentifiedBlock, from: PublicKey): boolean;
+  offer(block: IdentifiedBlock, from: BlockSender): boolean;
   /** Drops all blocks at or below a final height or far above it, and forgets which blocks are wanted. */
   prune(final: Height): void;
   readonly size: number;
@@ -38,7 +41,7 @@ export interface HeldBlocks {
 export function createHeldBlocks(): HeldBlocks {
   const blocks = new Map<BlockId, IdentifiedBlock>();
   const kept = new Set<BlockId>();
-  const offered = new Map<PublicKey, BlockId[]>();
+  const offered = new Map<BlockSender, BlockId[]>();
   const wanted = new Set<BlockId>();
 
   function keep(block: IdentifiedBlock): void {

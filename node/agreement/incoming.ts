@@ -16,7 +16,7 @@ import type { Peer } from '../network/network.ts';
 import type { Verdict } from '../network/transport.ts';
 import type { CompactBlocks } from './compact-blocks.ts';
 import type { Envelopes } from './envelope.ts';
-import type { HeldBlocks } from './held-blocks.ts';
+import type { BlockSender, HeldBlocks } from './held-blocks.ts';
 
 /** How long the votes and transactions of a block may arrive after the next block, before block sync begins. */
 export const PARENT_WAIT_MS = 250;
@@ -62,7 +62,16 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
     return `${hasAttachments ? 'gossiped attachments' : 'gossiped votes'} of ${member}`;
   }
 
-  function offer(block: IdentifiedBlock, from: PublicKey): void {
+  /**
+   * A member can register many nodes, in any role, so these share one quota. Only a node that has proved to act for a
+   * current validator has another, which that validator's proposals need.
+   */
+  function senderOf({ key, hello: { validator } }: Peer): BlockSender {
+    if (validator && isValidator(chain.head, validator.key)) return validator.key;
+    return memberOfNode(chain.final.senders, chain.final.tree, key);
+  }
+
+  function offer(block: IdentifiedBlock, from: BlockSender): void {
     if (held.offer(block, from)) post({ type: 'block', id: block.id, header: block.header });
   }
 
@@ -112,17 +121,18 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
       if (header.height <= final.height || header.height > head + DEFERRED_HEIGHTS_MAX) return 'ignore';
       // Only validators propose blocks. A block of another node would take up a slot and be executed in vain.
       if (!isValidator(chain.final, header.proposer)) return 'ignore';
+      const sender = senderOf(from);
       if (header.height > head + UNSOLICITED_HEIGHTS_MAX) {
-        compacts.defer(decoded.value, from.key);
+        compacts.defer(decoded.value, sender);
         return 'ignore';
       }
-      const block = compacts.offer(decoded.value, from.key);
+      const block = compacts.offer(decoded.value, sender);
       if (block === 'mismatch') return 'reject';
       // Blocks above the peer's quota are not relayed, because no honest proposer makes that many.
       if (block === 'excess') return 'ignore';
       // An honest peer that lacks some of the transactions cannot know the size.
       if (block === 'oversized') return 'ignore';
-      if (block !== 'incomplete') offer(block, from.key);
+      if (block !== 'incomplete') offer(block, sender);
       return 'accept';
     },
     transactionsArrived: transactions => compacts.complete(transactions, offer),

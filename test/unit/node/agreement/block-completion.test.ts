@@ -44,7 +44,7 @@ function setup(answers: readonly Answer[], hasCompact = true) {
   const find = (leaf: string) => present.find(each => leaf.startsWith(each.id)) ?? null;
   const compacts = createCompactBlocks(createMempool(rules), find, held.isWanted, rules.limits);
   const incoming = createIncoming({ held, compacts, chain, post() {} } as unknown as IncomingPorts<never>);
-  const peers = answers.map((_, i) => ({ key: key(i) }) as Peer);
+  const peers = answers.map((_, i) => ({ key: key(i), hello: { validator: null } }) as Peer);
   const asked: [peer: number, question: SyncQuestion][] = [];
   const completeBlock = createBlockCompletion({
     ...{ held, compacts, incoming },
@@ -100,7 +100,7 @@ it('asks the next peer after a while if the first is silent, and then gives up',
   expect([asked.length, done.mock.calls.length]).toEqual([2, 0]);
   await vi.advanceTimersByTimeAsync(FETCH_HEDGE_MS);
   expect(asked).toHaveLength(2);
-  expect(done).toHaveBeenCalledWith([{ key: key(0) }, { key: key(1) }]);
+  expect(done).toHaveBeenCalledWith([0, 1].map(i => expect.objectContaining({ key: key(i) })));
 });
 
 it('finds the one validator to which a silent proposer has shown its block', async () => {

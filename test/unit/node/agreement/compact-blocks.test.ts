@@ -8,9 +8,10 @@ import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { concatBytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../../../ledger/types/compact-block.ts';
-import type { BlockId, PublicKey, TransactionId } from '../../../../ledger/types/ids.ts';
+import type { BlockId, TransactionId } from '../../../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, LEAF_BYTES, leavesOf } from '../../../../ledger/types/transaction.ts';
 import { createCompactBlocks } from '../../../../node/agreement/compact-blocks.ts';
+import type { BlockSender } from '../../../../node/agreement/held-blocks.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../../../../node/limits.ts';
 import { alice, applyTransactions, bob, createTestLedger, key, op, transaction } from '../../ledger/fixtures.ts';
 
@@ -21,7 +22,7 @@ const pay = () => transaction(alice, [op(transfer, { token: 'QRT', to: bob.addre
 /** A pool, the compact blocks that are completed from it, and a function that makes blocks. */
 function setup() {
   const pool = createMempool(net.rules);
-  const completed: [BlockId, PublicKey][] = [];
+  const completed: [BlockId, BlockSender][] = [];
   const wanted = new Set<BlockId>();
   const lookups: TransactionId[] = [];
   const get = (id: TransactionId) => {
@@ -179,6 +180,15 @@ describe('a compact block', () => {
     expect(examineAll()).toEqual(proposed.slice(-UNSOLICITED_BLOCKS_PER_PEER_MAX));
     compacts.prune(1);
     expect(examineAll()).toEqual([]);
+  });
+
+  it('that was deferred is not displaced by copies of another', () => {
+    const { compacts, admit, block } = setup();
+    const [first, second] = [block(1), block(1)];
+    first.transactions.forEach(admit);
+    compacts.defer(compactOf(first), ANN);
+    for (let i = 0; i < UNSOLICITED_BLOCKS_PER_PEER_MAX; i++) compacts.defer(compactOf(second), ANN);
+    expect(compacts.examineDeferred(first.id)).toEqual(first);
   });
 
   it('that was deferred must match its header, and waits for missing transactions like any other', () => {

@@ -7,6 +7,7 @@ import { pbft } from '../../../../consensus/pbft/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
+import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
@@ -28,9 +29,11 @@ import type { Peer } from '../../../../node/network/network.ts';
 import { sealed } from '../../../sealed.ts';
 import { alice, CHAIN_ID, createTestLedger, GENESIS_TIME, key, transaction } from '../../ledger/fixtures.ts';
 
+const peerOf = (node: PublicKey, validator?: PublicKey): Peer =>
+  ({ key: node, hello: { validator: validator ? { key: validator } : null } }) as Peer;
+
 /** A node at height 0 and the encoded compact blocks of the next heights, which are empty. The last is too high. */
-function setup() {
-  const net = createTestLedger();
+function setup(net = createTestLedger()) {
   const bodies: Uint8Array[] = [];
   const ids: BlockId[] = [];
   const ahead = createTestLedger().chain;
@@ -74,7 +77,7 @@ function setup() {
     claimHeight: (peer, height) => claims.push([peer, height]),
     proposed: (peer, { height }) => proposed.push([peer, height]),
   });
-  const peer = { key: key(7) } as Peer;
+  const peer = peerOf(key(7));
   const { limits } = net.rules;
   return { incoming, compacts, limits, unverified, bodies, ids, siblings, claims, proposed, posted, held, peer };
 }
@@ -178,6 +181,48 @@ describe('a compact block from a peer', () => {
     };
     expect(incoming.receiveBlock(withTransactions(limits.blockTransactionsMax), peer, 'anyone')).toBe('accept');
     expect(incoming.receiveBlock(withTransactions(limits.blockTransactionsMax + 1), peer, 'anyone')).toBe('reject');
+  });
+});
+
+describe('the quota of unrequested blocks', () => {
+  const MAX = UNSOLICITED_BLOCKS_PER_PEER_MAX;
+  const SPARE = [1, 2, 3, 4, 5, 6].map(i => key(220 + i));
+
+  /** The first member runs two validators and the nodes in {@link SPARE}, which have this role. */
+  const setupWith = (role: 'observer' | 'validator') =>
+    setup(
+      createTestLedger(json => {
+        const { member } = json.nodes[0]!;
+        json.validators[1]!.member = member;
+        json.nodes[1]!.member = member;
+        for (const [i, each] of SPARE.entries())
+          json.nodes.push({ name: `spare-${i}`, member, role, nodeKey: publicKeyText(each) });
+      }),
+    );
+
+  it.each([
+    ['observers', 'observer', (node: PublicKey) => peerOf(node)],
+    ['nodes of keys that are no validators', 'validator', (node: PublicKey) => peerOf(node, node)],
+    ['nodes of the same validator', 'validator', (node: PublicKey) => peerOf(node, key(100))],
+  ] as const)('is shared by %s of one member', (_, role, connect) => {
+    const { incoming, compacts, siblings, bodies, held } = setupWith(role);
+    const peers = SPARE.map(connect);
+    for (const [i, each] of siblings(peers.length).entries()) incoming.receiveBlock(each, peers[i]!, 'peer');
+    expect(held.size).toBe(MAX);
+    const early = peers.map((peer, i) => {
+      const header = { ...headerOf(bodies.at(-1)!), time: GENESIS_TIME + i };
+      incoming.receiveBlock(encode(compactBlock, { header, leaves: EMPTY }), peer, 'peer');
+      return blockId(header);
+    });
+    expect(early.filter(id => compacts.examineDeferred(id) !== null)).toEqual(early.slice(-MAX));
+  });
+
+  it('is separate for each validator of a member, its other nodes, and the nodes of another member', () => {
+    const { incoming, siblings, held } = setupWith('observer');
+    const peers = [peerOf(SPARE[0]!), peerOf(key(200), key(100)), peerOf(key(201), key(101)), peerOf(key(202))];
+    for (const [i, each] of siblings(MAX * peers.length).entries())
+      expect(incoming.receiveBlock(each, peers[Math.floor(i / MAX)]!, 'peer')).toBe('accept');
+    expect(held.size).toBe(MAX * peers.length);
   });
 });
 
