@@ -248,12 +248,18 @@ export interface Status {
   readonly target?: Height;
 }
 
+/**
+ * Stands for the claims of a message whose attachments the core will not use, and is recognised by identity. The host
+ * verifies only the sender's signature. It must not relay the message: peers would penalise it for an invalid attachment.
+ */
+export const ATTACHMENTS_UNVERIFIED: readonly Claim[] = [];
+
 export interface ConsensusCore<M> {
   start(now: Millis, resume: Resume): Effect<M>[];
   step(now: Millis, event: Event<M>): Effect<M>[];
   /**
    * Returns the signatures that a message carries in addition to its own, to be verified in bulk before `step`. null:
-   * the message is no longer useful, drop it.
+   * the message is no longer useful, drop it. {@link ATTACHMENTS_UNVERIFIED}: only its sender's statement is.
    */
   claims(message: M): readonly Claim[] | null;
   status(): Status;

@@ -33,7 +33,14 @@ import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { bindingRecord } from '../amnesia.ts';
 import { forgetNonValidators, isValidator, quarterTimeoutMs } from '../catch-up.ts';
 import { signersPower } from '../certificate.ts';
-import type { ConsensusCore, CoreDeps, CoreModule, Resume, Status } from '../core.ts';
+import {
+  ATTACHMENTS_UNVERIFIED,
+  type ConsensusCore,
+  type CoreDeps,
+  type CoreModule,
+  type Resume,
+  type Status,
+} from '../core.ts';
 import { markAlive, missingValidators, observeMessage, observeStatus } from '../failure-detector.ts';
 import { acceptDecision, cacheHeader, onValidated } from '../instance.ts';
 import { byzantineQuorum } from '../quorum.ts';
@@ -52,7 +59,7 @@ import { proposalDue } from '../timers.ts';
 import { catchUp, isCloseToHead, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from './codec.ts';
 import { hasValidAttachments, onViewMessage, replayEarly } from './message-handlers.ts';
-import { ATTACHMENTS_UNVERIFIED, claimsOf, type Message, signed } from './messages.ts';
+import { claimsOf, type Message, signed } from './messages.ts';
 import { applyRules, onViewTimeout, propose, remindLeader, resend, resumeHeight } from './phases.ts';
 import { emptyRecord, recordIn, writeOf } from './record.ts';
 import { judgeSigning } from './signing.ts';

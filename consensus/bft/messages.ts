@@ -85,12 +85,6 @@ export function signed(chainId: ChainId, message: Message): Bytes {
 }
 
 /**
- * Stands for the claims of a message whose attachments the core will not use, and is recognised by identity. The host
- * verifies only the sender's signature. It must not relay the message: peers would penalise it for an invalid attachment.
- */
-export const ATTACHMENTS_UNVERIFIED: readonly Claim[] = [];
-
-/**
  * Returns the signatures of other validators that a message carries, each with the bytes it signs. The result depends
  * on the message alone.
  */

@@ -3,9 +3,8 @@
  * engine's encoding, and the signature over the payload that the engine defines. Opening an envelope does not verify
  * signatures.
  */
-import { ATTACHMENTS_UNVERIFIED } from '../../consensus/bft/messages.ts';
 import type { Claim } from '../../consensus/certificate.ts';
-import type { ConsensusCore, CoreModule } from '../../consensus/core.ts';
+import { ATTACHMENTS_UNVERIFIED, type ConsensusCore, type CoreModule } from '../../consensus/core.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { bytes, type Codec, decode, encode, fixed, struct } from '../../ledger/types/codec.ts';
 import { type ChainId, type NodeId, publicKey } from '../../ledger/types/ids.ts';

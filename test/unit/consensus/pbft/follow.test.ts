@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ATTACHMENTS_UNVERIFIED, type Message } from '../../../../consensus/bft/messages.ts';
+import type { Message } from '../../../../consensus/bft/messages.ts';
+import { ATTACHMENTS_UNVERIFIED } from '../../../../consensus/core.ts';
 import type { NodeId } from '../../../../ledger/types/ids.ts';
 import { keyOf } from '../../../simulation/stub-keys.ts';
 import {

@@ -1,8 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sign } from '#crypto';
-import { ATTACHMENTS_UNVERIFIED, type Message } from '../../../../consensus/bft/messages.ts';
+import type { Message } from '../../../../consensus/bft/messages.ts';
 import type { Claim } from '../../../../consensus/certificate.ts';
 import type { Event } from '../../../../consensus/core.ts';
+import { ATTACHMENTS_UNVERIFIED } from '../../../../consensus/core.ts';
 import { pbft } from '../../../../consensus/pbft/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
