@@ -68,6 +68,11 @@ export const CONNECTION_WRITE_BYTES_MAX = 32 * MIB;
 export const FRAMES_PER_SECOND_MAX = 10_000;
 export const FRAMES_BURST_MAX = 20_000;
 export const STREAM_OPENING_FRAMES = 20;
+/**
+ * Pieces in which one frame of yamux or of gossip may arrive. The libraries keep an object for each, so without it a
+ * frame that is sent byte by byte takes hundreds of times its length.
+ */
+export const FRAME_PIECES_MAX = 8_192;
 
 /** Without it, an address that never answers is not retried until the operating system gives up on it. */
 export const DIAL_TIMEOUT_MS = 5_000;

@@ -30,6 +30,7 @@ import { concatBytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
+import { guardGossipStreams } from './gossip-streams.ts';
 import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer, toBytes } from './muxer-guard.ts';
@@ -372,6 +373,7 @@ export function createLibp2pTransport(init: Libp2pInit): Transport {
         { maxInboundStreams, maxOutboundStreams: limits.STREAMS_OUTBOUND_MAX },
       );
     }
+    guardGossipStreams(node.services.gossip);
     validateFirst(node.services.gossip, handlers);
     relayToValidators(node.services.gossip, handlers);
     for (const [topic, delayMs] of topics) {

@@ -5,7 +5,7 @@
  */
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import { createTokenBucket } from '../token-bucket.ts';
+import { createTokenBucket, type TokenBucket } from '../token-bucket.ts';
 import type { Stream } from './transport.ts';
 
 /**
@@ -18,6 +18,32 @@ export const DIRECT_VALIDATING_MAX = 32;
  */
 export const DIRECT_MESSAGES_PER_SECOND_MAX = 500;
 export const DIRECT_BURST_MAX = 1_000;
+
+/** What a short message takes of a shared bucket, so that many honest nodes can each send small batches. */
+export const SHARED_TOKENS_MIN = 1 / 4;
+
+/** Rate limits that several peers share. Without them, a member gets the rate of one peer for each of its nodes. */
+export interface SharedBuckets {
+  /** Returns the bucket of that name. It outlasts connections. */
+  get(name: string): TokenBucket;
+  /** Forgets the buckets that are full. */
+  prune(): void;
+}
+
+export function createSharedBuckets(now: () => Millis): SharedBuckets {
+  const buckets = new Map<string, TokenBucket>();
+  return {
+    get(name) {
+      if (!buckets.has(name)) buckets.set(name, createBucket(now()));
+      return buckets.get(name)!;
+    },
+    prune() {
+      for (const [name, bucket] of buckets) if (bucket.left(now()) >= DIRECT_BURST_MAX) buckets.delete(name);
+    },
+  };
+}
+
+const createBucket = (now: Millis) => createTokenBucket(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now);
 
 /** Minimum delay for a peer above its rate. A timer for each message would cost more than the message. */
 const WAIT_MS_MIN = 10;
@@ -32,7 +58,7 @@ export interface MessageThrottle {
 /**
  * `next` returns the next message that has arrived, or null. `handle` processes a message and resolves when that is
  * done. While messages wait, the stream is paused, so that at most one chunk of it is buffered. A message takes one
- * token per `bytesPerToken()` bytes, and at least one.
+ * token per `bytesPerToken()` bytes, and at least one, from the stream's own bucket and from `sharedBucket()`.
  */
 export function createMessageThrottle(
   stream: Pick<Stream, 'pause' | 'resume'>,
@@ -40,16 +66,19 @@ export function createMessageThrottle(
   handle: (message: Bytes) => Promise<void> | void,
   now: () => Millis,
   bytesPerToken: () => number,
+  sharedBucket: () => TokenBucket,
 ): MessageThrottle {
   let waiting: Bytes | null = null;
   let closed = false;
   let pending = 0;
-  const bucket = createTokenBucket(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now());
+  const bucket = createBucket(now());
   let paused = false;
   let timer: NodeJS.Timeout | null = null;
 
-  function dispatch(message: Bytes): void {
-    bucket.take(Math.max(1, message.length / bytesPerToken()));
+  function dispatch(message: Bytes, shared: TokenBucket): void {
+    const tokens = message.length / bytesPerToken();
+    bucket.take(Math.max(1, tokens));
+    shared.take(Math.max(SHARED_TOKENS_MIN, tokens));
     const handled = handle(message);
     if (!handled) return;
     pending += 1;
@@ -62,12 +91,17 @@ export function createMessageThrottle(
   function pump(): void {
     if (closed) return;
     waiting ??= next();
-    while (waiting && bucket.left(now()) >= 1 && pending < DIRECT_VALIDATING_MAX) {
-      dispatch(waiting);
+    // If too many messages are being processed, the next one that is done calls this function again.
+    while (waiting && pending < DIRECT_VALIDATING_MAX) {
+      const shared = sharedBucket();
+      const emptier = bucket.left(now()) <= shared.left(now()) ? bucket : shared;
+      if (emptier.left(now()) < 1) {
+        scheduleRetry(emptier);
+        break;
+      }
+      dispatch(waiting, shared);
       waiting = next();
     }
-    // If too many messages are being processed, the next one that is done calls this function again.
-    if (waiting && pending < DIRECT_VALIDATING_MAX) scheduleRetry();
     const mustPause = waiting !== null;
     if (mustPause === paused) return;
     paused = mustPause;
@@ -75,13 +109,13 @@ export function createMessageThrottle(
     else stream.resume();
   }
 
-  function scheduleRetry(): void {
+  function scheduleRetry(empty: TokenBucket): void {
     timer ??= setTimeout(
       () => {
         timer = null;
         pump();
       },
-      Math.max(WAIT_MS_MIN, bucket.nextTokenMs()),
+      Math.max(WAIT_MS_MIN, empty.nextTokenMs()),
     ).unref();
   }
 

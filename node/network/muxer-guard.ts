@@ -7,6 +7,7 @@
  * - It sends frames as long as the stream's window, which take many seconds on a slow connection.
  * - It limits neither the length nor the number of the frames that it receives, nor the write buffer of a connection
  *   whose peer does not read.
+ * - It keeps the data of a frame as a view of all that arrived with it, but counts only the data.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -47,14 +48,29 @@ export function toBytes(data: Data): Bytes {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/**
- * Grants the peer more than the 256 KiB of the yamux specification on each new stream, with its first window update.
- * The library's option for this would also make this node send more than the peer has granted.
- */
-function widenWindows(muxer: Muxer): void {
-  const library = muxer as unknown as { _newStream(...init: unknown[]): { recvWindow: number } };
+/** Returns the data in at most twice its memory. Otherwise a peer could make each unread byte keep 16 KB. */
+function compact(data: Data): Bytes {
+  const bytes = toBytes(data);
+  return 2 * bytes.length < bytes.buffer.byteLength ? bytes.slice() : bytes;
+}
+
+interface MuxedStream {
+  recvWindow: number;
+  onData(data: Data): void;
+}
+
+function guardStreams(muxer: Muxer): void {
+  const library = muxer as unknown as { _newStream(...init: unknown[]): MuxedStream };
   const create = library._newStream.bind(muxer);
-  library._newStream = (...init) => Object.assign(create(...init), { recvWindow: limits.STREAM_WINDOW_BYTES });
+  library._newStream = (...init) => {
+    const stream = create(...init);
+    // Grants the peer more than the 256 KiB of the yamux specification, with the first window update. The library's
+    // option for this would also make this node send more than the peer has granted.
+    stream.recvWindow = limits.STREAM_WINDOW_BYTES;
+    const receive = stream.onData.bind(stream);
+    stream.onData = data => receive(compact(data));
+    return stream;
+  };
 }
 
 /** Returns a function that takes the number of frames received, and pauses the connection while there are too many. */
@@ -84,12 +100,14 @@ function guardInput(socket: Socket): void {
   const throttle = throttleFrames(socket);
   const idleTimeout = startIdleTimeout(() => socket.abort(new Error('idle timeout: nothing received')));
   socket.addEventListener('close', idleTimeout.stop);
+  let pieces = 0;
   socket.addEventListener('message', event => {
     idleTimeout.refresh();
     const frames = costOf(toBytes(event.data));
-    if (frames !== null) return throttle(frames);
+    pieces = frames === 0 ? pieces + 1 : 0;
+    if (frames !== null && pieces < limits.FRAME_PIECES_MAX) return throttle(frames);
     event.stopImmediatePropagation();
-    socket.abort(new Error('received a frame longer than the stream window'));
+    socket.abort(new Error('received a frame longer than the stream window, or in too many pieces'));
   });
 }
 
@@ -129,6 +147,6 @@ export function guardMuxer<M extends Muxer>(socket: Socket, create: () => M): { 
   guardInput(socket);
   guardOutput(socket, sendWindow.sent);
   const muxer = create();
-  widenWindows(muxer);
+  guardStreams(muxer);
   return { muxer, sendWindow };
 }

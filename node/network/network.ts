@@ -16,6 +16,7 @@ import { createDialer } from './dialer.ts';
 import { createGossip, GOSSIP_TOPICS, type GossipHandler, type Topic } from './gossip.ts';
 import type { Hello } from './hello.ts';
 import { createLibp2pTransport } from './libp2p.ts';
+import { createSharedBuckets } from './message-throttle.ts';
 import { addressKey, withoutKey } from './multiaddr.ts';
 import { type Answerer, createRequestServer, REQUEST_PROTOCOL, type RequestFailure, sendRequest } from './requests.ts';
 import {
@@ -176,6 +177,7 @@ export function createNetwork(options: NetworkOptions): Network {
   const configured = new Set(options.peers.map(addressKey));
   const links = new Map<PublicKey, Link>();
   const gossip = createGossip(now);
+  const buckets = createSharedBuckets(now);
   const counters: NetworkCounters = {
     bytesSent: 0,
     bytesReceived: 0,
@@ -252,8 +254,9 @@ export function createNetwork(options: NetworkOptions): Network {
         handlers.peerUp(link.peer);
       },
       direct: (channel, message) => (link.peer ? handlers.direct(channel, message, link.peer) : undefined),
-      isTrusted: () =>
-        options.trustsValidators && options.validators().some(each => each === link.peer?.hello.validator?.key),
+      isTrusted: () => options.trustsValidators && validatorOf(link) !== undefined,
+      // The other nodes of its member must not be able to delay a validator.
+      sharedBucket: channel => buckets.get(`${channel} ${validatorOf(link) ?? link.group}`),
       sent: bytes => count('bytesSent', bytes),
       received: bytes => count('bytesReceived', bytes),
       dropped: () => count('directDropped'),
@@ -274,6 +277,10 @@ export function createNetwork(options: NetworkOptions): Network {
     };
     links.set(key, link);
   }
+
+  /** The current validator that a node acts for. */
+  const validatorOf = ({ peer }: Link): NodeId | undefined =>
+    options.validators().find(each => each === peer?.hello.validator?.key);
 
   function ended(link: Link, reason: DisconnectReason): void {
     const { key } = link.session;
@@ -367,10 +374,11 @@ export function createNetwork(options: NetworkOptions): Network {
     return null;
   }
 
-  /** Nodes of up to {@link GOSSIP_MESH} validators, others for each message. */
+  const validatorPeers = (): Peer[] => options.validators().flatMap(each => peerOf(each) ?? []);
+
+  /** One node each of up to {@link GOSSIP_MESH} validators, others for each message. */
   function relayPeers(): PublicKey[] {
-    const validators = new Set<NodeId | undefined>(options.validators());
-    const nodes = [...links].flatMap(([key, { peer }]) => (validators.has(peer?.hello.validator?.key) ? key : []));
+    const nodes = validatorPeers().map(each => each.key);
     const first = Math.floor(Math.random() * nodes.length);
     return [...nodes.slice(first), ...nodes.slice(0, first)].slice(0, GOSSIP_MESH);
   }
@@ -394,7 +402,10 @@ export function createNetwork(options: NetworkOptions): Network {
     async start() {
       await transport.start();
       dialer.start();
-      gossipTimer = setInterval(checkGossip, GOSSIP_CHECK_MS);
+      gossipTimer = setInterval(() => {
+        checkGossip();
+        buckets.prune();
+      }, GOSSIP_CHECK_MS);
     },
     async stop() {
       stopping = true;
@@ -406,7 +417,7 @@ export function createNetwork(options: NetworkOptions): Network {
     addresses: () => transport.addresses(),
     peers: () => [...links.values()].flatMap(({ peer }) => peer ?? []),
     peerOf,
-    validatorPeers: () => options.validators().flatMap(each => peerOf(each) ?? []),
+    validatorPeers,
     sendTo: (node, channel, bytes) => links.get(node)?.session.send(channel, bytes) ?? false,
     broadcast(topic, bytes) {
       const isDirectEnough = areValidatorsConnected() || options.areUnconnectedDown();

@@ -8,6 +8,7 @@ import { encode } from '../../ledger/types/codec.ts';
 import { err } from '../../ledger/types/errors.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { CLOSE_TIMEOUT_MS, DIRECT_MESSAGE_BYTES_MAX, HELLO_BYTES_MAX } from '../limits.ts';
+import type { TokenBucket } from '../token-bucket.ts';
 import { createFrameReader, encodeFrames, type FrameReader } from './framing.ts';
 import { acceptHello, type Hello, type HelloRefusal, hello } from './hello.ts';
 import { createMessageThrottle } from './message-throttle.ts';
@@ -86,6 +87,8 @@ export interface SessionEvents {
   direct(channel: Channel, message: Bytes): Promise<void> | void;
   /** Whether the peer acts for a current validator that the engine assumes to be honest. */
   isTrusted(): boolean;
+  /** The rate limit of a channel that the peer shares with other nodes. */
+  sharedBucket(channel: Channel): TokenBucket;
   sent(bytes: number): void;
   received(bytes: number): void;
   /** A direct message was dropped because the peer reads too slowly. */
@@ -181,6 +184,8 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
       for (const channel of CHANNELS) {
         const stream = await connection.open(channelProtocol(channel));
         void stream.closed.then(() => close('STREAM_LOST'));
+        // The library would keep whatever the peer writes to this stream.
+        stream.read({ bytes: () => close('MESSAGE_INVALID'), end: () => {} });
         const window = channel === 'transactions' ? connection.sendWindow : undefined;
         outboxes.set(channel, createOutbox(stream, events, window));
       }
@@ -211,6 +216,7 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
       message => (closed ? undefined : events.direct(channel, message)),
       () => performance.now(),
       () => bytesPerToken(channel),
+      () => events.sharedBucket(channel),
     );
     void stream.closed.then(() => {
       throttle.close();

@@ -2,6 +2,7 @@
  * Attacks by a member's node that has an admitted key and speaks libp2p, but violates the protocol in every other way.
  */
 import { connect } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { privateKeyFromRaw } from '@libp2p/crypto/keys';
 import { type GossipSub, gossipsub, StrictNoSign } from '@libp2p/gossipsub';
 import { identify } from '@libp2p/identify';
@@ -18,6 +19,7 @@ import { encode } from '../../../../ledger/types/codec.ts';
 import {
   CONNECTIONS_PENDING_MAX,
   DIRECT_MESSAGE_BYTES_MAX,
+  FRAME_PIECES_MAX,
   FRAMES_BURST_MAX,
   FRAMES_PER_SECOND_MAX,
   GOSSIP_FRAME_ENTRIES_MAX,
@@ -30,6 +32,7 @@ import { GOSSIP_BURST_MAX, GOSSIP_VALIDATING_MESSAGES_MAX } from '../../../../no
 import { hello, PROTOCOL_VERSION } from '../../../../node/network/hello.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
 import { CHANNELS, channelProtocol } from '../../../../node/network/session.ts';
+import { collectGarbage } from '../../../garbage-collection.ts';
 import { eventually } from '../../../wait-until.ts';
 import {
   CHAIN,
@@ -418,6 +421,67 @@ describe('a hostile member node', () => {
     stream.send(gossipFrame(0, GOSSIP_FRAME_ENTRIES_MAX + 1));
     await wait(300);
     expect(victim.gossiped).toEqual([]);
+    await stillServes(victim, honest);
+  });
+
+  it.each([
+    ['/quorate/vote/1', 'MESSAGE_INVALID'],
+    ['/meshsub/1.2.0', 'STREAM_LOST'],
+  ])('that writes to the stream that the victim has opened for %s is disconnected', async (protocol, code) => {
+    const { victim, honest, connection } = await setup();
+    await waitForGossip();
+    const opened = () => connection.streams.find(each => each.direction === 'inbound' && each.protocol === protocol);
+    await eventually('the stream is open', () => opened() !== undefined);
+    opened()!.send(Uint8Array.of(1));
+    await disconnected(victim, code);
+    await stillServes(victim, honest);
+  });
+
+  /** Begins a gossip frame of a megabyte. Returns a yamux frame with one more byte of it. */
+  async function beginGossipFrame(connection: Connection): Promise<{ stream: Stream; piece: Uint8Array }> {
+    const stream = await connection.newStream('/meshsub/1.2.0');
+    stream.send(Uint8Array.of(0x80, 0x80, 0x40));
+    return { stream, piece: yamuxFrame(0, 0, Number(stream.id), 1, [0]) };
+  }
+
+  it('that pads the pieces of a gossip frame cannot make the victim keep the padding', async () => {
+    const { victim, connection } = await setup(true, false);
+    const { piece } = await beginGossipFrame(connection);
+    const vote = await connection.newStream('/quorate/vote/1');
+    const padded = concatBytes(piece, yamuxFrame(0, 0, 999_999, 16_000, new Uint8Array(16_000)));
+    const kept = async () => {
+      for (let i = 0; i < 2; i++) await wait(10).then(collectGarbage);
+      return process.memoryUsage().arrayBuffers;
+    };
+    const before = await kept();
+    for (let round = 1; round <= 20; round++) {
+      for (let i = 0; i < 100; i++) wire.send(padded);
+      vote.send(encodeFrames([utf8('vote')]));
+      await eventually('the pieces have arrived', () => victim.direct.length === round);
+    }
+    expect((await kept()) - before).toBeLessThan(8_000_000);
+  });
+
+  it('that sends a gossip frame byte by byte loses its stream', async () => {
+    const { victim, honest, connection } = await setup(true, false);
+    const { stream, piece } = await beginGossipFrame(connection);
+    wire.send(concatBytes(...new Array<Uint8Array>(FRAME_PIECES_MAX + 1).fill(piece)));
+    await eventually('the stream is reset', () => stream.status === 'reset');
+    await stillServes(victim, honest);
+  });
+
+  it('that sends a yamux frame byte by byte is disconnected', async () => {
+    const { victim, honest } = await setup(true, true, { encrypter: tls });
+    wire.send(yamuxFrame(0, 0, 999_999, 100_000));
+    for (let i = 0; i < 3 * FRAME_PIECES_MAX && victim.downs.length === 0; i++) {
+      await setImmediate();
+      try {
+        wire.send(Uint8Array.of(0));
+      } catch {
+        break;
+      }
+    }
+    await eventually('mallory is disconnected', () => victim.downs.length === 1);
     await stillServes(victim, honest);
   });
 

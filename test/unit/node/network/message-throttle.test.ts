@@ -2,9 +2,12 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DIRECT_MESSAGE_BYTES_MAX } from '../../../../node/limits.ts';
 import {
   createMessageThrottle,
+  createSharedBuckets,
   DIRECT_BURST_MAX,
   DIRECT_MESSAGES_PER_SECOND_MAX,
   DIRECT_VALIDATING_MAX,
+  SHARED_TOKENS_MIN,
+  type SharedBuckets,
 } from '../../../../node/network/message-throttle.ts';
 import { DIRECT_BODY_BYTES_PER_TOKEN } from '../../../../node/network/session.ts';
 import { eventually } from '../../../wait-until.ts';
@@ -14,8 +17,9 @@ import { connected, keyOf, startNode, stopAll, wait } from './nodes.ts';
  * A throttle over a fake stream. With `slow`, messages stay in processing until the test calls the functions in
  * `pending`.
  */
-function setup(slow = false, bytesPerToken = Number.POSITIVE_INFINITY) {
+function setup(slow = false, bytesPerToken = Number.POSITIVE_INFINITY, shared?: SharedBuckets) {
   const clock = { now: 0 };
+  const buckets = shared ?? createSharedBuckets(() => clock.now);
   const calls: string[] = [];
   const processed: number[] = [];
   const pending: (() => void)[] = [];
@@ -29,6 +33,7 @@ function setup(slow = false, bytesPerToken = Number.POSITIVE_INFINITY) {
     },
     () => clock.now,
     () => bytesPerToken,
+    () => buckets.get('member'),
   );
   const push = (count: number): void => {
     for (let i = 0; i < count; i++) arrived.push(Uint8Array.of(i));
@@ -88,6 +93,37 @@ describe('the message throttle', () => {
       return processed.length;
     });
     expect(passed).toEqual([1, 2, 3, 3, 4]);
+  });
+
+  it('shares a rate among peers, of which short messages take less', () => {
+    const buckets = createSharedBuckets(() => 0);
+    const peers = Array.from({ length: 8 }, () => setup(false, Number.POSITIVE_INFINITY, buckets));
+    for (const { push, throttle } of peers) {
+      push(DIRECT_BURST_MAX);
+      throttle.close();
+      buckets.prune();
+    }
+    expect(peers.flatMap(each => each.processed)).toHaveLength((DIRECT_BURST_MAX - 1) / SHARED_TOKENS_MIN + 1);
+  });
+
+  it('gives the nodes of a member one rate, and its validator another', async () => {
+    const peerGroupOf = () => ({ name: 'member', reserved: 0 });
+    const a = await startNode('a', { network: { peerGroupOf, validators: () => [keyOf('d validator')] } });
+    const [b, c, d] = await Promise.all(['b', 'c', 'd'].map(name => startNode(name, { peers: [a.address] })));
+    await eventually('connected', () => [b, c, d].every(each => connected(a, each!)));
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
+    const senders = () => a.direct.map(each => each.from);
+    b!.network.sendTo(a.key, 'vote', new Uint8Array(DIRECT_MESSAGE_BYTES_MAX));
+    await vi.waitFor(() => expect(senders()).toEqual([b!.key]), 10_000);
+    const received = a.network.counters.bytesReceived;
+    c!.network.sendTo(a.key, 'vote', new Uint8Array(100));
+    await vi.waitFor(() => expect(a.network.counters.bytesReceived).toBeGreaterThan(received + 100), 10_000);
+    d!.network.sendTo(a.key, 'vote', new Uint8Array(100));
+    await vi.waitFor(() => expect(senders()).toEqual([b!.key, d!.key]), 10_000);
+    clock.mockRestore();
+    await eventually('the message that waited is processed', () => senders().includes(c!.key));
+    await stopAll();
   });
 
   it('processes nothing after close', async () => {

@@ -363,6 +363,26 @@ describe('gossip', () => {
     await eventually('c has received the vote', () => c.gossiped.length === 1);
   });
 
+  it('relays votes to every validator even if many nodes act for one of them', async () => {
+    const names = ['a', 'c', 'mallory'];
+    const b = await startNode('b', { network: { validators: () => names.map(name => keyOf(`${name} validator`)) } });
+    const secret = secretOf('mallory validator');
+    const observers = await Promise.all(
+      Array.from({ length: GOSSIP_MESH_MAX + 4 }, (_, i) => {
+        const validator = validatorBinding(secret, keyOf('mallory validator'), CHAIN, keyOf(`observer ${i}`));
+        return startNode(`observer ${i}`, { peers: [b.address], hello: { validator } });
+      }),
+    );
+    await eventually('the observers are connected', () => observers.every(each => connected(each, b)));
+    await wait(1_500);
+    const a = await startNode('a', { peers: [b.address] });
+    const c = await startNode('c', { peers: [b.address] });
+    await eventually('b is connected to a and c', () => connected(a, b) && connected(c, b));
+    await waitForGossip();
+    for (let i = 0; i < 20; i++) a.network.publish('votes', utf8(`vote ${i}`));
+    await eventually('c has received all votes', () => c.gossiped.length === 20);
+  });
+
   it('delivers a message once, however many peers relay it', async () => {
     const a = await startNode('a');
     const b = await startNode('b', { peers: [a.address] });
