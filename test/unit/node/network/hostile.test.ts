@@ -471,17 +471,18 @@ describe('a hostile member node', () => {
   });
 
   it('that sends a yamux frame byte by byte is disconnected', async () => {
-    const { victim, honest } = await setup(true, true, { encrypter: tls });
+    const { victim, honest, connection } = await setup(true, true, { encrypter: tls });
     wire.send(yamuxFrame(0, 0, 999_999, 100_000));
-    for (let i = 0; i < 3 * FRAME_PIECES_MAX && victim.downs.length === 0; i++) {
-      await setImmediate();
+    for (let sent = 0; sent < 99_999 && connection.status === 'open'; sent++) {
       try {
         wire.send(Uint8Array.of(0));
       } catch {
-        break;
+        // The socket closes a moment before the connection.
       }
+      await setImmediate();
     }
-    await eventually('mallory is disconnected', () => victim.downs.length === 1);
+    // Not later, when it has been silent for too long.
+    expect(connection.status).not.toBe('open');
     await stillServes(victim, honest);
   });
 
