@@ -259,7 +259,7 @@ export interface ConsensusCore<M> {
   step(now: Millis, event: Event<M>): Effect<M>[];
   /**
    * Returns the signatures that a message carries in addition to its own, to be verified in bulk before `step`. null:
-   * the message is no longer useful, drop it. {@link ATTACHMENTS_UNVERIFIED}: only its sender's statement is.
+   * the message is no longer useful, drop it. {@link ATTACHMENTS_UNVERIFIED}: only its sender's signature is needed.
    */
   claims(message: M): readonly Claim[] | null;
   status(): Status;

@@ -69,8 +69,8 @@ export const FRAMES_PER_SECOND_MAX = 10_000;
 export const FRAMES_BURST_MAX = 20_000;
 export const STREAM_OPENING_FRAMES = 20;
 /**
- * Pieces in which one frame of yamux or of gossip may arrive. The libraries keep an object for each, so without it a
- * frame that is sent byte by byte takes hundreds of times its length.
+ * Pieces in which one frame of yamux or of gossip may arrive, and after which the unread data of a stream is joined.
+ * The libraries keep an object for each, so without it data that is sent byte by byte takes hundreds of times its length.
  */
 export const FRAME_PIECES_MAX = 8_192;
 

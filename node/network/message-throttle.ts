@@ -5,7 +5,8 @@
  */
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import { createTokenBucket, type TokenBucket } from '../token-bucket.ts';
+import { createTokenBucket } from '../token-bucket.ts';
+import { WAIT_MS_MIN } from './shared-rate.ts';
 import type { Stream } from './transport.ts';
 
 /**
@@ -19,34 +20,8 @@ export const DIRECT_VALIDATING_MAX = 32;
 export const DIRECT_MESSAGES_PER_SECOND_MAX = 500;
 export const DIRECT_BURST_MAX = 1_000;
 
-/** What a short message takes of a shared bucket, so that many honest nodes can each send small batches. */
+/** What a short message takes of a shared rate, so that many honest nodes can each send small batches. */
 export const SHARED_TOKENS_MIN = 1 / 4;
-
-/** Rate limits that several peers share. Without them, a member gets the rate of one peer for each of its nodes. */
-export interface SharedBuckets {
-  /** Returns the bucket of that name. It outlasts connections. */
-  get(name: string): TokenBucket;
-  /** Forgets the buckets that are full. */
-  prune(): void;
-}
-
-export function createSharedBuckets(now: () => Millis): SharedBuckets {
-  const buckets = new Map<string, TokenBucket>();
-  return {
-    get(name) {
-      if (!buckets.has(name)) buckets.set(name, createBucket(now()));
-      return buckets.get(name)!;
-    },
-    prune() {
-      for (const [name, bucket] of buckets) if (bucket.left(now()) >= DIRECT_BURST_MAX) buckets.delete(name);
-    },
-  };
-}
-
-const createBucket = (now: Millis) => createTokenBucket(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now);
-
-/** Minimum delay for a peer above its rate. A timer for each message would cost more than the message. */
-const WAIT_MS_MIN = 10;
 
 export interface MessageThrottle {
   /** To be called when messages may have arrived. Processes as many as the limits allow now, and the rest later. */
@@ -58,7 +33,7 @@ export interface MessageThrottle {
 /**
  * `next` returns the next message that has arrived, or null. `handle` processes a message and resolves when that is
  * done. While messages wait, the stream is paused, so that at most one chunk of it is buffered. A message takes one
- * token per `bytesPerToken()` bytes, and at least one, from the stream's own bucket and from `sharedBucket()`.
+ * token per `bytesPerToken()` bytes, and at least one. `takeShared` is asked too: see `SharedRates.take`.
  */
 export function createMessageThrottle(
   stream: Pick<Stream, 'pause' | 'resume'>,
@@ -66,19 +41,28 @@ export function createMessageThrottle(
   handle: (message: Bytes) => Promise<void> | void,
   now: () => Millis,
   bytesPerToken: () => number,
-  sharedBucket: () => TokenBucket,
+  takeShared: (tokens: number, retry: () => void) => boolean,
 ): MessageThrottle {
   let waiting: Bytes | null = null;
   let closed = false;
   let pending = 0;
-  const bucket = createBucket(now());
+  const bucket = createTokenBucket(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now());
   let paused = false;
   let timer: NodeJS.Timeout | null = null;
 
-  function dispatch(message: Bytes, shared: TokenBucket): void {
+  /** If it returns false, {@link pump} is called when there may be tokens. */
+  function takeTokens(message: Bytes): boolean {
+    if (bucket.left(now()) < 1) {
+      scheduleRetry();
+      return false;
+    }
     const tokens = message.length / bytesPerToken();
+    if (!takeShared(Math.max(SHARED_TOKENS_MIN, tokens), pump)) return false;
     bucket.take(Math.max(1, tokens));
-    shared.take(Math.max(SHARED_TOKENS_MIN, tokens));
+    return true;
+  }
+
+  function dispatch(message: Bytes): void {
     const handled = handle(message);
     if (!handled) return;
     pending += 1;
@@ -92,14 +76,8 @@ export function createMessageThrottle(
     if (closed) return;
     waiting ??= next();
     // If too many messages are being processed, the next one that is done calls this function again.
-    while (waiting && pending < DIRECT_VALIDATING_MAX) {
-      const shared = sharedBucket();
-      const emptier = bucket.left(now()) <= shared.left(now()) ? bucket : shared;
-      if (emptier.left(now()) < 1) {
-        scheduleRetry(emptier);
-        break;
-      }
-      dispatch(waiting, shared);
+    while (waiting && pending < DIRECT_VALIDATING_MAX && takeTokens(waiting)) {
+      dispatch(waiting);
       waiting = next();
     }
     const mustPause = waiting !== null;
@@ -109,13 +87,13 @@ export function createMessageThrottle(
     else stream.resume();
   }
 
-  function scheduleRetry(empty: TokenBucket): void {
+  function scheduleRetry(): void {
     timer ??= setTimeout(
       () => {
         timer = null;
         pump();
       },
-      Math.max(WAIT_MS_MIN, empty.nextTokenMs()),
+      Math.max(WAIT_MS_MIN, bucket.nextTokenMs()),
     ).unref();
   }
 

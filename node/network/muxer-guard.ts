@@ -56,7 +56,29 @@ function compact(data: Data): Bytes {
 
 interface MuxedStream {
   recvWindow: number;
+  readonly readBuffer: {
+    readonly byteLength: number;
+    subarray(): Uint8Array;
+    consume(bytes: number): void;
+    append(bytes: Bytes): void;
+  };
   onData(data: Data): void;
+}
+
+/** Keeps what a stream has not delivered yet in few objects, and without what arrived around it. */
+function compactUnread(stream: MuxedStream): void {
+  const { readBuffer } = stream;
+  const receive = stream.onData.bind(stream);
+  let pieces = 0;
+  stream.onData = data => {
+    pieces = readBuffer.byteLength === 0 ? 1 : pieces + 1;
+    if (pieces % limits.FRAME_PIECES_MAX === 0) {
+      const joined = compact(readBuffer);
+      readBuffer.consume(joined.length);
+      readBuffer.append(joined);
+    }
+    receive(compact(data));
+  };
 }
 
 function guardStreams(muxer: Muxer): void {
@@ -67,8 +89,7 @@ function guardStreams(muxer: Muxer): void {
     // Grants the peer more than the 256 KiB of the yamux specification, with the first window update. The library's
     // option for this would also make this node send more than the peer has granted.
     stream.recvWindow = limits.STREAM_WINDOW_BYTES;
-    const receive = stream.onData.bind(stream);
-    stream.onData = data => receive(compact(data));
+    compactUnread(stream);
     return stream;
   };
 }

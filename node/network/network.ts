@@ -16,7 +16,7 @@ import { createDialer } from './dialer.ts';
 import { createGossip, GOSSIP_TOPICS, type GossipHandler, type Topic } from './gossip.ts';
 import type { Hello } from './hello.ts';
 import { createLibp2pTransport } from './libp2p.ts';
-import { createSharedBuckets } from './message-throttle.ts';
+import { DIRECT_BURST_MAX, DIRECT_MESSAGES_PER_SECOND_MAX } from './message-throttle.ts';
 import { addressKey, withoutKey } from './multiaddr.ts';
 import { type Answerer, createRequestServer, REQUEST_PROTOCOL, type RequestFailure, sendRequest } from './requests.ts';
 import {
@@ -30,6 +30,7 @@ import {
   PERMANENT_REASONS,
   type Session,
 } from './session.ts';
+import { createSharedRates } from './shared-rate.ts';
 import type { Connection, Direction, PendingConnection, Stream, Verdict } from './transport.ts';
 
 export interface Peer {
@@ -177,7 +178,7 @@ export function createNetwork(options: NetworkOptions): Network {
   const configured = new Set(options.peers.map(addressKey));
   const links = new Map<PublicKey, Link>();
   const gossip = createGossip(now);
-  const buckets = createSharedBuckets(now);
+  const rates = createSharedRates(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now);
   const counters: NetworkCounters = {
     bytesSent: 0,
     bytesReceived: 0,
@@ -256,7 +257,8 @@ export function createNetwork(options: NetworkOptions): Network {
       direct: (channel, message) => (link.peer ? handlers.direct(channel, message, link.peer) : undefined),
       isTrusted: () => options.trustsValidators && validatorOf(link) !== undefined,
       // The other nodes of its member must not be able to delay a validator.
-      sharedBucket: channel => buckets.get(`${channel} ${validatorOf(link) ?? link.group}`),
+      takeShared: (channel, tokens, retry) =>
+        rates.take(`${channel} ${validatorOf(link) ?? link.group}`, tokens, retry),
       sent: bytes => count('bytesSent', bytes),
       received: bytes => count('bytesReceived', bytes),
       dropped: () => count('directDropped'),
@@ -404,7 +406,7 @@ export function createNetwork(options: NetworkOptions): Network {
       dialer.start();
       gossipTimer = setInterval(() => {
         checkGossip();
-        buckets.prune();
+        rates.prune();
       }, GOSSIP_CHECK_MS);
     },
     async stop() {

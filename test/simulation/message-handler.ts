@@ -29,9 +29,11 @@ export function handleMessage(world: World, replica: Replica, packet: Extract<Pa
   const { message } = decoded;
   const claims = replica.runtime!.core.claims(message);
   if (claims === null) return;
-  decoded.areSignaturesValid ??= claims.every(each => stubVerify(each.signer, each.signed, each.signature));
+  // All receivers share the result, but some may not want the attachments verified.
+  if (claims.length > 0)
+    decoded.areSignaturesValid ??= claims.every(each => stubVerify(each.signer, each.signed, each.signature));
   const isFromByzantine = world.byzantineKeys.has(from);
-  if (!decoded.areSignaturesValid) {
+  if (claims.length > 0 && !decoded.areSignaturesValid) {
     assertInvariant(isFromByzantine, () => `a message from ${from} that contains an invalid signature`);
     recordCoverage(world.checks, 'false signature refused');
     return;

@@ -3,6 +3,7 @@
  */
 import { connect } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
+import { queryObjects } from 'node:v8';
 import { privateKeyFromRaw } from '@libp2p/crypto/keys';
 import { type GossipSub, gossipsub, StrictNoSign } from '@libp2p/gossipsub';
 import { identify } from '@libp2p/identify';
@@ -30,6 +31,7 @@ import {
 import { encodeFrames } from '../../../../node/network/framing.ts';
 import { GOSSIP_BURST_MAX, GOSSIP_VALIDATING_MESSAGES_MAX } from '../../../../node/network/gossip-guard.ts';
 import { hello, PROTOCOL_VERSION } from '../../../../node/network/hello.ts';
+import { DIRECT_VALIDATING_MAX } from '../../../../node/network/message-throttle.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
 import { CHANNELS, channelProtocol } from '../../../../node/network/session.ts';
 import { collectGarbage } from '../../../garbage-collection.ts';
@@ -460,6 +462,33 @@ describe('a hostile member node', () => {
       await eventually('the pieces have arrived', () => victim.direct.length === round);
     }
     expect((await kept()) - before).toBeLessThan(8_000_000);
+  });
+
+  it('that writes byte by byte to a stream that is paused makes the victim keep few objects, and loses nothing', async () => {
+    const received: Uint8Array[] = [];
+    const { promise: released, resolve: release } = Promise.withResolvers<void>();
+    const direct = (_: unknown, bytes: Uint8Array) => {
+      received.push(bytes);
+      return released;
+    };
+    const { connection } = await setup(true, true, { handlers: { direct } });
+    const [vote, blocks] = await Promise.all(
+      ['vote', 'blocks'].map(each => connection.newStream(`/quorate/${each}/1`)),
+    );
+    vote!.send(encodeFrames(new Array(DIRECT_VALIDATING_MAX + 1).fill(utf8('vote'))));
+    await eventually('the stream is paused', () => received.length === DIRECT_VALIDATING_MAX);
+    const message = Uint8Array.from({ length: 3 * FRAME_PIECES_MAX }, (_, i) => i % 251);
+    const frames = concatBytes(
+      ...Array.from(encodeFrames([message]), byte => yamuxFrame(0, 0, Number(vote!.id), 1, [byte])),
+    );
+    const arrays = () => queryObjects(Uint8Array, { format: 'count' });
+    const before = arrays();
+    wire.send(frames);
+    blocks!.send(encodeFrames([utf8('block')]));
+    await eventually('the bytes have arrived', () => received.length === DIRECT_VALIDATING_MAX + 1);
+    expect(arrays() - before).toBeLessThan(FRAME_PIECES_MAX);
+    release();
+    await eventually('the message is complete', () => equalBytes(received.at(-1)!, message));
   });
 
   it('that sends a gossip frame byte by byte loses its stream', async () => {

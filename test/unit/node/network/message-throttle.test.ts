@@ -2,14 +2,13 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DIRECT_MESSAGE_BYTES_MAX } from '../../../../node/limits.ts';
 import {
   createMessageThrottle,
-  createSharedBuckets,
   DIRECT_BURST_MAX,
   DIRECT_MESSAGES_PER_SECOND_MAX,
   DIRECT_VALIDATING_MAX,
   SHARED_TOKENS_MIN,
-  type SharedBuckets,
 } from '../../../../node/network/message-throttle.ts';
 import { DIRECT_BODY_BYTES_PER_TOKEN } from '../../../../node/network/session.ts';
+import { createSharedRates } from '../../../../node/network/shared-rate.ts';
 import { eventually } from '../../../wait-until.ts';
 import { connected, keyOf, startNode, stopAll, wait } from './nodes.ts';
 
@@ -17,9 +16,12 @@ import { connected, keyOf, startNode, stopAll, wait } from './nodes.ts';
  * A throttle over a fake stream. With `slow`, messages stay in processing until the test calls the functions in
  * `pending`.
  */
-function setup(slow = false, bytesPerToken = Number.POSITIVE_INFINITY, shared?: SharedBuckets) {
+function setup(
+  slow = false,
+  bytesPerToken = Number.POSITIVE_INFINITY,
+  takeShared = (_: number, _retry: () => void) => true,
+) {
   const clock = { now: 0 };
-  const buckets = shared ?? createSharedBuckets(() => clock.now);
   const calls: string[] = [];
   const processed: number[] = [];
   const pending: (() => void)[] = [];
@@ -33,7 +35,7 @@ function setup(slow = false, bytesPerToken = Number.POSITIVE_INFINITY, shared?: 
     },
     () => clock.now,
     () => bytesPerToken,
-    () => buckets.get('member'),
+    takeShared,
   );
   const push = (count: number): void => {
     for (let i = 0; i < count; i++) arrived.push(Uint8Array.of(i));
@@ -96,12 +98,12 @@ describe('the message throttle', () => {
   });
 
   it('shares a rate among peers, of which short messages take less', () => {
-    const buckets = createSharedBuckets(() => 0);
-    const peers = Array.from({ length: 8 }, () => setup(false, Number.POSITIVE_INFINITY, buckets));
+    const rates = createSharedRates(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, () => 0);
+    const take = (tokens: number, retry: () => void) => rates.take('member', tokens, retry);
+    const peers = Array.from({ length: 8 }, () => setup(false, Number.POSITIVE_INFINITY, take));
     for (const { push, throttle } of peers) {
       push(DIRECT_BURST_MAX);
       throttle.close();
-      buckets.prune();
     }
     expect(peers.flatMap(each => each.processed)).toHaveLength((DIRECT_BURST_MAX - 1) / SHARED_TOKENS_MIN + 1);
   });
