@@ -34,7 +34,6 @@ import { hello, PROTOCOL_VERSION } from '../../../../node/network/hello.ts';
 import { DIRECT_VALIDATING_MAX } from '../../../../node/network/message-throttle.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
 import { CHANNELS, channelProtocol } from '../../../../node/network/session.ts';
-import { collectGarbage } from '../../../garbage-collection.ts';
 import { eventually } from '../../../wait-until.ts';
 import {
   CHAIN,
@@ -439,30 +438,9 @@ describe('a hostile member node', () => {
     await stillServes(victim, honest);
   });
 
-  /** Begins a gossip frame of a megabyte. Returns a yamux frame with one more byte of it. */
-  async function beginGossipFrame(connection: Connection): Promise<{ stream: Stream; piece: Uint8Array }> {
-    const stream = await connection.newStream('/meshsub/1.2.0');
-    stream.send(Uint8Array.of(0x80, 0x80, 0x40));
-    return { stream, piece: yamuxFrame(0, 0, Number(stream.id), 1, [0]) };
-  }
-
-  it('that pads the pieces of a gossip frame cannot make the victim keep the padding', async () => {
-    const { victim, connection } = await setup(true, false);
-    const { piece } = await beginGossipFrame(connection);
-    const vote = await connection.newStream('/quorate/vote/1');
-    const padded = concatBytes(piece, yamuxFrame(0, 0, 999_999, 16_000, new Uint8Array(16_000)));
-    const kept = async () => {
-      for (let i = 0; i < 2; i++) await wait(10).then(collectGarbage);
-      return process.memoryUsage().arrayBuffers;
-    };
-    const before = await kept();
-    for (let round = 1; round <= 20; round++) {
-      for (let i = 0; i < 100; i++) wire.send(padded);
-      vote.send(encodeFrames([utf8('vote')]));
-      await eventually('the pieces have arrived', () => victim.direct.length === round);
-    }
-    expect((await kept()) - before).toBeLessThan(8_000_000);
-  });
+  /** Returns one yamux frame for each byte. */
+  const byteByByte = ({ id }: Stream, bytes: Uint8Array): Uint8Array =>
+    concatBytes(...Array.from(bytes, byte => yamuxFrame(0, 0, Number(id), 1, [byte])));
 
   it('that writes byte by byte to a stream that is paused makes the victim keep few objects, and loses nothing', async () => {
     const received: Uint8Array[] = [];
@@ -478,12 +456,9 @@ describe('a hostile member node', () => {
     vote!.send(encodeFrames(new Array(DIRECT_VALIDATING_MAX + 1).fill(utf8('vote'))));
     await eventually('the stream is paused', () => received.length === DIRECT_VALIDATING_MAX);
     const message = Uint8Array.from({ length: 3 * FRAME_PIECES_MAX }, (_, i) => i % 251);
-    const frames = concatBytes(
-      ...Array.from(encodeFrames([message]), byte => yamuxFrame(0, 0, Number(vote!.id), 1, [byte])),
-    );
     const arrays = () => queryObjects(Uint8Array, { format: 'count' });
     const before = arrays();
-    wire.send(frames);
+    wire.send(byteByByte(vote!, encodeFrames([message])));
     blocks!.send(encodeFrames([utf8('block')]));
     await eventually('the bytes have arrived', () => received.length === DIRECT_VALIDATING_MAX + 1);
     expect(arrays() - before).toBeLessThan(FRAME_PIECES_MAX);
@@ -493,8 +468,10 @@ describe('a hostile member node', () => {
 
   it('that sends a gossip frame byte by byte loses its stream', async () => {
     const { victim, honest, connection } = await setup(true, false);
-    const { stream, piece } = await beginGossipFrame(connection);
-    wire.send(concatBytes(...new Array<Uint8Array>(FRAME_PIECES_MAX + 1).fill(piece)));
+    const stream = await connection.newStream('/meshsub/1.2.0');
+    // A protobuf length of 1 MiB.
+    stream.send(Uint8Array.of(0x80, 0x80, 0x40));
+    wire.send(byteByByte(stream, new Uint8Array(FRAME_PIECES_MAX + 1)));
     await eventually('the stream is reset', () => stream.status === 'reset');
     await stillServes(victim, honest);
   });

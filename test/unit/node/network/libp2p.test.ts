@@ -94,6 +94,21 @@ it('aborts and reports a stream whose reader throws, and keeps the other streams
   expect(read).toEqual([utf8('data')]);
 });
 
+it('delivers a short frame without the memory of the frames that arrived with it', async () => {
+  const read: Bytes[] = [];
+  const reader = await startTransport('reader', {
+    stream: (_protocol, stream) => stream.read({ bytes: chunk => void read.push(chunk), end: () => {} }),
+  });
+  const { promise: connected, resolve } = Promise.withResolvers<Connection>();
+  await (await startTransport('writer', { connected: resolve })).dial(reader.addresses()[0]!);
+  const { open } = await connected;
+  const [short, padding] = [await open(PROTOCOL), await open(PROTOCOL)];
+  padding.send(new Uint8Array(10_000));
+  short.send(Uint8Array.of(1));
+  await eventually('the byte is read', () => read.some(each => each[0] === 1));
+  expect(read.find(each => each[0] === 1)!.buffer.byteLength).toBe(1);
+});
+
 it('keeps nothing of a wait for the write buffer, and ends one when the stream ends', async () => {
   const WAITS = 1_000;
   const reader = await startTransport('reader', {
