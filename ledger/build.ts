@@ -18,6 +18,11 @@ export type SelectionResult =
   | { readonly type: 'postponed' | 'full' }
   | { readonly type: 'skipped'; readonly reason: InvalidTransaction };
 
+const NO_WORK: Work = { accesses: 0, weight: 0, changes: 0 };
+
+/** The work that an offered transaction has added to the block. */
+export const workOfSelected = (result: SelectionResult): Work => (result.type === 'taken' && result.work) || NO_WORK;
+
 /**
  * Supplies transactions for a block: offers them to `take` one by one until the block is full, and yields after each.
  */

@@ -20,7 +20,7 @@ import {
   type Rules,
   type TransactionRefusal,
 } from './admission.ts';
-import type { TransactionSource } from './build.ts';
+import { type TransactionSource, workOfSelected } from './build.ts';
 import type { InvalidTransaction } from './execute.ts';
 import { append, appendLink, type Link, type LinkedList, remove } from './linked-list.ts';
 import { countedCost, isOver, MEMPOOL_LIMITS, type MempoolLimits, NO_LOAD } from './mempool-limits.ts';
@@ -402,7 +402,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
         // so the caller has to check it, and then the sender's turn is over.
         yield;
         if (result.type === 'postponed') continue;
-        turns.charge(turn, transaction.size, (result.type === 'taken' && result.work?.weight) || 0);
+        turns.charge(turn, transaction.size, workOfSelected(result).weight);
         // The transaction is recorded already on the branch that this block extends, above the final block. That is not
         // the sender's fault.
         const isRepeated = result.type === 'skipped' && result.reason.code === 'DUPLICATE';

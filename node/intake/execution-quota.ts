@@ -3,7 +3,7 @@
  * bytes that empties a full container takes as long as a thousand payments, and may even fail. Without this limit, a
  * member that repeats it keeps the whole network busy.
  */
-import type { SelectionResult, TransactionSource } from '../../ledger/build.ts';
+import { type TransactionSource, workOfSelected } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import type { Work } from '../../ledger/state/meter.ts';
 import type { Address } from '../../ledger/types/address.ts';
@@ -32,8 +32,6 @@ const FREE_CHANGES = 100;
 const BYTES_PER_FREE_CHANGE = 5;
 /** An estimate, because the tree is updated later, and for a whole block. */
 const TREE_MS_PER_CHANGE = 0.01;
-
-const NO_WORK: Work = { accesses: 0, weight: 0, changes: 0 };
 
 function chargedMs(elapsedMs: number, size: number, { accesses, changes }: Work): number {
   const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);
@@ -66,8 +64,6 @@ export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => nu
     },
   };
 }
-
-const workOfSelected = (result: SelectionResult): Work => (result.type === 'taken' && result.work) || NO_WORK;
 
 /** Wraps a transaction source: postpones transactions of members over their quota, and charges the others. */
 export const withinQuota = (source: TransactionSource, quota: ExecutionQuota): TransactionSource => ({
