@@ -6,21 +6,20 @@ import type { BenchProgress } from './result.ts';
 const TIMEOUT_MS = 180_000;
 
 export interface CapacityOptions {
-  /** Number of transactions before the measurement. A node runs at half speed until its code is compiled. */
-  readonly warmUp: number;
-  readonly transactions: number;
+  /** Transactions with which the capacity is measured, after as many to warm up. */
+  readonly capacityTransactions: number;
 }
 
 /** Measures the capacity of a network: the transfers per second that it commits on all validators at full load. */
 export async function measureCapacity(
   { genesis, nodes, senders }: BenchNetwork,
-  { warmUp, transactions }: CapacityOptions,
+  { capacityTransactions: count }: CapacityOptions,
   progress: BenchProgress,
 ): Promise<number> {
-  const run = async (step: string, count: number) => {
+  const run = async (step: string) => {
     const signed = packTransfers(genesis.chainId, senders, { count });
     return runLoad(nodes, signed, done => progress(step, done, count), TIMEOUT_MS);
   };
-  await run('Warming up', warmUp);
-  return transactions / (await run('Measuring the capacity', transactions)).seconds;
+  await run('Warming up');
+  return count / (await run('Measuring the capacity')).seconds;
 }

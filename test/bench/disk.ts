@@ -1,9 +1,11 @@
-import { lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createBenchDirectory } from './cleanup.ts';
 import { percentile } from './result.ts';
 
+/** The unit of `st_blocks`: see stat(2). */
+const BLOCK_BYTES = 512;
 const ROUNDS = 200;
 const RECORD_BYTES = 2_048;
 /** A block needs two sequential syncs: one for body and prepare vote, one for prepared certificate and commit vote. */
@@ -36,8 +38,14 @@ export function diskBytes(path: string): number {
   // The database may delete a file after the directory was read.
   const status = lstatSync(path, { throwIfNoEntry: false });
   if (status === undefined) return 0;
-  const own = status.blocks * 512;
+  const own = status.blocks * BLOCK_BYTES;
   return status.isDirectory() ? readdirSync(path).reduce((sum, name) => sum + diskBytes(join(path, name)), own) : own;
+}
+
+/** Returns the disk usage of the files that a process has open and that no directory lists. */
+export function unnamedFileBytes(pid: number): number {
+  const files = readdirSync(`/proc/${pid}/fd`).map(fd => statSync(`/proc/${pid}/fd/${fd}`, { throwIfNoEntry: false }));
+  return files.reduce((sum, each) => sum + (each?.nlink === 0 ? each.blocks * BLOCK_BYTES : 0), 0);
 }
 
 /** Returns the bytes that a process has written to disks (`write_bytes`) or anywhere (`wchar`): see proc_pid_io(5). */

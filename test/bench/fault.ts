@@ -14,11 +14,10 @@ import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface FaultOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
+export interface FaultOptions extends CapacityOptions, Pick<BenchNetworkOptions, 'delayMs'> {
   readonly validators: number;
   /** Duration of the load. The proposer is killed after a third of it, and restarted after two thirds. */
   readonly seconds: number;
-  readonly capacity: CapacityOptions;
 }
 
 const SETTLE_TIMEOUT_MS = 60_000;
@@ -26,7 +25,7 @@ const SETTLE_POLL_MS = 250;
 
 /**
  * Kills the proposer at half load and restarts it later. Returns the longest pause between two final blocks on a
- * surviving node after the kill, in ms. Throws if an acknowledged transaction is not in the same block on every node
+ * surviving node after the kill, in ms. Throws if a transaction that was reported final is not in the same block on every node
  * afterwards, or if the nodes do not reach the same height.
  */
 export async function benchFault(options: FaultOptions, progress: BenchProgress): Promise<BenchResult> {
@@ -34,7 +33,7 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;
-    const tps = await measureCapacity(network, options.capacity, progress);
+    const tps = await measureCapacity(network, options, progress);
     const perSecond = tps / 2;
     const count = Math.ceil(perSecond * seconds * 1.1);
     const plan = steadyPlan(count, perSecond);
@@ -52,7 +51,7 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
     // Read only now: the watchers may have seen one more block, which would count as lost.
     const height = await waitUntilIdle(nodes);
     const records = await Promise.all(nodes.map(node => readBlocks(node, above, height)));
-    const acknowledged = new Map(samples.map(({ id, height: at }) => [id, at]));
+    const acknowledged = new Map(samples.flatMap(({ id, height: at }) => (at === null ? [] : [[id, at]])));
     for (const { height: at, transactions: ids } of observed.flatMap(each => each.blocks))
       for (const id of ids) acknowledged.set(id, at);
     const lost = missingTransactions(acknowledged, records);

@@ -2,14 +2,12 @@
 
 import { usageError } from '../../cli/fault.ts';
 import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
-import { createTransactionBody, operationOf } from '../../client/transaction.ts';
+import { createTransactionBody } from '../../client/transaction.ts';
 import { transactionId, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import { compareText } from '../../ledger/types/bytes.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import { costOfSignatures } from '../../ledger/types/signature-cost.ts';
 import { encodeTransaction, SIGNATURES_MAX } from '../../ledger/types/transaction.ts';
-import { TOKEN } from '../funded-network.ts';
 import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, longestGap, watchBlocks } from './blocks.ts';
 import { verifyLimit } from './calibration.ts';
@@ -18,6 +16,7 @@ import { VALID_MS } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { latencyMs, offerLoad } from './open-loop-load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
+import { paymentAt } from './payments.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import { type Curve, createThrowawayKey, type ThrowawayKey } from './throwaway-keys.ts';
 
@@ -40,7 +39,7 @@ const ACCOUNTS = 100;
 const FACTOR = 3;
 /** Transfers of the other member, for each curve. Each is followed until it is final. */
 const SAMPLED_PER_SECOND = 10;
-const WARM_UP = { warmUp: 6_000, transactions: 6_000 };
+const WARM_UP = { capacityTransactions: 6_000 };
 /** A much longer flood would outlast its transactions. */
 const SECONDS_MAX = 60;
 
@@ -93,15 +92,15 @@ function createAccounts(curve: Curve, threshold: number): Account[] {
   });
 }
 
-/** The accounts take turns, and each pays the next. */
+/** The accounts take turns. */
 function signWith(chainId: ChainId, accounts: readonly Account[], count: number, progress: BenchProgress) {
-  const addresses = accounts.map(plannedAddress);
+  const payers = accounts.map(each => ({ address: plannedAddress(each) }));
   return pack(count, i => {
-    const [from, to] = [i % accounts.length, (i + 1) % accounts.length];
+    const from = i % accounts.length;
     if (from === 0) progress('Signing', i, count);
-    const operations = [operationOf(transfer, { token: TOKEN, to: addresses[to]!, amount: 1n })];
+    const operations = [paymentAt(payers, i)];
     const validUntil = Date.now() + VALID_MS;
-    const body = createTransactionBody({ chainId, sender: addresses[from]!, validUntil, operations });
+    const body = createTransactionBody({ chainId, sender: payers[from]!.address, validUntil, operations });
     const message = transactionSigningBytes(chainId, transactionId(body));
     const signatures = accounts[from]!.signers.map(({ key, sign }) => ({ key, signature: sign(message) }));
     return encodeTransaction({ body, signatures });

@@ -5,20 +5,19 @@ import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBench
 import { finalHeight } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { fdatasyncLimit } from './disk.ts';
-import { signTransfers } from './load.ts';
+import { assertSucceeded, signTransfers } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 
-export interface LatencyOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
+export interface LatencyOptions extends CapacityOptions, Pick<BenchNetworkOptions, 'delayMs'> {
   readonly transactions: number;
   readonly validators: number;
   /** Time from one submission to the next on the idle network. */
   readonly intervalMs: number;
   /** Duration of the load at half the capacity of the network. */
   readonly halfLoadSeconds: number;
-  readonly capacity: CapacityOptions;
 }
 
 /**
@@ -82,6 +81,7 @@ export async function measureSequential(
     const final = await submitUntilFinal(rpc, transaction);
     const elapsedMs = performance.now() - start;
     if (!final.ok) throw new Error(`${name}: ${final.error.code}: ${final.error.message}`);
+    assertSucceeded(final.value);
     samples.push(elapsedMs);
     onProgress(i + 1);
     await pause(Math.max(0, intervalMs - elapsedMs));
@@ -91,7 +91,7 @@ export async function measureSequential(
 
 async function measureHalfLoad(
   network: BenchNetwork,
-  { halfLoadSeconds: seconds, capacity }: LatencyOptions,
+  { halfLoadSeconds: seconds, ...capacity }: LatencyOptions,
   progress: BenchProgress,
 ) {
   const { genesis, nodes, senders } = network;

@@ -1,13 +1,17 @@
 /** Signs transfers in bulk, submits them as fast as the nodes accept them, and waits until they are final. */
 import { pause } from '../../client/rpc.ts';
-import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { createTransactionBody, signTransaction } from '../../client/transaction.ts';
+import { identify } from '../../ledger/crypto/ids.ts';
+import { decodeTrusted } from '../../ledger/types/codec.ts';
+import { unwrap } from '../../ledger/types/errors.ts';
 import type { ChainId, Millis } from '../../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
-import { type Sender, TOKEN } from '../funded-network.ts';
+import type { Receipt } from '../../ledger/types/receipt.ts';
+import { type IdentifiedTransaction, transaction } from '../../ledger/types/transaction.ts';
+import type { Sender } from '../funded-network.ts';
 import type { BenchNode } from './bench-network.ts';
 import { binaryClient } from './binary-client.ts';
 import { type Batch, filterBatch, type PackedTransactions } from './packed-transactions.ts';
+import { paymentAt } from './payments.ts';
 
 /** Nodes treat a transaction that is valid for more than ten minutes as signed offline. */
 export const VALID_MS = 9 * 60 * 1000;
@@ -32,9 +36,7 @@ export function signTransfers(chainId: ChainId, senders: readonly Sender[], coun
   return Array.from({ length: count }, (_, i) => signTransfer(chainId, senders, i, validUntil));
 }
 
-/**
- * Signs transfer number `at`: one base unit from sender number `at`, modulo the number of senders, to the next sender.
- */
+/** Signs transfer number `at`: see {@link paymentAt}. */
 export function signTransfer(
   chainId: ChainId,
   senders: readonly Sender[],
@@ -42,8 +44,7 @@ export function signTransfer(
   validUntil: Millis,
 ): IdentifiedTransaction {
   const sender = senders[at % senders.length]!;
-  const { address: to } = senders[(at + 1) % senders.length]!;
-  const operations = [operationOf(transfer, { token: TOKEN, to, amount: 1n })];
+  const operations = [paymentAt(senders, at)];
   return signTransaction(createTransactionBody({ chainId, sender: sender.address, validUntil, operations }), [
     sender.key,
   ]);
@@ -130,6 +131,11 @@ async function awaitFinal(node: BenchNode, { height, id }: LastBlock, signal: Ab
   if (!block.ok || block.value.id !== id) throw new Error(`${node.name} has another block at height ${height}`);
 }
 
+/** A load whose operations are refused would look fast. */
+export function assertSucceeded({ succeeded, code }: Pick<Receipt, 'succeeded' | 'code'>): void {
+  if (!succeeded) throw new Error(`a transaction of the load has failed with ${code}`);
+}
+
 export interface LoadOutcome {
   /** Time from the first submission until all transactions are final on all nodes. */
   readonly seconds: number;
@@ -141,7 +147,7 @@ export interface LoadOutcome {
 /**
  * Submits an equal share of `transactions` to each node in `targets`, and waits until all are final on every node in
  * `nodes`. The transactions should all have about the same size. Rejects if none becomes final on the first node
- * for `timeoutMs`, or if another node takes that much longer.
+ * for `timeoutMs`, or if another node takes that much longer. Also rejects if the last transaction has failed.
  */
 export async function runLoad(
   nodes: readonly BenchNode[],
@@ -173,8 +179,11 @@ export async function runLoad(
     clearTimeout(timer);
     abort.abort();
   });
+  const seconds = (performance.now() - start) / 1_000;
+  const { id } = identify(decodeTrusted(transaction, transactions.bytes(transactions.count - 1)));
+  assertSucceeded(unwrap(await nodes[0]!.rpc.call('tx_wait', { id })));
   return {
-    seconds: (performance.now() - start) / 1_000,
+    seconds,
     busyAnswers: busy.reduce((sum, each) => sum + each, 0),
     blocks,
   };

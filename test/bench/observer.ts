@@ -14,7 +14,7 @@ export interface ObserverOptions extends Pick<BenchNetworkOptions, 'validators' 
 }
 
 const PER_SECOND = 300;
-const WARM_UP = { warmUp: 4_000, transactions: 4_000 };
+const WARM_UP = { capacityTransactions: 4_000 };
 /** No divisor of the interval at which an observer polls, so that transactions arrive at any time within it. */
 const SINGLE_INTERVAL_MS = 330;
 

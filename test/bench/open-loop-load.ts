@@ -22,13 +22,14 @@ export interface OpenLoopLoad {
   readonly sampledPerSecond?: number;
 }
 
-/** A transaction that was submitted on its own and became final. */
+/** A transaction that was submitted on its own. */
 export interface Sample {
   readonly id: string;
-  readonly height: number;
-  /** When it was submitted, in ms since the start of the load. */
+  /** Null if it failed, or did not become final in time. It then counts with the timeout. */
+  readonly height: number | null;
+  /** When it was due to be submitted, in ms since the start of the load. */
   readonly atMs: number;
-  /** Time from submission until the node that received it reports it as final. */
+  /** Time from then until the node that received it reports it as final. */
   readonly ms: number;
 }
 
@@ -53,9 +54,9 @@ export interface LoadAnswers {
   readonly refused: Readonly<Record<string, number>>;
   /** Transactions in requests whose connection failed. */
   readonly broken: number;
-  /** Samples that became final, in order of submission. */
+  /** All samples, in order of submission. */
   readonly samples: readonly Sample[];
-  /** Error codes of the samples that did not become final. */
+  /** Error codes of the samples without a height. */
   readonly unfinished: readonly string[];
 }
 
@@ -133,11 +134,11 @@ export async function offerLoad(
     }
   }
 
-  const sampler = createSampler(nodes);
   const delay = monitorEventLoopDelay({ resolution: TICK_MS });
   delay.enable();
   const cpu = process.cpuUsage();
   const start = performance.now();
+  const sampler = createSampler(nodes, start);
   let due = 0;
   let turn = 0;
   await new Promise<void>((resolve, reject) => {
@@ -146,7 +147,9 @@ export async function offerLoad(
       onProgress(elapsed);
       for (const dueSamples = Math.floor(elapsed * sampledPerSecond); sampler.started < dueSamples; ) {
         const bytes = sampler.started - sampler.ended < SAMPLES_PENDING_MAX ? queue.takeOne() : null;
-        sampler.follow(bytes, performance.now() - start);
+        // A sample may wait for its tick. Any further delay counts, or a stall of the whole machine would go unnoticed.
+        const latestMs = (1_000 * (sampler.started + 1)) / sampledPerSecond + TICK_MS;
+        sampler.follow(bytes, Math.min(performance.now() - start, latestMs));
         if (bytes === null) counts.withheld += 1;
         else counts.offered += 1;
       }
@@ -201,7 +204,7 @@ function freeClient(clients: readonly BinaryClient[], turn: number): BinaryClien
  * Submits samples and follows each until it is final. Samples go to the nodes in turn; if a node does not respond, the
  * client tries the next one.
  */
-function createSampler(nodes: readonly BenchNode[]) {
+function createSampler(nodes: readonly BenchNode[], start: number) {
   const clients = nodes.map((_, i) =>
     rpcClient({ urls: [...nodes.slice(i), ...nodes.slice(0, i)].map(({ url }) => url) }),
   );
@@ -213,15 +216,13 @@ function createSampler(nodes: readonly BenchNode[]) {
   async function follow(rpc: Rpc, bytes: Buffer, atMs: number): Promise<void> {
     const decoded = decode(transaction, bytes);
     if (!decoded.ok) throw new Error(`not a transaction: ${decoded.error.reason}`);
-    const submittedAt = performance.now();
-    const final = await submitUntilFinal(rpc, identify(decoded.value), { timeoutMs: SAMPLE_TIMEOUT_MS });
-    if (!final.ok) return void unfinished.push(final.error.code);
-    samples.push({
-      id: final.value.transaction,
-      height: final.value.height,
-      atMs,
-      ms: performance.now() - submittedAt,
-    });
+    const sample = identify(decoded.value);
+    const { id } = sample;
+    const final = await submitUntilFinal(rpc, sample, { timeoutMs: SAMPLE_TIMEOUT_MS });
+    if (final.ok && final.value.succeeded)
+      return void samples.push({ id, height: final.value.height, atMs, ms: performance.now() - start - atMs });
+    unfinished.push(final.ok ? final.value.code : final.error.code);
+    samples.push({ id, height: null, atMs, ms: SAMPLE_TIMEOUT_MS });
   }
 
   return {
@@ -257,6 +258,11 @@ export function finalityPercentiles(samples: readonly Sample[]) {
   };
 }
 
-/** A percentile of the times to finality. A sample that never became final must not improve it. */
-export const latencyMs = ({ samples, unfinished }: LoadAnswers, share: number): number =>
-  rounded(percentile([...samples.map(each => each.ms), ...unfinished.map(() => SAMPLE_TIMEOUT_MS)], share), 0);
+export const latencyMs = ({ samples }: LoadAnswers, share: number): number =>
+  rounded(
+    percentile(
+      samples.map(each => each.ms),
+      share,
+    ),
+    0,
+  );

@@ -7,10 +7,9 @@ import { type LoadAnswers, type OpenLoopOutcome, offerLoad } from './open-loop-l
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-export interface OverloadOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
+export interface OverloadOptions extends CapacityOptions, Pick<BenchNetworkOptions, 'delayMs'> {
   readonly validators: number;
   readonly seconds: number;
-  readonly capacity: CapacityOptions;
 }
 
 /** The offered load relative to the capacity of the network. */
@@ -33,7 +32,7 @@ export async function benchOverload(options: OverloadOptions, progress: BenchPro
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;
-    const tps = await measureCapacity(network, options.capacity, progress);
+    const tps = await measureCapacity(network, options, progress);
     const perSecond = FACTOR * tps;
     const count = Math.ceil(Math.min(perSecond, tps * SUPPLY) * seconds + POOL_TRANSACTIONS);
     const plan = { count, sentAfterMs: () => seconds * 1_000 };
@@ -45,6 +44,7 @@ export async function benchOverload(options: OverloadOptions, progress: BenchPro
     );
     const [heights, after] = await Promise.all([Promise.all(nodes.map(finalHeight)), allMetrics(nodes)]);
     const answers = await load.waitForAnswers();
+    if (answers.admitted >= count) throw new Error(`all ${count} transfers were accepted: the overload ended early`);
     const height = Math.min(...heights);
     const value = (await countTransactions(nodes[0]!, above, height)) / load.seconds;
     return {

@@ -30,7 +30,7 @@ const VALID_MS = 4 * 60 * 1000;
  */
 const SIGNING_MS_EACH = 0.07;
 
-/** Signs `plan.count` transfers of one base unit. The senders take turns. */
+/** Signs `plan.count` transfers. The senders take turns. */
 export function packTransfers(
   chainId: ChainId,
   senders: readonly Sender[],

@@ -2,6 +2,7 @@ import { pause } from '../../client/rpc.ts';
 import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { verifyLimit } from './calibration.ts';
 import { etcdVersion, putLoad, startEtcd } from './etcd.ts';
+import { HttpConnection } from './http-connection.ts';
 import { runLoad } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
@@ -20,12 +21,14 @@ const VALUE_BYTES = 256;
 const CLIENTS = [1, 100, 400] as const;
 /** Warm-up before each measurement of etcd. */
 const ETCD_WARM_UP_SECONDS = 1;
+/** Writes with a request each, relative to those in batches. */
+const UNBATCHED_SHARE = 1 / 4;
 const TIMEOUT_MS = 180_000;
 const LEADER_TIMEOUT_MS = 20_000;
 const POLL_MS = 100;
 const COMPARED =
-  'quorate: signed puts of new keys with 256-byte values, sent to the leader, executed on all three nodes; ' +
-  'etcd: the same puts without signatures, acknowledged once a majority has stored them, default settings';
+  'quorate: signed puts of new keys with 256-byte values, sent to the leader in batches, executed on all three nodes; ' +
+  'etcd: the same puts without signatures, one in each request, acknowledged once a majority has stored them, default settings';
 
 /**
  * Measures the writes per second that three nodes commit on all of them under Raft, after as many writes to warm up, and
@@ -77,19 +80,55 @@ async function measureQuorate(count: number, progress: BenchProgress) {
     const before = await allMetrics(nodes);
     const load = await run('Committing', transactions);
     const after = await allMetrics(nodes);
+    const memory = network.memory();
+    const { url } = await leaderOf(nodes);
+    const runUnbatched = (step: string, prefix: string) => {
+      const puts = sign(prefix, Math.ceil(count * UNBATCHED_SHARE));
+      return submitUnbatched(url, puts, done => progress(step, done, puts.count));
+    };
+    await runUnbatched('Warming up single requests', 'heat');
+    const unbatchedPerSecond = rounded(await runUnbatched('Single requests', 'each'));
     return {
       perSecond: count / load.seconds,
       figures: {
+        unbatchedPerSecond,
         warmUpTransactions: count,
         bytesPerTransaction: transactions.bytes(0).length,
         ...{ seconds: rounded(load.seconds, 2), blocks: load.blocks, busyAnswers: load.busyAnswers },
         ...metricsDelta(before, after, load.seconds),
-        ...network.memory(),
+        ...memory,
         params: genesis.consensus.params,
       },
     };
   } finally {
     await network.close();
+  }
+}
+
+/** Submits as the clients of etcd do: each waits for one write before it sends the next. Returns the writes per second. */
+async function submitUnbatched(
+  url: string,
+  puts: PackedTransactions,
+  onProgress: (done: number) => void,
+): Promise<number> {
+  const connections = await Promise.all(Array.from({ length: Math.max(...CLIENTS) }, () => HttpConnection.open(url)));
+  let sent = 0;
+  async function client(connection: HttpConnection): Promise<void> {
+    while (sent < puts.count) {
+      const params = { tx: puts.bytes(sent++).toString('base64') };
+      onProgress(sent);
+      const response = await connection.post(
+        JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tx_submitAndWait', params }),
+      );
+      if (!response.includes('"succeeded":true')) throw new Error(`a write has failed: ${response}`);
+    }
+  }
+  const start = performance.now();
+  try {
+    await Promise.all(connections.map(client));
+    return (1_000 * puts.count) / (performance.now() - start);
+  } finally {
+    for (const each of connections) each.close();
   }
 }
 
@@ -119,10 +158,11 @@ async function measureEtcd(seconds: number, progress: BenchProgress) {
         prefix: 'warm',
       });
       const cpu = process.cpuUsage();
+      const start = performance.now();
       const times = await putLoad(etcd.leaderUrl, { clients, seconds, valueBytes: VALUE_BYTES, prefix: `c${clients}` });
       const { user, system } = process.cpuUsage(cpu);
       runs.push({
-        ...{ clients, perSecond: rounded(times.length / seconds) },
+        ...{ clients, perSecond: rounded((1_000 * times.length) / (performance.now() - start)) },
         p50Ms: rounded(percentile(times, 0.5), 2),
         p99Ms: rounded(percentile(times, 0.99), 2),
         loadMicrosecondsEach: rounded((user + system) / times.length),

@@ -87,7 +87,8 @@ function countBusy(response: Buffer, perRequest: number): number {
   const refused = text.match(/"error":/g)!.length;
   const busy = text.match(BUSY)?.length ?? 0;
   if (busy < refused) throw new Error(text.slice(0, 300));
-  return Math.min(busy, perRequest);
+  // A request that is refused as a whole has a single error.
+  return 'error' in JSON.parse(text) ? perRequest : busy;
 }
 
 async function run(task: LoadTask): Promise<LoadReport> {

@@ -17,7 +17,7 @@ export interface SlowDiskOptions {
 
 /** So light a load that the disks decide the latency, and not the cores. */
 const PER_SECOND = 300;
-const WARM_UP = { warmUp: 6_000, transactions: 6_000 };
+const WARM_UP = { capacityTransactions: 6_000 };
 
 /**
  * Measures the time from submission to finality with no, one, and only slow disks. The result is the median with one.

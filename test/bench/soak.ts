@@ -5,7 +5,7 @@ import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { countTransactions, finalHeight } from './blocks.ts';
 import { type CapacityOptions, measureCapacity } from './capacity.ts';
 import { readCpuTime, STORAGE_THREADS, stolenSeconds } from './cpu-time.ts';
-import { bytesWritten, diskBytes } from './disk.ts';
+import { bytesWritten, diskBytes, unnamedFileBytes } from './disk.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad, type Sample } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
@@ -14,10 +14,9 @@ import { sampleVerifications } from './sample-signatures.ts';
 import { mean, slope, sum } from './statistics.ts';
 import { timed } from './timed.ts';
 
-export interface SoakOptions {
+export interface SoakOptions extends CapacityOptions {
   readonly validators: number;
   readonly seconds: number;
-  readonly capacity: CapacityOptions;
 }
 
 const MINUTE_MS = 60_000;
@@ -34,13 +33,16 @@ const DISK_SETTLE_MS = 5_000;
 /** Target for the growth of resident memory. */
 const LIMIT_MB_PER_MINUTE = 5;
 
-/** Returns the growth of resident memory at half load, in MB per minute, of the validator that grows fastest. */
+/**
+ * Returns the growth of memory at half load, in MB per minute, of the validator that grows fastest: with or without the
+ * pages of files, whichever is more. The system drops unused code, which would otherwise hide growth.
+ */
 export async function benchSoak(options: SoakOptions, progress: BenchProgress): Promise<BenchResult> {
   const { validators, seconds } = options;
   const network = await startBenchNetwork({ validators, senders: 1_000 });
   try {
     const { genesis, nodes, senders } = network;
-    const tps = await measureCapacity(network, options.capacity, progress);
+    const tps = await measureCapacity(network, options, progress);
     const perSecond = tps / 2;
     const count = Math.ceil(perSecond * seconds);
     const plan = steadyPlan(count, perSecond);
@@ -65,7 +67,8 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
     const diskEach = (kind: 'used' | 'written') =>
       disk.map((each, i) => rounded((each[kind] - diskBefore[i]![kind]) / recorded));
     const growth = growthOf(history, 'residentMb', seconds * 1_000);
-    const value = Math.max(...growth);
+    const anonymousGrowth = growthOf(history, 'anonymousMb', seconds * 1_000);
+    const value = Math.max(...growth, ...anonymousGrowth);
     const minutes = byMinute(history, seconds * 1_000);
     const boundaries = [...minutes.map(each => each[0]!), history.at(-1)!];
     const p99s = p99ByMinute(samples, seconds * 1_000);
@@ -82,9 +85,9 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
           offeredPerSecond: rounded(load.offered / load.seconds),
         },
         residentMbPerMinute: growth.map(each => rounded(each, 2)),
-        // Pages of files come and go: the database maps its tables to merge them, and the system drops unused code.
-        anonymousMbPerMinute: growthOf(history, 'anonymousMb', seconds * 1_000).map(each => rounded(each, 2)),
+        anonymousMbPerMinute: anonymousGrowth.map(each => rounded(each, 2)),
         residentMbCourse: boundaries.map(each => each.residentMb),
+        anonymousMbCourse: boundaries.map(each => each.anonymousMb),
         ...finalMemory,
         ...finalityPercentiles(samples),
         p99MsByMinute: p99s,
@@ -168,9 +171,9 @@ function byMinute<T extends { readonly atMs: number }>(samples: readonly T[], du
 export const p99ByMinute = (samples: readonly Sample[], durationMs: number): readonly number[] =>
   byMinute(samples, durationMs).map(each => finalityPercentiles(each).p99Ms);
 
-/** Returns the bytes that each node's data directory uses, and those that the node has written, including log and merges. */
+/** Returns the bytes that each node's data and swap files use, and those that it has written, including log and merges. */
 const diskOf = ({ nodes }: BenchNetwork) =>
   nodes.map(({ home }) => ({
-    used: diskBytes(join(home, 'data')),
+    used: diskBytes(join(home, 'data')) + unnamedFileBytes(runningPid(home)!),
     written: bytesWritten(runningPid(home)!, 'write_bytes'),
   }));

@@ -3,13 +3,13 @@
  * reports the times.
  */
 import { setImmediate } from 'node:timers/promises';
-import { update } from '../../ledger/state/tree.ts';
+import { treeRoot, update } from '../../ledger/state/tree.ts';
 import { openStateCache } from '../../node/state/state-cache.ts';
 import { loadTree } from '../../node/state/state-loading.ts';
 import type { StateEntry } from '../../node/storage/state-store.ts';
 import { balances, changedBalances } from './balances.ts';
 import { createBenchDirectory } from './cleanup.ts';
-import { percentile } from './result.ts';
+import { mean } from './statistics.ts';
 
 export interface StateCacheTask {
   readonly keys: number;
@@ -18,8 +18,10 @@ export interface StateCacheTask {
   readonly blocks: number;
 }
 
-/** Times are medians, in µs per key. */
+/** Times are means, in µs per key. */
 export interface StateCacheReport {
+  /** The state root after the last block. */
+  readonly root: string;
   readonly read: number;
   readonly update: number;
   /** Waiting until the cache has room for the next block. */
@@ -71,8 +73,8 @@ async function report({ keys, cacheBytes, updates, blocks }: StateCacheTask): Pr
     tree = update(tree, changes);
     timestamps.push(performance.now());
     await cache.update(tree, [changes]);
-    timestamps.push(performance.now());
     await setImmediate();
+    timestamps.push(performance.now());
     if (i < blocks) continue;
     const [readTime, updateTime, waitTime] = [1, 2, 3].map(
       at => ((timestamps[at]! - timestamps[at - 1]!) * 1_000) / updates,
@@ -90,11 +92,10 @@ async function report({ keys, cacheBytes, updates, blocks }: StateCacheTask): Pr
   const heapMb = process.memoryUsage().heapUsed / 2 ** 20;
   await cache.close();
   directory.remove();
-  const median = (values: readonly number[]): number => percentile(values, 0.5);
   return {
-    ...{ read: median(times.read), update: median(times.update), wait: median(times.wait), all: median(times.all) },
+    ...{ read: mean(times.read), update: mean(times.update), wait: mean(times.wait), all: mean(times.all) },
     ...{ pageReads: (reads - readsBefore) / (blocks * updates), pages, diskMb: diskBytes / 2 ** 20 },
-    ...{ startSeconds, residentMb, residentMbMax, heapMb },
+    ...{ root: treeRoot(tree), startSeconds, residentMb, residentMbMax, heapMb },
   };
 }
 

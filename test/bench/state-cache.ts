@@ -1,6 +1,6 @@
 /** Measures a state that is ten times larger than its cache, compared with the same blocks on a state in memory. */
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
-import { measureTree, runWorker } from './state.ts';
+import { heapMbFor, measureTree, runWorker } from './state.ts';
 import type { StateCacheReport, StateCacheTask } from './state-cache-worker.ts';
 
 export interface StateCacheOptions {
@@ -19,22 +19,27 @@ const STATE_TO_CACHE = 10;
 const HEAP_MB = 512;
 
 /**
- * Returns the median time per key, in µs, of blocks that read and then update 1,000 random keys. It includes waiting
- * for room in the cache.
+ * Returns the mean time per key, in µs, of blocks that read and then update 1,000 random keys. It includes waiting
+ * for room in the cache. Throws if the same blocks give another root in memory.
  */
 export async function benchStateCache(
   { keys, blocks }: StateCacheOptions,
   progress: BenchProgress,
 ): Promise<BenchResult> {
   progress('Measuring in memory', 0, 2);
-  const inMemory = await measureTree({ keys, runs: [{ updates: UPDATES, blocks }] });
+  const { bytesPerKey } = await measureTree({ keys, runs: [] });
+  const run = (cacheBytes: number, heapMb: number) => {
+    const task: StateCacheTask = { keys, cacheBytes, updates: UPDATES, blocks };
+    return runWorker<StateCacheReport>('state-cache-worker', task, heapMb);
+  };
+  const inMemory = await run(Number.MAX_SAFE_INTEGER, heapMbFor(keys));
   progress('Measuring with a cache', 1, 2);
-  const cacheBytes = Math.round((inMemory.bytesPerKey * keys) / STATE_TO_CACHE);
-  const task: StateCacheTask = { keys, cacheBytes, updates: UPDATES, blocks };
-  const report = await runWorker<StateCacheReport>('state-cache-worker', task, HEAP_MB);
+  const cacheBytes = Math.round((bytesPerKey * keys) / STATE_TO_CACHE);
+  const report = await run(cacheBytes, HEAP_MB);
   progress('Measuring with a cache', 2, 2);
-  const { read, afterRead } = inMemory.runs[0]!;
-  const limit = read + afterRead;
+  if (report.root !== inMemory.root)
+    throw new Error(`the state root is ${report.root}, but ${inMemory.root} in memory`);
+  const { read, update, all: limit } = inMemory;
   const value = report.all;
   return {
     ...{ name: 'state-cache', value: rounded(value, 2), unit: 'µs', ratio: rounded(limit / value, 3) },
@@ -44,7 +49,7 @@ export async function benchStateCache(
       ...{ cacheMb: rounded(cacheBytes / 2 ** 20, 1), stateMb: rounded((STATE_TO_CACHE * cacheBytes) / 2 ** 20, 1) },
       ...{ readMicrosecondsPerKey: rounded(report.read, 2), updateMicrosecondsPerKey: rounded(report.update, 2) },
       ...{ waitMicrosecondsPerKey: rounded(report.wait, 2), pageReadsPerKey: rounded(report.pageReads, 2) },
-      ...{ inMemoryReadMicrosecondsPerKey: rounded(read, 2), inMemoryUpdateMicrosecondsPerKey: rounded(afterRead, 2) },
+      ...{ inMemoryReadMicrosecondsPerKey: rounded(read, 2), inMemoryUpdateMicrosecondsPerKey: rounded(update, 2) },
       ...{ startSeconds: rounded(report.startSeconds, 1), residentMb: rounded(report.residentMb, 0) },
       ...{ residentMbMax: rounded(report.residentMbMax, 0), heapMb: rounded(report.heapMb, 0) },
       ...{

@@ -27,15 +27,15 @@ interface MeasuredTree extends StateReport {
   readonly keys: number;
 }
 
-/** Returns the median time to update a key, in µs, in blocks of 1,000 updates on the largest tree. */
+/** Returns the mean time to update a key, in µs, in blocks of 1,000 updates on the largest tree. */
 export async function benchState(options: StateOptions, progress: BenchProgress): Promise<BenchResult> {
   const { keys, blocks } = options;
   const trees = await measureTrees(options, progress);
   const largest = trees.at(-1)!;
   const [run, ...others] = largest.runs;
-  const { median, limit } = run!;
+  const { mean, limit } = run!;
   return {
-    ...{ name: 'state', value: rounded(median, 2), unit: 'µs', ratio: rounded(limit / median, 3) },
+    ...{ name: 'state', value: rounded(mean, 2), unit: 'µs', ratio: rounded(limit / mean, 3) },
     limit: rounded(limit, 2),
     figures: {
       ...{ keys, updatesPerBlock: UPDATES, blocks },
@@ -82,10 +82,12 @@ const sizeOf = ({ bytesPerKey, buildSeconds, residentMb }: StateReport) => ({
   residentMb: rounded(residentMb, 0),
 });
 
-export function measureTree(task: StateTask): Promise<StateReport> {
-  const heapMb = Math.max(HEAP_MB_MIN, Math.ceil((task.keys * HEAP_BYTES_PER_KEY) / 2 ** 20));
-  return runWorker<StateReport>('state-worker', task, heapMb);
-}
+/** The heap that a process needs to keep a whole tree in memory. */
+export const heapMbFor = (keys: number): number =>
+  Math.max(HEAP_MB_MIN, Math.ceil((keys * HEAP_BYTES_PER_KEY) / 2 ** 20));
+
+export const measureTree = (task: StateTask): Promise<StateReport> =>
+  runWorker('state-worker', task, heapMbFor(task.keys));
 
 /** Runs a worker process (a file in this folder, without extension) with a heap limit and resolves with its report. */
 export function runWorker<T>(file: string, task: object, heapMb: number): Promise<T> {

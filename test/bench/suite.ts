@@ -41,8 +41,13 @@ import { benchVerify } from './verify.ts';
 import { benchWideArea } from './wide-area.ts';
 
 const VALIDATORS = 4;
-/** Transactions to estimate the capacity of a network, in benchmarks that load it relative to its capacity. */
-const CAPACITY = { warmUp: 12_000, transactions: 12_000 };
+/**
+ * Transactions of `tps`, after as many to warm up. Benchmarks that load a network relative to its capacity measure that
+ * with as many. With a fifth, the nodes are still cold, and "half load" is some 40 %.
+ */
+const TPS_TRANSACTIONS = 60_000;
+/** A short run of `latency` has no time for that. */
+const CAPACITY_TRANSACTIONS_PER_SECOND = 3_000;
 
 /** Lets the compiler check that a benchmark uses only sizes for which it has defaults. */
 const bench = <Size extends keyof BenchSizes>(definition: Bench<Size>): Bench<Size> => definition;
@@ -50,7 +55,7 @@ const bench = <Size extends keyof BenchSizes>(definition: Bench<Size>): Bench<Si
 export const benches: Readonly<Record<string, Bench>> = {
   tps: bench({
     about: 'transfers committed on all validators per second',
-    defaults: { transactions: 60_000, validators: VALIDATORS, delayMs: 0 },
+    defaults: { transactions: TPS_TRANSACTIONS, validators: VALIDATORS, delayMs: 0 },
     short: { transactions: 20_000, floor: 0.25 },
     run: ({ transactions, validators, delayMs }, progress) =>
       benchTps({ transactions, validators, senders: 1_000, delayMs }, progress),
@@ -68,7 +73,14 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: { transactions: 60, seconds: 6, floor: 0.022 },
     run: ({ transactions, validators, seconds, delayMs }, progress) =>
       benchLatency(
-        { transactions, validators, intervalMs: 100, halfLoadSeconds: seconds, capacity: CAPACITY, delayMs },
+        {
+          transactions,
+          validators,
+          intervalMs: 100,
+          halfLoadSeconds: seconds,
+          capacityTransactions: Math.min(TPS_TRANSACTIONS, Math.ceil(CAPACITY_TRANSACTIONS_PER_SECOND * seconds)),
+          delayMs,
+        },
         progress,
       ),
   }),
@@ -77,7 +89,7 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 60, delayMs: 0 },
     short: null,
     run: ({ validators, seconds, delayMs }, progress) =>
-      benchOverload({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
+      benchOverload({ validators, seconds, capacityTransactions: TPS_TRANSACTIONS, delayMs }, progress),
   }),
   flood: bench({
     about: 'time from submission to finality while another member overloads the network with costly signatures',
@@ -102,7 +114,7 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 15, delayMs: 0 },
     short: null,
     run: ({ validators, seconds, delayMs }, progress) =>
-      benchFault({ validators, seconds, capacity: CAPACITY, delayMs }, progress),
+      benchFault({ validators, seconds, capacityTransactions: TPS_TRANSACTIONS, delayMs }, progress),
   }),
   failover: bench({
     about: 'longest time without a final block under pbft, raft and paxos when the leader is killed, or frozen',
@@ -144,7 +156,8 @@ export const benches: Readonly<Record<string, Bench>> = {
     about: 'memory growth, latency and disk usage over a long time at half load',
     defaults: { validators: VALIDATORS, seconds: 600 },
     short: null,
-    run: ({ validators, seconds }, progress) => benchSoak({ validators, seconds, capacity: CAPACITY }, progress),
+    run: ({ validators, seconds }, progress) =>
+      benchSoak({ validators, seconds, capacityTransactions: TPS_TRANSACTIONS }, progress),
   }),
   raft3: bench({
     about: 'writes of 256 bytes per second on three nodes under Raft, compared with etcd if it is installed',

@@ -3,17 +3,16 @@
  * ones, but are so cheap to make that one process can send hundreds of thousands per second.
  */
 import { publicKeyOf } from '#crypto';
-import { operationOf } from '../../client/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { ChainId, Millis } from '../../ledger/types/ids.ts';
 import { SALT_BYTES, SIGNATURE_BYTES, signatures, transactionBody } from '../../ledger/types/transaction.ts';
-import { type Sender, TOKEN } from '../funded-network.ts';
+import type { Sender } from '../funded-network.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
+import { paymentAt } from './payments.ts';
 
 /** Encoded transfers. A new salt turns each into a new transaction. */
 export interface Templates {
-  /** One transfer for each sender, of one base unit to the next sender. All have the same length. */
+  /** One transfer for each sender. All have the same length. */
   readonly encodings: readonly Buffer[];
   /** Offset of the salt in every encoding. */
   readonly saltAt: number;
@@ -39,8 +38,7 @@ const SALT = new Uint8Array(SALT_BYTES).fill(0xa5);
 
 export function transferTemplates(chainId: ChainId, senders: readonly Sender[], validUntil: Millis): Templates {
   const encodings = senders.map(({ key, address: sender }, i) => {
-    const { address: to } = senders[(i + 1) % senders.length]!;
-    const operations = [operationOf(transfer, { token: TOKEN, to, amount: 1n })];
+    const operations = [paymentAt(senders, i)];
     const body = encode(transactionBody, { chainId, sender, validUntil, salt: SALT, after: null, operations });
     const invalid = { key: publicKeyOf(key), signature: new Uint8Array(SIGNATURE_BYTES) };
     return Buffer.concat([body, encode(signatures, [invalid])]);

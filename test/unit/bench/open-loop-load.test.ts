@@ -10,7 +10,7 @@ import type { ChainId } from '../../../ledger/types/ids.ts';
 import { transaction } from '../../../ledger/types/transaction.ts';
 import { splitTransactions } from '../../../node/rpc/binary-submit.ts';
 import type { BenchNode } from '../../bench/bench-network.ts';
-import { offerLoad } from '../../bench/open-loop-load.ts';
+import { finalityPercentiles, offerLoad } from '../../bench/open-loop-load.ts';
 import { pack } from '../../bench/packed-transactions.ts';
 import { packTransfers } from '../../bench/packed-transfers.ts';
 import type { Sender } from '../../funded-network.ts';
@@ -33,8 +33,8 @@ afterEach(() => {
   for (const close of closing.splice(0)) close();
 });
 
-/** Starts a fake node. `respond` determines the response to binary submits; JSON-RPC calls return a final receipt. */
-async function fakeNode(respond: Respond) {
+/** Starts a fake node. `respond` determines the response to binary submits; JSON-RPC calls return a receipt with `code`. */
+async function fakeNode(respond: Respond, code = '') {
   const received: string[] = [];
   const server = createServer((request, response) => void serve(request, response)).listen(0, '127.0.0.1');
   closing.push(() => {
@@ -47,7 +47,7 @@ async function fakeNode(respond: Respond) {
     const body = Buffer.concat(parts);
     if (request.url === '/') {
       const { id, method, params } = JSON.parse(body.toString());
-      const receipt = { transaction: params.id, succeeded: true, operation: 0, code: '', concerns: '', events: [] };
+      const receipt = { transaction: params.id, succeeded: code === '', operation: 0, code, concerns: '', events: [] };
       const result = method === 'tx_submit' ? params.tx : { ...receipt, height: 7, index: 0 };
       return void response.end(JSON.stringify({ jsonrpc: '2.0', id, result }));
     }
@@ -115,6 +115,22 @@ describe('an open-loop load', () => {
     expect(unfinished).toEqual([]);
     expect(new Set(nodes.flatMap(each => each.received)).size).toBe(admitted);
     for (const { received } of nodes) expect(received.length).toBeGreaterThan(200);
+  });
+
+  test('counts a sample that has failed as one that never became final', async () => {
+    const { node } = await fakeNode(acceptAll, 'INSUFFICIENT_BALANCE');
+    const load = await offerWithFakeClock([node], packed(10), { perSecond: 25, seconds: 0.1 });
+    const { samples, unfinished } = await load.waitForAnswers();
+    expect(unfinished).toEqual(['INSUFFICIENT_BALANCE', 'INSUFFICIENT_BALANCE']);
+    expect(finalityPercentiles(samples)).toMatchObject({ samples: 2, p50Ms: 30_000 });
+  });
+
+  test('counts the time for which a sample was overdue', async () => {
+    const { node } = await fakeNode(acceptAll);
+    const offering = offerLoad([node], packed(10), { perSecond: 25, seconds: 0.05 });
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+    const { samples } = await (await offering).waitForAnswers();
+    expect(samples[0]!.ms).toBeGreaterThan(400);
   });
 
   test('does not slow down for a node that responds late', async () => {

@@ -1,5 +1,8 @@
 /** Benchmarks start their worker processes by file name. These tests fail if a worker is missing or does not report. */
-import { expect, test } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
 import { startBareServer, startLoad } from '../../bench/load-process.ts';
 import { benchStateCache } from '../../bench/state-cache.ts';
 
@@ -13,6 +16,29 @@ test('the load worker counts the responses of the bare server', async () => {
   } finally {
     await Promise.all([load.close(), bare.close()]);
   }
+});
+
+const BUSY = { error: { data: { code: 'BUSY' } } };
+
+test.each([
+  ['a whole request', BUSY, 3],
+  ['one transaction', [{ id: 'a' }, BUSY, { id: 'c' }], 1],
+])('the load worker counts the refusal of %s', async (_, answer, busy) => {
+  const server = createServer((_, response) => response.end(JSON.stringify(answer))).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const load = startLoad({ templates: { encodings: ['A'.repeat(12)], saltAt: 0 }, addresses: [] });
+  onTestFinished(load.close);
+  const report = await load.run({
+    kind: 'binary',
+    url,
+    connections: 1,
+    perRequest: 3,
+    requests: 1,
+    durationMs: 60_000,
+  });
+  expect(report).toMatchObject({ accepted: 3 - busy, busy });
 });
 
 test('the state workers measure a small state in memory and with a cache', async () => {

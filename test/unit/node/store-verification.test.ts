@@ -20,7 +20,7 @@ const forge = ({ body, signatures }: IdentifiedTransaction) =>
 
 /** Gives a new node certified blocks of `perBlock` transfers each. */
 async function createStore(blocks: number, perBlock: number, isForged: (index: number) => boolean = () => false) {
-  const plan = { chainId: 'verified', validators: 1, senders: 2, baseUnits: 10n };
+  const plan = { chainId: 'verified', validators: 1, senders: 2, baseUnits: 1_000_000n };
   const { genesis, senders, nodes } = await createFundedNetwork(join(temporaryDirectory(), 'net'), plan);
   const all = signTransfers(genesis.chainId, senders, blocks * perBlock).map((each, i) =>
     isForged(i) ? forge(each) : each,
