@@ -1,10 +1,6 @@
 /** Measures how costs grow with the size of the state, the number of validators, and the size of a transaction. */
 
-import { identify } from '../../ledger/crypto/ids.ts';
-import type { Bytes } from '../../ledger/types/bytes.ts';
-import { decodeTrusted } from '../../ledger/types/codec.ts';
-import { transaction as transactionCodec } from '../../ledger/types/transaction.ts';
-import { type BenchNetwork, type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { verifyLimit } from './calibration.ts';
 import { packCaptures } from './captures.ts';
 import { measureSequential } from './latency.ts';
@@ -130,13 +126,11 @@ async function committedPoint(
   const limitBefore = await verifyLimit();
   const { transactions, seconds, blocks, bytesSent, processorShare, roundsEnded } = await run('committing', count);
   const limitAfter = await verifyLimit();
-  const transaction = transactions.bytes(0);
-  await mustHaveSucceeded(nodes[0]!, transaction);
   const secondsPerVerify = (limitBefore.secondsPerVerify + limitAfter.secondsPerVerify) / 2;
   const value = count / seconds;
   const limit = limitBefore.cores / (nodes.length * secondsPerVerify);
   return {
-    ...{ bytesPerTransaction: transaction.length, transactionsPerSecond: rounded(value) },
+    ...{ bytesPerTransaction: transactions.bytes(0).length, transactionsPerSecond: rounded(value) },
     ...{ limit: rounded(limit), ratio: rounded(value / limit, 3), verifyMicroseconds: rounded(secondsPerVerify * 1e6) },
     // Per validator and transaction.
     processorMicroseconds: rounded((meanOrNaN(processorShare) * seconds * 1e6) / count),
@@ -147,15 +141,3 @@ async function committedPoint(
 
 /** Returns NaN if a node does not report the value. */
 const meanOrNaN = (values: readonly (number | null)[]): number => mean(values.map(each => each ?? Number.NaN));
-
-/**
- * Throws if execution refused the transaction. Refused transactions are recorded too, but cost less and distort the
- * result.
- */
-async function mustHaveSucceeded({ rpc, name }: BenchNode, encoded: Bytes): Promise<void> {
-  const { id } = identify(decodeTrusted(transactionCodec, encoded));
-  const receipt = await rpc.call('tx_wait', { id });
-  if (!receipt.ok) throw new Error(`${name}: ${receipt.error.code}: ${receipt.error.message}`);
-  const { succeeded, code, concerns } = receipt.value;
-  if (!succeeded) throw new Error(`${name} refused a transaction when it was executed: ${code}: ${concerns}`);
-}

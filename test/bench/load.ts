@@ -147,7 +147,7 @@ export interface LoadOutcome {
 /**
  * Submits an equal share of `transactions` to each node in `targets`, and waits until all are final on every node in
  * `nodes`. The transactions should all have about the same size. Rejects if none becomes final on the first node
- * for `timeoutMs`, or if another node takes that much longer. Also rejects if the last transaction has failed.
+ * for `timeoutMs`, or if another node takes that much longer. Also rejects if the first or last transaction has failed.
  */
 export async function runLoad(
   nodes: readonly BenchNode[],
@@ -180,8 +180,10 @@ export async function runLoad(
     abort.abort();
   });
   const seconds = (performance.now() - start) / 1_000;
-  const { id } = identify(decodeTrusted(transaction, transactions.bytes(transactions.count - 1)));
-  assertSucceeded(unwrap(await nodes[0]!.rpc.call('tx_wait', { id })));
+  for (const at of [0, transactions.count - 1]) {
+    const { id } = identify(decodeTrusted(transaction, transactions.bytes(at)));
+    assertSucceeded(unwrap(await nodes[0]!.rpc.call('tx_wait', { id })));
+  }
   return {
     seconds,
     busyAnswers: busy.reduce((sum, each) => sum + each, 0),

@@ -51,11 +51,11 @@ export async function benchRetention(
     const oldest = (await allMetrics(nodes))[0]!.total('quorate_ledger_oldest_height')!;
     const value = (Math.max(0, Math.min(oldBlocks, oldest - STEP_BLOCKS)) * EVENTS_PER_BLOCK) / load.seconds;
     const databaseMbAfter = databaseMb();
-    const { samples } = await load.waitForAnswers();
+    const { samples, unfinished } = await load.waitForAnswers();
     return {
       ...{ name: 'retention', value: rounded(value), unit: 'transactions/s' },
       ...{ ratio: rounded(value / EVENTS_PER_SECOND, 3), limit: EVENTS_PER_SECOND },
-      figures: { seconds, oldBlocks, databaseMbBefore, databaseMbAfter, ...finalityPercentiles(samples) },
+      figures: { seconds, oldBlocks, databaseMbBefore, databaseMbAfter, ...finalityPercentiles(samples), unfinished },
     };
   } finally {
     await network.close();

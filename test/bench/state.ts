@@ -67,8 +67,8 @@ export async function measureTrees({ keys, blocks }: StateOptions, progress: Ben
 export const statePoint = (tree: MeasuredTree) => ({ keys: tree.keys, ...figuresOf(tree.runs[0]!), ...sizeOf(tree) });
 
 const figuresOf = (run: StateRun) => ({
-  microsecondsPerKey: rounded(run.median, 2),
-  meanMicrosecondsPerKey: rounded(run.mean, 2),
+  microsecondsPerKey: rounded(run.mean, 2),
+  medianMicrosecondsPerKey: rounded(run.median, 2),
   afterReadMicrosecondsPerKey: rounded(run.afterRead, 2),
   readMicrosecondsPerKey: rounded(run.read, 2),
   hashesPerKey: rounded(run.hashes, 2),

@@ -100,11 +100,17 @@ async function measure(
     const before = await allMetrics(nodes);
     const load = await offerLoad(nodes, transactions, { perSecond, seconds }, onProgress);
     const { processorShare } = metricsDelta(before, await allMetrics(nodes), load.seconds);
-    const { samples } = await load.waitForAnswers();
+    const { samples, unfinished } = await load.waitForAnswers();
     for (let waited = 0; listening.unserved() > 0 && waited < DELIVERY_TIMEOUT_MS; waited += POLL_MS)
       await pause(POLL_MS);
     const { p50Ms, p99Ms } = finalityPercentiles(samples);
-    return { processorShare: processorShare[0]!, p50Ms, p99Ms, subscribersWithoutItem: listening.unserved() };
+    return {
+      processorShare: processorShare[0]!,
+      p50Ms,
+      p99Ms,
+      unfinished,
+      subscribersWithoutItem: listening.unserved(),
+    };
   } finally {
     await listening.stop();
   }
