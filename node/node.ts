@@ -94,6 +94,7 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
   stopped.catch(() => {});
   const teardown: Teardown = [];
   let stopping: Promise<void> | null = null;
+  let hasFailed = false;
   let restarting: Promise<void> = Promise.resolve();
   let running: Pick<RunningNode, 'rpcUrl' | 'addresses'>;
 
@@ -109,7 +110,9 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
 
   function fatal(error: unknown): void {
     log.error({ error }, 'the node stops, because it could otherwise lose acknowledged data or contradict its votes');
-    saveFault(path, error);
+    // Further errors while the parts stop follow from the first.
+    if (!hasFailed) saveFault(path, error);
+    hasFailed = true;
     stopping ??= tearDown().then(() => reject(error));
   }
 
