@@ -1,18 +1,20 @@
 /**
  * The transaction ids recorded within the deduplication window, with the time of their block, oldest first. Each takes
- * 40 to 48 bytes in typed arrays, which cost the garbage collector nothing.
+ * 24 bytes in a {@link ChunkStore}, and 5 to 16 in typed arrays, which cost the garbage collector nothing.
  *
  * The ids are stored in a log of chunks. Forgetting ids drops whole chunks from its start. An index maps ids to their
  * positions in the log, by open addressing with linear probing. Entries are never deleted from an index. A full index
  * is followed by a new one, sized by the number of ids held. Each added id also moves {@link MOVES_PER_ADD} entries to
  * the new index. So no block has to wait until all are moved, and a look-up searches at most two indexes.
  *
+ * A slot has some bits of its id as a tag. A chunk is read only if that matches, which is rare for an id that is not held.
+ *
  * Only the first 24 bytes of each id are stored. Finding two ids that share them takes 2^96 hashes.
  *
  * Senders can influence ids, which are hashes, and search for ids that share a slot, whichever bits select it. An index
  * is at most three quarters full, so by chance {@link PROBES_MAX} consecutive slots are full with a probability of 1 in
- * 10^8. Ids that find no free slot go into a Map, whose hash function has a secret seed. An attack can therefore slow a
- * look-up down by those probes and the Map access, but no more.
+ * 10^8. Ids that find no free slot, or {@link SAME_TAGS_MAX} with their tag before it, go into a Map, whose hash function
+ * has a secret seed. An attack can therefore slow a look-up down by those probes and reads and the Map access, but no more.
  */
 import { assert } from './types/assert.ts';
 import type { Millis, TransactionId } from './types/ids.ts';
@@ -28,8 +30,18 @@ export interface RecordedIds {
   forgetBefore(time: Millis): void;
 }
 
-/** A part of the log, with ID_WORDS words for each id. */
-type Chunk = Int32Array;
+/** A full part of the log, with ID_WORDS words for each id. */
+export interface Chunk {
+  /** Throws a FaultError if its storage fails. */
+  read(): Int32Array;
+  /** Called once, after the last read. */
+  free(): void;
+}
+
+/** Keeps the words of a chunk, which have their own memory and never change. */
+export type ChunkStore = (words: Int32Array) => Chunk;
+
+const keepInMemory: ChunkStore = words => ({ read: () => words, free() {} });
 
 /** The ids that one block recorded: those from position `start` to the start of the next run. */
 interface Run {
@@ -55,7 +67,7 @@ const WORD_DIGITS = 8;
 /** Words stored of each id. */
 const ID_WORDS = 6;
 const STORED_DIGITS = ID_WORDS * WORD_DIGITS;
-const CHUNK_IDS = 1_024;
+const CHUNK_IDS = 256;
 const INDEX_CHUNKS_MIN = 4;
 const SLOTS_PER_ID = 4 / 3;
 /**
@@ -64,13 +76,17 @@ const SLOTS_PER_ID = 4 / 3;
  */
 const MOVES_PER_ADD = 4;
 const PROBES_MAX = 512;
+/** Without it, a sender could make every look-up of an id read hundreds of chunks. */
+export const SAME_TAGS_MAX = 4;
 const NOT_FOUND = -1;
 
 /** Creates an empty set. `chunkIds`, a power of two, is the number of ids in a chunk. */
-export function createRecordedIds(chunkIds = CHUNK_IDS): RecordedIds {
+export function createRecordedIds(store = keepInMemory, chunkIds = CHUNK_IDS): RecordedIds {
   const chunkBits = Math.log2(chunkIds);
   assert(Number.isInteger(chunkBits), 'chunk size is not a power of two');
   const chunks: Chunk[] = [];
+  /** The part of the log after the full chunks. */
+  let tail = new Int32Array(chunkIds * ID_WORDS);
   const runs: Run[] = [];
   /** Positions in the log: of the first id in the first chunk, of the oldest id held, and after the newest. */
   let base = 0;
@@ -82,7 +98,7 @@ export function createRecordedIds(chunkIds = CHUNK_IDS): RecordedIds {
   let moveNext = 0;
   let moveEnd = 0;
 
-  const chunkAt = (position: number): Chunk => chunks[(position - base) >>> chunkBits]!;
+  const chunkAt = (position: number): Int32Array => chunks.at((position - base) >>> chunkBits)?.read() ?? tail;
   const offsetInChunk = (position: number): number => (position - base) & (chunkIds - 1);
 
   function matches(position: number, id: TransactionId, firstWord: number): boolean {
@@ -99,12 +115,13 @@ export function createRecordedIds(chunkIds = CHUNK_IDS): RecordedIds {
     const tag = tagOf(firstWord, positionBits);
     const mask = (1 << positionBits) - 1;
     let probe = homeOf(secondWord, slots.length);
-    for (let i = 0; i < PROBES_MAX; i++) {
+    for (let i = 0, sameTags = 0; i < PROBES_MAX && sameTags < SAME_TAGS_MAX; i++) {
       const slot = slots[probe]!;
       if (slot === 0) return NOT_FOUND;
       if (slot >>> positionBits === tag) {
         const position = start + (slot & mask);
         if (matches(position, id, firstWord)) return position;
+        sameTags++;
       }
       if (++probe === slots.length) probe = 0;
     }
@@ -120,11 +137,12 @@ export function createRecordedIds(chunkIds = CHUNK_IDS): RecordedIds {
   }
 
   function append(id: TransactionId): void {
-    if (end - base === chunks.length * chunkIds) chunks.push(new Int32Array(chunkIds * ID_WORDS));
-    const words = chunkAt(end);
     const at = offsetInChunk(end) * ID_WORDS;
-    for (let i = 0; i < ID_WORDS; i++) words[at + i] = wordOf(id, i);
-    end++;
+    for (let i = 0; i < ID_WORDS; i++) tail[at + i] = wordOf(id, i);
+    addToIndex(end++);
+    if (offsetInChunk(end) > 0) return;
+    chunks.push(store(tail));
+    tail = new Int32Array(tail.length);
   }
 
   function timeAt(position: number): Millis {
@@ -142,9 +160,10 @@ export function createRecordedIds(chunkIds = CHUNK_IDS): RecordedIds {
     const words = chunkAt(position);
     const at = offsetInChunk(position) * ID_WORDS;
     const { start, slots, positionBits, overflow } = index;
-    const free = freeSlot(slots, words[at + 1]!);
+    const tag = tagOf(words[at]!, positionBits);
+    const free = freeSlot(index, tag, words[at + 1]!);
     if (free === NOT_FOUND) overflow.set(storedPart(words, at), position);
-    else slots[free] = (tagOf(words[at]!, positionBits) << positionBits) | (position - start);
+    else slots[free] = (tag << positionBits) | (position - start);
   }
 
   function makeRoom(): void {
@@ -176,7 +195,6 @@ export function createRecordedIds(chunkIds = CHUNK_IDS): RecordedIds {
       makeRoom();
       if (runs.at(-1)?.time !== time) runs.push({ start: end, time });
       append(id);
-      addToIndex(end - 1);
     },
     forgetBefore(time) {
       while (runs.length > 0 && runs[0]!.time < time) {
@@ -184,7 +202,7 @@ export function createRecordedIds(chunkIds = CHUNK_IDS): RecordedIds {
         oldest = runs[0]?.start ?? end;
       }
       while (oldest - base >= chunkIds) {
-        chunks.shift();
+        chunks.shift()!.free();
         base += chunkIds;
       }
     },
@@ -205,10 +223,12 @@ const tagOf = (firstWord: number, positionBits: number): number => firstWord >>>
 /** Maps 32 bits evenly to any number of slots. */
 const homeOf = (secondWord: number, slots: number): number => Math.floor(((secondWord >>> 0) / 2 ** 32) * slots);
 
-function freeSlot(slots: Int32Array, secondWord: number): number {
+/** Gives up exactly where a look-up of the same id does. */
+function freeSlot({ slots, positionBits }: Index, tag: number, secondWord: number): number {
   let probe = homeOf(secondWord, slots.length);
-  for (let i = 0; i < PROBES_MAX; i++) {
+  for (let i = 0, sameTags = 0; i < PROBES_MAX && sameTags < SAME_TAGS_MAX; i++) {
     if (slots[probe] === 0) return probe;
+    if (slots[probe]! >>> positionBits === tag) sameTags++;
     if (++probe === slots.length) probe = 0;
   }
   return NOT_FOUND;

@@ -196,7 +196,7 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
   );
   gauge(
     'quorate_ledger_state_disk_bytes',
-    'Disk space of the swapped-out state, in an unnamed file',
+    'Disk space of the swapped-out state and ids of transactions, in an unnamed file',
     ({ cache }) => cache.diskBytes,
   );
   total('quorate_ledger_state_page_reads_total', 'Parts of the state read from the disk', ({ cache }) => cache.reads);

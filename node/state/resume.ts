@@ -63,7 +63,7 @@ export async function resumeChain(
   const rules = rulesOf(genesis);
   const chain =
     store.recovered.final === null
-      ? await createFromGenesis(rules, genesis, store)
+      ? await createFromGenesis(rules, genesis, store, cache)
       : await loadFromStore(rules, store, cache, progress);
   await cache.update(chain.final.tree, []);
   const [differing] = conflictingSuccessions(genesis, store);
@@ -184,17 +184,20 @@ export function executeGenesis(genesis: Genesis): { readonly committed: Committe
   return { committed: { block, receipts: [], certificate: null, changes, undo }, state };
 }
 
-async function createFromGenesis(rules: Rules, genesis: Genesis, store: Store): Promise<Chain> {
+async function createFromGenesis(rules: Rules, genesis: Genesis, store: Store, cache: StateCache): Promise<Chain> {
   const { committed, state } = executeGenesis(genesis);
   await store.commit(committed);
-  return createChain(rules, state);
+  return createChain(rules, { ...state, dedupWindow: createDedupWindow([], cache.idChunks) });
 }
 
 async function loadFromStore(rules: Rules, store: Store, cache: StateCache, progress: ResumeProgress): Promise<Chain> {
   const { height } = store.recovered.final!;
   const { header } = headerAt(store, height);
   // Loading the state takes longest, so it comes last: damage elsewhere is reported sooner.
-  const dedupWindow = createDedupWindow(loadWindow(store, header, windowStart(rules, header), progress));
+  const dedupWindow = createDedupWindow(
+    loadWindow(store, header, windowStart(rules, header), progress),
+    cache.idChunks,
+  );
   const history = await loadHistory(store, height, progress);
   const tree = await loadTree(store.stateEntries(), cache, read => progress('state', read));
   const state = unwrap(resumeState(rules, { header, tree, history, dedupWindow }));

@@ -4,6 +4,7 @@
  * only keeps an estimate of its size.
  */
 import { setImmediate } from 'node:timers/promises';
+import type { ChunkStore } from '../../ledger/recorded-ids.ts';
 import type { Branch, BranchContent, Node, Page } from '../../ledger/state/node.ts';
 import {
   flattenBranch,
@@ -17,6 +18,7 @@ import {
 import type { Tree } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { openSwap, type Swap, type SwapPointer } from '../storage/swap.ts';
+import { swapChunks } from './swapped-ids.ts';
 
 /** Size of one write of evicted branches. As much again is in memory meanwhile. */
 const STATE_EVICT_BYTES = 4 * 1024 * 1024;
@@ -39,6 +41,8 @@ export interface StateCache {
   readonly diskBytes: number;
   /** Branches read from the disk since the start. */
   readonly reads: number;
+  /** Keeps the ids of the deduplication window in the same swap file. */
+  readonly idChunks: ChunkStore;
   /** Opens additional swap space, which the caller has to close. */
   openSwap(): Promise<Swap>;
   /** Adds a part of a tree that is being built. Resolves when there is memory for the next part. */
@@ -80,6 +84,11 @@ export async function openStateCache(
   let pages = 0;
   let reads = 0;
 
+  /** After the close an error concerns only its caller. It must not stop a node that has been restarted meanwhile. */
+  function failed(error: unknown): void {
+    if (!closed) fatal(error);
+  }
+
   // Frees a page's disk space when no version of the tree can reach it any more. The garbage collector knows that;
   // reference counts would be easy to get wrong.
   const registry = new FinalizationRegistry<SwapPointer>(pointer => {
@@ -104,9 +113,7 @@ export async function openStateCache(
       try {
         below = unflattenBranch(swap.read(this.pointer));
       } catch (error) {
-        // After the close the error concerns only this reader. It must not stop a node that has been restarted
-        // meanwhile.
-        if (!closed) fatal(error);
+        failed(error);
         throw error;
       }
       // The branch stays in memory, unless that is full or an update waits for some to be freed.
@@ -242,6 +249,7 @@ export async function openStateCache(
     get reads() {
       return reads;
     },
+    idChunks: swapChunks(swap, failed),
     openSwap: () => openSwap(directory),
     async addPart(part) {
       isTracking = true;

@@ -1,5 +1,5 @@
 /**
- * Swap space: lists of strings that are written to the disk once, read any number of times and then freed. Nothing in
+ * Swap space: lists of strings, or bytes, that are written to the disk once, read any number of times and then freed. Nothing in
  * it has to survive the process, so it is an unnamed file that disappears with it.
  */
 import { readSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { createExtentAllocator } from './extents.ts';
 import { diskFault } from './fault.ts';
 import { openTemporaryFile } from './temporary-file.ts';
 
-/** The position of a list in the swap file, with a checksum of its bytes. */
+/** The position of a list or an array in the swap file, with a checksum of its bytes. */
 export interface SwapPointer {
   readonly offset: number;
   readonly bytes: number;
@@ -25,7 +25,11 @@ export interface Swap {
   write(lists: readonly (readonly string[])[]): Promise<SwapPointer[]>;
   /** Reads a list. Synchronous, because execution reads the state synchronously. */
   read(pointer: SwapPointer): string[];
-  /** Frees the space of a list, which may then be overwritten. */
+  /** `bytes` must not change until it resolves. */
+  writeBytes(bytes: Bytes): Promise<SwapPointer>;
+  /** Returns an array with its own memory. */
+  readBytes(pointer: SwapPointer): Bytes;
+  /** Frees the space of a list or an array, which may then be overwritten. */
   free(pointer: SwapPointer): void;
   close(): Promise<void>;
 }
@@ -45,13 +49,30 @@ export async function openSwap(directory: string): Promise<Swap> {
   const writeBuffer = reusableBuffer();
   const readBuffer = reusableBuffer();
 
-  async function put(bytes: Bytes, at: number): Promise<void> {
+  async function writeBytes(bytes: Bytes): Promise<SwapPointer> {
+    const offset = extents.allocate(bytes.length);
     try {
       for (let done = 0; done < bytes.length; )
-        done += (await file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
+        done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
     } catch (error) {
       throw fault('SWAP_WRITE_FAILED', error);
     }
+    return { offset, bytes: bytes.length, checksum: crc32(bytes) };
+  }
+
+  function readInto<T extends Bytes>(target: T, { offset, bytes, checksum }: SwapPointer): T {
+    try {
+      for (let done = 0; done < bytes; ) {
+        const count = readSync(file.fd, target, done, bytes - done, offset + done);
+        if (count === 0) throw new Error(`it ends at byte ${offset + done}`);
+        done += count;
+      }
+    } catch (error) {
+      throw fault('SWAP_READ_FAILED', error);
+    }
+    if (crc32(target) !== checksum)
+      throw fault('SWAP_READ_FAILED', new Error(`byte ${offset} is not as it was written`));
+    return target;
   }
 
   return {
@@ -61,37 +82,23 @@ export async function openSwap(directory: string): Promise<Swap> {
     async write(lists) {
       const buffer = writeBuffer.take(lists.reduce((sum, strings) => sum + bytesOf(strings), 0));
       let end = 0;
-      // The callbacks can share `end`, because each runs up to its `await` without interruption.
       const pointers = await Promise.all(
-        lists.map(async strings => {
+        lists.map(strings => {
           const from = end;
           for (const each of strings) {
             end = buffer.writeUInt32LE(each.length, end);
             end += buffer.write(each, end, 'latin1');
           }
-          const bytes = buffer.subarray(from, end);
-          const pointer = { offset: extents.allocate(bytes.length), bytes: bytes.length, checksum: crc32(bytes) };
-          await put(bytes, pointer.offset);
-          return pointer;
+          return writeBytes(buffer.subarray(from, end));
         }),
       );
       writeBuffer.give(buffer);
       return pointers;
     },
-    read({ offset, bytes, checksum }) {
+    read(pointer) {
+      const { bytes } = pointer;
       const buffer = readBuffer.take(bytes);
-      const bytesRead = buffer.subarray(0, bytes);
-      try {
-        for (let done = 0; done < bytes; ) {
-          const count = readSync(file.fd, bytesRead, done, bytes - done, offset + done);
-          if (count === 0) throw new Error(`it ends at byte ${offset + done}`);
-          done += count;
-        }
-      } catch (error) {
-        throw fault('SWAP_READ_FAILED', error);
-      }
-      if (crc32(bytesRead) !== checksum)
-        throw fault('SWAP_READ_FAILED', new Error(`byte ${offset} is not as it was written`));
+      const bytesRead = readInto(buffer.subarray(0, bytes), pointer);
       const strings: string[] = [];
       for (let from = 0; from < bytes; ) {
         const start = from + LENGTH_BYTES;
@@ -102,6 +109,8 @@ export async function openSwap(directory: string): Promise<Swap> {
       readBuffer.give(buffer);
       return strings;
     },
+    writeBytes,
+    readBytes: pointer => readInto(new Uint8Array(pointer.bytes), pointer),
     free: ({ offset, bytes }) => extents.free(offset, bytes),
     close: () => file.close(),
   };

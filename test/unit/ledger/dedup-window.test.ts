@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sha256 } from '#crypto';
 import { createDedupWindow, extendDedupWindow, finaliseDedupWindow, isRecorded } from '../../../ledger/dedup-window.ts';
-import { createRecordedIds } from '../../../ledger/recorded-ids.ts';
+import { type ChunkStore, createRecordedIds, SAME_TAGS_MAX } from '../../../ledger/recorded-ids.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import type { Millis, TransactionId } from '../../../ledger/types/ids.ts';
 
@@ -32,6 +32,28 @@ function reference() {
   };
 }
 
+/** A store that counts, and refuses chunks that are used after they were freed. */
+function countingStore() {
+  const counts = { chunks: 0, reads: 0 };
+  const store: ChunkStore = words => {
+    let copy: Int32Array | null = words.slice();
+    const held = () => copy ?? expect.unreachable('the chunk was freed');
+    counts.chunks++;
+    return {
+      read() {
+        counts.reads++;
+        return held();
+      },
+      free() {
+        held();
+        copy = null;
+        counts.chunks--;
+      },
+    };
+  };
+  return { store, counts };
+}
+
 /** Blocks: time since the previous one, length of the window, and a range of ids. */
 const blocks = fc.array(
   fc.record({
@@ -48,7 +70,8 @@ describe('RecordedIds', () => {
     fc.assert(
       fc.property(fc.constantFrom(1, 2, 8), blocks, (chunkIds, line) => {
         const expected = reference();
-        const actual = createRecordedIds(chunkIds);
+        const { store, counts } = countingStore();
+        const actual = createRecordedIds(store, chunkIds);
         let time = 1_700_000_000_000;
         for (const { later, windowMs, from, count } of line) {
           time += later;
@@ -58,6 +81,7 @@ describe('RecordedIds', () => {
             if (expected.get(id) === undefined) for (const ids of [expected, actual]) ids.add(id, time);
           }
           expect(actual.size).toBe(expected.size);
+          expect(counts.chunks).toBeLessThanOrEqual(Math.ceil(expected.size / chunkIds));
           expect(IDS.map(actual.get)).toEqual(IDS.map(expected.get));
         }
       }),
@@ -98,10 +122,27 @@ describe('RecordedIds', () => {
     expect(ids.size).toBe(held);
   });
 
-  it('finds ids that all hash to the same slot', () => {
-    const ids = createRecordedIds();
-    for (let n = 0; n < 1_000; n++) ids.add(groundOf(n), n);
-    for (let n = 0; n < 1_001; n++) expect(ids.get(groundOf(n))).toBe(n < 1_000 ? n : undefined);
+  it.each([
+    ['the same tag', groundOf],
+    ['different tags', (n: number) => `${idOf(n).slice(0, 8)}${groundOf(n).slice(8)}` as TransactionId],
+  ])('finds ids that all hash to the same slot and have %s, with few reads', (_, crafted) => {
+    const { store, counts } = countingStore();
+    const ids = createRecordedIds(store);
+    for (let n = 0; n < 1_000; n++) ids.add(crafted(n), n);
+    for (let n = 0; n < 1_001; n++) {
+      counts.reads = 0;
+      expect(ids.get(crafted(n))).toBe(n < 1_000 ? n : undefined);
+      expect(counts.reads).toBeLessThanOrEqual(SAME_TAGS_MAX);
+    }
+  });
+
+  it('hardly ever reads a chunk for an id that is not held', () => {
+    const { store, counts } = countingStore();
+    const ids = createRecordedIds(store);
+    for (let n = 0; n < 20_000; n++) ids.add(idOf(n), n);
+    counts.reads = 0;
+    for (let n = 20_000; n < 30_000; n++) ids.get(idOf(n));
+    expect(counts.reads).toBeLessThan(10);
   });
 });
 
