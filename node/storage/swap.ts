@@ -2,7 +2,7 @@
  * Swap space: lists of strings, or bytes, that are written to the disk once, read any number of times and then freed. Nothing in
  * it has to survive the process, so it is an unnamed file that disappears with it.
  */
-import { readSync } from 'node:fs';
+import { readSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -25,8 +25,8 @@ export interface Swap {
   write(lists: readonly (readonly string[])[]): Promise<SwapPointer[]>;
   /** Reads a list. Synchronous, because execution reads the state synchronously. */
   read(pointer: SwapPointer): string[];
-  /** `bytes` must not change until it resolves. */
-  writeBytes(bytes: Bytes): Promise<SwapPointer>;
+  /** For a few kilobytes: copying them into the page cache takes less time than handing them to another thread. */
+  writeBytes(bytes: Bytes): SwapPointer;
   /** Returns an array with its own memory. */
   readBytes(pointer: SwapPointer): Bytes;
   /** Frees the space of a list or an array, which may then be overwritten. */
@@ -49,15 +49,21 @@ export async function openSwap(directory: string): Promise<Swap> {
   const writeBuffer = reusableBuffer();
   const readBuffer = reusableBuffer();
 
-  async function writeBytes(bytes: Bytes): Promise<SwapPointer> {
-    const offset = extents.allocate(bytes.length);
+  const allocate = (bytes: Bytes): SwapPointer => ({
+    offset: extents.allocate(bytes.length),
+    bytes: bytes.length,
+    checksum: crc32(bytes),
+  });
+
+  async function put(bytes: Bytes): Promise<SwapPointer> {
+    const pointer = allocate(bytes);
     try {
       for (let done = 0; done < bytes.length; )
-        done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
+        done += (await file.write(bytes, done, bytes.length - done, pointer.offset + done)).bytesWritten;
     } catch (error) {
       throw fault('SWAP_WRITE_FAILED', error);
     }
-    return { offset, bytes: bytes.length, checksum: crc32(bytes) };
+    return pointer;
   }
 
   function readInto<T extends Bytes>(target: T, { offset, bytes, checksum }: SwapPointer): T {
@@ -89,7 +95,7 @@ export async function openSwap(directory: string): Promise<Swap> {
             end = buffer.writeUInt32LE(each.length, end);
             end += buffer.write(each, end, 'latin1');
           }
-          return writeBytes(buffer.subarray(from, end));
+          return put(buffer.subarray(from, end));
         }),
       );
       writeBuffer.give(buffer);
@@ -109,7 +115,16 @@ export async function openSwap(directory: string): Promise<Swap> {
       readBuffer.give(buffer);
       return strings;
     },
-    writeBytes,
+    writeBytes(bytes) {
+      const pointer = allocate(bytes);
+      try {
+        for (let done = 0; done < bytes.length; )
+          done += writeSync(file.fd, bytes, done, bytes.length - done, pointer.offset + done);
+      } catch (error) {
+        throw fault('SWAP_WRITE_FAILED', error);
+      }
+      return pointer;
+    },
     readBytes: pointer => readInto(new Uint8Array(pointer.bytes), pointer),
     free: ({ offset, bytes }) => extents.free(offset, bytes),
     close: () => file.close(),

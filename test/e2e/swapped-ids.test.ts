@@ -8,11 +8,11 @@ import { countTransactions, finalHeight } from '../bench/blocks.ts';
 import { runLoad, VALID_MS } from '../bench/load.ts';
 import { allMetrics } from '../bench/node-metrics.ts';
 import { transferTemplates, UnsignedTransfers } from '../bench/unsigned-transfers.ts';
-import { eventually } from '../wait-until.ts';
 
 /** Some thousands more than stay in memory. */
 const TRANSFERS = 70_000;
 const REPEATED = 500;
+const ID_BYTES = 24;
 const TIMEOUT_MS = 180_000;
 
 test('a transaction whose id is swapped out is not recorded again, also after a restart', {
@@ -28,13 +28,10 @@ test('a transaction whose id is swapped out is not recorded again, also after a 
   const transfers = new UnsignedTransfers(transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS), 0);
   const recorded = transfers.pack(TRANSFERS);
   await runLoad(nodes, recorded, () => {}, TIMEOUT_MS);
-  const metric = async (name: string) => (await allMetrics(nodes))[0]!.total(name)!;
 
   async function repeatOldest(): Promise<void> {
-    await eventually(
-      '4,000 ids are on the disk',
-      async () => (await metric('quorate_ledger_state_disk_bytes')) > 4_000 * 24,
-    );
+    const [metrics] = await allMetrics(nodes);
+    expect(metrics!.total('quorate_ledger_state_disk_bytes')).toBeGreaterThan(REPEATED * ID_BYTES);
     const before = await finalHeight(node);
     const client = binaryClient(node.url);
     const { refusals } = await client.submit(recorded.batch(0, REPEATED).frames, REPEATED).finally(client.close);

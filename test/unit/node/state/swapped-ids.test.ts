@@ -10,22 +10,19 @@ const wordsOf = (n: number) => Int32Array.from({ length: CHUNK_BYTES / 4 }, (_, 
 async function setUp() {
   const swap = await openSwap(temporaryDirectory());
   onTestFinished(swap.close);
-  const [writes, reads, frees] = [vi.spyOn(swap, 'writeBytes'), vi.spyOn(swap, 'readBytes'), vi.spyOn(swap, 'free')];
+  const reads = vi.spyOn(swap, 'readBytes');
   const failed = vi.fn();
   const store = swapChunks(swap, failed, RESIDENT);
   return {
-    ...{ swap, reads, frees, failed },
+    ...{ swap, reads, failed },
     add: (count: number, first = 0) => Array.from({ length: count }, (_, n) => store(wordsOf(first + n))),
-    written: (count: number) => vi.waitFor(() => expect(writes).toHaveResolvedTimes(count), { timeout: 20_000 }),
   };
 }
 
-it('returns the same words before, while and after a chunk is written, and keeps only the newest in memory', async () => {
-  const { add, written, reads } = await setUp();
+it('returns the words of every chunk, and keeps only the newest in memory', async () => {
+  const { add, reads } = await setUp();
   const chunks = add(100);
   const expected = chunks.map((_, n) => wordsOf(n));
-  expect(chunks.map(each => each.read())).toEqual(expected);
-  await written(100 - RESIDENT);
   for (const each of chunks.slice(-RESIDENT)) each.read();
   expect(reads).not.toHaveBeenCalled();
   expect(chunks.map(each => each.read())).toEqual(expected);
@@ -33,39 +30,27 @@ it('returns the same words before, while and after a chunk is written, and keeps
 });
 
 it('reads a chunk once if it is needed several times in a row', async () => {
-  const { add, written, reads } = await setUp();
+  const { add, reads } = await setUp();
   const [chunk] = add(1 + RESIDENT);
-  await written(1);
   for (let i = 0; i < 3; i++) chunk!.read();
   expect(reads).toHaveBeenCalledTimes(1);
 });
 
 it('uses the space of freed chunks again', async () => {
-  const { add, written, swap } = await setUp();
+  const { add, swap } = await setUp();
   for (let round = 1; round <= 3; round++) {
     const chunks = add(5 + RESIDENT, round);
-    await written(5 * round);
     expect(chunks[0]!.read()).toEqual(wordsOf(round));
     for (const each of chunks) each.free();
   }
   expect(swap.bytes).toBe(5 * CHUNK_BYTES);
 });
 
-it('frees the space of a chunk only when its write is over', async () => {
-  const { add, written, frees } = await setUp();
-  add(1 + RESIDENT)[0]!.free();
-  expect(frees).not.toHaveBeenCalled();
-  await written(1);
-  expect(frees).toHaveBeenCalledTimes(1);
-});
-
-it('reports a failed write and keeps the chunk; reports a failed read and throws', async () => {
-  const { add, written, swap, failed } = await setUp();
+it('reports a failed write once and keeps the chunk; reports a failed read and throws', async () => {
+  const { add, swap, failed } = await setUp();
   const [onDisk, unwritten] = add(1 + RESIDENT);
-  await written(1);
   await swap.close();
-  add(1);
-  await vi.waitFor(() => expect(failed).toHaveBeenCalled());
+  add(2);
   expect(unwritten!.read()).toEqual(wordsOf(1));
   expect(onDisk!.read).toThrow();
   expect(failed.mock.calls.map(([error]) => error.code)).toEqual(['SWAP_WRITE_FAILED', 'SWAP_READ_FAILED']);
