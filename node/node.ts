@@ -94,7 +94,7 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
   stopped.catch(() => {});
   const teardown: Teardown = [];
   let stopping: Promise<void> | null = null;
-  let hasFailed = false;
+  let failure: { readonly error: unknown } | null = null;
   let restarting: Promise<void> = Promise.resolve();
   let running: Pick<RunningNode, 'rpcUrl' | 'addresses'>;
 
@@ -108,11 +108,16 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
     }
   }
 
+  /** Saves the first error, and returns that one. Further errors while the parts stop follow from it. */
+  function recordFailure(error: unknown): unknown {
+    if (failure === null) saveFault(path, error);
+    failure ??= { error };
+    return failure.error;
+  }
+
   function fatal(error: unknown): void {
     log.error({ error }, 'the node stops, because it could otherwise lose acknowledged data or contradict its votes');
-    // Further errors while the parts stop follow from the first.
-    if (!hasFailed) saveFault(path, error);
-    hasFailed = true;
+    recordFailure(error);
     stopping ??= tearDown().then(() => reject(error));
   }
 
@@ -159,9 +164,9 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
       },
     };
   } catch (error) {
-    saveFault(path, error);
+    const cause = recordFailure(error);
     await tearDown();
-    throw error;
+    throw cause;
   }
 }
 

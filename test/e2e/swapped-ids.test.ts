@@ -1,7 +1,10 @@
+import { spawnSync } from 'node:child_process';
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
+import { LAUNCHER } from '../../cli/package-paths.ts';
+import { lastFault } from '../../node/home.ts';
 import { startBenchNetwork } from '../bench/bench-network.ts';
 import { binaryClient } from '../bench/binary-client.ts';
 import { countTransactions, finalHeight } from '../bench/blocks.ts';
@@ -14,13 +17,24 @@ const TRANSFERS = 70_000;
 const REPEATED = 500;
 const ID_BYTES = 24;
 const TIMEOUT_MS = 180_000;
+/** Makes writes at an offset fail as on a full disk. Only those to the swap file have one. */
+const FULL_SWAP = `
+  import fs from 'node:fs';
+  import { syncBuiltinESMExports } from 'node:module';
+  const { writeSync } = fs;
+  fs.writeSync = (...args) => {
+    if (typeof args[4] === 'number') throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
+    return writeSync(...args);
+  };
+  syncBuiltinESMExports();`;
 
-test('a transaction whose id is swapped out is not recorded again, also after a restart', {
+test('a transaction whose id is swapped out is not recorded again, also after a failed start and a restart', {
   timeout: TIMEOUT_MS,
 }, async () => {
   const { genesis, nodes, senders, close } = await startBenchNetwork({
     validators: 1,
-    senders: 100,
+    // So many that a start is still reading the state when its failure closes the store.
+    senders: 20_000,
     uncheckedSignatures: true,
   });
   onTestFinished(close);
@@ -42,6 +56,12 @@ test('a transaction whose id is swapped out is not recorded again, also after a 
 
   await repeatOldest();
   await stopNode(node.home);
+  const preload = `--import=data:text/javascript,${encodeURIComponent(FULL_SWAP)}`;
+  const failed = spawnSync(process.execPath, [preload, LAUNCHER, 'node', 'start', '--home', node.home], {
+    timeout: TIMEOUT_MS / 3,
+  });
+  expect([failed.status, lastFault(node.home)?.code]).toEqual([1, 'DISK_FULL']);
+  expect(String(failed.stderr)).toContain('error: DISK_FULL');
   await networkUp(dirname(node.home));
   await repeatOldest();
 });
