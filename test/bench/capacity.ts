@@ -13,7 +13,7 @@ export interface CapacityOptions {
 /** Measures the capacity of a network: the transfers per second that it commits on all validators at full load. */
 export async function measureCapacity(
   { genesis, nodes, senders }: BenchNetwork,
-  { capacityTransactions: count }: CapacityOptions,
+  count: number,
   progress: BenchProgress,
 ): Promise<number> {
   const run = async (step: string) => {

@@ -33,7 +33,7 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;
-    const tps = await measureCapacity(network, options, progress);
+    const tps = await measureCapacity(network, options.capacityTransactions, progress);
     const perSecond = tps / 2;
     const count = Math.ceil(perSecond * seconds * 1.1);
     const plan = steadyPlan(count, perSecond);

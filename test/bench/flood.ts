@@ -39,7 +39,7 @@ const ACCOUNTS = 100;
 const FACTOR = 3;
 /** Transfers of the other member, for each curve. Each is followed until it is final. */
 const SAMPLED_PER_SECOND = 10;
-const WARM_UP = { capacityTransactions: 6_000 };
+const WARM_UP_TRANSACTIONS = 6_000;
 /** A much longer flood would outlast its transactions. */
 const SECONDS_MAX = 60;
 
@@ -68,7 +68,7 @@ export async function benchFlood({ validators, seconds }: FloodOptions, progress
       const { genesis, nodes } = network;
       const flood = signWith(genesis.chainId, flooding, count, step);
       const sampled = sampling.map(each => signWith(genesis.chainId, each, SAMPLED_PER_SECOND * seconds, () => {}));
-      await measureCapacity(network, WARM_UP, step);
+      await measureCapacity(network, WARM_UP_TRANSACTIONS, step);
       points.push({ curve, signatures, ...(await measure(nodes, flood, sampled, seconds, step)) });
     } finally {
       await network.close();

@@ -91,11 +91,11 @@ export async function measureSequential(
 
 async function measureHalfLoad(
   network: BenchNetwork,
-  { halfLoadSeconds: seconds, ...capacity }: LatencyOptions,
+  { halfLoadSeconds: seconds, capacityTransactions }: LatencyOptions,
   progress: BenchProgress,
 ) {
   const { genesis, nodes, senders } = network;
-  const transactionsPerSecond = await measureCapacity(network, capacity, progress);
+  const transactionsPerSecond = await measureCapacity(network, capacityTransactions, progress);
   const perSecond = transactionsPerSecond / 2;
   const count = Math.ceil(perSecond * seconds);
   const plan = steadyPlan(count, perSecond);

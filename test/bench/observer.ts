@@ -14,7 +14,7 @@ export interface ObserverOptions extends Pick<BenchNetworkOptions, 'validators' 
 }
 
 const PER_SECOND = 300;
-const WARM_UP = { capacityTransactions: 4_000 };
+const WARM_UP_TRANSACTIONS = 4_000;
 /** No divisor of the interval at which an observer polls, so that transactions arrive at any time within it. */
 const SINGLE_INTERVAL_MS = 330;
 
@@ -28,7 +28,7 @@ export async function benchObserver(options: ObserverOptions, progress: BenchPro
   const network = await startBenchNetwork({ validators, observers: [validators, 1], senders: 1_000, delayMs });
   try {
     const { nodes } = network;
-    await measureCapacity({ ...network, nodes: nodes.slice(0, -1) }, WARM_UP, progress);
+    await measureCapacity({ ...network, nodes: nodes.slice(0, -1) }, WARM_UP_TRANSACTIONS, progress);
     const validator = await measure(network, nodes[0]!, options, progress);
     const observerOfAll = await measure(network, nodes.at(-2)!, options, progress);
     const observerOfOne = await measure(network, nodes.at(-1)!, options, progress);

@@ -47,7 +47,7 @@ export async function benchOutage(options: OutageOptions, progress: BenchProgres
 /** Measures the rate at full load, and then the time from submission to finality without load. */
 async function measure(network: BenchNetwork, transactions: number, progress: BenchProgress) {
   const { genesis, nodes, senders } = network;
-  const perSecond = await measureCapacity(network, { capacityTransactions: transactions }, progress);
+  const perSecond = await measureCapacity(network, transactions, progress);
   const singles = signTransfers(genesis.chainId, senders, SINGLES);
   const onProgress = (done: number) => progress('Idle network', done, SINGLES);
   const times = await measureSequential(nodes, singles, SINGLE_INTERVAL_MS, onProgress);

@@ -32,7 +32,7 @@ export async function benchOverload(options: OverloadOptions, progress: BenchPro
   const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
   try {
     const { genesis, nodes, senders } = network;
-    const tps = await measureCapacity(network, options, progress);
+    const tps = await measureCapacity(network, options.capacityTransactions, progress);
     const perSecond = FACTOR * tps;
     const count = Math.ceil(Math.min(perSecond, tps * SUPPLY) * seconds + POOL_TRANSACTIONS);
     const plan = { count, sentAfterMs: () => seconds * 1_000 };

@@ -17,7 +17,7 @@ export interface SlowDiskOptions {
 
 /** So light a load that the disks decide the latency, and not the cores. */
 const PER_SECOND = 300;
-const WARM_UP = { capacityTransactions: 6_000 };
+const WARM_UP_TRANSACTIONS = 6_000;
 
 /**
  * Measures the time from submission to finality with no, one, and only slow disks. The result is the median with one.
@@ -27,7 +27,7 @@ export async function benchSlowDisk(options: SlowDiskOptions, progress: BenchPro
   const { validators, seconds, syncMs } = options;
   const network = await startBenchNetwork({ validators, senders: 1_000, nodeOption: SLOW_DISK_OPTION });
   try {
-    await measureCapacity(network, WARM_UP, progress);
+    await measureCapacity(network, WARM_UP_TRANSACTIONS, progress);
     const points = [];
     for (const slowDisks of [0, 1, validators]) {
       for (const { home } of network.nodes.slice(0, slowDisks)) setSyncDelay(home, syncMs);

@@ -42,7 +42,7 @@ export async function benchSoak(options: SoakOptions, progress: BenchProgress): 
   const network = await startBenchNetwork({ validators, senders: 1_000 });
   try {
     const { genesis, nodes, senders } = network;
-    const tps = await measureCapacity(network, options, progress);
+    const tps = await measureCapacity(network, options.capacityTransactions, progress);
     const perSecond = tps / 2;
     const count = Math.ceil(perSecond * seconds);
     const plan = steadyPlan(count, perSecond);
