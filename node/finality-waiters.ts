@@ -5,6 +5,7 @@
 import type { Height, TransactionId } from '../ledger/types/ids.ts';
 import type { Receipt } from '../ledger/types/receipt.ts';
 import { createFairShare } from './fair-share.ts';
+import { onAbort } from './on-abort.ts';
 
 /** A receipt and its position in the ledger. */
 export interface FinalReceipt {
@@ -65,7 +66,7 @@ export function createFinalityWaiters(waitersMax: number): FinalityWaiters {
     waiters.set(key, answers);
     const answer = (value: AnswerOf<A>) => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', onTimeout);
+      stopListening();
       shares.add(caller, -1);
       answers.delete(answer);
       if (answers.size === 0 && waiters.get(key) === answers) waiters.delete(key);
@@ -73,7 +74,7 @@ export function createFinalityWaiters(waitersMax: number): FinalityWaiters {
     };
     const onTimeout = () => answer('timeout');
     const timer = setTimeout(onTimeout, timeoutMs);
-    signal.addEventListener('abort', onTimeout);
+    const stopListening = onAbort(signal, onTimeout);
     answers.add(answer);
     shares.add(caller, 1);
     return promise;

@@ -1,99 +1,73 @@
 /** What a call over HTTP can use: see {@link CallContext}. */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { onAbort } from '../on-abort.ts';
 import type { CallContext } from './method.ts';
 import type { Quota } from './quota.ts';
-
-/** A request is cancelled when the server closes, or the caller disconnects before it has received the response. */
-interface Cancellation {
-  isCancelled(response: ServerResponse): boolean;
-  createSignal(response: ServerResponse): AbortSignal;
-}
 
 /** A class, because an object literal with accessors would take longer to create than many calls take. */
 export class HttpContext implements CallContext {
   readonly caller: unknown;
   readonly charge: CallContext['charge'];
+  readonly signal: AbortSignal;
   readonly subscriptions = null;
   readonly #quota: Quota;
   readonly #response: ServerResponse;
-  readonly #cancellation: Cancellation;
-  #signal: AbortSignal | null = null;
   #reservedBytes = 0;
 
-  constructor(quota: Quota, response: ServerResponse, cancellation: Cancellation) {
+  /** `signal` is that of the connection, from {@link createConnectionSignals}. */
+  constructor(quota: Quota, response: ServerResponse, signal: AbortSignal) {
     this.caller = quota.caller;
     this.charge = quota.charge;
+    this.signal = signal;
     this.#quota = quota;
     this.#response = response;
-    this.#cancellation = cancellation;
+  }
+
+  get isCancelled(): boolean {
+    return this.signal.aborted || this.#response.req.socket.destroyed;
   }
 
   tryReserve(bytes: number): boolean {
-    // Nothing would ever release what is reserved for a caller that has disconnected.
-    if (isClosed(this.#response) || !this.#quota.tryReserve(bytes)) return false;
-    if (this.#reservedBytes === 0) onceClosed(this.#response, () => this.#quota.release(this.#reservedBytes));
+    // Nothing would ever release what is reserved for a request that is over.
+    if (this.isCancelled || this.#response.destroyed || !this.#quota.tryReserve(bytes)) return false;
+    if (this.#reservedBytes === 0 && bytes > 0) this.#releaseWhenOver();
     this.#reservedBytes += bytes;
     return true;
   }
 
-  get isCancelled(): boolean {
-    return this.#cancellation.isCancelled(this.#response);
+  #releaseWhenOver(): void {
+    const release = () => this.#quota.release(this.#reservedBytes);
+    // Older versions of Node, such as 24.11, never close the responses to pipelined requests whose connection is gone.
+    const stopListening = onAbort(this.signal, release);
+    this.#response.once('close', () => {
+      if (stopListening()) release();
+    });
   }
-
-  get signal(): AbortSignal {
-    this.#signal ??= this.#cancellation.createSignal(this.#response);
-    return this.#signal;
-  }
-}
-
-/** `closing` is aborted when the server closes. */
-export function createCancellation(closing: AbortSignal): Cancellation {
-  // Not `AbortSignal.any`: it takes 10 to 20 µs, and its weak references keep each signal until a major collection.
-  const pending = new Set<AbortController>();
-  closing.addEventListener('abort', () => {
-    for (const each of pending) each.abort();
-  });
-  return {
-    isCancelled: response => closing.aborted || (isClosed(response) && !response.writableFinished),
-    createSignal(response) {
-      if (closing.aborted || isClosed(response)) return AbortSignal.abort();
-      const controller = new AbortController();
-      pending.add(controller);
-      onceClosed(response, () => {
-        pending.delete(controller);
-        if (!response.writableFinished) controller.abort();
-      });
-      return controller.signal;
-    },
-  };
-}
-
-const isClosed = (response: ServerResponse): boolean => response.destroyed || response.req.socket.destroyed;
-
-const listenersByConnection = new WeakMap<Socket, Set<() => void>>();
-
-/** A set, because a connection can have thousands of requests, and an emitter searches its listeners to remove one. */
-function closeListenersOf(socket: Socket): Set<() => void> {
-  const known = listenersByConnection.get(socket);
-  if (known) return known;
-  const listeners = new Set<() => void>();
-  listenersByConnection.set(socket, listeners);
-  socket.once('close', () => {
-    for (const listener of listeners) listener();
-  });
-  return listeners;
 }
 
 /**
- * Calls `listener` once, when an open response or its connection closes. Older versions of Node, such as 24.11, never
- * close the responses to pipelined requests whose connection is gone.
+ * Returns a function that gives each connection one signal, which is aborted with `closing` or when the connection
+ * closes. Over HTTP/1.1 that is the only way to cancel a request, and a signal for each request is costly.
  */
-function onceClosed(response: ServerResponse, listener: () => void): void {
-  const listeners = closeListenersOf(response.req.socket);
-  const close = () => {
-    if (listeners.delete(close)) listener();
+export function createConnectionSignals(closing: AbortSignal): (socket: Socket) => AbortSignal {
+  const signals = new WeakMap<Socket, AbortSignal>();
+
+  function createSignal(socket: Socket): AbortSignal {
+    if (closing.aborted || socket.destroyed) return AbortSignal.abort();
+    const controller = new AbortController();
+    // Without a reason it would create an error with a stack trace.
+    const abort = () => controller.abort('closed');
+    const stopListening = onAbort(closing, abort);
+    socket.once('close', () => {
+      stopListening();
+      abort();
+    });
+    return controller.signal;
+  }
+
+  return socket => {
+    if (!signals.has(socket)) signals.set(socket, createSignal(socket));
+    return signals.get(socket)!;
   };
-  listeners.add(close);
-  response.once('close', close);
 }

@@ -28,8 +28,8 @@ export interface CallContext {
   /** Whether the caller has disconnected, or the server is closing. */
   readonly isCancelled: boolean;
   /**
-   * Aborted when {@link isCancelled} becomes true. Only for methods that wait: creating a signal costs more than most
-   * calls.
+   * Aborted when the call is cancelled. All calls of a connection share it: listen with `onAbort`, and stop listening when
+   * the call ends.
    */
   readonly signal: AbortSignal;
   /** Identifies the caller, for resources that callers share fairly. */

@@ -13,7 +13,7 @@ import { BODY_BYTES_MAX, type ContextOf, serveCalls } from './api-routes.ts';
 import { callerOf } from './caller.ts';
 import { serveEpcis } from './epcis.ts';
 import { fault } from './errors.ts';
-import { createCancellation, HttpContext } from './http-context.ts';
+import { createConnectionSignals, HttpContext } from './http-context.ts';
 import { handleClientError, sendError } from './http-response.ts';
 import type { Dispatcher } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from './method.ts';
@@ -134,9 +134,9 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   });
   protect(app, options, ports.reporter);
   const quotaOf = createQuotas(options);
-  const cancellation = createCancellation(closing);
+  const signalOf = createConnectionSignals(closing);
   const createContext = (response: ServerResponse) =>
-    new HttpContext(quotaOf(response.req.socket), response, cancellation);
+    new HttpContext(quotaOf(response.req.socket), response, signalOf(response.req.socket));
   const contextOf: ContextOf = (_request, reply) => createContext(reply.raw);
   limitPipelining(app.server, createContext);
   const dispatcher: Dispatcher = {
