@@ -197,17 +197,10 @@ export const SNAPSHOT_HEADERS_PER_FRAME = 256;
 // Transaction batches
 
 /**
- * Transactions are sent to other nodes in batches of about this size, or after the delay. The rest of a frame of 64 KiB
+ * Transactions are sent to other nodes in batches of about this size, or after a pause. The rest of a frame of 64 KiB
  * is for their lengths. A batch that does not fit into one is copied to split it, and again to join it.
  */
 export const BATCH_BYTES = 62 * KIB;
-export const BATCH_DELAY_MS = 3;
-/**
- * The delay while more transactions than {@link BATCH_BACKLOG} wait. The next blocks are full without the new ones, and
- * each batch costs every node as much as several transactions.
- */
-export const BATCH_BACKLOG_DELAY_MS = 40;
-export const BATCH_BACKLOG = 1_000;
 /** Transactions in one batch. Without it, a batch of tiny transactions would take long to handle. */
 export const BATCH_TRANSACTIONS_MAX = 2_000;
 /** The largest batch that is accepted. A batch exceeds {@link BATCH_BYTES} only if it is one larger transaction. */

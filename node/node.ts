@@ -26,14 +26,7 @@ import { startRebroadcast } from './intake/rebroadcast.ts';
 import { createThroughput } from './intake/throughput.ts';
 import { startVerificationPool, type VerificationPool } from './intake/verification-pool.ts';
 import { createVerifier } from './intake/verifier.ts';
-import {
-  BATCH_BACKLOG,
-  BATCH_BACKLOG_DELAY_MS,
-  BATCH_DELAY_MS,
-  MIB,
-  SNAPSHOT_AGE_MS_MAX,
-  WAITERS_MAX,
-} from './limits.ts';
+import { MIB, SNAPSHOT_AGE_MS_MAX, WAITERS_MAX } from './limits.ts';
 import { listenFault } from './listen-fault.ts';
 import { createLog, type Log } from './log.ts';
 import { createLogThrottle } from './log-throttle.ts';
@@ -231,7 +224,7 @@ async function compose(
   let damageFound = 0;
   const batches = createTransactionBatches(
     batch => agreement.network.broadcast('transactions', batch),
-    () => (pool.ready > BATCH_BACKLOG ? BATCH_BACKLOG_DELAY_MS : BATCH_DELAY_MS),
+    () => pool.ready,
   );
   teardown.push(() => batches.stop());
   const pacer = createPacer({

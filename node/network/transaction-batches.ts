@@ -1,7 +1,7 @@
 /**
  * Sends transactions to other nodes in batches, because a message costs as much as verifying a hundred signatures. On
  * an idle node the first batch is sent at the end of the current tick, so a single transaction is not delayed. Under
- * load a batch is sent when it is full or when its delay has passed.
+ * load a batch is sent when it is full or when the pause after the last one is over.
  */
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { byteViews, type Codec, encode, list, mapped } from '../../ledger/types/codec.ts';
@@ -33,12 +33,17 @@ export interface TransactionBatches {
   stop(): void;
 }
 
-/** `delay` returns how long a batch waits for further transactions. It is called when a batch begins. */
-export function createTransactionBatches(
-  send: (batch: Bytes) => void,
-  delay: () => Millis,
-  now: () => Millis = () => performance.now(),
-): TransactionBatches {
+/** Returns the pause between batches while `waiting` transactions wait for a block. */
+function pauseMs(waiting: number): Millis {
+  // The next block is full without the new ones.
+  if (waiting > 1_000) return 40;
+  // Many clients that each send one transaction would otherwise cause nearly as many messages to every node.
+  if (waiting > 20) return 12;
+  return 3;
+}
+
+/** `waiting` returns how many transactions wait for a block. It is called when a batch begins. */
+export function createTransactionBatches(send: (batch: Bytes) => void, waiting: () => number): TransactionBatches {
   let batch: Bytes[] = [];
   let batchBytes = 0;
   let timer: NodeJS.Timeout | null = null;
@@ -54,7 +59,7 @@ export function createTransactionBatches(
     const full = batch;
     batch = [];
     batchBytes = 0;
-    lastSent = now();
+    lastSent = performance.now();
     send(encode(transactionBatch, full));
   }
 
@@ -68,13 +73,13 @@ export function createTransactionBatches(
   }
 
   function schedule(): void {
-    const wait = delay();
-    if (now() - lastSent >= wait) {
+    const wait = lastSent + pauseMs(waiting()) - performance.now();
+    if (wait <= 0) {
       // Flush at the end of this tick, so that transactions that a client submits together are sent together.
       isFlushQueued = true;
       queueMicrotask(() => isFlushQueued && flush());
     } else {
-      timer = setTimeout(flush, wait);
+      timer = setTimeout(flush, Math.ceil(wait));
     }
   }
 

@@ -1,22 +1,22 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { bytes as bytesCodec, decode, encode, list } from '../../../../ledger/types/codec.ts';
 import { TRANSACTION_BYTES_MAX } from '../../../../ledger/types/transaction.ts';
-import { BATCH_BYTES, BATCH_BYTES_MAX, BATCH_DELAY_MS, BATCH_TRANSACTIONS_MAX } from '../../../../node/limits.ts';
+import { BATCH_BYTES, BATCH_BYTES_MAX, BATCH_TRANSACTIONS_MAX } from '../../../../node/limits.ts';
 import { createTransactionBatches, transactionBatch } from '../../../../node/network/transaction-batches.ts';
-import { wait } from './nodes.ts';
 
-function setup() {
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+function setup(waiting = 1) {
   const sent: { count: number; bytes: Bytes }[] = [];
-  // The clock is fixed. Otherwise the delay could pass while the machine pauses.
   const batches = createTransactionBatches(
     bytes => {
       const batch = decode(transactionBatch, bytes);
       sent.push({ bytes, count: batch.ok ? batch.value.length : 0 });
     },
-    () => BATCH_DELAY_MS,
-    () => 0,
+    () => waiting,
   );
   return { sent, batches };
 }
@@ -31,16 +31,22 @@ describe('transaction batches', () => {
     expect(sent.map(each => each.count)).toEqual([2]);
   });
 
-  it('collect further transactions until the delay has passed', async () => {
-    const { sent, batches } = setup();
+  it.each([
+    [20, 3],
+    [21, 12],
+    [1_000, 12],
+    [1_001, 40],
+  ])('while %i transactions wait, are sent %i ms after the last one', async (waiting, pauseMs) => {
+    const { sent, batches } = setup(waiting);
     batches.add(new Uint8Array(200));
-    await Promise.resolve();
+    await vi.advanceTimersByTimeAsync(1);
     for (let i = 0; i < 10; i++) {
       batches.add(new Uint8Array(200));
       await Promise.resolve();
     }
+    await vi.advanceTimersByTimeAsync(pauseMs - 2);
     expect(sent).toHaveLength(1);
-    await wait(BATCH_DELAY_MS * 10);
+    await vi.advanceTimersByTimeAsync(1);
     expect(sent.map(each => each.count)).toEqual([1, 10]);
   });
 
@@ -68,7 +74,7 @@ describe('transaction batches', () => {
     batches.add(new Uint8Array(200));
     batches.stop();
     batches.add(new Uint8Array(200));
-    await wait(BATCH_DELAY_MS * 5);
+    await vi.runAllTimersAsync();
     expect(sent).toEqual([]);
   });
 
