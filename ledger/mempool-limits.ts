@@ -60,10 +60,12 @@ export function addLoad(load: Load, transactions: number, bytes: number, cost: n
 
 /** Adds all of `part` to `load`, or subtracts it. */
 export function addWholeLoad(load: Load, part: Load, sign: 1 | -1): void {
-  addLoad(load, sign * part.transactions, sign * part.bytes, sign * part.cost);
-  load.heldTransactions += sign * part.heldTransactions;
-  load.heldBytes += sign * part.heldBytes;
-  load.heldCost += sign * part.heldCost;
+  // Not `sign * count`, which can be -0. After that V8 keeps every count of every load in an object of its own.
+  const signed = (count: number): number => (sign === 1 ? count : 0 - count);
+  addLoad(load, signed(part.transactions), signed(part.bytes), signed(part.cost));
+  load.heldTransactions += signed(part.heldTransactions);
+  load.heldBytes += signed(part.heldBytes);
+  load.heldCost += signed(part.heldCost);
 }
 
 /** Returns whether one more transaction of `more` bytes would exceed the bounds. */

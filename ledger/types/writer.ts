@@ -3,6 +3,11 @@ import { type Bytes, pooledCopy, writeHex } from './bytes.ts';
 const encoder = new TextEncoder();
 /** Shorter texts are written faster character by character than by the encoder. */
 const LONG_TEXT_MIN = 40;
+/**
+ * V8 has a dozen kinds of strings. Once a loop has seen five, `value.charCodeAt` is looked up anew for each character, and
+ * so is `value.length`.
+ */
+const { charCodeAt } = String.prototype;
 
 /** The output of a codec. */
 export class Writer {
@@ -55,15 +60,16 @@ export class Writer {
    */
   ascii(value: string): boolean {
     const start = this.length;
-    this.varint(value.length);
-    const at = this.reserve(value.length);
-    if (value.length >= LONG_TEXT_MIN) {
-      const { read } = encoder.encodeInto(value, new Uint8Array(this.memory, at, value.length));
-      if (read < value.length) this.length = start;
-      return read === value.length;
+    const { length } = value;
+    this.varint(length);
+    const at = this.reserve(length);
+    if (length >= LONG_TEXT_MIN) {
+      const { read } = encoder.encodeInto(value, new Uint8Array(this.memory, at, length));
+      if (read < length) this.length = start;
+      return read === length;
     }
-    for (let i = 0; i < value.length; i++) {
-      const code = value.charCodeAt(i);
+    for (let i = 0; i < length; i++) {
+      const code = charCodeAt.call(value, i);
       if (code > 0x7f) {
         this.length = start;
         return false;

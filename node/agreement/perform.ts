@@ -80,7 +80,7 @@ const UNREF = { ref: false } as const;
 export const otherValidators = (
   { validators }: { readonly validators: Config['validators'] },
   self: NodeId | undefined,
-): NodeId[] => validators.flatMap(({ key }) => (key === self ? [] : [key]));
+): NodeId[] => validators.map(each => each.key).filter(each => each !== self);
 
 /** The engine's configuration for the height above a state. */
 export const configOf = ({ validators }: { readonly validators: Config['validators'] }): Config => ({ validators });
