@@ -14,7 +14,7 @@ import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, watchBlocks } from './blocks.ts';
 import { objectEvent } from './captures.ts';
 import { VALID_MS } from './load.ts';
-import { latencyMs, offerLoad } from './open-loop-load.ts';
+import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { pack } from './packed-transactions.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
@@ -133,8 +133,9 @@ async function measure(
   const { blocks } = await watcher.stop();
   await attacking.waitForAnswers();
   const transfers = new Set(during.samples.map(each => each.id));
+  const { p50Ms, p99Ms } = finalityPercentiles(during.samples);
   return {
-    ...{ p50BeforeMs: latencyMs(before, 0.5), p50Ms: latencyMs(during, 0.5), p99Ms: latencyMs(during, 0.99) },
+    ...{ p50BeforeMs: finalityPercentiles(before.samples).p50Ms, p50Ms, p99Ms },
     eventsInBlocks: blocks.flatMap(each => each.transactions).filter(id => !transfers.has(id)).length,
   };
 }

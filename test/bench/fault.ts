@@ -60,8 +60,8 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
         `${lost.length} acknowledged transactions are not recorded up to height ${height}: ${lost[0]} of block ${acknowledged.get(lost[0]!)}`,
       );
     const survivors = observed.filter((_, i) => i !== victim);
-    const longestGapMs = (from: number, until = Number.POSITIVE_INFINITY): number =>
-      Math.max(...survivors.map(each => longestGap(timesBefore(each.times, until), from)));
+    const longestGapMs = (from: number, until?: number): number =>
+      Math.max(...survivors.map(each => longestGap(each.times, from, until)));
     const value = longestGapMs(killedAt);
     const limit = Number(genesis.consensus.params.viewTimeoutMs);
     const duringOutage = survivors[0]!.blocks.filter(
@@ -90,8 +90,6 @@ export async function benchFault(options: FaultOptions, progress: BenchProgress)
     await network.close();
   }
 }
-
-const timesBefore = (times: readonly number[], end: number) => times.filter(at => at < end);
 
 /** Kills the node that is the proposer after a third of `seconds`, and restarts it after two thirds. */
 async function killProposer({ nodes }: BenchNetwork, seconds: number) {

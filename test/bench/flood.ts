@@ -14,7 +14,7 @@ import { verifyLimit } from './calibration.ts';
 import { measureCapacity } from './capacity.ts';
 import { VALID_MS } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
-import { latencyMs, offerLoad } from './open-loop-load.ts';
+import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
 import { paymentAt } from './payments.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
@@ -132,13 +132,14 @@ async function measure(
   const sampledIds = new Set(answers.flatMap(({ samples }) => samples.map(each => each.id)));
   const committed = blocks.flatMap(each => each.transactions).filter(id => !sampledIds.has(id)).length;
   const perSecond = (count: number) => rounded((1_000 * count) / (end - start));
+  const [ed25519, secp256k1] = answers.map(each => finalityPercentiles(each.samples));
   return {
     offeredPerSecond: perSecond(flooding.offered),
     committedPerSecond: perSecond(committed),
-    p50Ms: latencyMs(answers[0]!, 0.5),
-    p99Ms: latencyMs(answers[0]!, 0.99),
-    secp256k1P50Ms: latencyMs(answers[1]!, 0.5),
-    secp256k1P99Ms: latencyMs(answers[1]!, 0.99),
+    p50Ms: ed25519!.p50Ms,
+    p99Ms: ed25519!.p99Ms,
+    secp256k1P50Ms: secp256k1!.p50Ms,
+    secp256k1P99Ms: secp256k1!.p99Ms,
     longestGapMs: rounded(longestGap([start, ...times, end], 0), 0),
     eventLoopDelayP99Ms: Math.max(...eventLoopDelayP99Ms),
   };

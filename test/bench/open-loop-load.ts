@@ -65,9 +65,7 @@ const TICK_MS = 20;
 const REQUEST_TRANSACTIONS_MAX = 400;
 /** Enough samples for a p99 after a few seconds, at a small cost for the nodes. */
 const SAMPLED_PER_SECOND = 25;
-/** Samples that may be pending at a time. Further ones are withheld. */
-const SAMPLES_PENDING_MAX = 500;
-/** How long to wait until a sample is final. */
+/** How long to wait until a sample is final. Pending samples have no other bound: omitting some would hide a stall. */
 const SAMPLE_TIMEOUT_MS = 30_000;
 /** Error codes of temporary refusals: the transaction is offered again. */
 const TEMPORARY: readonly string[] = ['BUSY', 'POOL_FULL', 'MEMBER_FULL', 'SENDER_FULL', 'SYNCING', 'RATE_LIMITED'];
@@ -146,7 +144,7 @@ export async function offerLoad(
       const elapsed = Math.min((performance.now() - start) / 1_000, seconds);
       onProgress(elapsed);
       for (const dueSamples = Math.floor(elapsed * sampledPerSecond); sampler.started < dueSamples; ) {
-        const bytes = sampler.started - sampler.ended < SAMPLES_PENDING_MAX ? queue.takeOne() : null;
+        const bytes = queue.takeOne();
         // A sample may wait for its tick. Any further delay counts, or a stall of the whole machine would go unnoticed.
         const latestMs = (1_000 * (sampler.started + 1)) / sampledPerSecond + TICK_MS;
         sampler.follow(bytes, Math.min(performance.now() - start, latestMs));
@@ -229,9 +227,6 @@ function createSampler(nodes: readonly BenchNode[], start: number) {
     get started() {
       return started;
     },
-    get ended() {
-      return started - pending.size;
-    },
     /** Submits a sample. If `bytes` is null, the sample counts as started, but nothing is sent. */
     follow(bytes: Buffer | null, atMs: number): void {
       const rpc = clients[started++ % clients.length]!;
@@ -257,12 +252,3 @@ export function finalityPercentiles(samples: readonly Sample[]) {
     maxMs: rounded(Math.max(...times), 2),
   };
 }
-
-export const latencyMs = ({ samples }: LoadAnswers, share: number): number =>
-  rounded(
-    percentile(
-      samples.map(each => each.ms),
-      share,
-    ),
-    0,
-  );

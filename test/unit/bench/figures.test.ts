@@ -45,6 +45,7 @@ describe('the fault benchmark', () => {
   test('measures the longest gap that ends after the given time, even if it began before', () => {
     expect(longestGap([0, 10, 500, 520], 100)).toBe(490);
     expect(longestGap([0, 10, 500, 520], 510)).toBe(20);
+    expect(longestGap([0, 10, 500, 2_000], 20, 400), 'a gap that goes on after the end').toBe(390);
     expect(longestGap([5], 0)).toBe(0);
   });
 });

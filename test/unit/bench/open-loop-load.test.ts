@@ -41,15 +41,17 @@ async function fakeNode(respond: Respond, code = '') {
     server.closeAllConnections();
     server.close();
   });
+  function answer({ id, method, params }: { id: number; method: string; params: Record<string, string> }) {
+    const receipt = { transaction: params.id, succeeded: code === '', operation: 0, code, concerns: '', events: [] };
+    return { jsonrpc: '2.0', id, result: method === 'tx_submit' ? params.tx : { ...receipt, height: 7, index: 0 } };
+  }
   async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const parts: Buffer[] = [];
     for await (const part of request) parts.push(part as Buffer);
     const body = Buffer.concat(parts);
     if (request.url === '/') {
-      const { id, method, params } = JSON.parse(body.toString());
-      const receipt = { transaction: params.id, succeeded: code === '', operation: 0, code, concerns: '', events: [] };
-      const result = method === 'tx_submit' ? params.tx : { ...receipt, height: 7, index: 0 };
-      return void response.end(JSON.stringify({ jsonrpc: '2.0', id, result }));
+      const calls = JSON.parse(body.toString());
+      return void response.end(JSON.stringify(Array.isArray(calls) ? calls.map(answer) : answer(calls)));
     }
     const split = splitTransactions(body);
     if (!split.ok) throw new Error(split.error.message);
@@ -131,6 +133,12 @@ describe('an open-loop load', () => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
     const { samples } = await (await offering).waitForAnswers();
     expect(samples[0]!.ms).toBeGreaterThan(400);
+  });
+
+  test('leaves out no sample, however many are pending', async () => {
+    const { node } = await fakeNode(acceptAll);
+    const load = await offerLoad([node], packed(600), { perSecond: 60_000, sampledPerSecond: 60_000, seconds: 0.01 });
+    expect(await load.waitForAnswers()).toMatchObject({ samples: { length: 600 }, unfinished: [] });
   });
 
   test('does not slow down for a node that responds late', async () => {
