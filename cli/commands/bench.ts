@@ -32,7 +32,7 @@ export interface BenchSizes {
   readonly seconds?: number;
   /** Number of entries in the state. */
   readonly keys?: number;
-  /** Subscribers, or clients that want a lock. */
+  /** Subscribers, or clients that submit or want a lock. */
   readonly clients?: number;
   readonly blocks?: number;
   /** Measurements whose median is reported. */
@@ -73,7 +73,7 @@ export function registerBench(program: Command): void {
       'number of state entries; for accounts, of accounts; for large-index, of ids',
       integer(10_000, 20_000_000),
     )
-    .option('--clients <n>', 'number of subscribers, or of clients that want a lock', integer(1, 400))
+    .option('--clients <n>', 'number of subscribers, or of clients that submit or want a lock', integer(1, 400))
     .option('--blocks <n>', 'number of blocks, for long-chain and benchmarks of the state', integer(1, 1_000_000))
     .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))

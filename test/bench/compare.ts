@@ -11,6 +11,7 @@ import { table } from '../../cli/layout.ts';
 import { runningPid } from '../../cli/network/process.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { killOnEarlyEnd } from './cleanup.ts';
+import { runClients } from './clients.ts';
 import { type ComparedLoad, LOADS } from './compared-loads.ts';
 import { readCpuTime, totalOf } from './cpu-time.ts';
 import { runLoad } from './load.ts';
@@ -41,9 +42,14 @@ function timeOf({ nodes }: BenchNetwork): Time {
   return { main: sum(times.map(each => each.main)), all: sum(times.map(totalOf)) };
 }
 
-async function commit({ nodes, genesis }: BenchNetwork, transactions: PackedTransactions): Promise<void> {
+async function commit(
+  { nodes, genesis }: BenchNetwork,
+  transactions: PackedTransactions,
+  clients?: number,
+): Promise<void> {
   const targets = genesis.consensus.engine === 'raft' ? [await leaderOf(nodes)] : nodes;
-  await runLoad(nodes, transactions, () => {}, TIMEOUT_MS, targets);
+  if (clients) await runClients(targets, transactions, clients);
+  else await runLoad(nodes, transactions, () => {}, TIMEOUT_MS, targets);
 }
 
 /** Each round waits for both networks, so that neither has the machine to itself for long. */
@@ -51,7 +57,7 @@ async function runRounds(step: string, rounds: number, networks: readonly BenchN
   for (let round = 1; round <= rounds; round++) {
     process.stderr.write(`${step}: round ${round} of ${rounds}\n`);
     const signed = networks.map(({ genesis, senders }) => load.sign(genesis.chainId, senders, load, () => {}));
-    await Promise.all(networks.map((each, i) => commit(each, signed[i]!)));
+    await Promise.all(networks.map((each, i) => commit(each, signed[i]!, load.clients)));
   }
 }
 

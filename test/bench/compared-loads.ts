@@ -19,6 +19,8 @@ export interface ComparedLoad {
   /** Transactions of a round: a few seconds of work. */
   readonly count: number;
   readonly sign: Sign;
+  /** If set, so many clients each send one transaction at a time. Otherwise transactions are sent in batches. */
+  readonly clients?: number;
 }
 
 const NETWORK = { validators: 4, senders: 1_000 };
@@ -45,6 +47,7 @@ const packNewKeys: Sign = (chainId, senders, { count }) =>
 /** Named after the benchmark with the same load, if there is one. */
 export const LOADS: ReadonlyMap<string, ComparedLoad> = new Map([
   ['tps', { network: NETWORK, count: 10_000, sign: packTransfers }],
+  ['clients', { network: NETWORK, count: 4_000, sign: packTransfers, clients: 400 }],
   ['kv', { network: { ...NETWORK, uncheckedSignatures: true }, count: 15_000, sign: packTransfers }],
   ['raft3', { network: { ...NETWORK, validators: 3, engine: 'raft' }, count: 10_000, sign: packNewKeys }],
   ['events', { network: { ...NETWORK, senders: 100 }, count: 2_000, sign: packCaptures(1_024) }],

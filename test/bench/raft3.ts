@@ -1,8 +1,8 @@
 import { pause } from '../../client/rpc.ts';
 import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { verifyLimit } from './calibration.ts';
+import { runClients } from './clients.ts';
 import { etcdVersion, putLoad, startEtcd } from './etcd.ts';
-import { HttpConnection } from './http-connection.ts';
 import { runLoad } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
@@ -81,17 +81,17 @@ async function measureQuorate(count: number, progress: BenchProgress) {
     const load = await run('Committing', transactions);
     const after = await allMetrics(nodes);
     const memory = network.memory();
-    const { url } = await leaderOf(nodes);
+    const leader = await leaderOf(nodes);
     const runUnbatched = (step: string, prefix: string) => {
       const puts = sign(prefix, Math.ceil(count * UNBATCHED_SHARE));
-      return submitUnbatched(url, puts, done => progress(step, done, puts.count));
+      return runClients([leader], puts, Math.max(...CLIENTS), done => progress(step, done, puts.count));
     };
     await runUnbatched('Warming up single requests', 'heat');
-    const unbatchedPerSecond = rounded(await runUnbatched('Single requests', 'each'));
+    const unbatched = await runUnbatched('Single requests', 'each');
     return {
       perSecond: count / load.seconds,
       figures: {
-        unbatchedPerSecond,
+        ...{ unbatchedPerSecond: unbatched.perSecond, unbatchedBusyAnswers: unbatched.busyAnswers },
         warmUpTransactions: count,
         bytesPerTransaction: transactions.bytes(0).length,
         ...{ seconds: rounded(load.seconds, 2), blocks: load.blocks, busyAnswers: load.busyAnswers },
@@ -102,33 +102,6 @@ async function measureQuorate(count: number, progress: BenchProgress) {
     };
   } finally {
     await network.close();
-  }
-}
-
-/** Submits as the clients of etcd do: each waits for one write before it sends the next. Returns the writes per second. */
-async function submitUnbatched(
-  url: string,
-  puts: PackedTransactions,
-  onProgress: (done: number) => void,
-): Promise<number> {
-  const connections = await Promise.all(Array.from({ length: Math.max(...CLIENTS) }, () => HttpConnection.open(url)));
-  let sent = 0;
-  async function client(connection: HttpConnection): Promise<void> {
-    while (sent < puts.count) {
-      const params = { tx: puts.bytes(sent++).toString('base64') };
-      onProgress(sent);
-      const response = await connection.post(
-        JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tx_submitAndWait', params }),
-      );
-      if (!response.includes('"succeeded":true')) throw new Error(`a write has failed: ${response}`);
-    }
-  }
-  const start = performance.now();
-  try {
-    await Promise.all(connections.map(client));
-    return (1_000 * puts.count) / (performance.now() - start);
-  } finally {
-    for (const each of connections) each.close();
   }
 }
 

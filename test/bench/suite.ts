@@ -3,6 +3,7 @@
  * minutes each.
  */
 
+import { benchClients } from './clients.ts';
 import { benchCostlyEvents } from './costly-events.ts';
 import { benchFailover } from './failover.ts';
 import { benchFault } from './fault.ts';
@@ -66,6 +67,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     short: null,
     run: ({ transactions, validators, delayMs }, progress) =>
       benchEvents({ transactions, validators, senders: 100, delayMs }, progress),
+  }),
+  clients: bench({
+    about: 'transfers per second, and their time to finality, if each client sends one at a time and waits for it',
+    defaults: { clients: 400, transactions: 30_000, validators: VALIDATORS, delayMs: 0 },
+    short: null,
+    run: benchClients,
   }),
   latency: bench({
     about: 'time from submission to finality, on an idle network and at half load',
