@@ -1,8 +1,9 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { HtmlPage, RpcCall } from '../../../explorer/page-handler.ts';
 import { recall } from '../../../explorer/pages/recall.ts';
 import { err, ok, unwrap } from '../../../ledger/types/errors.ts';
 import { LOT, SERIAL } from '../ledger/modules/supply/ids.ts';
+import { useFastClock } from '../node/fast-clock.ts';
 import { createTestLedger } from './test-ledger.ts';
 
 const { call } = createTestLedger();
@@ -23,8 +24,7 @@ test.each([
 ])('the summary ends in time on a %s node, and says that it is incomplete', async (_, answer) => {
   let calls = 0;
   const now = performance.now.bind(performance);
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + calls * 60_000);
-  onTestFinished(() => clock.mockRestore());
+  useFastClock(() => now() + calls * 60_000);
   const text = await pageWith(() => (++calls < 10 ? answer : ok({ items: [], next: null })));
   expect(calls).toBe(1);
   expect(text).toContain('it covers only the first 1 things. Download the spreadsheet');

@@ -1,6 +1,6 @@
 /** Submissions that the intake must not take at face value: new signatures for a known id, and costly payloads. */
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, it, test, vi } from 'vitest';
 import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
@@ -25,6 +25,7 @@ import {
   op,
   transaction,
 } from '../../ledger/fixtures.ts';
+import { useFastClock } from '../fast-clock.ts';
 import { unpaced } from './unpaced.ts';
 
 const pay = [op(transfer, { token: 'QRT', to: bob.address, amount: 1n })];
@@ -108,8 +109,7 @@ test('the payloads of a large request are decoded in slices, between which other
   const decoded = vi.spyOn(pool, 'capacityRefusal');
   // Each transaction takes ten milliseconds.
   const start = performance.now();
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => start + 10 * decoded.mock.calls.length);
-  onTestFinished(() => clock.mockRestore());
+  useFastClock(() => start + 10 * decoded.mock.calls.length);
   const answers = submit(...request);
   const counts = new Set([decoded.mock.calls.length]);
   for (let turn = 0; turn < 5; turn++) counts.add(await setImmediate().then(() => decoded.mock.calls.length));
