@@ -5,6 +5,7 @@ import { everyItem } from '../../../client/pages.ts';
 import { BATCH_CALLS_MAX, type CallOptions, rpcClient } from '../../../client/rpc.ts';
 import { subscribe } from '../../../client/subscribe.ts';
 import { settings } from '../../../node/settings.ts';
+import { timeoutsOf } from '../../timers.ts';
 import { waitUntil } from '../../wait-until.ts';
 import { deadUrl, failure, type StubAnswer, type StubServer, startStubServer } from './stub-server.ts';
 
@@ -54,13 +55,8 @@ describe('a call', () => {
 
   it('cancels its timeout once it is answered', async () => {
     const { url } = await startNode(() => ({ result: 'yes' }));
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const timers = vi.spyOn(globalThis, 'setTimeout');
-    await rpcClient({ urls: [url] }).call('token_get', token);
-    const started = timers.mock.calls.length;
-    timers.mockRestore();
-    expect([started, vi.getTimerCount()]).toEqual([1, 0]);
+    const timeouts = await timeoutsOf(() => rpcClient({ urls: [url], timeoutMs: 60_000 }).call('token_get', token));
+    expect(timeouts).toEqual({ started: [60_000], uncleared: [] });
   });
 
   it('returns an error with its code, hint and number', async () => {
@@ -177,10 +173,8 @@ describe('a call', () => {
     const urls = [await startNode(() => 'hang'), await startNode(() => 'hang'), await startNode(() => 'hang')].map(
       each => each.url,
     );
-    const timers = vi.spyOn(globalThis, 'setTimeout');
-    onTestFinished(() => timers.mockRestore());
-    await rpcClient({ urls }).call('token_get', token, { totalTimeoutMs: 0 });
-    expect(timers.mock.calls.filter(([, ms = 0]) => ms < 0)).toEqual([]);
+    const { started } = await timeoutsOf(() => rpcClient({ urls }).call('token_get', token, { totalTimeoutMs: 0 }));
+    expect(started.filter(ms => ms < 0)).toEqual([]);
   });
 
   it('is retried when the node goes away during a long poll, whose time does not count', async () => {
@@ -342,12 +336,11 @@ describe('a stale node', () => {
   });
 
   it('does not shorten the timeout of the next node', async () => {
-    const timeouts = vi.spyOn(globalThis, 'setTimeout');
-    onTestFinished(() => timeouts.mockRestore());
     const cut = Object.assign(await startNode(() => missing), { finalHeight: '7 7 not-ready' });
     const good = await startNode(() => ({ result: 'yes' }));
-    await rpcClient({ urls: [cut.url, good.url], timeoutMs: 30_000 }).call('token_get', token);
-    expect(timeouts.mock.calls.filter(([, ms]) => ms === 30_000)).toHaveLength(2);
+    const rpc = rpcClient({ urls: [cut.url, good.url], timeoutMs: 30_000 });
+    const { started } = await timeoutsOf(() => rpc.call('token_get', token));
+    expect(started.filter(ms => ms === 30_000)).toHaveLength(2);
   });
 
   it('does not become the preferred node', async () => {

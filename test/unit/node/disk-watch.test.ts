@@ -7,10 +7,8 @@ afterEach(() => void vi.useRealTimers());
 it('reports free space, and warns once an hour while less than a tenth of the disk is free', async () => {
   const warnings: unknown[] = [];
   let freeBytes = 50;
-  const watch = watchDisk('/data', { warn: (...line) => warnings.push(line) }, async () => ({
-    freeBytes,
-    totalBytes: 100,
-  }));
+  const measure = vi.fn(async () => ({ freeBytes, totalBytes: 100 }));
+  const watch = watchDisk('/data', { warn: (...line) => warnings.push(line) }, measure);
   await vi.advanceTimersByTimeAsync(60_000);
   expect([watch.space, warnings]).toEqual([{ freeBytes: 50, totalBytes: 100 }, []]);
   freeBytes = 9;
@@ -19,7 +17,9 @@ it('reports free space, and warns once an hour while less than a tenth of the di
   await vi.advanceTimersByTimeAsync(60 * 60_000);
   expect(warnings).toHaveLength(2);
   watch.stop();
-  expect(vi.getTimerCount()).toBe(0);
+  measure.mockClear();
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(measure).not.toHaveBeenCalled();
 });
 
 it('continues after a failed measurement', async () => {

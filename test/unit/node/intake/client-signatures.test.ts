@@ -129,6 +129,11 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
   const compacts = createCompactBlocks(pool, intake.findUnverified, held.isWanted, chain.rules.limits);
   const posted: Event<unknown>[] = [];
   let stopped = false;
+  function stop(): void {
+    stopped = true;
+  }
+  // A block without a verdict is tried again until the node stops.
+  onTestFinished(stop);
   const warnings: unknown[] = [];
   const ports: Partial<PerformPorts<unknown>> = {
     ...{ module, chain, pool, held, verifier, compacts, miner: createMiner() },
@@ -179,9 +184,7 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
     ...scene,
     checked,
     checks: () => checked.length,
-    stop() {
-      stopped = true;
-    },
+    stop,
   };
 }
 

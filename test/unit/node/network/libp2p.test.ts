@@ -16,6 +16,7 @@ import { createLibp2pTransport } from '../../../../node/network/libp2p.ts';
 import { peerAddress, tcpEndpoint } from '../../../../node/network/multiaddr.ts';
 import type { Connection, Stream, Transport, TransportHandlers } from '../../../../node/network/transport.ts';
 import { parseEndpoint } from '../../../../node/settings.ts';
+import { timeoutsOf } from '../../../timers.ts';
 import { eventually } from '../../../wait-until.ts';
 import { keyOf, secretOf, wait } from './nodes.ts';
 
@@ -140,14 +141,9 @@ it('knows its public addresses, which libp2p does not report before they are ver
 });
 
 it('leaves no timer behind that would keep the process running', async () => {
-  const started = vi.spyOn(globalThis, 'setTimeout');
-  const cleared = vi.spyOn(globalThis, 'clearTimeout');
-  onTestFinished(() => void vi.restoreAllMocks());
-  await (await startTransport('stopped', {})).stop();
-  const left = new Set(started.mock.calls.flatMap(([, ms], i) => (ms! < 500 ? [] : [started.mock.results[i]!.value])));
-  for (const [timer] of cleared.mock.calls) left.delete(timer);
-  expect(started).toHaveBeenCalled();
-  expect([...left]).toEqual([]);
+  const { started, uncleared } = await timeoutsOf(async () => (await startTransport('stopped', {})).stop());
+  expect(started).not.toEqual([]);
+  expect(uncleared.filter(ms => ms >= 500)).toEqual([]);
 });
 
 it('resolves to null if it dials a node that it does not admit, or itself', async () => {
