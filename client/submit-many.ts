@@ -44,6 +44,10 @@ const BATCH_BYTES_MAX = 1024 * 1024;
  *
  * Batches go to `nodes` in turn; there must be at least one. Each of them is a client that should have several nodes of
  * the network to fail over to. Transactions whose batch did not settle them are submitted again one by one.
+ *
+ * If `transactions` throws, the batches in flight are settled first, so a transaction without an outcome was not sent.
+ * If `onOutcome` throws or `signal` is aborted, they are abandoned, and may still take effect. Once the call has rejected,
+ * nothing is sent or reported any more.
  */
 export async function submitMany(
   nodes: readonly Rpc[],
@@ -52,24 +56,32 @@ export async function submitMany(
 ): Promise<SubmitManyResult> {
   assert(nodes.length > 0, 'no node to submit to');
   const counts = { succeeded: 0, failed: 0, refused: 0 };
-  const report = (transaction: IdentifiedTransaction, outcome: Result<FinalReceipt, Fault>) => {
+  const abandoned = new AbortController();
+  const signal = AbortSignal.any([abandoned.signal, ...(options.signal === undefined ? [] : [options.signal])]);
+  const report: Report = (transaction, outcome) => {
+    abandoned.signal.throwIfAborted();
     counts[!outcome.ok ? 'refused' : outcome.value.succeeded ? 'succeeded' : 'failed']++;
     options.onOutcome?.(transaction, outcome);
   };
   const { batchSize = BATCH_SIZE } = options;
   const batches = batchesOf(transactions, typeof batchSize === 'number' ? () => batchSize : batchSize);
   let nodeIndex = 0;
-  const worker = async () => {
+  const workers = Array.from({ length: options.concurrency ?? CONCURRENCY }, async () => {
     for (let next = await batches.next(); !next.done; next = await batches.next()) {
-      options.signal?.throwIfAborted();
-      await submitBatch(nodes[nodeIndex++ % nodes.length]!, next.value, options, report);
+      try {
+        signal.throwIfAborted();
+        await submitBatch(nodes[nodeIndex++ % nodes.length]!, next.value, signal, report);
+      } catch (error) {
+        abandoned.abort(error);
+        throw error;
+      }
     }
-  };
+  });
   try {
-    await Promise.all(Array.from({ length: options.concurrency ?? CONCURRENCY }, worker));
+    await Promise.all(workers);
   } finally {
-    // After an error, the other workers must not continue, and the source may have a file to close. Do not wait for
-    // that: the source may be waiting for its next transaction.
+    if (!abandoned.signal.aborted) await Promise.allSettled(workers);
+    // The source may have a file to close. Do not wait for that: it may be waiting for its next transaction.
     batches.return(undefined).catch(() => {});
   }
   return counts;
@@ -104,16 +116,15 @@ type Report = (transaction: IdentifiedTransaction, outcome: Result<FinalReceipt,
 async function submitBatch(
   node: Rpc,
   batch: readonly IdentifiedTransaction[],
-  { signal }: SubmitManyOptions,
+  signal: AbortSignal,
   report: Report,
 ): Promise<void> {
-  const cancellation = signal === undefined ? {} : { signal };
   const txs = batch.map(each => toBase64(encodeTransaction(each)));
   let mayHaveArrived = false;
   const onResponseLost = () => {
     mayHaveArrived = true;
   };
-  const submission = await node.call('tx_submitBatch', { txs }, { ...cancellation, onResponseLost });
+  const submission = await node.call('tx_submitBatch', { txs }, { signal, onResponseLost });
   const pending: IdentifiedTransaction[] = [];
   let retries: IdentifiedTransaction[] = [];
   for (const [i, transaction] of batch.entries()) {
@@ -129,7 +140,7 @@ async function submitBatch(
   const admitted = new Set(pending);
   const params = pending.map(({ id }) => ({ id, timeoutMs: LONG_POLL_MS }));
   const answers = await node.callMany('tx_wait', params, {
-    ...cancellation,
+    signal,
     longPollMs: LONG_POLL_MS * Math.ceil(params.length / NODE_CONCURRENCY),
   });
   for (const [i, transaction] of pending.entries()) {
@@ -142,10 +153,7 @@ async function submitBatch(
   retries = retries.reverse();
   const worker = async () => {
     for (let each = retries.pop(); each !== undefined; each = retries.pop())
-      report(
-        each,
-        await submitUntilFinal(node, each, { ...cancellation, wasSent: mayHaveArrived || admitted.has(each) }),
-      );
+      report(each, await submitUntilFinal(node, each, { signal, wasSent: mayHaveArrived || admitted.has(each) }));
   };
   await Promise.all(Array.from({ length: Math.min(RETRY_CONCURRENCY, retries.length) }, worker));
 }

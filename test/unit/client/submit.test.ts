@@ -354,6 +354,11 @@ function ledgerNode(ledger: Map<string, number>, pending: Set<string>): Respond 
 }
 
 describe('submitMany', () => {
+  const recording: Respond = (method, params) =>
+    method === 'tx_submitBatch'
+      ? { result: (params.txs as string[]).map(tx => ({ id: idIn({ tx }) })) }
+      : { result: receiptOf(String(params.id)) };
+
   it('records every transaction exactly once through nodes that drop, refuse and forget', async () => {
     const ledger = new Map<string, number>();
     const node = () => ledgerNode(ledger, new Set());
@@ -426,11 +431,7 @@ describe('submitMany', () => {
         yield payment();
       }
     }
-    const rpc = await clientOf((method, params) =>
-      method === 'tx_submitBatch'
-        ? { result: (params.txs as string[]).map(tx => ({ id: idIn({ tx }) })) }
-        : { result: receiptOf(String(params.id)) },
-    );
+    const rpc = await clientOf(recording);
     const result = await submitMany([rpc], source(), { batchSize: 5, concurrency: 2, onOutcome: () => void ended++ });
     expect(result.succeeded).toBe(60);
     expect(most).toBeLessThanOrEqual(3 * 5 + 1);
@@ -445,16 +446,36 @@ describe('submitMany', () => {
         isClosed = true;
       }
     }
-    const rpc = await clientOf((method, params) =>
-      method === 'tx_submitBatch'
-        ? { result: (params.txs as string[]).map(tx => ({ id: idIn({ tx }) })) }
-        : { result: receiptOf(String(params.id)) },
-    );
+    const rpc = await clientOf(recording);
     const onOutcome = () => {
       throw new Error('the disk is full');
     };
     await expect(submitMany([rpc], source(), { batchSize: 1, onOutcome })).rejects.toThrow('the disk is full');
     await waitUntil(() => isClosed);
+  });
+
+  it('cancels the other batches in flight if a callback throws', async () => {
+    const frozen = await clientOf(() => 'hang');
+    const calls = vi.spyOn(frozen, 'call');
+    const error = new Error('the disk is full');
+    const onOutcome = vi.fn(() => {
+      throw error;
+    });
+    const clients = [frozen, await clientOf(recording)];
+    await expect(submitMany(clients, [payment(), payment()], { batchSize: 1, onOutcome })).rejects.toBe(error);
+    await expect(calls.mock.results[0]!.value).rejects.toBe(error);
+    expect([calls.mock.calls.length, onOutcome.mock.calls.length]).toEqual([1, 1]);
+  });
+
+  it('reports the outcomes of all that it has sent before it rejects with an error of the source', async () => {
+    function* source() {
+      yield* [payment(), payment(), payment()];
+      throw new Error('a bad row');
+    }
+    const onOutcome = vi.fn();
+    const sent = submitMany([await clientOf(recording)], source(), { batchSize: 2, onOutcome });
+    await expect(sent).rejects.toThrow('a bad row');
+    expect(onOutcome).toHaveBeenCalledTimes(2);
   });
 
   it.each([true, false])(
