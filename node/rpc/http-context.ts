@@ -1,6 +1,5 @@
 /** What a call over HTTP can use: see {@link CallContext}. */
 import type { ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
 import { onAbort } from '../on-abort.ts';
 import type { CallContext } from './method.ts';
 import type { Quota } from './quota.ts';
@@ -15,7 +14,7 @@ export class HttpContext implements CallContext {
   readonly #response: ServerResponse;
   #reservedBytes = 0;
 
-  /** `signal` is that of the connection, from {@link createConnectionSignals}. */
+  /** `signal` is that of the connection, from `createConnectionSignals`. */
   constructor(quota: Quota, response: ServerResponse, signal: AbortSignal) {
     this.caller = quota.caller;
     this.charge = quota.charge;
@@ -30,8 +29,9 @@ export class HttpContext implements CallContext {
 
   tryReserve(bytes: number): boolean {
     // Nothing would ever release what is reserved for a request that is over.
-    if (this.isCancelled || this.#response.destroyed || !this.#quota.tryReserve(bytes)) return false;
-    if (this.#reservedBytes === 0 && bytes > 0) this.#releaseWhenOver();
+    if (this.#response.destroyed || this.#response.req.socket.destroyed || !this.#quota.tryReserve(bytes)) return false;
+    // If the signal of an open connection is aborted, the server is closing, and its quotas end with it.
+    if (this.#reservedBytes === 0 && bytes > 0 && !this.signal.aborted) this.#releaseWhenOver();
     this.#reservedBytes += bytes;
     return true;
   }
@@ -44,30 +44,4 @@ export class HttpContext implements CallContext {
       if (stopListening()) release();
     });
   }
-}
-
-/**
- * Returns a function that gives each connection one signal, which is aborted with `closing` or when the connection
- * closes. Over HTTP/1.1 that is the only way to cancel a request, and a signal for each request is costly.
- */
-export function createConnectionSignals(closing: AbortSignal): (socket: Socket) => AbortSignal {
-  const signals = new WeakMap<Socket, AbortSignal>();
-
-  function createSignal(socket: Socket): AbortSignal {
-    if (closing.aborted || socket.destroyed) return AbortSignal.abort();
-    const controller = new AbortController();
-    // Without a reason it would create an error with a stack trace.
-    const abort = () => controller.abort('closed');
-    const stopListening = onAbort(closing, abort);
-    socket.once('close', () => {
-      stopListening();
-      abort();
-    });
-    return controller.signal;
-  }
-
-  return socket => {
-    if (!signals.has(socket)) signals.set(socket, createSignal(socket));
-    return signals.get(socket)!;
-  };
 }

@@ -11,9 +11,10 @@ import { createFairShare } from '../fair-share.ts';
 import { clientScheduler } from '../scheduler.ts';
 import { BODY_BYTES_MAX, type ContextOf, serveCalls } from './api-routes.ts';
 import { callerOf } from './caller.ts';
+import { createConnectionSignals } from './connection-signals.ts';
 import { serveEpcis } from './epcis.ts';
 import { fault } from './errors.ts';
-import { createConnectionSignals, HttpContext } from './http-context.ts';
+import { HttpContext } from './http-context.ts';
 import { handleClientError, sendError } from './http-response.ts';
 import type { Dispatcher } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from './method.ts';
@@ -145,7 +146,7 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
     scheduler: clientScheduler,
   };
   app.register(async calls => serveCalls(calls, dispatcher, ports, contextOf));
-  app.register(async sockets => serveWebSocket(sockets, { dispatcher, quotaOf, closing }));
+  app.register(async sockets => serveWebSocket(sockets, { dispatcher, quotaOf, signalOf }));
   app.register(async events => serveEpcis(events, ports, contextOf));
   app.register(async pages => servePages(pages, { ...ports, dispatcher }, contextOf));
   return app;

@@ -56,7 +56,8 @@ interface Socket {
 export interface WebSocketPorts {
   readonly dispatcher: Dispatcher;
   readonly quotaOf: (socket: IncomingMessage['socket']) => Quota;
-  readonly closing: AbortSignal;
+  /** Aborted when the connection or the server closes. */
+  readonly signalOf: (socket: IncomingMessage['socket']) => AbortSignal;
 }
 
 const PATH = '/ws';
@@ -68,7 +69,7 @@ const PATH = '/ws';
 export const isWebSocketUpgrade = ({ method, url, headers }: IncomingMessage): boolean =>
   method === 'GET' && url?.split('?')[0] === PATH && headers.upgrade?.toLowerCase() === 'websocket';
 
-export async function serveWebSocket(app: FastifyInstance, { dispatcher, quotaOf, closing }: WebSocketPorts) {
+export async function serveWebSocket(app: FastifyInstance, { dispatcher, quotaOf, signalOf }: WebSocketPorts) {
   await app.register(websocket, {
     options: {
       maxPayload: WEBSOCKET_MESSAGE_BYTES_MAX,
@@ -88,16 +89,14 @@ export async function serveWebSocket(app: FastifyInstance, { dispatcher, quotaOf
     url: PATH,
     handler: (_request, reply) =>
       sendError(reply, fault('NO_SUCH_PAGE', 'this is a WebSocket, not a page', { hint: 'open it as ws://…/ws' })),
-    wsHandler: (socket, request) => serveConnection(socket as Socket, quotaOf(request.raw.socket), dispatcher, closing),
+    wsHandler: (socket, { raw }) =>
+      serveConnection(socket as Socket, quotaOf(raw.socket), dispatcher, signalOf(raw.socket)),
   });
 }
 
-function serveConnection(socket: Socket, quota: Quota, sharedDispatcher: Dispatcher, closing: AbortSignal): void {
+function serveConnection(socket: Socket, quota: Quota, sharedDispatcher: Dispatcher, signal: AbortSignal): void {
   const dispatcher = { ...sharedDispatcher, scheduler: createGroupScheduler(sharedDispatcher.scheduler) };
   const recordActivity = monitor(socket);
-  const disconnected = new AbortController();
-  socket.on('close', () => disconnected.abort());
-  const signal = AbortSignal.any([closing, disconnected.signal]);
 
   const send = (text: string): Promise<void> =>
     new Promise(resolve => {
@@ -161,7 +160,7 @@ function serveConnection(socket: Socket, quota: Quota, sharedDispatcher: Dispatc
   }
 
   function executeQueued(): void {
-    if (disconnected.signal.aborted) queue = [];
+    if (signal.aborted) queue = [];
     while (queue.length > 0 && hasRoom(queue[0]!)) execute(queue.shift()!).catch(failed);
     if (queue.length === 0) socket.resume();
     else socket.pause();

@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { expect, it, vi } from 'vitest';
-import { createConnectionSignals, HttpContext } from '../../../../node/rpc/http-context.ts';
+import { createConnectionSignals } from '../../../../node/rpc/connection-signals.ts';
+import { HttpContext } from '../../../../node/rpc/http-context.ts';
 
 /** Two requests of one connection. Nothing closes their responses, as with pipelined requests on Node 24.11. */
 function pipelinedRequests() {
@@ -46,7 +47,15 @@ it('a closed connection cancels no other, and is cancelled even if it had no req
 });
 
 it('a closing server cancels requests at once, also those of new connections', () => {
-  const { signalOf, closing, first } = pipelinedRequests();
+  const { signalOf, closing, first, second } = pipelinedRequests();
   closing.abort();
-  expect([first.signal.aborted, first.isCancelled, signalOf(new Socket()).aborted]).toEqual([true, true, true]);
+  expect([first.isCancelled, second.signal.aborted, signalOf(new Socket()).aborted]).toEqual([true, true, true]);
+});
+
+it('a closing server still has room for a large response, within the quota', () => {
+  const { closing, quota, first } = pipelinedRequests();
+  closing.abort();
+  expect(first.tryReserve(1)).toBe(true);
+  quota.tryReserve = () => false;
+  expect(first.tryReserve(1)).toBe(false);
 });
