@@ -5,7 +5,14 @@ import { measureCapacity } from './capacity.ts';
 import { HttpConnection } from './http-connection.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
-import { type BenchProgress, type BenchResult, type BenchSizes, percentile, rounded, sizesUpTo } from './result.ts';
+import {
+  type BenchProgress,
+  type BenchResult,
+  type BenchSizes,
+  rounded,
+  sizesUpTo,
+  timePercentiles,
+} from './result.ts';
 
 const FEWER_CLIENTS = [1, 10, 100];
 /** Keeps the runs with few clients short. */
@@ -86,9 +93,7 @@ export async function runClients(
     return {
       clients,
       perSecond: rounded((1_000 * times.length) / (performance.now() - start)),
-      p50Ms: rounded(percentile(times, 0.5)),
-      p99Ms: rounded(percentile(times, 0.99)),
-      maxMs: rounded(percentile(times, 1)),
+      ...timePercentiles(times),
       busyAnswers,
     };
   } finally {

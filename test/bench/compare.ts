@@ -42,23 +42,29 @@ function timeOf({ nodes }: BenchNetwork): Time {
   return { main: sum(times.map(each => each.main)), all: sum(times.map(totalOf)) };
 }
 
+/** Returns how often a transaction was refused as `BUSY`. */
 async function commit(
   { nodes, genesis }: BenchNetwork,
   transactions: PackedTransactions,
   clients?: number,
-): Promise<void> {
+): Promise<number> {
   const targets = genesis.consensus.engine === 'raft' ? [await leaderOf(nodes)] : nodes;
-  if (clients) await runClients(targets, transactions, clients);
-  else await runLoad(nodes, transactions, () => {}, TIMEOUT_MS, targets);
+  const { busyAnswers } = clients
+    ? await runClients(targets, transactions, clients)
+    : await runLoad(nodes, transactions, () => {}, TIMEOUT_MS, targets);
+  return busyAnswers;
 }
 
-/** Each round waits for both networks, so that neither has the machine to itself for long. */
+/** Each round waits for both networks, so that neither has the machine to itself for long. Returns the refusals of each. */
 async function runRounds(step: string, rounds: number, networks: readonly BenchNetwork[], load: ComparedLoad) {
+  let busyAnswers = networks.map(() => 0);
   for (let round = 1; round <= rounds; round++) {
     process.stderr.write(`${step}: round ${round} of ${rounds}\n`);
     const signed = networks.map(({ genesis, senders }) => load.sign(genesis.chainId, senders, load, () => {}));
-    await Promise.all(networks.map((each, i) => commit(each, signed[i]!, load.clients)));
+    const busy = await Promise.all(networks.map((each, i) => commit(each, signed[i]!, load.clients)));
+    busyAnswers = busyAnswers.map((total, i) => total + busy[i]!);
   }
+  return busyAnswers;
 }
 
 /** Returns the figures of each checkout by name. Times are for one transaction. */
@@ -76,12 +82,13 @@ async function measure(load: ComparedLoad, checkouts: readonly string[]): Promis
     }
     await runRounds('Warming up', WARM_UP_ROUNDS, networks, load);
     const before = networks.map(timeOf);
-    await runRounds('Measuring', ROUNDS, networks, load);
+    const busyAnswers = await runRounds('Measuring', ROUNDS, networks, load);
     const count = ROUNDS * load.count;
     return networks.map(timeOf).map(({ all, main }, i) => ({
       allThreadsMicroseconds: rounded((all - before[i]!.all) / count),
       mainThreadsMicroseconds: rounded((main - before[i]!.main) / count),
       peakMb: Math.max(...networks[i]!.memory().peakMb),
+      busyAnswers: busyAnswers[i]!,
     }));
   } finally {
     await Promise.all(networks.map(each => each.close()));
@@ -99,7 +106,8 @@ const rows = Object.entries(own!).map(([figure, value]) => ({
   figure,
   other: other![figure]!,
   this: value,
-  ratio: rounded(value / other![figure]!, 3),
+  ratio: other![figure] === 0 ? null : rounded(value / other![figure]!, 3),
 }));
+const cells = rows.map(row => Object.values(row).map(each => each ?? ''));
 const isJson = process.argv.includes('--json');
-process.stdout.write(`${isJson ? JSON.stringify(rows) : table(Object.keys(rows[0]!), rows.map(Object.values))}\n`);
+process.stdout.write(`${isJson ? JSON.stringify(rows) : table(Object.keys(rows[0]!), cells)}\n`);

@@ -9,7 +9,7 @@ import { assertSucceeded, signTransfers } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
-import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
+import { type BenchProgress, type BenchResult, rounded, timePercentiles } from './result.ts';
 
 export interface LatencyOptions extends CapacityOptions, Pick<BenchNetworkOptions, 'delayMs'> {
   readonly transactions: number;
@@ -44,15 +44,13 @@ export async function benchLatency(options: LatencyOptions, progress: BenchProgr
       onProgress(warmUp + done),
     );
     const halfLoad = await measureHalfLoad(network, options, progress);
-    const value = percentile(samples, 0.5);
+    const { p50Ms: value, ...idle } = timePercentiles(samples);
     return {
-      ...{ name: 'latency', value: rounded(value, 2), unit: 'ms', ratio: rounded(limit.blockMs / value, 3) },
+      ...{ name: 'latency', value, unit: 'ms', ratio: rounded(limit.blockMs / value, 3) },
       limit: rounded(limit.blockMs, 2),
       figures: {
         ...{ transactions: count, warmUpTransactions: warmUp, validators, intervalMs, delayMs },
-        p90Ms: rounded(percentile(samples, 0.9), 2),
-        p99Ms: rounded(percentile(samples, 0.99), 2),
-        maxMs: rounded(Math.max(...samples), 2),
+        ...idle,
         fdatasyncMs: rounded(limit.syncMs, 3),
         halfLoad,
         ...network.memory(),

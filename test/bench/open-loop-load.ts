@@ -12,7 +12,7 @@ import { transaction } from '../../ledger/types/transaction.ts';
 import type { BenchNode } from './bench-network.ts';
 import { type BinaryClient, binaryClient, CONNECTIONS_MAX } from './binary-client.ts';
 import { type Batch, filterBatch, type PackedTransactions } from './packed-transactions.ts';
-import { percentile, rounded } from './result.ts';
+import { rounded, timePercentiles } from './result.ts';
 
 export interface OpenLoopLoad {
   /** Transactions offered per second, samples included. */
@@ -242,13 +242,4 @@ function createSampler(nodes: readonly BenchNode[], start: number) {
 }
 
 /** Summarizes the times from submission to finality. */
-export function finalityPercentiles(samples: readonly Sample[]) {
-  const times = samples.map(each => each.ms);
-  return {
-    samples: times.length,
-    p50Ms: rounded(percentile(times, 0.5), 2),
-    p90Ms: rounded(percentile(times, 0.9), 2),
-    p99Ms: rounded(percentile(times, 0.99), 2),
-    maxMs: rounded(Math.max(...times), 2),
-  };
-}
+export const finalityPercentiles = (samples: readonly Sample[]) => timePercentiles(samples.map(each => each.ms));
