@@ -200,6 +200,11 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     ({ cache }) => cache.diskBytes,
   );
   total('quorate_ledger_state_page_reads_total', 'Parts of the state read from the disk', ({ cache }) => cache.reads);
+  total(
+    'quorate_ledger_id_chunk_reads_total',
+    'Chunks of the ids of recorded transactions read from the disk',
+    ({ cache }) => cache.idChunkReads,
+  );
   gauge(
     'quorate_disk_free_bytes',
     'Free space on the disk that holds the data directory',

@@ -114,8 +114,12 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
     stopping ??= tearDown().then(() => reject(error));
   }
 
+  function throwIfFailed(): void {
+    if (failure !== null) throw failure.error;
+  }
+
   async function startParts(): Promise<void> {
-    running = await compose(home, votesLost, { log, teardown, fatal, restart });
+    running = await compose(home, votesLost, { log, teardown, fatal, restart, throwIfFailed });
     // The node was told to stop meanwhile, when these parts did not exist yet.
     if (stopping) await tearDown();
     else clearFault(path);
@@ -169,12 +173,14 @@ interface Lifecycle {
   /** Stops all parts and starts them again. */
   restart(): void;
   fatal(error: unknown): void;
+  /** Throws the first error that was passed to `fatal`. */
+  throwIfFailed(): void;
 }
 
 async function compose(
   home: Home,
   votesLost: boolean,
-  { log, teardown, restart, fatal }: Lifecycle,
+  { log, teardown, restart, fatal, throwIfFailed }: Lifecycle,
 ): Promise<Pick<RunningNode, 'rpcUrl' | 'addresses'>> {
   const { genesis } = home;
   const module = engines.get(genesis.consensus.engine)!;
@@ -201,6 +207,8 @@ async function compose(
   await applySuccessions(chain, spec.certificate, store, cache);
   const supply = await createSupplyIndex(chain, store);
   const tokenNames = await createTokenNames(store);
+  // A failed write to the swap file closes the store without an exception. The node must not join the network then.
+  throwIfFailed();
   const clock = createNetworkClock(genesis.consensus.params.driftMs, chain.rules.quorum, log);
   const now = () => agreement.now();
   const pool = createMempool(chain.rules);

@@ -43,6 +43,8 @@ export interface StateCache {
   readonly reads: number;
   /** Keeps the ids of the deduplication window in the same swap file. */
   readonly idChunks: ChunkStore;
+  /** Chunks of ids read from the disk since the start. */
+  readonly idChunkReads: number;
   /** Opens additional swap space, which the caller has to close. */
   openSwap(): Promise<Swap>;
   /** Adds a part of a tree that is being built. Resolves when there is memory for the next part. */
@@ -83,6 +85,7 @@ export async function openStateCache(
   let closed = false;
   let pages = 0;
   let reads = 0;
+  let idChunkReads = 0;
 
   /** After the close an error concerns only its caller. It must not stop a node that has been restarted meanwhile. */
   function failed(error: unknown): void {
@@ -249,7 +252,10 @@ export async function openStateCache(
     get reads() {
       return reads;
     },
-    idChunks: swapChunks(swap, failed),
+    idChunks: swapChunks(swap, { failed, didRead: () => idChunkReads++ }),
+    get idChunkReads() {
+      return idChunkReads;
+    },
     openSwap: () => openSwap(directory),
     async addPart(part) {
       isTracking = true;

@@ -12,10 +12,15 @@ interface Place {
   content: Int32Array | SwapPointer;
 }
 
-/** `failed` is called if the disk fails. A read then throws too; a chunk that was not written stays in memory. */
+interface DiskEvents {
+  /** The disk has failed. A read then throws too; a chunk that was not written stays in memory. */
+  failed(error: unknown): void;
+  didRead(): void;
+}
+
 export function swapChunks(
   swap: Pick<Swap, 'writeBytes' | 'readBytes' | 'free'>,
-  failed: (error: unknown) => void,
+  { failed, didRead }: DiskEvents,
   residentMax = RESIDENT_CHUNKS,
 ): ChunkStore {
   /** The chunks that are not written yet, oldest first. */
@@ -38,8 +43,10 @@ export function swapChunks(
 
   function read(place: Place): Int32Array {
     if (place.content instanceof Int32Array) return place.content;
+    if (lastRead?.place === place) return lastRead.words;
     try {
-      if (lastRead?.place !== place) lastRead = { place, words: new Int32Array(swap.readBytes(place.content).buffer) };
+      lastRead = { place, words: new Int32Array(swap.readBytes(place.content).buffer) };
+      didRead();
       return lastRead.words;
     } catch (error) {
       failed(error);

@@ -16,6 +16,7 @@ import { transferTemplates, UnsignedTransfers } from '../bench/unsigned-transfer
 const TRANSFERS = 70_000;
 const REPEATED = 500;
 const ID_BYTES = 24;
+const READS = 'quorate_ledger_id_chunk_reads_total';
 const TIMEOUT_MS = 180_000;
 /** Makes writes at an offset fail as on a full disk. Only those to the swap file have one. */
 const FULL_SWAP = `
@@ -28,40 +29,44 @@ const FULL_SWAP = `
   };
   syncBuiltinESMExports();`;
 
-test('a transaction whose id is swapped out is not recorded again, also after a failed start and a restart', {
-  timeout: TIMEOUT_MS,
-}, async () => {
-  const { genesis, nodes, senders, close } = await startBenchNetwork({
-    validators: 1,
-    // So many that a start is still reading the state when its failure closes the store.
-    senders: 20_000,
-    uncheckedSignatures: true,
-  });
-  onTestFinished(close);
-  const node = nodes[0]!;
-  const transfers = new UnsignedTransfers(transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS), 0);
-  const recorded = transfers.pack(TRANSFERS);
-  await runLoad(nodes, recorded, () => {}, TIMEOUT_MS);
+// With many accounts, a start is still reading the state when its failure closes the store. With few, it goes on.
+test.each([100, 20_000])(
+  'a swapped-out id is not recorded again, also after a failed start, with %i accounts',
+  async accounts => {
+    const { genesis, nodes, senders, close } = await startBenchNetwork({
+      validators: 1,
+      senders: accounts,
+      uncheckedSignatures: true,
+    });
+    onTestFinished(close);
+    const node = nodes[0]!;
+    const transfers = new UnsignedTransfers(transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS), 0);
+    const recorded = transfers.pack(TRANSFERS);
+    await runLoad(nodes, recorded, () => {}, TIMEOUT_MS);
 
-  async function repeatOldest(): Promise<void> {
-    const [metrics] = await allMetrics(nodes);
-    expect(metrics!.total('quorate_ledger_state_disk_bytes')).toBeGreaterThan(REPEATED * ID_BYTES);
-    const before = await finalHeight(node);
-    const client = binaryClient(node.url);
-    const { refusals } = await client.submit(recorded.batch(0, REPEATED).frames, REPEATED).finally(client.close);
-    expect(refusals).toEqual(new Array(REPEATED).fill('DUPLICATE'));
-    await runLoad(nodes, transfers.pack(1), () => {}, TIMEOUT_MS);
-    expect(await countTransactions(node, before, await finalHeight(node))).toBe(1);
-  }
+    async function repeatOldest(): Promise<void> {
+      const [metrics] = await allMetrics(nodes);
+      expect(metrics!.total('quorate_ledger_state_disk_bytes')).toBeGreaterThan(REPEATED * ID_BYTES);
+      const before = await finalHeight(node);
+      const client = binaryClient(node.url);
+      const { refusals } = await client.submit(recorded.batch(0, REPEATED).frames, REPEATED).finally(client.close);
+      expect(refusals).toEqual(new Array(REPEATED).fill('DUPLICATE'));
+      const [after] = await allMetrics(nodes);
+      expect(after!.total(READS)).toBeGreaterThan(metrics!.total(READS));
+      await runLoad(nodes, transfers.pack(1), () => {}, TIMEOUT_MS);
+      expect(await countTransactions(node, before, await finalHeight(node))).toBe(1);
+    }
 
-  await repeatOldest();
-  await stopNode(node.home);
-  const preload = `--import=data:text/javascript,${encodeURIComponent(FULL_SWAP)}`;
-  const failed = spawnSync(process.execPath, [preload, LAUNCHER, 'node', 'start', '--home', node.home], {
-    timeout: TIMEOUT_MS / 3,
-  });
-  expect([failed.status, lastFault(node.home)?.code]).toEqual([1, 'DISK_FULL']);
-  expect(String(failed.stderr)).toContain('error: DISK_FULL');
-  await networkUp(dirname(node.home));
-  await repeatOldest();
-});
+    await repeatOldest();
+    await stopNode(node.home);
+    const preload = `--import=data:text/javascript,${encodeURIComponent(FULL_SWAP)}`;
+    const failed = spawnSync(process.execPath, [preload, LAUNCHER, 'node', 'start', '--home', node.home], {
+      timeout: TIMEOUT_MS / 3,
+    });
+    expect([failed.status, lastFault(node.home)?.code]).toEqual([1, 'DISK_FULL']);
+    expect(String(failed.stderr)).toContain('error: DISK_FULL');
+    expect(String(failed.stdout)).not.toContain('the node is up');
+    await networkUp(dirname(node.home));
+    await repeatOldest();
+  },
+);

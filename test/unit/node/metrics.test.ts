@@ -38,6 +38,7 @@ const NAMES = [
   'quorate_ledger_state_pages',
   'quorate_ledger_state_disk_bytes',
   'quorate_ledger_state_page_reads_total',
+  'quorate_ledger_id_chunk_reads_total',
   'quorate_disk_free_bytes',
   'quorate_disk_size_bytes',
   'quorate_clock_offset_seconds',

@@ -11,10 +11,10 @@ async function setUp() {
   const swap = await openSwap(temporaryDirectory());
   onTestFinished(swap.close);
   const reads = vi.spyOn(swap, 'readBytes');
-  const failed = vi.fn();
-  const store = swapChunks(swap, failed, RESIDENT);
+  const [failed, didRead] = [vi.fn(), vi.fn()];
+  const store = swapChunks(swap, { failed, didRead }, RESIDENT);
   return {
-    ...{ swap, reads, failed },
+    ...{ swap, reads, failed, didRead },
     add: (count: number, first = 0) => Array.from({ length: count }, (_, n) => store(wordsOf(first + n))),
   };
 }
@@ -30,10 +30,11 @@ it('returns the words of every chunk, and keeps only the newest in memory', asyn
 });
 
 it('reads a chunk once if it is needed several times in a row', async () => {
-  const { add, reads } = await setUp();
+  const { add, reads, didRead } = await setUp();
   const [chunk] = add(1 + RESIDENT);
   for (let i = 0; i < 3; i++) chunk!.read();
   expect(reads).toHaveBeenCalledTimes(1);
+  expect(didRead).toHaveBeenCalledTimes(1);
 });
 
 it('uses the space of freed chunks again', async () => {
