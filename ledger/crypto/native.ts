@@ -2,7 +2,7 @@
 import { createHash, createPublicKey, hash, type KeyObject, verify as opensslVerify } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import sodium from 'sodium-native';
-import { type Bytes, compareBytes, concatBytes, fromHex, toHex } from '../types/bytes.ts';
+import { type Bytes, compareBytes, concatBytes, fromHex, toHex, writeHex } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './ed25519-simd.ts';
@@ -10,6 +10,7 @@ import { createFrequentKeys } from './frequent-keys.ts';
 import type { SecretKey, SignatureClaim, Spans } from './port.ts';
 import * as portable from './portable.ts';
 import { sha256Simd } from './sha256-simd.ts';
+import { createSignatureCounter } from './signature-counts.ts';
 
 export function sha256(...parts: readonly Bytes[]): Bytes {
   return fromHex(sha256Hex(...parts))!;
@@ -88,17 +89,6 @@ export function sha256Text(text: string): string {
   return hash('sha256', text, 'binary');
 }
 
-/** Verifies signatures of one key, which is decoded only once. */
-type Verifier = (message: Bytes, signature: Bytes) => boolean;
-
-/**
- * Verifiers of recently seen keys. A chain has few keys that sign often, and decoding a key can take as long as a
- * verification.
- */
-const recent = new Map<PublicKey, Verifier>();
-/** An OpenSSL key takes about 2 KB outside the heap. */
-const RECENT_MAX = 4_096;
-
 /** Tables for keys that sign often. Created for the first such key, which takes some 30 ms. */
 let tables: KeyTables | null = null;
 /** Tables for this many keys take 19 MB. */
@@ -110,6 +100,8 @@ const frequent = createFrequentKeys<{ readonly point: Bytes; readonly check: Sig
  * caused as much work without them.
  */
 const VERIFICATIONS_BEFORE_TABLES = 12;
+/** With more counters, keys that sign too rarely to keep a place would take the places from each other. */
+const countSignature = createSignatureCounter(2 * TABLES_MAX, VERIFICATIONS_BEFORE_TABLES);
 
 export const verify = (key: PublicKey, message: Bytes, signature: Bytes): boolean =>
   verifyEach([{ key, message, signature }])[0]!;
@@ -145,41 +137,23 @@ function startCheck(index: number, claim: SignatureClaim): boolean {
   return true;
 }
 
+const ED25519_PREFIX = '01';
+/** The ed25519 key that is being used, and its part after the type. Most keys without tables do not come again soon. */
+const keyBytes = Buffer.alloc(33);
+const keyPoint = keyBytes.subarray(1);
+
 function verifyWithoutTables({ key, message, signature }: SignatureClaim): boolean {
   if (signature.length !== SIGNATURE_BYTES) return false;
-  let verifier = recent.get(key);
-  if (verifier === undefined) {
-    if (!isPublicKey(key)) return false;
-    verifier = createVerifier(key);
-    if (recent.size >= RECENT_MAX) recent.clear();
-    recent.set(key, verifier);
-  }
-  return verifier(message, signature);
+  if (!key.startsWith(ED25519_PREFIX)) return isPublicKey(key) && ecdsaVerifier(key)(message, signature);
+  if (key.length !== 2 * keyBytes.length || !writeHex(key, keyBytes, 0)) return false;
+  const isValid = sodium.crypto_sign_verify_detached(view(signature), view(message), keyPoint);
+  if (isValid && countSignature(key)) offerTables(key);
+  return isValid;
 }
 
-function createVerifier(key: PublicKey): Verifier {
-  const bytes = fromHex(key)!;
-  const point = view(bytes.subarray(1));
-  if (bytes[0] === 1) return ed25519Verifier(key, point);
-  const curve = bytes[0] === 2 ? P256 : SECP256K1;
-  const decoded = ecdsaKey(curve, point);
-  if (decoded === null) return () => false;
-  const options = { key: decoded, dsaEncoding: 'ieee-p1363' } as const;
-  return (message, signature) =>
-    compareBytes(signature.subarray(32), curve.sMax) <= 0 && opensslVerify('sha256', message, options, signature);
-}
-
-function ed25519Verifier(key: PublicKey, point: Buffer): Verifier {
-  let verifications = 0;
-  return (message, signature) => {
-    const isValid = sodium.crypto_sign_verify_detached(view(signature), view(message), point);
-    if (isValid && ++verifications % VERIFICATIONS_BEFORE_TABLES === 0) offerTables(key, point);
-    return isValid;
-  };
-}
-
-function offerTables(key: PublicKey, point: Buffer): void {
+function offerTables(key: PublicKey): void {
   frequent.offer(key, place => {
+    const point = view(fromHex(key)!.subarray(1));
     if (!sodium.crypto_core_ed25519_is_valid_point(point)) return null;
     tables ??= createKeyTables(TABLES_MAX);
     return { point, check: tables.put(place, ed25519.Point.fromBytes(point).toAffine()) };
@@ -215,6 +189,31 @@ const SECP256K1: Curve = {
   sMax: fromHex('7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0')!,
   keyPrefix: fromHex('3036301006072a8648ce3d020106052b8104000a032200')!,
 };
+
+/** Verifies signatures of one key, which is decoded only once. */
+type Verifier = (message: Bytes, signature: Bytes) => boolean;
+
+/** For recently seen keys, because decoding one can take as long as a verification. */
+const ecdsaVerifiers = new Map<PublicKey, Verifier>();
+/** An OpenSSL key takes about 2 KB outside the heap. */
+const ECDSA_VERIFIERS_MAX = 4_096;
+
+function ecdsaVerifier(key: PublicKey): Verifier {
+  if (!ecdsaVerifiers.has(key)) {
+    if (ecdsaVerifiers.size >= ECDSA_VERIFIERS_MAX) ecdsaVerifiers.clear();
+    ecdsaVerifiers.set(key, createEcdsaVerifier(fromHex(key)!));
+  }
+  return ecdsaVerifiers.get(key)!;
+}
+
+function createEcdsaVerifier(key: Bytes): Verifier {
+  const curve = key[0] === 2 ? P256 : SECP256K1;
+  const decoded = ecdsaKey(curve, key.subarray(1));
+  if (decoded === null) return () => false;
+  const options = { key: decoded, dsaEncoding: 'ieee-p1363' } as const;
+  return (message, signature) =>
+    compareBytes(signature.subarray(32), curve.sMax) <= 0 && opensslVerify('sha256', message, options, signature);
+}
 
 /** Returns null if `point` is not on the curve. */
 function ecdsaKey(curve: Curve, point: Bytes): KeyObject | null {
@@ -258,7 +257,7 @@ export function sign(key: SecretKey, message: Bytes): Bytes {
 
 export function publicKeyOf(key: SecretKey): PublicKey {
   if (key.type !== 'ed25519') return portable.publicKeyOf(key);
-  return `01${toHex(pairOf(key).publicKey)}` as PublicKey;
+  return `${ED25519_PREFIX}${toHex(pairOf(key).publicKey)}` as PublicKey;
 }
 
 /**

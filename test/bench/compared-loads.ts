@@ -1,4 +1,5 @@
 /** The loads under which `compare.ts` runs two versions. */
+import { randomInt } from 'node:crypto';
 import { publicKeyOf } from '#crypto';
 import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
@@ -40,6 +41,16 @@ const packOnboarding: Sign = (chainId, senders, { count }) => {
   });
 };
 
+const MANY_ACCOUNTS = { ...NETWORK, senders: 50_000 };
+const REGULARS = 2_000;
+const REGULAR_SHARE = 0.8;
+
+/** Transfers among accounts of which a few are in most. */
+const packSkewed: Sign = (chainId, senders, plan, onProgress) => {
+  const draw = () => senders[randomInt(Math.random() < REGULAR_SHARE ? REGULARS : senders.length)]!;
+  return packTransfers(chainId, Array.from({ length: plan.count }, draw), plan, onProgress);
+};
+
 let putRounds = 0;
 const packNewKeys: Sign = (chainId, senders, { count }) =>
   packPuts(chainId, senders, { count, valueBytes: 256, prefix: `r${putRounds++}-` });
@@ -51,5 +62,6 @@ export const LOADS: ReadonlyMap<string, ComparedLoad> = new Map([
   ['kv', { network: { ...NETWORK, uncheckedSignatures: true }, count: 15_000, sign: packTransfers }],
   ['raft3', { network: { ...NETWORK, validators: 3, engine: 'raft' }, count: 10_000, sign: packNewKeys }],
   ['events', { network: { ...NETWORK, senders: 100 }, count: 2_000, sign: packCaptures(1_024) }],
+  ['skewed', { network: MANY_ACCOUNTS, count: 15_000, sign: packSkewed }],
   ['onboarding', { network: { ...NETWORK, moreAccounts: [[manager]] }, count: 10_000, sign: packOnboarding }],
 ]);

@@ -1,7 +1,8 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import sodium from 'sodium-native';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CHECKS_MAX, createKeyTables } from '../../../../ledger/crypto/ed25519-simd.ts';
 import {
   FIELD_BYTES,
@@ -203,24 +204,44 @@ test('a key gives the same results when it has signed often', () => {
 
 const NATIVE = '../../../../ledger/crypto/native.ts';
 
+function claimOf(seed: number) {
+  const [secret, message] = [bytesOf(BigInt(seed) << 64n), Uint8Array.of(1)];
+  const secretKey = { type: 'ed25519', secret } as const;
+  return { secret, key: native.publicKeyOf(secretKey), message, signature: native.sign(secretKey, message) };
+}
+
+test('a key that signs regularly gets tables among thousands that sign once', async () => {
+  const { verifyEach }: typeof native = await import(`${NATIVE}?regular`);
+  const regular = claimOf(0);
+  for (let i = 1; i <= 7_000; i++) verifyEach([i % 500 === 0 ? regular : claimOf(i)]);
+  const withoutTables = vi.spyOn(sodium, 'crypto_sign_verify_detached');
+  onTestFinished(() => withoutTables.mockRestore());
+  expect(verifyEach([regular, claimOf(1)])).toEqual([true, true]);
+  expect(withoutTables).toHaveBeenCalledOnce();
+});
+
+test('a malformed key is refused, also after the key that it resembles', () => {
+  const { key, message, signature } = claimOf(0);
+  for (const text of ['01', key.slice(0, -2), `${key}00`, key.toUpperCase(), `${key.slice(0, -1)}é`])
+    expect([key, text as PublicKey].map(each => native.verify(each, message, signature))).toEqual([true, false]);
+});
+
 test('a key that has taken the place of another cannot sign for it', async () => {
   // A copy of the module, whose places are all free. Other tests need free places, too.
   const { verifyEach }: typeof native = await import(`${NATIVE}?copy`);
   const { BASE, Fn } = Point;
   const [places, verificationsPerOffer] = [2_048, 12];
-  const message = Uint8Array.of(1);
-  function signOften(seed: number, times: number): { readonly key: PublicKey; readonly secret: Bytes } {
-    const secretKey = { type: 'ed25519', secret: bytesOf(BigInt(seed) << 64n) } as const;
-    const claim = { key: native.publicKeyOf(secretKey), message, signature: native.sign(secretKey, message) };
+  function signOften(seed: number, times: number) {
+    const claim = claimOf(seed);
     expect(verifyEach(new Array(times).fill(claim))).not.toContain(false);
-    return { key: claim.key, secret: secretKey.secret };
+    return claim;
   }
-  const former = Array.from({ length: places }, (_, i) => signOften(1 + i, verificationsPerOffer).key);
+  const former = Array.from({ length: places }, (_, i) => signOften(1 + i, verificationsPerOffer));
   // After one round of offers no key counts as used any more.
   const { secret } = signOften(1 + places, (places + 2) * verificationsPerOffer);
   const { scalar } = ed25519.utils.getExtendedPublicKey(secret);
   const r = BASE.toBytes();
-  const forged = former.map(key => {
+  const forged = former.map(({ key, message }) => {
     const k = Fn.create(BigInt(`0x${toHex(sha512(concatBytes(r, fromHex(key.slice(2))!, message)).reverse())}`));
     return { key, message, signature: concatBytes(r, bytesOf(Fn.create(1n + k * scalar))) };
   });
