@@ -45,9 +45,9 @@ const BATCH_BYTES_MAX = 1024 * 1024;
  * Batches go to `nodes` in turn; there must be at least one. Each of them is a client that should have several nodes of
  * the network to fail over to. Transactions whose batch did not settle them are submitted again one by one.
  *
- * If `transactions` throws, the batches in flight are settled first, so a transaction without an outcome was not sent.
- * If `onOutcome` throws or `signal` is aborted, they are abandoned, and may still take effect. Once the call has rejected,
- * nothing is sent or reported any more.
+ * If `onOutcome` throws or `signal` is aborted, the call rejects at once for that reason. Nothing is sent or reported any
+ * more, but transactions without an outcome may still take effect. It rejects with an error of `transactions` only after
+ * it has reported all that it has sent.
  */
 export async function submitMany(
   nodes: readonly Rpc[],
@@ -55,36 +55,57 @@ export async function submitMany(
   options: SubmitManyOptions = {},
 ): Promise<SubmitManyResult> {
   assert(nodes.length > 0, 'no node to submit to');
+  const { batchSize = BATCH_SIZE, concurrency = CONCURRENCY, signal } = options;
+  signal?.throwIfAborted();
   const counts = { succeeded: 0, failed: 0, refused: 0 };
-  const abandoned = new AbortController();
-  const signal = AbortSignal.any([abandoned.signal, ...(options.signal === undefined ? [] : [options.signal])]);
-  const report: Report = (transaction, outcome) => {
-    abandoned.signal.throwIfAborted();
-    counts[!outcome.ok ? 'refused' : outcome.value.succeeded ? 'succeeded' : 'failed']++;
-    options.onOutcome?.(transaction, outcome);
-  };
-  const { batchSize = BATCH_SIZE } = options;
-  const batches = batchesOf(transactions, typeof batchSize === 'number' ? () => batchSize : batchSize);
+  const submission = new AbortController();
+  const abandoned = Promise.withResolvers<never>();
+  /** One for each batch: in older versions of Node, a signal grows with every call that uses it. */
+  const inFlight = new Set<AbortController>();
+  const batches = batchesOf(
+    transactions,
+    typeof batchSize === 'number' ? () => batchSize : batchSize,
+    submission.signal,
+  );
   let nodeIndex = 0;
-  const workers = Array.from({ length: options.concurrency ?? CONCURRENCY }, async () => {
-    for (let next = await batches.next(); !next.done; next = await batches.next()) {
-      try {
-        signal.throwIfAborted();
-        await submitBatch(nodes[nodeIndex++ % nodes.length]!, next.value, signal, report);
-      } catch (error) {
-        abandoned.abort(error);
-        throw error;
-      }
+
+  function abandon(reason: unknown): void {
+    for (const each of [submission, ...inFlight]) each.abort(reason);
+    abandoned.reject(reason);
+  }
+
+  const report: Report = (transaction, outcome) => {
+    if (submission.signal.aborted) return;
+    counts[!outcome.ok ? 'refused' : outcome.value.succeeded ? 'succeeded' : 'failed']++;
+    try {
+      options.onOutcome?.(transaction, outcome);
+    } catch (error) {
+      abandon(error);
     }
-  });
+  };
+
+  /** Rejects only with an error of the source. */
+  async function worker(): Promise<void> {
+    for (let next = await batches.next(); !next.done && !submission.signal.aborted; next = await batches.next()) {
+      const controller = new AbortController();
+      inFlight.add(controller);
+      await submitBatch(nodes[nodeIndex++ % nodes.length]!, next.value, controller.signal, report).catch(abandon);
+      inFlight.delete(controller);
+    }
+  }
+
+  const onAbort = () => abandon(signal!.reason);
+  signal?.addEventListener('abort', onAbort);
   try {
+    const workers = Array.from({ length: concurrency }, worker);
+    await Promise.race([abandoned.promise, Promise.allSettled(workers)]);
     await Promise.all(workers);
+    return counts;
   } finally {
-    if (!abandoned.signal.aborted) await Promise.allSettled(workers);
+    signal?.removeEventListener('abort', onAbort);
     // The source may have a file to close. Do not wait for that: it may be waiting for its next transaction.
     batches.return(undefined).catch(() => {});
   }
-  return counts;
 }
 
 /**
@@ -94,6 +115,7 @@ export async function submitMany(
 async function* batchesOf(
   transactions: Iterable<IdentifiedTransaction> | AsyncIterable<IdentifiedTransaction>,
   nextSize: () => number,
+  signal: AbortSignal,
 ): AsyncGenerator<readonly IdentifiedTransaction[]> {
   let batch: IdentifiedTransaction[] = [];
   let bytes = 0;
@@ -105,6 +127,7 @@ async function* batchesOf(
       bytes = 0;
       size = nextSize();
     }
+    if (signal.aborted) return;
     batch.push(each);
     bytes += each.size;
   }

@@ -467,15 +467,46 @@ describe('submitMany', () => {
     expect([calls.mock.calls.length, onOutcome.mock.calls.length]).toEqual([1, 1]);
   });
 
+  function* failingSource() {
+    yield* [payment(), payment(), payment()];
+    throw new Error('a bad row');
+  }
+
   it('reports the outcomes of all that it has sent before it rejects with an error of the source', async () => {
-    function* source() {
-      yield* [payment(), payment(), payment()];
-      throw new Error('a bad row');
-    }
     const onOutcome = vi.fn();
-    const sent = submitMany([await clientOf(recording)], source(), { batchSize: 2, onOutcome });
+    const sent = submitMany([await clientOf(recording)], failingSource(), { batchSize: 2, onOutcome });
     await expect(sent).rejects.toThrow('a bad row');
-    expect(onOutcome).toHaveBeenCalledTimes(2);
+    const received = nodes[0]!.calls.flatMap(({ params }) => (params.txs as string[] | undefined) ?? []);
+    expect(received).toHaveLength(2);
+    expect(onOutcome.mock.calls.map(([{ id }]) => id)).toEqual(received.map(tx => idIn({ tx })));
+  });
+
+  it('does not hide lost outcomes behind an error of the source, and reports no more', async () => {
+    const onOutcome = vi.fn(() => {
+      throw new Error('the disk is full');
+    });
+    const sent = submitMany([await clientOf(recording)], failingSource(), { batchSize: 2, onOutcome });
+    await expect(sent).rejects.toThrow('the disk is full');
+    expect(onOutcome).toHaveBeenCalledOnce();
+  });
+
+  it('ends at an abort although the source is waiting, and asks it for no more', async () => {
+    const [next, closed] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()];
+    async function* source() {
+      let read = 0;
+      try {
+        await next.promise;
+        while (++read) yield payment();
+      } finally {
+        closed.resolve(read);
+      }
+    }
+    const stop = new AbortController();
+    const sent = submitMany([await clientOf(recording)], source(), { signal: stop.signal });
+    stop.abort('shutdown');
+    await expect(sent).rejects.toBe('shutdown');
+    next.resolve();
+    expect([await closed.promise, nodes[0]!.calls]).toEqual([1, []]);
   });
 
   it.each([true, false])(
