@@ -162,7 +162,7 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
     };
   } catch (error) {
     const cause = recordFailure(error);
-    await tearDown();
+    await Promise.all([stopping, tearDown()]);
     throw cause;
   }
 }

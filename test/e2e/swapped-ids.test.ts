@@ -52,7 +52,7 @@ test.each([100, 20_000])(
       const { refusals } = await client.submit(recorded.batch(0, REPEATED).frames, REPEATED).finally(client.close);
       expect(refusals).toEqual(new Array(REPEATED).fill('DUPLICATE'));
       const [after] = await allMetrics(nodes);
-      expect(after!.total(READS)).toBeGreaterThan(metrics!.total(READS));
+      expect(after!.total(READS)).toBeGreaterThan(metrics!.total(READS)!);
       await runLoad(nodes, transfers.pack(1), () => {}, TIMEOUT_MS);
       expect(await countTransactions(node, before, await finalHeight(node))).toBe(1);
     }
