@@ -144,7 +144,7 @@ const keyPoint = keyBytes.subarray(1);
 
 function verifyWithoutTables({ key, message, signature }: SignatureClaim): boolean {
   if (signature.length !== SIGNATURE_BYTES) return false;
-  if (!key.startsWith(ED25519_PREFIX)) return isPublicKey(key) && ecdsaVerifier(key)(message, signature);
+  if (!key.startsWith(ED25519_PREFIX)) return verifyEcdsa(key, message, signature);
   if (key.length !== 2 * keyBytes.length || !writeHex(key, keyBytes, 0)) return false;
   const isValid = sodium.crypto_sign_verify_detached(view(signature), view(message), keyPoint);
   if (isValid && countSignature(key)) offerTables(key);
@@ -198,12 +198,15 @@ const ecdsaVerifiers = new Map<PublicKey, Verifier>();
 /** An OpenSSL key takes about 2 KB outside the heap. */
 const ECDSA_VERIFIERS_MAX = 4_096;
 
-function ecdsaVerifier(key: PublicKey): Verifier {
-  if (!ecdsaVerifiers.has(key)) {
+function verifyEcdsa(key: PublicKey, message: Bytes, signature: Bytes): boolean {
+  let verifier = ecdsaVerifiers.get(key);
+  if (verifier === undefined) {
+    if (!isPublicKey(key)) return false;
+    verifier = createEcdsaVerifier(fromHex(key)!);
     if (ecdsaVerifiers.size >= ECDSA_VERIFIERS_MAX) ecdsaVerifiers.clear();
-    ecdsaVerifiers.set(key, createEcdsaVerifier(fromHex(key)!));
+    ecdsaVerifiers.set(key, verifier);
   }
-  return ecdsaVerifiers.get(key)!;
+  return verifier(message, signature);
 }
 
 function createEcdsaVerifier(key: Bytes): Verifier {
