@@ -32,6 +32,7 @@ const FULL_SWAP = `
 // With many accounts, a start is still reading the state when its failure closes the store. With few, it goes on.
 test.each([100, 20_000])(
   'a swapped-out id is not recorded again, also after a failed start, with %i accounts',
+  { timeout: TIMEOUT_MS },
   async accounts => {
     const { genesis, nodes, senders, close } = await startBenchNetwork({
       validators: 1,

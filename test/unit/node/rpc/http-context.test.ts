@@ -49,7 +49,8 @@ it('a closed connection cancels no other, and is cancelled even if it had no req
 it('a closing server cancels requests at once, also those of new connections', () => {
   const { signalOf, closing, first, second } = pipelinedRequests();
   closing.abort();
-  expect([first.isCancelled, second.signal.aborted, signalOf(new Socket()).aborted]).toEqual([true, true, true]);
+  expect([first.signal.aborted, first.isCancelled, signalOf(new Socket()).aborted]).toEqual([true, true, true]);
+  expect(second.signal.aborted).toBe(true);
 });
 
 it('a closing server still has room for a large response, within the quota', () => {
