@@ -26,6 +26,7 @@ import { startRebroadcast } from './intake/rebroadcast.ts';
 import { createThroughput } from './intake/throughput.ts';
 import { startVerificationPool, type VerificationPool } from './intake/verification-pool.ts';
 import { createVerifier } from './intake/verifier.ts';
+import { type Lifecycle, type Running, startLifecycle } from './lifecycle.ts';
 import { MIB, SNAPSHOT_AGE_MS_MAX, WAITERS_MAX } from './limits.ts';
 import { listenFault } from './listen-fault.ts';
 import { createLog, type Log } from './log.ts';
@@ -62,19 +63,14 @@ export interface StartOptions {
   readonly votesLost?: boolean;
 }
 
-export interface RunningNode {
+interface Endpoints {
   readonly rpcUrl: string;
   /** The addresses at which other nodes reach this one, with its peer id. */
   readonly addresses: readonly string[];
-  /** Resolves when the node has stopped on request; rejects with the reason if it had to stop by itself. */
-  readonly stopped: Promise<void>;
-  stop(): Promise<void>;
 }
 
-type Teardown = (() => Promise<void> | void)[];
-
 /** Starts the node of a home directory. Rejects with a {@link FaultError} if it cannot start. */
-export async function startNode({ home: path, votesLost = false }: StartOptions): Promise<RunningNode> {
+export async function startNode({ home: path, votesLost = false }: StartOptions): Promise<Running<Endpoints>> {
   const home = loadHome(path, process.env);
   const log = createLog({ level: home.config.log.level });
   for (const fault of [
@@ -83,105 +79,20 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
     genesisTimeFault(home.genesis, Date.now()),
   ])
     if (fault) log.warn({ code: fault.code, hint: fault.hint }, fault.message);
-  const { promise: stopped, resolve, reject } = Promise.withResolvers<void>();
-  stopped.catch(() => {});
-  const teardown: Teardown = [];
-  let stopping: Promise<void> | null = null;
-  let failure: { readonly error: unknown } | null = null;
-  let restarting: Promise<void> = Promise.resolve();
-  let running: Pick<RunningNode, 'rpcUrl' | 'addresses'>;
-
-  async function tearDown(): Promise<void> {
-    for (const step of teardown.splice(0).reverse()) {
-      try {
-        await step();
-      } catch (error) {
-        log.error({ error }, 'a part did not stop cleanly');
-      }
-    }
-  }
-
-  /** Saves the first error, and returns that one. Further errors while the parts stop follow from it. */
-  function recordFailure(error: unknown): unknown {
-    if (failure === null) saveFault(path, error);
-    failure ??= { error };
-    return failure.error;
-  }
-
-  function fatal(error: unknown): void {
-    log.error({ error }, 'the node stops, because it could otherwise lose acknowledged data or contradict its votes');
-    recordFailure(error);
-    stopping ??= tearDown().then(() => reject(error));
-  }
-
-  function throwIfFailed(): void {
-    if (failure !== null) throw failure.error;
-  }
-
-  async function startParts(): Promise<void> {
-    running = await compose(home, votesLost, { log, teardown, fatal, restart, throwIfFailed });
-    // The node was told to stop meanwhile, when these parts did not exist yet.
-    if (stopping) await tearDown();
-    else clearFault(path);
-  }
-
-  /**
-   * Stops all parts and starts them again from what is on the disk. Waits for a start in progress; does nothing once
-   * the node stops.
-   */
-  function restart(): void {
-    if (stopping) return;
-    restarting = restarting
-      .then(() => starting)
-      .then(tearDown)
-      .then(startAgain)
-      .catch(fatal);
-  }
-
-  async function startAgain(): Promise<void> {
-    if (stopping) return;
-    starting = startParts();
-    await starting;
-  }
-
-  let starting = startParts();
-  try {
-    await starting;
-    return {
-      get rpcUrl() {
-        return running.rpcUrl;
-      },
-      get addresses() {
-        return running.addresses;
-      },
-      stopped,
-      stop() {
-        stopping ??= restarting.then(tearDown).then(resolve);
-        return stopping;
-      },
-    };
-  } catch (error) {
-    const cause = recordFailure(error);
-    await Promise.all([stopping, tearDown()]);
-    throw cause;
-  }
-}
-
-interface Lifecycle {
-  readonly log: Log;
-  readonly teardown: Teardown;
-  /** Stops all parts and starts them again. */
-  restart(): void;
-  fatal(error: unknown): void;
-  /** Throws the first error that was passed to `fatal`. */
-  throwIfFailed(): void;
+  return await startLifecycle({
+    start: lifecycle => compose(home, votesLost, log, lifecycle),
+    started: () => clearFault(path),
+    failed: cause => saveFault(path, cause),
+    log,
+  });
 }
 
 async function compose(
   home: Home,
   votesLost: boolean,
-  { log, teardown, restart, fatal, throwIfFailed }: Lifecycle,
-): Promise<Pick<RunningNode, 'rpcUrl' | 'addresses'>> {
+  log: Log,
+  { onStop, restart, fatal }: Lifecycle,
+): Promise<Endpoints> {
   const { genesis } = home;
   const module = engines.get(genesis.consensus.engine)!;
   const { spec } = module;
@@ -198,17 +109,15 @@ async function compose(
     ...{ genesisId: networkId, accountHistory, retention: { keptMs }, votedMarker: home.votedMarker, failed: fatal },
     synced: metrics.synced,
   });
-  teardown.push(() => store.close());
+  onStop(() => store.close());
   const disk = watchDisk(home.dataDirectory, log);
-  teardown.push(() => disk.stop());
+  onStop(() => disk.stop());
   const cache = await openStateCache(home.dataDirectory, stateCacheMb(home.config) * MIB, fatal);
-  teardown.push(() => cache.close());
+  onStop(() => cache.close());
   const chain = await resumeChain(genesis, store, cache, progressLog(log));
   await applySuccessions(chain, spec.certificate, store, cache);
   const supply = await createSupplyIndex(chain, store);
   const tokenNames = await createTokenNames(store);
-  // A failed write to the swap file closes the store without an exception. The node must not join the network then.
-  throwIfFailed();
   const clock = createNetworkClock(genesis.consensus.params.driftMs, chain.rules.quorum, log);
   const now = () => agreement.now();
   const pool = createMempool(chain.rules);
@@ -219,9 +128,9 @@ async function compose(
       'CLIENT SIGNATURES ARE NOT CHECKED: anyone can act for anyone on this chain, which is for measurements alone',
     );
   const verificationPool = await startPool(home.config, fatal);
-  if (verificationPool) teardown.push(() => verificationPool.stop());
+  if (verificationPool) onStop(() => verificationPool.stop());
   const verifier = createVerifier({ uncheckedTransactions: uncheckedSignatures, pool: verificationPool });
-  teardown.push(() => verifier.stop());
+  onStop(() => verifier.stop());
   const waiters = createFinalityWaiters(WAITERS_MAX);
   const evidence = openEvidence(home.dataDirectory, log);
   const shouldLogOffence = createLogThrottle();
@@ -234,7 +143,7 @@ async function compose(
     batch => agreement.network.broadcast('transactions', batch),
     () => pool.ready,
   );
-  teardown.push(() => batches.stop());
+  onStop(() => batches.stop());
   const pacer = createPacer({
     room() {
       const { quorum, all } = agreement.room();
@@ -329,17 +238,23 @@ async function compose(
     pacer,
     fatal,
   });
-  teardown.push(rebroadcast.stop);
+  onStop(rebroadcast.stop);
   const reader = chainReader({ chain, store, agreement, spec, genesis, genesisId: networkId, waiters, now: clock.now });
-  await agreement.start();
-  // The pacer stops first: without peers, all that waits would be admitted.
-  teardown.push(() => agreement.stop(), pacer.stop);
+  const agreementStarted = agreement.start();
+  onStop(async () => {
+    // The pacer stops first: without peers, all that waits would be admitted.
+    pacer.stop();
+    // The network library ignores a stop while it starts.
+    await Promise.allSettled([agreementStarted]);
+    await agreement.stop();
+  });
+  await agreementStarted;
   const node = nodeReader({
     ...{ nodeKey: publicKeyOf(home.nodeKey), validator: home.validator, evidence: evidence.all },
     ...{ chain, store, spec, agreement, clock, overdueMs, uncheckedSignatures },
     damageFound: () => damageFound,
   });
-  teardown.push(logReadiness(node.unreadyReasons, log));
+  onStop(logReadiness(node.unreadyReasons, log));
   const ports = {
     chain: reader,
     state: stateReader(versions, store, tokenNames),
@@ -356,12 +271,12 @@ async function compose(
       if (isDamage(error)) damageFound++;
     },
   });
-  teardown.push(() => server.close());
+  onStop(() => server.close());
   if (home.config.metrics.enabled) {
     const metricsServer = await startMetricsServer(metrics, home.config.metrics.listen);
-    teardown.push(() => metricsServer.close());
+    onStop(() => metricsServer.close());
   }
-  teardown.push(() => waiters.close());
+  onStop(() => waiters.close());
   log.info(
     {
       rpc: server.url,

@@ -120,7 +120,7 @@ async function start({ home, output }: Context, votesLost: boolean): Promise<voi
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
     });
     // Do not write this to stdout: programs that read the log there expect only JSON.
-    output.note(`${listeningText(home)} ${running.rpcUrl}`);
+    output.note(`${listeningText(home)} ${running.current.rpcUrl}`);
     // `running.stopped` rejects if the node stops because of a fault.
     await Promise.race([stopRequested, running.stopped]);
     await running.stop();
