@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Fault } from '../../ledger/types/errors.ts';
-import { endOfTurn } from '../scheduler.ts';
+import { createGroupScheduler, endOfTurn } from '../scheduler.ts';
 import { BINARY_BODY_BYTES_MAX, splitTransactions } from './binary-submit.ts';
 import { cancelled, fault } from './errors.ts';
 import { finalHeightHeader } from './health.ts';
@@ -21,12 +21,6 @@ export const BODY_BYTES_MAX = 3 * 1024 * 1024;
 /** Bytes that are reserved for a request without a Content-Length. The body can be larger, but few are. */
 const UNKNOWN_BYTES = 1024 * 1024;
 
-/**
- * A longer body waits for its turn before it is parsed. Without this bound, many that are complete at the same time
- * would block the event loop for seconds. Ordinary calls stay below it.
- */
-export const PARSE_AT_ONCE_BYTES_MAX = 1024;
-
 export interface CallPorts {
   readonly chain: ChainReader;
   readonly node: NodeReader;
@@ -39,21 +33,24 @@ export type ContextOf = (request: FastifyRequest, reply: FastifyReply) => CallCo
 export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: CallPorts, contextOf: ContextOf): void {
   const { chain, node, submitter } = ports;
   const finalHeight = finalHeightHeader(chain, node);
+  // Small requests that arrive together pass each stage together, while its code is in the processor's caches (Larus and
+  // Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002). Waiting would stall the body of a large one.
+  const cohort = createGroupScheduler(dispatcher.scheduler);
 
   app.addHook('onRequest', (request, reply, pass) => {
     const length = request.headers['content-length'];
     const bytes = length === undefined ? UNKNOWN_BYTES : Number(length);
-    if (bytes < LARGE_REQUEST_BYTES || contextOf(request, reply).tryReserve(bytes)) pass();
+    if (bytes < LARGE_REQUEST_BYTES) void cohort.nextSlice().then(() => pass());
+    else if (contextOf(request, reply).tryReserve(bytes)) pass();
     else sendError(reply, tooManyLargeRequests());
   });
 
   app.post('/', async (request, reply) => {
     const body = bodyOf(request);
     const context = contextOf(request, reply);
-    if (body.length > PARSE_AT_ONCE_BYTES_MAX) {
-      while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
-      if (context.isCancelled) return sendError(reply, cancelled());
-    }
+    // Many bodies can be complete at the same time, and parsing them all at once would take seconds.
+    while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
+    if (context.isCancelled) return sendError(reply, cancelled());
     if (!isUtf8(body)) return sendJson(reply, errorText(null, fault('PARSE_ERROR', 'Parse error')));
     const from = chain.finalHeight;
     const { text, refused } = await respond(body.toString('utf8'), dispatcher, context);

@@ -6,11 +6,12 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeTransaction } from '../../../../ledger/types/transaction.ts';
 import { listenFault } from '../../../../node/listen-fault.ts';
-import { BODY_BYTES_MAX, PARSE_AT_ONCE_BYTES_MAX } from '../../../../node/rpc/api-routes.ts';
+import { BODY_BYTES_MAX } from '../../../../node/rpc/api-routes.ts';
 import { BINARY_BODY_BYTES_MAX } from '../../../../node/rpc/binary-submit.ts';
 import { callerOf } from '../../../../node/rpc/caller.ts';
+import { LARGE_REQUEST_BYTES } from '../../../../node/rpc/method.ts';
 import { checkOrigin, hostName } from '../../../../node/rpc/origin-check.ts';
-import { clientScheduler } from '../../../../node/scheduler.ts';
+import { clientScheduler, createScheduler } from '../../../../node/scheduler.ts';
 import { waitUntil } from '../../../wait-until.ts';
 import { type Json, rpcServer } from './harness.ts';
 import { base64Of, CHAIN, transferOf, WAITERS_MAX } from './ledger.ts';
@@ -52,9 +53,9 @@ function send(
 
 describe('JSON-RPC over HTTP', () => {
   test.each([
-    ['a large request is parsed in its turn', PARSE_AT_ONCE_BYTES_MAX + 1, ['turn', 'parsed']],
-    ['a small request waits only for the turn of its call', PARSE_AT_ONCE_BYTES_MAX, ['parsed', 'turn']],
-  ])('%s', async (_, bytes, expected) => {
+    ['large', LARGE_REQUEST_BYTES],
+    ['small', LARGE_REQUEST_BYTES - 1],
+  ])('a %s request is parsed in its turn, and waits only once', async (_, bytes) => {
     const body = STATUS.padEnd(bytes);
     const steps: string[] = [];
     const { parse } = JSON;
@@ -70,7 +71,34 @@ describe('JSON-RPC over HTTP', () => {
       for (const each of spies) each.mockRestore();
     });
     expect(await json(await rpc.post(body))).toHaveProperty('result');
-    expect(steps).toEqual(expected);
+    expect(steps).toEqual(['turn', 'parsed']);
+  });
+
+  test('small requests that arrive together share one turn, also beside work that uses up every slice', async () => {
+    const { url } = await rpcServer();
+    stopClock();
+    // The shared scheduler must not remember a time of this clock, which runs ahead.
+    const scheduler = createScheduler();
+    const yields = vi.spyOn(clientScheduler, 'shouldYield').mockImplementation(scheduler.shouldYield);
+    const turns = vi.spyOn(clientScheduler, 'nextSlice').mockImplementation(scheduler.nextSlice);
+    let isOver = false;
+    onTestFinished(() => {
+      isOver = true;
+      for (const each of [yields, turns]) each.mockRestore();
+    });
+    void (async () => {
+      for (await scheduler.nextSlice(); !isOver; await scheduler.nextSlice())
+        while (!scheduler.shouldYield()) vi.mocked(performance.now).mockReturnValue(performance.now() + 1);
+    })();
+    const socket = connect(Number(new URL(url).port), '127.0.0.1');
+    let received = '';
+    socket.write(`POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${STATUS.length}\r\n\r\n${STATUS}`.repeat(5));
+    for await (const chunk of socket) {
+      received += chunk;
+      if (received.match(/"id":1}/g)?.length === 5) break;
+    }
+    expect(received.match(/"result"/g)).toHaveLength(5);
+    expect(turns).toHaveBeenCalledOnce();
   });
 
   test.each([
