@@ -7,10 +7,7 @@ import { ascending, encode, struct, text, uint } from '../types/codec.ts';
 import type { Tag } from '../types/domain-tags.ts';
 import { isPublicKey, type PublicKey, publicKey } from '../types/ids.ts';
 import { SIGNATURES_MAX } from '../types/transaction.ts';
-import type { KeyType } from './port.ts';
-
-/** Type byte of each key type, in hex: the first two digits of a {@link PublicKey}. Part of the protocol. */
-const KEY_TYPE_BYTES: Readonly<Record<KeyType, string>> = { ed25519: '01', p256: '02', secp256k1: '03' };
+import { KEY_TYPE_BYTES, type KeyType } from './port.ts';
 
 const TYPES = new Map(Object.entries(KEY_TYPE_BYTES).map(([type, byte]) => [byte, type as KeyType]));
 

@@ -7,7 +7,7 @@ import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/id
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './ed25519-simd.ts';
 import { createFrequentKeys } from './frequent-keys.ts';
-import type { SecretKey, SignatureClaim, Spans } from './port.ts';
+import { KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
 import * as portable from './portable.ts';
 import { sha256Simd } from './sha256-simd.ts';
 import { createSignatureCounter } from './signature-counts.ts';
@@ -137,14 +137,13 @@ function startCheck(index: number, claim: SignatureClaim): boolean {
   return true;
 }
 
-const ED25519_PREFIX = '01';
 /** The ed25519 key that is being used, and its part after the type. Most keys without tables do not come again soon. */
 const keyBytes = Buffer.alloc(33);
 const keyPoint = keyBytes.subarray(1);
 
 function verifyWithoutTables({ key, message, signature }: SignatureClaim): boolean {
   if (signature.length !== SIGNATURE_BYTES) return false;
-  if (!key.startsWith(ED25519_PREFIX)) return verifyEcdsa(key, message, signature);
+  if (!key.startsWith(KEY_TYPE_BYTES.ed25519)) return verifyEcdsa(key, message, signature);
   if (key.length !== 2 * keyBytes.length || !writeHex(key, keyBytes, 0)) return false;
   const isValid = sodium.crypto_sign_verify_detached(view(signature), view(message), keyPoint);
   if (isValid && countSignature(key)) offerTables(key);
@@ -202,16 +201,16 @@ function verifyEcdsa(key: PublicKey, message: Bytes, signature: Bytes): boolean 
   let verifier = ecdsaVerifiers.get(key);
   if (verifier === undefined) {
     if (!isPublicKey(key)) return false;
-    verifier = createEcdsaVerifier(fromHex(key)!);
+    verifier = createEcdsaVerifier(key);
     if (ecdsaVerifiers.size >= ECDSA_VERIFIERS_MAX) ecdsaVerifiers.clear();
     ecdsaVerifiers.set(key, verifier);
   }
   return verifier(message, signature);
 }
 
-function createEcdsaVerifier(key: Bytes): Verifier {
-  const curve = key[0] === 2 ? P256 : SECP256K1;
-  const decoded = ecdsaKey(curve, key.subarray(1));
+function createEcdsaVerifier(key: PublicKey): Verifier {
+  const curve = key.startsWith(KEY_TYPE_BYTES.p256) ? P256 : SECP256K1;
+  const decoded = ecdsaKey(curve, fromHex(key)!.subarray(1));
   if (decoded === null) return () => false;
   const options = { key: decoded, dsaEncoding: 'ieee-p1363' } as const;
   return (message, signature) =>
@@ -260,7 +259,7 @@ export function sign(key: SecretKey, message: Bytes): Bytes {
 
 export function publicKeyOf(key: SecretKey): PublicKey {
   if (key.type !== 'ed25519') return portable.publicKeyOf(key);
-  return `${ED25519_PREFIX}${toHex(pairOf(key).publicKey)}` as PublicKey;
+  return `${KEY_TYPE_BYTES.ed25519}${toHex(pairOf(key).publicKey)}` as PublicKey;
 }
 
 /**

@@ -3,6 +3,9 @@ import type { Hash, PublicKey } from '../types/ids.ts';
 
 export type KeyType = 'ed25519' | 'p256' | 'secp256k1';
 
+/** Type byte of each key type, in hex: the first two digits of a {@link PublicKey}. Part of the protocol. */
+export const KEY_TYPE_BYTES: Readonly<Record<KeyType, string>> = { ed25519: '01', p256: '02', secp256k1: '03' };
+
 /** A private key of 32 bytes: an ed25519 seed, or the scalar of an ECDSA key. */
 export interface SecretKey {
   readonly type: KeyType;

@@ -10,7 +10,7 @@ import { sha256 as nobleSha256, sha512 } from '@noble/hashes/sha2.js';
 import { type Bytes, concatBytes, equalBytes, fromHex, toHex, utf8 } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
-import type { SecretKey, SignatureClaim, Spans } from './port.ts';
+import { KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
 
 export function sha256(...parts: readonly Bytes[]): Bytes {
   return nobleSha256(parts.length === 1 ? parts[0]! : concatBytes(...parts));
@@ -57,11 +57,10 @@ const ECDSA_FORM = { prehash: true, lowS: true, format: 'compact' } as const;
 
 export function verify(key: PublicKey, message: Bytes, signature: Bytes): boolean {
   if (!isPublicKey(key) || signature.length !== SIGNATURE_BYTES) return false;
-  const bytes = fromHex(key)!;
-  const point = bytes.subarray(1);
+  const point = fromHex(key)!.subarray(1);
   try {
-    if (bytes[0] === 1) return verifyEd25519(point, message, signature);
-    return (bytes[0] === 2 ? p256 : secp256k1).verify(signature, message, point, ECDSA_FORM);
+    if (key.startsWith(KEY_TYPE_BYTES.ed25519)) return verifyEd25519(point, message, signature);
+    return (key.startsWith(KEY_TYPE_BYTES.p256) ? p256 : secp256k1).verify(signature, message, point, ECDSA_FORM);
   } catch {
     // The library throws if the bytes are not a valid point or scalar. For the caller this is just an invalid
     // signature.
@@ -103,9 +102,8 @@ export function sign(key: SecretKey, message: Bytes): Bytes {
 }
 
 export function publicKeyOf(key: SecretKey): PublicKey {
-  if (key.type === 'ed25519') return `01${toHex(ed25519.getPublicKey(key.secret))}` as PublicKey;
-  const type = key.type === 'p256' ? '02' : '03';
-  return `${type}${toHex(curveOf(key).getPublicKey(key.secret, true))}` as PublicKey;
+  const point = key.type === 'ed25519' ? ed25519.getPublicKey(key.secret) : curveOf(key).getPublicKey(key.secret, true);
+  return `${KEY_TYPE_BYTES[key.type]}${toHex(point)}` as PublicKey;
 }
 
 function curveOf(key: SecretKey): ECDSA {

@@ -5,6 +5,7 @@
  */
 import { isIPv4, isIPv6 } from 'node:net';
 import { base58 } from '@scure/base';
+import { KEY_TYPE_BYTES } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
@@ -16,7 +17,7 @@ const PEER_ID_BYTES = PEER_ID_PREFIX.length + 32;
 
 /** The peer id of an ed25519 node key, `12D3Koo…`. */
 export function peerIdText(key: PublicKey): string {
-  assert(key.startsWith('01'), 'a node key is ed25519');
+  assert(key.startsWith(KEY_TYPE_BYTES.ed25519), 'a node key is ed25519');
   return base58.encode(concatBytes(PEER_ID_PREFIX, fromHex(key.slice(2))!));
 }
 
@@ -26,7 +27,7 @@ export function parsePeerId(text: string): PublicKey | null {
   const bytes = base58.decode(text);
   if (bytes.length !== PEER_ID_BYTES || !equalBytes(bytes.subarray(0, PEER_ID_PREFIX.length), PEER_ID_PREFIX))
     return null;
-  return `01${toHex(bytes.subarray(PEER_ID_PREFIX.length))}` as PublicKey;
+  return `${KEY_TYPE_BYTES.ed25519}${toHex(bytes.subarray(PEER_ID_PREFIX.length))}` as PublicKey;
 }
 
 function hostPart(host: string): string {

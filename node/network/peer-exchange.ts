@@ -5,6 +5,7 @@
  * start.
  */
 import { BlockList, isIP } from 'node:net';
+import { KEY_TYPE_BYTES } from '../../ledger/crypto/port.ts';
 import { decode, encode, list, struct, type TypeOf, text, uint } from '../../ledger/types/codec.ts';
 import { type Height, height, type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { CONNECTIONS_MAX, DIAL_TIMEOUT_MS } from '../limits.ts';
@@ -111,7 +112,9 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
    * (`01`). A loopback address is valid only from a peer on the same machine.
    */
   const isDialable = ({ node, host }: PeerLocation, source: Peer): boolean =>
-    node.startsWith('01') && /^[\w.:-]+$/.test(host) && (!isLoopback(host) || isLoopback(hostOf(source)));
+    node.startsWith(KEY_TYPE_BYTES.ed25519) &&
+    /^[\w.:-]+$/.test(host) &&
+    (!isLoopback(host) || isLoopback(hostOf(source)));
 
   /** Dials one address per node, and all in parallel, so that addresses that never answer do not delay the others. */
   async function dialMissing(addresses: readonly string[]): Promise<void> {
