@@ -12,7 +12,7 @@ export interface Lifecycle {
   onStop(stopPart: StopPart): void;
   /** Stops all parts and starts them again. Waits for a start in progress; does nothing once the node stops. */
   restart(): void;
-  /** Stops the node without waiting for a start in progress. The first error is the cause. */
+  /** Stops the parts that are registered, also while a start is in progress. The first error is the cause. */
   fatal(error: unknown): void;
 }
 
@@ -91,7 +91,8 @@ export async function startLifecycle<T>({ start, started, failed, log }: Lifecyc
     }
   }
 
-  // The error of a first start is not logged, as the caller reports it. A part may call `restart` before any `await`.
+  // The error of a first start is not logged, as the caller reports it.
+  // It begins only once `starting` exists, which `restart` needs.
   let starting = Promise.resolve().then(startParts).catch(fail);
   await starting;
   if (stopping) await stopped;

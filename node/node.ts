@@ -240,15 +240,10 @@ async function compose(
   });
   onStop(rebroadcast.stop);
   const reader = chainReader({ chain, store, agreement, spec, genesis, genesisId: networkId, waiters, now: clock.now });
-  const agreementStarted = agreement.start();
-  onStop(async () => {
-    // The pacer stops first: without peers, all that waits would be admitted.
-    pacer.stop();
-    // The network library ignores a stop while it starts.
-    await Promise.allSettled([agreementStarted]);
-    await agreement.stop();
-  });
-  await agreementStarted;
+  onStop(agreement.stop);
+  // The pacer stops first: without peers, all that waits would be admitted.
+  onStop(pacer.stop);
+  await agreement.start();
   const node = nodeReader({
     ...{ nodeKey: publicKeyOf(home.nodeKey), validator: home.validator, evidence: evidence.all },
     ...{ chain, store, spec, agreement, clock, overdueMs, uncheckedSignatures },

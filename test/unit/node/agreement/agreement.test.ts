@@ -146,6 +146,16 @@ it.each([
   await stop();
 });
 
+it('a stop during the start keeps the engine from starting, and closes the network', async () => {
+  const pbft = engines.get('pbft')!;
+  const start = vi.fn(() => []);
+  const module: typeof pbft = { ...pbft, create: options => ({ ...pbft.create(options), start }) };
+  const { agreement, stop } = await createValidator('interrupted', 1, { module });
+  await Promise.all([agreement.start(), stop()]);
+  expect(start).not.toHaveBeenCalled();
+  expect(agreement.network.addresses()).toEqual([]);
+});
+
 it('a miner whose clock is set back continues', async () => {
   let setBackMs = 0;
   let fault: unknown = null;
