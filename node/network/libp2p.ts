@@ -25,6 +25,7 @@ import { X509CertificateGenerator } from '@peculiar/x509';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { publicKeyOf, sha256 } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
+import { KEY_TYPE_BYTES } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { concatBytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
@@ -67,7 +68,7 @@ X509CertificateGenerator.createSelfSigned = (certificate, ...provider) =>
 
 /** The node key of a peer id; null if the key is not ed25519. */
 function keyOf(peer: PeerId): PublicKey | null {
-  return peer.type === 'Ed25519' ? (`01${toHex(peer.publicKey.raw)}` as PublicKey) : null;
+  return peer.type === 'Ed25519' ? (`${KEY_TYPE_BYTES.ed25519}${toHex(peer.publicKey.raw)}` as PublicKey) : null;
 }
 
 function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: TransportHandlers): Stream {
