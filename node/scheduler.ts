@@ -4,7 +4,9 @@
  * slices of its own.
  */
 import { setImmediate } from 'node:timers/promises';
+import { appendLink, type Link, type LinkedList, remove } from '../ledger/linked-list.ts';
 import type { Coroutine } from '../ledger/types/coroutine.ts';
+import { onAbort } from './on-abort.ts';
 
 /** Length of a slice for clients' and peers' requests. */
 const SLICE_MS = 5;
@@ -30,8 +32,10 @@ export interface Scheduler {
   shouldYield(): boolean;
   /**
    * Resolves in a later slice. Another waiter may have used up that slice already, so check {@link shouldYield} again.
+   * If `signal` is aborted during the wait, it resolves at once and leaves nothing in the queue. Pass it wherever the
+   * waiters are bounded only by a quota that ends with their connection.
    */
-  nextSlice(): Promise<void>;
+  nextSlice(signal?: AbortSignal): Promise<void>;
 }
 
 /**
@@ -39,7 +43,7 @@ export interface Scheduler {
  * the queue.
  */
 export function createScheduler(): Scheduler {
-  const waiting: (() => void)[] = [];
+  const waiting: LinkedList<Link<() => void>> = { first: null, last: null };
   let began = performance.now();
   let isPause = false;
   let isServing = false;
@@ -48,26 +52,32 @@ export function createScheduler(): Scheduler {
 
   async function serve(): Promise<void> {
     isServing = true;
-    while (waiting.length > 0) {
+    while (waiting.first !== null) {
       isPause = true;
       await setImmediate();
       isPause = false;
       began = performance.now();
       // At least one, however late it is.
       do {
-        waiting.shift()!();
+        waiting.first?.member();
         // Waits until the resumed work has run up to its next asynchronous wait.
         await new Promise<void>(resolve => process.nextTick(resolve));
-      } while (waiting.length > 0 && !shouldYield());
+      } while (waiting.first !== null && !shouldYield());
     }
     isServing = false;
   }
 
   return {
     shouldYield,
-    nextSlice() {
+    nextSlice(signal) {
       const { promise, resolve } = Promise.withResolvers<void>();
-      waiting.push(resolve);
+      const resume = (): void => {
+        stopListening?.();
+        remove(waiting, link);
+        resolve();
+      };
+      const link = appendLink(waiting, resume);
+      const stopListening = signal && !signal.aborted ? onAbort(signal, resume) : null;
       if (!isServing) void serve();
       return promise;
     },
@@ -85,14 +95,14 @@ export const peerScheduler: Scheduler = createScheduler();
 
 /**
  * Creates a scheduler for one caller that works on several things at once: together they take one place in the queue of
- * `scheduler`.
+ * `scheduler`. They must all wait with the same signal, or all without one.
  */
 export function createGroupScheduler(scheduler: Scheduler): Scheduler {
   let next: Promise<void> | null = null;
   return {
     shouldYield: () => next !== null || scheduler.shouldYield(),
-    nextSlice() {
-      next ??= scheduler.nextSlice().finally(() => {
+    nextSlice(signal) {
+      next ??= scheduler.nextSlice(signal).finally(() => {
         next = null;
       });
       return next;

@@ -9,7 +9,7 @@ import { createGroupScheduler, endOfTurn } from '../scheduler.ts';
 import { BINARY_BODY_BYTES_MAX, splitTransactions } from './binary-submit.ts';
 import { cancelled, fault } from './errors.ts';
 import { finalHeightHeader } from './health.ts';
-import { sendError, sendJson } from './http-response.ts';
+import { isPipelined, sendError, sendJson } from './http-response.ts';
 import { type Dispatcher, errorText, respond, tooManyLargeRequests } from './json-rpc.ts';
 import { type CallContext, LARGE_REQUEST_BYTES } from './method.ts';
 import type { Admission, ChainReader, NodeReader, Submitter } from './ports.ts';
@@ -32,16 +32,19 @@ export type ContextOf = (request: FastifyRequest, reply: FastifyReply) => CallCo
 
 export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: CallPorts, contextOf: ContextOf): void {
   const { chain, node, submitter } = ports;
+  const { scheduler } = dispatcher;
   const finalHeight = finalHeightHeader(chain, node);
   // Small requests that arrive together pass each stage together, while its code is in the processor's caches (Larus and
   // Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002). Waiting would stall the body of a large one.
-  const cohort = createGroupScheduler(dispatcher.scheduler);
+  const cohort = createGroupScheduler(scheduler);
 
   app.addHook('onRequest', (request, reply, pass) => {
     const length = request.headers['content-length'];
     const bytes = length === undefined ? UNKNOWN_BYTES : Number(length);
-    if (bytes < LARGE_REQUEST_BYTES) void cohort.nextSlice().then(() => pass());
-    else if (contextOf(request, reply).tryReserve(bytes)) pass();
+    const isSmall = bytes < LARGE_REQUEST_BYTES;
+    // No request can leave a cohort. Each closed connection could leave thousands of pipelined ones there.
+    if (isSmall && !isPipelined(reply.raw)) void cohort.nextSlice().then(() => pass());
+    else if (isSmall || contextOf(request, reply).tryReserve(bytes)) pass();
     else sendError(reply, tooManyLargeRequests());
   });
 
@@ -49,7 +52,7 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     const body = bodyOf(request);
     const context = contextOf(request, reply);
     // Many bodies can be complete at the same time, and parsing them all at once would take seconds.
-    while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
+    while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context.signal);
     if (context.isCancelled) return sendError(reply, cancelled());
     if (!isUtf8(body)) return sendJson(reply, errorText(null, fault('PARSE_ERROR', 'Parse error')));
     const from = chain.finalHeight;
@@ -68,7 +71,7 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     const limited = context.charge(transactions.value.length);
     if (limited) return sendError(reply, limited);
     // Many bodies can be complete at the same time, and decoding them all at once would take seconds.
-    while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
+    while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context.signal);
     if (context.isCancelled) return sendError(reply, cancelled());
     const admissions = await submitter.submit(transactions.value, context.caller);
     const busy = busyForAll(admissions);

@@ -1,6 +1,7 @@
 /**
  * Sends HTTP responses: JSON with headers that keep browsers from treating it as a page, for results as well as errors.
  */
+import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyReply } from 'fastify';
 import type { Fault } from '../../ledger/types/errors.ts';
@@ -19,6 +20,9 @@ export const JSON_HEADERS = {
 };
 
 export const sendJson = (reply: FastifyReply, text: string): FastifyReply => reply.headers(JSON_HEADERS).send(text);
+
+/** Whether a response that is not sent yet has to wait for an earlier one on its connection. */
+export const isPipelined = (response: ServerResponse): boolean => response.socket === null;
 
 /** Sets the header Retry-After if the error says when to retry. */
 export function setRetryAfter(reply: FastifyReply, reason: Fault): void {

@@ -149,8 +149,9 @@ async function respondToCall(request: unknown, dispatcher: Dispatcher, context: 
   if (!method) {
     if (call.id === undefined) return null;
     // Searching for a similar name takes longer than many calls.
-    while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
-    return errorText(call.id, methodNotFound(call.method, dispatcher));
+    while (dispatcher.scheduler.shouldYield() && !context.isCancelled)
+      await dispatcher.scheduler.nextSlice(context.signal);
+    return errorText(call.id, context.isCancelled ? cancelled() : methodNotFound(call.method, dispatcher));
   }
 
   const result = await invokeMethod(method, call.params, dispatcher, context, serialize);
@@ -169,7 +170,7 @@ export async function invokeMethod<T>(
   present: (value: unknown) => Result<T, Fault>,
 ): Promise<Result<T, Fault>> {
   while (scheduler.shouldYield()) {
-    await scheduler.nextSlice();
+    await scheduler.nextSlice(context.signal);
     // The caller has disconnected, or the server is closing and will soon close what the method reads.
     if (context.isCancelled) return err(cancelled());
   }

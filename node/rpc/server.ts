@@ -15,7 +15,7 @@ import { createConnectionSignals } from './connection-signals.ts';
 import { serveEpcis } from './epcis.ts';
 import { fault } from './errors.ts';
 import { HttpContext } from './http-context.ts';
-import { handleClientError, sendError } from './http-response.ts';
+import { handleClientError, isPipelined, sendError } from './http-response.ts';
 import type { Dispatcher } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from './method.ts';
 import { type AllowedOrigins, checkOrigin } from './origin-check.ts';
@@ -103,7 +103,7 @@ function shareConnections(server: HttpServer, { connectionsMax, limitLoopback }:
  */
 function limitPipelining(server: HttpServer, contextOf: (response: ServerResponse) => CallContext): void {
   server.prependListener('request', ({ url = '', rawHeaders, socket }, response) => {
-    if (response.socket !== null) return;
+    if (!isPipelined(response)) return;
     // The query of a URL is parsed into values, too.
     const bytes = PIPELINED_BYTES + (url.length + rawHeaders.length) * VALUE_BYTES;
     // A refusal would wait in the same queue, and keep the request in memory.

@@ -116,7 +116,7 @@ function serveConnection(socket: Socket, quota: Quota, sharedDispatcher: Dispatc
 
   async function answer(text: string): Promise<void> {
     // Parsing the message is work, too.
-    while (dispatcher.scheduler.shouldYield()) await dispatcher.scheduler.nextSlice();
+    while (dispatcher.scheduler.shouldYield() && !signal.aborted) await dispatcher.scheduler.nextSlice(signal);
     if (signal.aborted) return;
     const { promise: answered, resolve: markAnswered } = Promise.withResolvers<void>();
     let reserved = 0;

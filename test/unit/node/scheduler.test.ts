@@ -37,6 +37,23 @@ test('everything that waits for the end of a turn continues together, after what
   expect(order.at(-1)).toBe('send c');
 });
 
+test('a waiter leaves the queue as soon as its signal is aborted, and the others keep their order', async () => {
+  const scheduler = createScheduler();
+  const [gone, served] = [new AbortController(), new AbortController()];
+  const resumed: string[] = [];
+  const waits = Object.entries({
+    first: scheduler.nextSlice(served.signal).then(() => served.abort()),
+    gone: scheduler.nextSlice(gone.signal),
+    'gone group': createGroupScheduler(scheduler).nextSlice(gone.signal),
+    // If this one did not wait, a loop around it would block the event loop.
+    'aborted before': scheduler.nextSlice(AbortSignal.abort()),
+    last: scheduler.nextSlice(),
+  }).map(([name, wait]) => wait.then(() => resumed.push(name)));
+  gone.abort();
+  await Promise.all(waits);
+  expect(resumed).toEqual(['gone', 'gone group', 'first', 'aborted before', 'last']);
+});
+
 test('the event loop runs between any two slices of work, however many tasks there are', async () => {
   const scheduler = createScheduler();
   let otherWork = 0;

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -72,33 +73,6 @@ describe('JSON-RPC over HTTP', () => {
     });
     expect(await json(await rpc.post(body))).toHaveProperty('result');
     expect(steps).toEqual(['turn', 'parsed']);
-  });
-
-  test('small requests that arrive together share one turn, also beside work that uses up every slice', async () => {
-    const { url } = await rpcServer();
-    stopClock();
-    // The shared scheduler must not remember a time of this clock, which runs ahead.
-    const scheduler = createScheduler();
-    const yields = vi.spyOn(clientScheduler, 'shouldYield').mockImplementation(scheduler.shouldYield);
-    const turns = vi.spyOn(clientScheduler, 'nextSlice').mockImplementation(scheduler.nextSlice);
-    let isOver = false;
-    onTestFinished(() => {
-      isOver = true;
-      for (const each of [yields, turns]) each.mockRestore();
-    });
-    void (async () => {
-      for (await scheduler.nextSlice(); !isOver; await scheduler.nextSlice())
-        while (!scheduler.shouldYield()) vi.mocked(performance.now).mockReturnValue(performance.now() + 1);
-    })();
-    const socket = connect(Number(new URL(url).port), '127.0.0.1');
-    let received = '';
-    socket.write(`POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${STATUS.length}\r\n\r\n${STATUS}`.repeat(5));
-    for await (const chunk of socket) {
-      received += chunk;
-      if (received.match(/"id":1}/g)?.length === 5) break;
-    }
-    expect(received.match(/"result"/g)).toHaveLength(5);
-    expect(turns).toHaveBeenCalledOnce();
   });
 
   test.each([
@@ -560,6 +534,55 @@ describe('connections', () => {
   const closed = (socket: Socket) =>
     new Promise<void>(resolve => (socket.closed ? resolve() : socket.resume().once('close', () => resolve())));
   const staysOpen = (socket: Socket) => Promise.race([closed(socket).then(() => false), sleep(200, true)]);
+  const postOf = (body: string, path = '/') =>
+    `POST ${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+
+  /** Lets tasks use up every slice that they get, until the test ends. Returns a spy on the waits of all other work. */
+  function occupyScheduler(tasks: number) {
+    stopClock();
+    // The shared scheduler must not remember a time of this clock, which runs ahead.
+    const scheduler = createScheduler();
+    const yields = vi.spyOn(clientScheduler, 'shouldYield').mockImplementation(scheduler.shouldYield);
+    const waits = vi.spyOn(clientScheduler, 'nextSlice').mockImplementation(scheduler.nextSlice);
+    let isOver = false;
+    onTestFinished(() => {
+      isOver = true;
+      for (const each of [yields, waits]) each.mockRestore();
+    });
+    async function work(): Promise<void> {
+      for (await scheduler.nextSlice(); !isOver; await scheduler.nextSlice())
+        while (!scheduler.shouldYield()) vi.mocked(performance.now).mockReturnValue(performance.now() + 1);
+    }
+    for (let i = 0; i < tasks; i++) void work();
+    return waits;
+  }
+
+  test('whose small requests arrive together share one turn, also beside long work', async () => {
+    const { url } = await rpcServer();
+    const sockets = await Promise.all(Array.from({ length: 5 }, () => open(url)));
+    const waits = occupyScheduler(100);
+    for (const socket of sockets) socket.write(postOf(STATUS));
+    for (const [answer] of await Promise.all(sockets.map(each => once(each, 'data'))))
+      expect(`${answer}`).toContain('"result"');
+    expect(waits).toHaveBeenCalledOnce();
+  });
+
+  test.each([
+    ['empty', postOf('')],
+    ['large', postOf(STATUS.padEnd(LARGE_REQUEST_BYTES))],
+    ['binary', postOf('\0\0\0\x01x', '/v1/transactions')],
+    ['page', 'GET /block/0 HTTP/1.1\r\nHost: localhost\r\n\r\n'],
+  ])('that are closed leave none of their pipelined %s requests waiting for a turn', async (_, pipelined) => {
+    const own = await rpcServer();
+    const socket = await open(own.url);
+    socket.write(postOf(WAIT));
+    await waitUntil(() => own.ledger.condition.waits.waiting === 1);
+    const waits = occupyScheduler(1_000);
+    const earlier = clientScheduler.nextSlice();
+    socket.end(pipelined.repeat(5));
+    await earlier;
+    expect(waits.mock.settledResults.slice(1).map(each => each.type)).toEqual(new Array(5).fill('fulfilled'));
+  });
 
   // These two wait for the same timeout.
   test.concurrent('that send one byte at a time are closed, and others are served meanwhile', async () => {
@@ -638,7 +661,7 @@ describe('connections', () => {
   ])('are closed if there is no memory to queue %s behind a call that waits', async (_what, headers) => {
     const own = await exhaustedServer();
     const socket = await open(own.url);
-    socket.write(`POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${WAIT.length}\r\n\r\n${WAIT}`);
+    socket.write(postOf(WAIT));
     await waitUntil(() => own.ledger.condition.waits.waiting === 1);
     socket.write(`GET /version HTTP/1.1\r\n${headers}\r\n`);
     await closed(socket);
