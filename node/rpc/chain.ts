@@ -4,7 +4,7 @@ import type { BlockId, Height } from '../../ledger/types/ids.ts';
 import { totalSize } from '../../ledger/types/transaction.ts';
 import { clientScheduler, createFairMutex } from '../scheduler.ts';
 import { VERSION } from '../version.ts';
-import { fault } from './errors.ts';
+import { cancelled, fault } from './errors.ts';
 import { RESPONSE_BYTES_MAX, tooLarge } from './json-rpc.ts';
 import { type CallContext, type Method, method } from './method.ts';
 import { encodeCursor, numericCursor, pageObject, pageParams } from './pagination.ts';
@@ -124,14 +124,17 @@ function getBlock(chain: ChainReader): Method {
     );
   }
 
-  const readFull = (heightOrId: Height | BlockId, { caller, charge }: CallContext): Promise<Answer> =>
-    runExclusive(caller, async () => {
+  const readFull = (heightOrId: Height | BlockId, context: CallContext): Promise<Answer> =>
+    runExclusive(context.caller, async () => {
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      if (context.isCancelled) return err(cancelled());
       const stored = chain.block(heightOrId);
       if (!stored) return err(noBlock(heightOrId, chain));
       const { transactions } = stored.block;
       const bytes = totalSize(transactions);
-      const refusal = charge(Math.floor(Math.max(transactions.length / ITEMS_PER_CALL, bytes / BYTES_PER_CALL)));
+      const refusal = context.charge(
+        Math.floor(Math.max(transactions.length / ITEMS_PER_CALL, bytes / BYTES_PER_CALL)),
+      );
       if (refusal) return err(refusal);
       const presented = await presentTransactions(chain, stored);
       return presented ? present(stored, presented) : err(tooLarge());

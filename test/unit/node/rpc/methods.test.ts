@@ -87,6 +87,17 @@ describe('chain', () => {
     for (const spy of [shouldYield, nextSlice]) spy.mockRestore();
   });
 
+  test('getBlock does not read a full block for a caller that has left while it waited', async () => {
+    const { ledger, methods } = await rpcServer();
+    const block = vi.spyOn(ledger.chain, 'block');
+    const getBlock = methods.find(each => each.name === 'chain_getBlock')!;
+    const context = { ...unlimited };
+    const answer = getBlock.call({ full: true }, context);
+    context.isCancelled = true;
+    expect(await answer).toMatchObject({ error: { code: 'BUSY' } });
+    expect(block).not.toHaveBeenCalled();
+  });
+
   test('getBlock refuses unknown blocks, and a height together with an id', async () => {
     expect((await rpc.refused('chain_getBlock', { height: 10 ** 9 })).data).toMatchObject({ code: 'NOT_FOUND' });
     expect((await rpc.refused('chain_getBlock', { id: '00'.repeat(32) })).code).toBe(-32004);
