@@ -65,8 +65,6 @@ export interface StartOptions {
 
 interface Endpoints {
   readonly rpcUrl: string;
-  /** The addresses at which other nodes reach this one, with its peer id. */
-  readonly addresses: readonly string[];
 }
 
 /** Starts the node of a home directory. Rejects with a {@link FaultError} if it cannot start. */
@@ -281,7 +279,7 @@ async function compose(
     },
     'the node is up',
   );
-  return { rpcUrl: server.url, addresses: agreement.network.addresses() };
+  return { rpcUrl: server.url };
 }
 
 /** Starts the verification threads. Returns null if the settings ask for none. */

@@ -537,6 +537,14 @@ describe('connections', () => {
   const postOf = (body: string, path = '/') =>
     `POST ${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 
+  /** Opens a connection on which every further request is pipelined. */
+  async function openWithWaitingCall({ url, ledger }: typeof rpc): Promise<Socket> {
+    const socket = await open(url);
+    socket.write(postOf(WAIT));
+    await waitUntil(() => ledger.condition.waits.waiting === 1);
+    return socket;
+  }
+
   /** Lets tasks use up every slice that they get, until the test ends. Returns a spy on the waits of all other work. */
   function occupyScheduler(tasks: number) {
     stopClock();
@@ -574,9 +582,7 @@ describe('connections', () => {
     ['page', 'GET /block/0 HTTP/1.1\r\nHost: localhost\r\n\r\n'],
   ])('that are closed leave none of their pipelined %s requests waiting for a turn', async (_, pipelined) => {
     const own = await rpcServer();
-    const socket = await open(own.url);
-    socket.write(postOf(WAIT));
-    await waitUntil(() => own.ledger.condition.waits.waiting === 1);
+    const socket = await openWithWaitingCall(own);
     const waits = occupyScheduler(1_000);
     const earlier = clientScheduler.nextSlice();
     socket.end(pipelined.repeat(5));
@@ -660,9 +666,7 @@ describe('connections', () => {
     ['an unknown expectation', 'Host: localhost\r\nExpect: more\r\n'],
   ])('are closed if there is no memory to queue %s behind a call that waits', async (_what, headers) => {
     const own = await exhaustedServer();
-    const socket = await open(own.url);
-    socket.write(postOf(WAIT));
-    await waitUntil(() => own.ledger.condition.waits.waiting === 1);
+    const socket = await openWithWaitingCall(own);
     socket.write(`GET /version HTTP/1.1\r\n${headers}\r\n`);
     await closed(socket);
     expect(socket.bytesRead).toBe(0);
