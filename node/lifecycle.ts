@@ -28,7 +28,7 @@ export interface LifecyclePorts<T> {
 export interface Running<T> {
   /** What the last successful start has returned. */
   readonly current: T;
-  /** Resolves when the node has stopped on request; rejects with the cause if it had to stop by itself. */
+  /** Resolves when the node has stopped on request; rejects with the cause if it has failed before or meanwhile. */
   readonly stopped: Promise<void>;
   /** Resolves when `stopped` settles. */
   stop(): Promise<void>;
@@ -57,12 +57,14 @@ export async function startLifecycle<T>({ start, started, failed, log }: Lifecyc
     return tearingDown;
   }
 
+  const settle = (): void => (failure ? reject(failure.cause) : resolve());
+
   function fail(cause: unknown): void {
     if (failure) return;
     failure = { cause };
     failed(cause);
     const tornDown = tearDown();
-    stopping ??= tornDown.then(() => reject(cause));
+    stopping ??= tornDown.then(settle);
   }
 
   const lifecycle: Lifecycle = {
@@ -102,7 +104,7 @@ export async function startLifecycle<T>({ start, started, failed, log }: Lifecyc
     },
     stopped,
     stop() {
-      stopping ??= starting.then(tearDown).then(resolve);
+      stopping ??= starting.then(tearDown).then(settle);
       return stopping;
     },
   };

@@ -116,14 +116,10 @@ async function start({ home, output }: Context, votesLost: boolean): Promise<voi
     const running = await startNode({ home, votesLost });
     hasStarted = true;
     v8.setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_MAX - Math.floor(Math.random() * HEAP_GROWTH_SPREAD)}`);
-    const stopRequested = new Promise<void>(resolve => {
-      for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
-    });
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, running.stop);
     // Do not write this to stdout: programs that read the log there expect only JSON.
     output.note(`${listeningText(home)} ${running.current.rpcUrl}`);
-    // `running.stopped` rejects if the node stops because of a fault.
-    await Promise.race([stopRequested, running.stopped]);
-    await running.stop();
+    await running.stopped;
   } catch (error) {
     // Exit even if a part of the stopped node does not close.
     setTimeout(() => process.exit(), CLOSE_TIMEOUT_MS).unref();

@@ -100,6 +100,18 @@ describe('a stop', () => {
     expect([events, logged]).toEqual([['stop network', 'stop store'], [DISK_FULL]]);
   });
 
+  it('reports a fatal error that occurs meanwhile', async () => {
+    const { running, hold, fatal, events } = await runningNode();
+    const store = hold('stop store');
+    const stopping = running.stop();
+    await nextTurn();
+    fatal(DISK_FULL);
+    store.resolve();
+    await stopping;
+    await expect(running.stopped).rejects.toBe(DISK_FULL);
+    expect(events).toEqual(['stop network', 'stop threads', 'failed: disk full', 'stop store']);
+  });
+
   it('waits for a restart in progress, and prevents later ones', async () => {
     const { running, hold, restart, events } = await runningNode();
     const network = hold('start network');
