@@ -424,8 +424,6 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const missing = () => (isEngineStarted ? core.status().missing : []);
   const absent = trackAbsent(missing, params.viewTimeoutMs, () => performance.now());
 
-  let networkStart: Promise<void> | null = null;
-
   function startEngine(): void {
     const { id, header } = chain.head;
     // A new validator has no votes that it may have forgotten. This node trusts an unused home directory only if it is
@@ -460,8 +458,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       pendingWork.arrived(transactions.length);
     },
     async start() {
-      networkStart = network.start();
-      await networkStart;
+      await network.start();
       if (otherValidators(chain.head, validator?.self).length === 0) startEngine();
       // Synchronise the clock first. The engine's clock never goes back, and while it is ahead, this validator votes
       // for blocks from the future.
@@ -479,8 +476,6 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       stopPolling();
       await sync.stop();
       await miner.stop();
-      // The network library ignores a stop while it starts.
-      await Promise.allSettled([networkStart]);
       await network.stop();
       await offer?.close();
     },

@@ -186,6 +186,7 @@ export function createNetwork(options: NetworkOptions): Network {
     gossipPublished: 0,
     requestsServed: 0,
   };
+  let transportStart: Promise<void> | null = null;
   let stopping = false;
   let gossipTimer: NodeJS.Timeout | null = null;
 
@@ -402,7 +403,8 @@ export function createNetwork(options: NetworkOptions): Network {
 
   return {
     async start() {
-      await transport.start();
+      transportStart = transport.start();
+      await transportStart;
       dialer.start();
       gossipTimer = setInterval(() => {
         checkGossip();
@@ -411,6 +413,8 @@ export function createNetwork(options: NetworkOptions): Network {
     },
     async stop() {
       stopping = true;
+      // The network library ignores a stop while it starts.
+      await Promise.allSettled([transportStart]);
       if (gossipTimer) clearInterval(gossipTimer);
       dialer.stop();
       for (const { session } of [...links.values()]) session.close('STOPPED');
