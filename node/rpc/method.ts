@@ -143,7 +143,7 @@ function createParser(params: ParamsSchema, positions: readonly (readonly string
     choices.find(each => v.is(params.entries[each]!, value)) ?? choices[0]!;
 
   return (given: Params): Result<object, Fault> => {
-    const object: Record<string, unknown> = Object.create(null);
+    const object: Record<string, unknown> = {};
     let entries: (readonly [string, unknown])[];
     if (Array.isArray(given)) {
       if (given.length > positions.length) return err(tooMany(given.length, names));

@@ -31,6 +31,7 @@ test.each([
   'A AA',
   'AAA\n',
   'AAAÿ',
+  'AAAŁ',
   'A=A=',
 ])('refuses %j', text => {
   expect(reference(text)).toBeNull();
