@@ -3,6 +3,9 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { listenFault } from './listen-fault.ts';
 import type { Metrics } from './metrics.ts';
+import { isPipelined } from './rpc/http-response.ts';
+import { discardBody } from './rpc/request-body.ts';
+import { scheduleInput } from './rpc/scheduled-socket.ts';
 import { type Endpoint, endpointText } from './settings.ts';
 
 export interface MetricsServer {
@@ -21,7 +24,10 @@ export async function startMetricsServer(
   { host, port }: Endpoint,
 ): Promise<MetricsServer> {
   const limits = { headersTimeout: TIMEOUT_MS, requestTimeout: TIMEOUT_MS, keepAliveTimeout: TIMEOUT_MS };
-  const server = createServer(limits, (request, response) => {
+  const server = createServer({ ...limits, highWaterMark: 0 }, (request, response) => {
+    // No collector does that, and each request of thirty bytes would cost milliseconds and a long response.
+    if (isPipelined(response)) return void request.socket.destroy();
+    discardBody(request);
     const [path] = (request.url ?? '').split('?');
     if (path !== '/metrics') return answer(response, 404, 'the metrics are at /metrics\n');
     if (request.method !== 'GET' && request.method !== 'HEAD') return answer(response, 405, 'only GET\n');
@@ -30,6 +36,7 @@ export async function startMetricsServer(
       () => answer(response, 500, 'the metrics could not be collected\n'),
     );
   });
+  scheduleInput(server);
   server.maxConnections = CONNECTIONS_MAX;
   await new Promise<void>((resolve, reject) => {
     server.once('error', error => reject(listenFault(error, 'metrics', { host, port }) ?? error));

@@ -26,6 +26,9 @@ export function endOfTurn(): Promise<void> {
   return turnEnd;
 }
 
+/** Resolves once the work that was just started or resumed has run up to its next asynchronous wait. */
+export const endOfTick = (): Promise<void> => new Promise(resolve => process.nextTick(resolve));
+
 /** Use it directly before each piece of work: `while (scheduler.shouldYield()) await scheduler.nextSlice();` */
 export interface Scheduler {
   /** Whether other work has to run first. */
@@ -60,8 +63,7 @@ export function createScheduler(): Scheduler {
       // At least one, however late it is.
       do {
         waiting.first?.member();
-        // Waits until the resumed work has run up to its next asynchronous wait.
-        await new Promise<void>(resolve => process.nextTick(resolve));
+        await endOfTick();
       } while (waiting.first !== null && !shouldYield());
     }
     isServing = false;

@@ -7,6 +7,7 @@ import type { FastifyReply } from 'fastify';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { errorObject, fault, httpStatus } from './errors.ts';
 import { errorText } from './json-rpc.ts';
+import { discardBody } from './request-body.ts';
 
 /**
  * API responses are not pages. These headers make sure that a browser that opens one shows nothing active, and that
@@ -32,6 +33,7 @@ export function setRetryAfter(reply: FastifyReply, reason: Fault): void {
 
 /** Sends an error, with its HTTP status. */
 export function sendError(reply: FastifyReply, reason: Fault, text = errorText(null, reason)): FastifyReply {
+  discardBody(reply.request.raw);
   setRetryAfter(reply, reason);
   return sendJson(reply.code(httpStatus(reason.code)), text);
 }

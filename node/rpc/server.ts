@@ -21,6 +21,8 @@ import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from './metho
 import { type AllowedOrigins, checkOrigin } from './origin-check.ts';
 import type { ChainReader, NodeReader, Reporter, Submitter, SupplyReader } from './ports.ts';
 import { createQuotas, type QuotaOptions } from './quota.ts';
+import { discardBody, readBody } from './request-body.ts';
+import { scheduleInput } from './scheduled-socket.ts';
 import { servePages } from './web-routes.ts';
 import { isWebSocketUpgrade, serveWebSocket } from './websocket.ts';
 
@@ -67,6 +69,7 @@ export interface Server {
 export async function startServer(options: ServerOptions, ports: ServerPorts): Promise<Server> {
   const closing = new AbortController();
   const app = createApp(options, ports, closing.signal);
+  scheduleInput(app.server);
   shareConnections(app.server, options);
   const { host, port } = options.listen;
   // With the name `localhost`, Fastify would open a second server for IPv6, which would not have the limits of the
@@ -124,6 +127,7 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
     http: {
       headersTimeout: HEADERS_TIMEOUT_MS,
       connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
+      highWaterMark: 0,
       maxHeaderSize: HEADER_BYTES_MAX,
       // `checkOrigin` refuses these requests. Those that Node refuses would escape `limitPipelining`.
       requireHostHeader: false,
@@ -179,6 +183,7 @@ function protect(app: FastifyInstance, options: ServerOptions, reporter: Reporte
   app.addHook('onRequest', (request, reply, pass) => {
     // Some proxies keep responses for minutes unless told otherwise, and would hide that a node is not ready.
     reply.header('cache-control', 'no-cache');
+    if (request.method !== 'POST') discardBody(request.raw);
     const { host, origin } = request.headers;
     const refusal = checkOrigin({ host, origin }, options);
     if (refusal) sendError(reply, refusal);
@@ -194,7 +199,7 @@ function protect(app: FastifyInstance, options: ServerOptions, reporter: Reporte
   // other origins have been refused above.
   app.removeAllContentTypeParsers();
   // The framework remembers the result of an expression, but not that of the wildcard `*`.
-  app.addContentTypeParser(/^/, { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
+  app.addContentTypeParser(/^/, (request, raw, done) => readBody(raw, request.routeOptions.bodyLimit, done));
 }
 
 const origins = (list: readonly string[]): string | string[] => (list.includes('*') ? '*' : [...list]);

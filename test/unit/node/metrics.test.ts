@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createMetrics, type MeasuredParts } from '../../../node/metrics.ts';
 import { type MetricsServer, startMetricsServer } from '../../../node/metrics-server.ts';
 import { collectGarbage } from '../../garbage-collection.ts';
@@ -154,6 +154,15 @@ describe('the metrics server', () => {
     expect(await answer.text()).toContain('quorate_consensus_height 0\n');
     expect((await fetch(`${server.url}/`)).status).toBe(404);
     expect((await fetch(`${server.url}/metrics`, { method: 'POST', body: 'x' })).status).toBe(405);
+  });
+
+  it('closes a connection that pipelines requests, without collecting for them', async () => {
+    const text = vi.fn(async () => '');
+    server = await startMetricsServer({ text, contentType: 'text/plain' }, { host: '127.0.0.1', port: 0 });
+    const socket = connect(Number(new URL(server.url).port), '127.0.0.1').resume();
+    socket.on('error', () => {}).write('GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(100));
+    await waitUntil(() => socket.closed);
+    expect(text).toHaveBeenCalledOnce();
   });
 
   it('names the setting to change when its port is in use', async () => {

@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { request } from 'node:http';
+import { IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
+import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -13,6 +14,7 @@ import { callerOf } from '../../../../node/rpc/caller.ts';
 import { LARGE_REQUEST_BYTES } from '../../../../node/rpc/method.ts';
 import { checkOrigin, hostName } from '../../../../node/rpc/origin-check.ts';
 import { clientScheduler, createScheduler } from '../../../../node/scheduler.ts';
+import { collectGarbage } from '../../../garbage-collection.ts';
 import { waitUntil } from '../../../wait-until.ts';
 import { type Json, rpcServer } from './harness.ts';
 import { base64Of, CHAIN, transferOf, WAITERS_MAX } from './ledger.ts';
@@ -588,6 +590,31 @@ describe('connections', () => {
     socket.end(pipelined.repeat(5));
     await earlier;
     expect(waits.mock.settledResults.slice(1).map(each => each.type)).toEqual(new Array(5).fill('fulfilled'));
+  });
+
+  test.each([
+    ['read', 'POST /'],
+    ['refused', 'POST /nowhere'],
+    ['ignored', 'GET /health/live'],
+  ])('keep no object for each chunk of a body that is %s, and let other work run meanwhile', async (_, line) => {
+    const chunks = 60_000;
+    const own = await rpcServer();
+    const socket = await openWithWaitingCall(own);
+    const head = `${line} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n`;
+    const kept: WeakRef<object>[] = [];
+    let keptInFirstTurn = 0;
+    const { prototype } = IncomingMessage;
+    onTestFinished(() => void Reflect.deleteProperty(prototype, 'push'));
+    prototype.push = function (chunk) {
+      if (chunk !== null && kept.push(new WeakRef(chunk)) === 1) setImmediate(() => (keptInFirstTurn = kept.length));
+      return Readable.prototype.push.call(this, chunk);
+    };
+    socket.write(head + '1\r\nx\r\n'.repeat(chunks));
+    await waitUntil(() => kept.length === chunks);
+    await sleep(0);
+    collectGarbage();
+    expect(kept.filter(each => each.deref()).length).toBeLessThan(10);
+    expect(keptInFirstTurn).toBeLessThan(chunks / 2);
   });
 
   // These two wait for the same timeout.

@@ -1,0 +1,132 @@
+/**
+ * Parses the input of HTTP and WebSocket connections in slices of time. Node would parse up to 2 MB of each connection
+ * in one turn of the event loop, which takes a second if they are tiny requests, chunks or frames. No rate limit sees
+ * that work, and consensus would wait for all of it (docs/decisions/0049-parse-input-in-slices.md).
+ */
+import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { createFairMutex, createScheduler, endOfTick, endOfTurn } from '../scheduler.ts';
+import { callerOf } from './caller.ts';
+
+/** Bytes that are parsed without a pause: at worst 400 requests. */
+export const PIECE_BYTES = 8 * 1024;
+/** For how long in each turn of the event loop input is parsed as it arrives. The rest has to queue. */
+const DIRECT_MS = 3;
+
+/** Not that of calls: the body of a large request would wait behind all of them for each piece, and time out. */
+const scheduler = createScheduler();
+const runExclusive = createFairMutex();
+let directUntil: number | null = null;
+
+function canParseDirectly(): boolean {
+  if (directUntil !== null) return performance.now() < directUntil;
+  directUntil = performance.now() + DIRECT_MS;
+  void endOfTurn().then(() => {
+    directUntil = null;
+  });
+  return true;
+}
+
+type Done = (error?: Error | null) => void;
+
+/** Stands in for a socket, with as much of its interface as the HTTP server and the WebSocket library use. */
+class ScheduledSocket extends Duplex {
+  readonly remoteAddress: string | undefined;
+  readonly #socket: Socket;
+  readonly #caller: string;
+  /** What is left of the last read. The socket is paused while there is any. */
+  #unparsed: Buffer | null = null;
+  #isQueued = false;
+
+  constructor(socket: Socket) {
+    super({ decodeStrings: false });
+    this.remoteAddress = socket.remoteAddress;
+    this.#socket = socket;
+    this.#caller = callerOf(socket.remoteAddress).address;
+    socket.on('data', (data: Buffer) => {
+      this.#unparsed = data;
+      this.#advance();
+    });
+    socket.on('end', () => this.#advance());
+    socket.on('timeout', () => this.emit('timeout'));
+    socket.on('error', error => this.destroy(error));
+    socket.on('close', () => this.destroy());
+    // Bytes that a parser has put back flow only after this event. Pieces would pile up behind them.
+    this.on('resume', () => process.nextTick(() => this.#advance()));
+  }
+
+  get #canParse(): boolean {
+    return this.#unparsed !== null && this.readableFlowing === true;
+  }
+
+  #advance(): void {
+    if (this.#isQueued || this.destroyed) return;
+    while (this.#canParse && canParseDirectly()) this.#parsePiece();
+    if (this.#canParse) void this.#parseInTurns();
+    if (this.#unparsed !== null) this.#socket.pause();
+    else if (this.#socket.readableEnded) this.push(null);
+    else this.#socket.resume();
+  }
+
+  /** Addresses take turns, and so do the connections of each. */
+  async #parseInTurns(): Promise<void> {
+    this.#isQueued = true;
+    while (this.#canParse)
+      await runExclusive(this.#caller, async () => {
+        while (scheduler.shouldYield()) await scheduler.nextSlice();
+        if (this.#canParse) this.#parsePiece();
+        // The work that the piece has started counts against the slice.
+        await endOfTick();
+      });
+    this.#isQueued = false;
+    this.#advance();
+  }
+
+  #parsePiece(): void {
+    const data = this.#unparsed!;
+    const isLast = data.length <= PIECE_BYTES;
+    this.#unparsed = isLast ? null : data.subarray(PIECE_BYTES);
+    this.push(isLast ? data : data.subarray(0, PIECE_BYTES));
+  }
+
+  setTimeout(ms: number): this {
+    this.#socket.setTimeout(ms);
+    return this;
+  }
+
+  destroySoon(): void {
+    this.end(() => this.destroy());
+  }
+
+  override _read(): void {}
+
+  override _writev(writes: { chunk: Buffer | string; encoding: BufferEncoding }[], done: Done): void {
+    // Most responses are one text followed by an empty one, and a single write is faster.
+    if (writes.length > 1 && writes.at(-1)!.chunk.length === 0) writes = writes.slice(0, -1);
+    const last = writes.at(-1);
+    this.#socket.cork();
+    for (const each of writes) this.#socket.write(each.chunk, each.encoding, each === last ? done : undefined);
+    this.#socket.uncork();
+  }
+
+  override _final(done: Done): void {
+    this.#socket.end(done);
+  }
+
+  override _destroy(error: Error | null, done: Done): void {
+    this.#unparsed = null;
+    this.#socket.destroy();
+    done(error);
+  }
+}
+
+/**
+ * Makes a server parse the input of its connections in slices. Call it before any listener for `connection` is added.
+ * Create the server with `highWaterMark: 0`, or a paused socket buffers 65,536 packets of one byte.
+ */
+export function scheduleInput(server: Server): void {
+  const [serveHttp] = server.listeners('connection');
+  server.removeAllListeners('connection');
+  server.on('connection', socket => serveHttp!.call(server, new ScheduledSocket(socket)));
+}
