@@ -3,6 +3,7 @@
  * minutes each.
  */
 
+import { benchApiFlood } from './api-flood.ts';
 import { benchClients } from './clients.ts';
 import { benchCostlyEvents } from './costly-events.ts';
 import { benchFailover } from './failover.ts';
@@ -103,6 +104,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 15 },
     short: null,
     run: benchFlood,
+  }),
+  'api-flood': bench({
+    about: 'time from submission to finality while a stranger sends the API tiny requests, chunks or frames',
+    defaults: { seconds: 10 },
+    short: null,
+    run: benchApiFlood,
   }),
   'costly-events': bench({
     about: 'time from submission to finality while another member sends events that take long to execute',
