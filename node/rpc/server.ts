@@ -149,8 +149,9 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
     methods: new Map(ports.methods.map(each => [each.name, each])),
     scheduler: clientScheduler,
   };
+  const { connectionsMax } = options;
   app.register(async calls => serveCalls(calls, dispatcher, ports, contextOf));
-  app.register(async sockets => serveWebSocket(sockets, { dispatcher, quotaOf, signalOf }));
+  app.register(async sockets => serveWebSocket(sockets, { dispatcher, connectionsMax, quotaOf, signalOf }));
   app.register(async events => serveEpcis(events, ports, contextOf));
   app.register(async pages => servePages(pages, { ...ports, dispatcher }, contextOf));
   return app;

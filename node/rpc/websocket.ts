@@ -6,10 +6,11 @@
 import type { IncomingMessage } from 'node:http';
 import websocket from '@fastify/websocket';
 import type { FastifyInstance } from 'fastify';
+import { createFairShare } from '../fair-share.ts';
 import { createGroupScheduler } from '../scheduler.ts';
 import { fault } from './errors.ts';
 import { sendError } from './http-response.ts';
-import { type Dispatcher, respond } from './json-rpc.ts';
+import { type Dispatcher, errorText, respond } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from './method.ts';
 import type { Quota } from './quota.ts';
 import { createSubscriptions } from './subscriber.ts';
@@ -28,6 +29,8 @@ const CALLS_MAX = 16;
 const FRAGMENTS_MAX = 256;
 /** The same for the chunks in which data arrives from the network. */
 const CHUNKS_MAX = 1_024;
+/** WebSockets stay open. If they took all connections, an application could no longer make calls, or renew its locks. */
+const SHARE_OF_CONNECTIONS = 0.8;
 const PING_MS = 30_000;
 /** Longer than any call can wait, as for HTTP. */
 const IDLE_TIMEOUT_MS = 90_000;
@@ -36,6 +39,7 @@ const CLOSE_TIMEOUT_MS = 500;
 
 /** "Service Restart" (IANA registry of RFC 6455, section 11.7): the client should reconnect, or use another node. */
 const RESTART = 1012;
+const TRY_AGAIN_LATER = 1013;
 const TEXT_ONLY = 1003;
 const INTERNAL_ERROR = 1011;
 
@@ -43,7 +47,7 @@ const INTERNAL_ERROR = 1011;
 interface Socket {
   readonly bufferedAmount: number;
   /** `done` is always called, even if the connection is closed. */
-  send(text: string, done: () => void): void;
+  send(text: string, done?: () => void): void;
   ping(): void;
   pause(): void;
   resume(): void;
@@ -55,6 +59,8 @@ interface Socket {
 
 export interface WebSocketPorts {
   readonly dispatcher: Dispatcher;
+  /** The limit on connections of all kinds, half of which one caller may have. */
+  readonly connectionsMax: number;
   readonly quotaOf: (socket: IncomingMessage['socket']) => Quota;
   /** Aborted when the connection or the server closes. */
   readonly signalOf: (socket: IncomingMessage['socket']) => AbortSignal;
@@ -69,7 +75,10 @@ const PATH = '/ws';
 export const isWebSocketUpgrade = ({ method, url, headers }: IncomingMessage): boolean =>
   method === 'GET' && url?.split('?')[0] === PATH && headers.upgrade?.toLowerCase() === 'websocket';
 
-export async function serveWebSocket(app: FastifyInstance, { dispatcher, quotaOf, signalOf }: WebSocketPorts) {
+export async function serveWebSocket(app: FastifyInstance, ports: WebSocketPorts) {
+  const { dispatcher, quotaOf, signalOf } = ports;
+  const openMax = SHARE_OF_CONNECTIONS * ports.connectionsMax;
+  const open = createFairShare();
   await app.register(websocket, {
     options: {
       maxPayload: WEBSOCKET_MESSAGE_BYTES_MAX,
@@ -89,9 +98,22 @@ export async function serveWebSocket(app: FastifyInstance, { dispatcher, quotaOf
     url: PATH,
     handler: (_request, reply) =>
       sendError(reply, fault('NO_SUCH_PAGE', 'this is a WebSocket, not a page', { hint: 'open it as ws://…/ws' })),
-    wsHandler: (socket, { raw }) =>
-      serveConnection(socket as Socket, quotaOf(raw.socket), dispatcher, signalOf(raw.socket)),
+    wsHandler(socket: Socket, { raw }) {
+      const quota = quotaOf(raw.socket);
+      if (open.total >= openMax || open.usedBy(quota.caller) >= openMax / 2) return refuseConnection(socket);
+      open.add(quota.caller, 1);
+      socket.on('close', () => open.add(quota.caller, -1));
+      serveConnection(socket, quota, dispatcher, signalOf(raw.socket));
+    },
   });
+}
+
+/** After the upgrade, because clients of WebSockets cannot read the reason of a refused one. */
+function refuseConnection(socket: Socket): void {
+  const hint = 'use fewer subscriptions with wider filters, or have rpc.connectionsMax of the node raised';
+  const reason = fault('BUSY', 'too many WebSockets are open', { hint });
+  socket.send(errorText(null, reason));
+  socket.close(TRY_AGAIN_LATER, reason.message);
 }
 
 function serveConnection(socket: Socket, quota: Quota, sharedDispatcher: Dispatcher, signal: AbortSignal): void {

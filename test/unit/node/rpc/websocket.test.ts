@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { subscribe } from '../../../../client/subscribe.ts';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import { SUBSCRIPTIONS_MAX } from '../../../../node/rpc/subscriber.ts';
 import { WEBSOCKET_MESSAGE_BYTES_MAX } from '../../../../node/rpc/websocket.ts';
@@ -20,6 +21,20 @@ test('every method can be called over a WebSocket, several at a time', async () 
   expect((await call('chain_getStatus')).result.chainId).toBe(CHAIN);
   expect((await waiting).error.data.code).toBe('NOT_FINAL_YET');
   socket.close();
+});
+
+test.each([
+  ['one address', true, 12],
+  ['all callers', false, 24],
+])('the WebSockets of %s leave connections for calls', async (_, limitLoopback, allowed) => {
+  const { url, call } = await rpcServer({ connectionsMax: 30, limitLoopback });
+  const clients = await Promise.all(Array.from({ length: allowed }, () => openSocket(url)));
+  for (const each of clients) await each.call('chain_getStatus');
+  const blocks = (retryTimeoutMs: number) => subscribe([url], 'blocks', { from: '0:0', retryTimeoutMs }).next();
+  await expect(blocks(0)).rejects.toMatchObject({ code: 'BUSY', hint: expect.stringContaining('rpc.connectionsMax') });
+  await call('chain_getStatus');
+  clients[0]!.socket.close();
+  expect((await blocks(10_000)).value.next).toBe('0:1');
 });
 
 test('subscribe over HTTP fails with a hint to use a WebSocket', async () => {
