@@ -22,7 +22,7 @@ export async function readAccount(
 }
 
 /**
- * Yields the state of an account now, and the newest state again after each block that has changed it, each time with
+ * Yields the state of an account now, and the newest state again whenever blocks have changed it, each time with
  * all balances. To process every payment, use {@link subscribe} instead. It never ends by itself, and throws the same
  * errors as {@link subscribe}.
  */
@@ -32,7 +32,8 @@ export async function* followAccount(
   options: Pick<SubscribeOptions, 'retryTimeoutMs' | 'signal'> = {},
 ): AsyncGenerator<AccountState, void> {
   const rpc = rpcClient({ urls });
-  const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));
+  const status = async () => unwrap(await rpc.call('chain_getStatus', {}, options));
+  const { genesisId, finalHeight } = await status();
   const stateAt = async (minHeight: Height) => unwrap(await readAccount(rpc, address, { ...options, minHeight }));
   yield await stateAt(finalHeight);
   // Begin with the block after the state that was read, so that no change between the two calls is missed.
@@ -40,8 +41,9 @@ export async function* followAccount(
   const from = `${finalHeight + 1}:0`;
   let lastHeight = finalHeight;
   for await (const { item } of subscribe(urls, 'events', { ...options, genesisId, from, filter })) {
-    if (item.height === lastHeight) continue;
-    lastHeight = item.height;
+    if (item.height <= lastHeight) continue;
+    // Blocks may come faster than reads. One read covers all that are final before it.
+    lastHeight = Math.max(item.height, (await status()).finalHeight);
     yield await stateAt(lastHeight);
   }
 }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { followAccount } from '../../client/account-stream.ts';
 import { sendOperations } from '../../client/send.ts';
@@ -33,7 +34,6 @@ it('sends a payment once under its name, returns refusals as faults, and reports
   expect(await pay(5n, 'invoice-1')).toEqual({ ok: true, value: first });
   expect(await balance()).toBe(before + 5n);
   expect(await nextBalance()).toBe(String(before + 5n));
-  await states.return();
 
   expect(await pay(6n, 'invoice-1')).toMatchObject({ ok: false, error: { code: 'NAME_TAKEN' } });
   const refused = { code: 'INSUFFICIENT_BALANCE', data: { receipt: { succeeded: false, operation: 1 } } };
@@ -42,4 +42,12 @@ it('sends a payment once under its name, returns refusals as faults, and reports
   unwrap(await pay(1n, 'invoice-2'));
   unwrap(await pay(1n));
   expect(await balance()).toBe(before + 7n);
+
+  // A slow reader gets one state for both of these blocks.
+  expect(await nextBalance()).toBe(String(before + 7n));
+  const next = nextBalance();
+  expect(await Promise.race([next, sleep(200, 'waiting')])).toBe('waiting');
+  unwrap(await pay(1n));
+  expect(await next).toBe(String(before + 8n));
+  await states.return();
 });
