@@ -4,7 +4,7 @@ import { unwrap } from '../ledger/types/errors.ts';
 import type { KeyValue, KnownTransaction, Topics } from './api.ts';
 import { everyItem } from './pages.ts';
 import { readAhead } from './read-ahead.ts';
-import { pause, RETRY_INTERVAL_MS, type Rpc, rpcClient } from './rpc.ts';
+import { isTransient, pause, RETRY_INTERVAL_MS, type Rpc, rpcClient } from './rpc.ts';
 import { type SubscribeOptions, subscribe } from './subscribe.ts';
 
 /** A value that a key had when {@link followKeys} began, or a change since then. */
@@ -38,7 +38,8 @@ export async function* followKeys(
       yield { ...entry, change: null };
     }
   }
-  const valueIn = createValueReader([rpc, ...urls.map(url => rpcClient({ urls: [url], retryTimeoutMs: 0 }))]);
+  const singleNodes = urls.map(url => rpcClient({ urls: [url], retryTimeoutMs: 0 }));
+  const valueIn = createValueReader([rpc, ...singleNodes], options.retryTimeoutMs);
 
   async function* changes(signal: AbortSignal): AsyncGenerator<Topics['events'], void> {
     for await (const { item } of subscribe(urls, 'events', { ...start, filter, signal })) {
@@ -70,18 +71,21 @@ const ROUNDS = 40;
 /**
  * Returns a function that finds the value which a transaction stored under the key of an event, as base64. A
  * transaction can change a hundred keys, so the last one is kept instead of being fetched for each key. One of `nodes`
- * has reported the transaction; the others may be behind or down.
+ * has reported the transaction; the others may be behind or down. It waits at least `retryTimeoutMs` while all are down.
  */
 export function createValueReader(
   nodes: readonly Rpc[],
+  retryTimeoutMs = 0,
 ): (event: Topics['events'], signal: AbortSignal) => Promise<string> {
   let last: { readonly id: string; readonly known: Promise<KnownTransaction> } | null = null;
 
   async function read(id: string, signal: AbortSignal): Promise<KnownTransaction> {
-    for (let i = 1; ; i++) {
+    const retriesEndAt = performance.now() + retryTimeoutMs;
+    for (let i = 1, misses = 0; ; i++) {
       const known = await nodes[(i - 1) % nodes.length]!.call('tx_get', { id }, { signal });
       if (known.ok && known.value.status === 'final') return known.value;
-      if (i >= ROUNDS * nodes.length) return unwrap(known);
+      const isExcused = !known.ok && isTransient(known.error) && performance.now() < retriesEndAt;
+      if (!isExcused && ++misses >= ROUNDS * nodes.length) return unwrap(known);
       if (i % nodes.length === 0) await pause(RETRY_INTERVAL_MS, signal);
     }
   }

@@ -1,8 +1,8 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Topics } from '../../../client/api.ts';
 import { createValueReader } from '../../../client/key-stream.ts';
 import type { Rpc } from '../../../client/rpc.ts';
-import { ok } from '../../../ledger/types/errors.ts';
+import { err, ok } from '../../../ledger/types/errors.ts';
 
 test('fetches a transaction that changed many keys only once', async () => {
   const revisions = Array.from({ length: 100 }, (_, i) => String(i));
@@ -22,9 +22,28 @@ test('fetches a transaction that changed many keys only once', async () => {
   expect(calls).toBe(2);
 });
 
+const known = { transaction: { operations: [{ kind: 'kv.put', payload: { value: 'v' } }] }, status: 'final' };
+const event = { transaction: 'one', kind: 'kv.changed', attributes: { revision: '1' } };
+
+test.each([
+  ['UNREACHABLE', Number.POSITIVE_INFINITY, 'v'],
+  ['UNREACHABLE', 60_000, 'UNREACHABLE'],
+  ['NOT_FOUND', Number.POSITIVE_INFINITY, 'NOT_FOUND'],
+])('five minutes of %s with a retryTimeoutMs of %d result in %s', async (code, retryTimeoutMs, expected) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const call = vi.fn().mockResolvedValue(err({ code }));
+  const valueIn = createValueReader([{ call } as unknown as Rpc], retryTimeoutMs);
+  const outcome = valueIn(event as unknown as Topics['events'], new AbortController().signal).catch(
+    error => error.code,
+  );
+  await vi.advanceTimersByTimeAsync(300_000);
+  call.mockResolvedValue(ok({ ...known, receipt: { events: [event] } }));
+  await vi.runAllTimersAsync();
+  expect(await outcome).toBe(expected);
+});
+
 test('fetches a transaction again after a failure', async () => {
-  const known = { transaction: { operations: [{ kind: 'kv.put', payload: { value: 'v' } }] }, status: 'final' };
-  const event = { transaction: 'one', kind: 'kv.changed', attributes: { revision: '1' } };
   const call = vi.fn().mockRejectedValueOnce(new Error('failed'));
   call.mockResolvedValue(ok({ ...known, receipt: { events: [event] } }));
   const valueIn = createValueReader([{ call } as unknown as Rpc]);
