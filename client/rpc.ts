@@ -5,9 +5,12 @@
  * stale, the call goes to the next one. A client that has once seen that something is final therefore finds it again,
  * whichever node answers.
  */
+
 import { err, type Fault, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
+import { onAbort } from '../ledger/types/on-abort.ts';
 import type { MethodName, Methods } from './api.ts';
+import { createDeadline } from './deadline.ts';
 import { accessFault, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { parseNodeUrls } from './node-url.ts';
 import {
@@ -21,7 +24,6 @@ import {
   singleCall,
 } from './rpc-messages.ts';
 import { createSemaphore } from './semaphore.ts';
-import { startTimer } from './timer.ts';
 
 export interface RpcOptions {
   /**
@@ -177,12 +179,10 @@ export function rpcClient(options: RpcOptions): Rpc {
   ): Promise<Result<T, Fault>> {
     const { url } = node;
     const leftMs = Math.max(0, call.endsAt - performance.now());
-    // `AbortSignal.timeout` cannot be cancelled: it would keep every answered call in memory until its time is up.
-    const timeout = new AbortController();
-    const timer = startTimer(() => timeout.abort(), Math.ceil(Math.min(timeoutMs + (call.longPollMs ?? 0), leftMs)));
-    const signal = AbortSignal.any([timeout.signal, cancelled, ...(call.signal === undefined ? [] : [call.signal])]);
+    const limitMs = Math.ceil(Math.min(timeoutMs + (call.longPollMs ?? 0), leftMs));
+    const deadline = createDeadline(limitMs, cancelled, call.signal);
     try {
-      const reply = await call.message.send(node, signal, lane);
+      const reply = await call.message.send(node, deadline.signal, lane);
       const answer = call.message.parse(url, reply.json);
       if (!answer.ok && mayHaveExecuted(answer.error)) call.onResponseLost?.();
       if (answer.ok || answer.error.code !== 'BAD_ANSWER')
@@ -196,10 +196,10 @@ export function rpcClient(options: RpcOptions): Rpc {
       // If the caller has cancelled the call, the node is not to blame.
       call.signal?.throwIfAborted();
       if (!CONNECT_ERRORS.includes(reasonOf(error))) call.onResponseLost?.();
-      if (timeout.signal.aborted) return err(unreachableFault(url, 'no answer in time'));
+      if (deadline.hasPassed()) return err(unreachableFault(url, 'no answer in time'));
       return err(unreachableFault(url, reasonOf(error), hasNoReason(error) ? ORIGIN_HINT : undefined));
     } finally {
-      clearTimeout(timer);
+      deadline.release();
     }
   }
 
@@ -464,10 +464,10 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
       reject(signal!.reason);
     };
     const timer = setTimeout(() => {
-      signal?.removeEventListener('abort', stop);
+      stopListening?.();
       resolve();
     }, ms);
-    signal?.addEventListener('abort', stop, { once: true });
+    const stopListening = signal && onAbort(signal, stop);
   });
 }
 

@@ -1,3 +1,4 @@
+import { onAbort } from '../ledger/types/on-abort.ts';
 import { startTimer } from './timer.ts';
 
 /** Returns a permit. `wasPrompt`: what was done with it took so little time that more could be done at once. */
@@ -42,7 +43,7 @@ export function createSemaphore(min: number, max = min): Semaphore {
       const stopWaiting = (settle: () => void) => () => {
         waiting.delete(begin);
         clearTimeout(timer);
-        signal?.removeEventListener('abort', abort);
+        stopListening?.();
         settle();
       };
       const begin = stopWaiting(() => resolve(release));
@@ -51,7 +52,7 @@ export function createSemaphore(min: number, max = min): Semaphore {
         stopWaiting(() => resolve(null)),
         timeoutMs,
       );
-      signal?.addEventListener('abort', abort);
+      const stopListening = signal && onAbort(signal, abort);
       waiting.add(begin);
     });
 

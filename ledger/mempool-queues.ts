@@ -4,11 +4,11 @@
  * delays only itself, however many accounts it has (docs/decisions/0046-members-take-turns.md).
  */
 import type { AdmissionContext } from './admission.ts';
-import { append, type Link, type Linked, type LinkedList, moveToEnd, remove } from './linked-list.ts';
 import { addLoad, addWholeLoad, type Load, NO_LOAD } from './mempool-limits.ts';
 import { memberOf } from './sender-cache.ts';
 import type { Address } from './types/address.ts';
 import type { MemberId, Millis } from './types/ids.ts';
+import { append, type Link, type Linked, type LinkedList, moveToEnd, remove } from './types/linked-list.ts';
 import type { IdentifiedTransaction } from './types/transaction.ts';
 
 export interface Waiting extends Linked<Waiting> {

@@ -22,12 +22,12 @@ import {
 } from './admission.ts';
 import { type TransactionSource, workOfSelected } from './build.ts';
 import type { InvalidTransaction } from './execute.ts';
-import { append, appendLink, type Link, type LinkedList, remove } from './linked-list.ts';
 import { countedCost, isOver, MEMPOOL_LIMITS, type MempoolLimits, NO_LOAD } from './mempool-limits.ts';
 import { createQueues, type Queue, type Waiting } from './mempool-queues.ts';
 import type { Address } from './types/address.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { MemberId, Millis, TransactionId } from './types/ids.ts';
+import { append, appendLink, type Link, type LinkedList, remove } from './types/linked-list.ts';
 import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
 
 export type PoolRefusal =

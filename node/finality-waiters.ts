@@ -3,9 +3,9 @@
  * After any other answer the client can ask again or submit the same bytes again, which is always safe.
  */
 import type { Height, TransactionId } from '../ledger/types/ids.ts';
+import { onAbort } from '../ledger/types/on-abort.ts';
 import type { Receipt } from '../ledger/types/receipt.ts';
 import { createFairShare } from './fair-share.ts';
-import { onAbort } from './on-abort.ts';
 
 /** A receipt and its position in the ledger. */
 export interface FinalReceipt {

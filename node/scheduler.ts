@@ -4,9 +4,9 @@
  * slices of its own.
  */
 import { setImmediate } from 'node:timers/promises';
-import { appendLink, type Link, type LinkedList, remove } from '../ledger/linked-list.ts';
 import type { Coroutine } from '../ledger/types/coroutine.ts';
-import { onAbort } from './on-abort.ts';
+import { appendLink, type Link, type LinkedList, remove } from '../ledger/types/linked-list.ts';
+import { onAbort } from '../ledger/types/on-abort.ts';
 
 /** Length of a slice for clients' and peers' requests. */
 const SLICE_MS = 5;

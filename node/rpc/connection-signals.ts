@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { onAbort } from '../on-abort.ts';
+import { onAbort } from '../../ledger/types/on-abort.ts';
 
 /**
  * Returns a function that gives each connection one signal, which is aborted with `closing` or when the connection

@@ -1,6 +1,6 @@
 /** What a call over HTTP can use: see {@link CallContext}. */
 import type { ServerResponse } from 'node:http';
-import { onAbort } from '../on-abort.ts';
+import { onAbort } from '../../ledger/types/on-abort.ts';
 import type { CallContext } from './method.ts';
 import type { Quota } from './quota.ts';
 

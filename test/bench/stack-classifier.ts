@@ -13,7 +13,7 @@ const COMPONENTS: readonly (readonly [component: string, pattern: RegExp])[] = [
   ['signatures', /ledger\/crypto\/|sodium-native/],
   ['encoding', /ledger\/types\//],
   ['state tree', /ledger\/state\/(tree|node|leaf|change|value|path|paging)\.ts/],
-  ['mempool', /ledger\/(mempool|mempool-limits|linked-list)\.ts/],
+  ['mempool', /ledger\/(mempool|mempool-limits|types\/linked-list)\.ts/],
   ['execution', /ledger\//],
   ['consensus', /consensus\//],
   ['storage', /node\/storage\/|classic-level|abstract-level/],

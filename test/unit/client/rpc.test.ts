@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { readAccount } from '../../../client/account-stream.ts';
@@ -46,6 +47,15 @@ describe('a node URL', () => {
 });
 
 describe('a call', () => {
+  it('shares one listener with all others that have its signal, and leaves none behind', async () => {
+    const rpc = rpcClient({ urls: [(await startNode(() => ({ result: 'yes' }))).url] });
+    const { signal } = new AbortController();
+    const answers = Array.from({ length: 2_000 }, () => rpc.call('token_get', token, { signal }));
+    expect(getEventListeners(signal, 'abort')).toHaveLength(1);
+    await Promise.all(answers);
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
+  });
+
   it('returns the result', async () => {
     const { url, calls } = await startNode(() => ({ result: { decimals: 2 } }));
     const answer = await rpcClient({ urls: [url] }).call('token_get', token);

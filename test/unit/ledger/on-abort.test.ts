@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { expect, it } from 'vitest';
-import { onAbort } from '../../../node/on-abort.ts';
+import { onAbort } from '../../../ledger/types/on-abort.ts';
 
 it('calls each listener that was not removed, in order, with one listener of the signal itself', () => {
   const controller = new AbortController();
@@ -25,4 +25,14 @@ it('a listener may remove itself and the next one', () => {
   );
   controller.abort();
   expect(called).toEqual([0, 2]);
+});
+
+it('listens to the signal only while it has listeners', () => {
+  const controller = new AbortController();
+  const called: string[] = [];
+  onAbort(controller.signal, () => called.push('removed'))();
+  expect(getEventListeners(controller.signal, 'abort')).toEqual([]);
+  onAbort(controller.signal, () => called.push('later'));
+  controller.abort();
+  expect(called).toEqual(['later']);
 });
