@@ -13,6 +13,7 @@ import { BINARY_BODY_BYTES_MAX } from '../../../../node/rpc/binary-submit.ts';
 import { callerOf } from '../../../../node/rpc/caller.ts';
 import { LARGE_REQUEST_BYTES } from '../../../../node/rpc/method.ts';
 import { checkOrigin, hostName } from '../../../../node/rpc/origin-check.ts';
+import { PIECE_BYTES } from '../../../../node/rpc/scheduled-socket.ts';
 import { clientScheduler, createScheduler } from '../../../../node/scheduler.ts';
 import { collectGarbage } from '../../../garbage-collection.ts';
 import { waitUntil } from '../../../wait-until.ts';
@@ -592,29 +593,39 @@ describe('connections', () => {
     expect(waits.mock.settledResults.slice(1).map(each => each.type)).toEqual(new Array(5).fill('fulfilled'));
   });
 
+  /** Not a spy, which would keep the chunks in memory. */
+  function onBodyChunk(listener: (chunk: Buffer) => void): void {
+    const { prototype } = IncomingMessage;
+    onTestFinished(() => void Reflect.deleteProperty(prototype, 'push'));
+    prototype.push = function (chunk) {
+      if (chunk !== null) listener(chunk);
+      return Readable.prototype.push.call(this, chunk);
+    };
+  }
+
+  test('are parsed piece by piece', async () => {
+    const lengths: number[] = [];
+    onBodyChunk(chunk => lengths.push(chunk.length));
+    expect(await json(await rpc.post(STATUS.padEnd(20 * PIECE_BYTES)))).toHaveProperty('result');
+    expect(Math.max(...lengths)).toBe(PIECE_BYTES);
+  });
+
   test.each([
     ['read', 'POST /'],
     ['refused', 'POST /nowhere'],
     ['ignored', 'GET /health/live'],
-  ])('keep no object for each chunk of a body that is %s, and let other work run meanwhile', async (_, line) => {
+  ])('keep no object for each chunk of a body that is %s', async (_, line) => {
     const chunks = 60_000;
     const own = await rpcServer();
     const socket = await openWithWaitingCall(own);
     const head = `${line} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n`;
     const kept: WeakRef<object>[] = [];
-    let keptInFirstTurn = 0;
-    const { prototype } = IncomingMessage;
-    onTestFinished(() => void Reflect.deleteProperty(prototype, 'push'));
-    prototype.push = function (chunk) {
-      if (chunk !== null && kept.push(new WeakRef(chunk)) === 1) setImmediate(() => (keptInFirstTurn = kept.length));
-      return Readable.prototype.push.call(this, chunk);
-    };
+    onBodyChunk(chunk => kept.push(new WeakRef(chunk)));
     socket.write(head + '1\r\nx\r\n'.repeat(chunks));
     await waitUntil(() => kept.length === chunks);
     await sleep(0);
     collectGarbage();
     expect(kept.filter(each => each.deref()).length).toBeLessThan(10);
-    expect(keptInFirstTurn).toBeLessThan(chunks / 2);
   });
 
   // These two wait for the same timeout.
