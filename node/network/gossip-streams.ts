@@ -11,14 +11,16 @@ interface RawStream {
   addEventListener(type: 'message', listener: () => void): void;
 }
 
-type StreamsByPeer = ReadonlyMap<string, { readonly rawStream: RawStream }>;
+interface InboundStream {
+  readonly rawStream: RawStream;
+  source: AsyncIterable<unknown>;
+}
 
 /** Parts of the library that its types do not show. */
 interface Library {
-  readonly streamsInbound: StreamsByPeer;
-  readonly streamsOutbound: StreamsByPeer;
+  readonly streamsOutbound: ReadonlyMap<string, { readonly rawStream: RawStream }>;
   createOutboundStream(peer: unknown, connection: unknown): Promise<void>;
-  pipePeerReadStream(peer: unknown, frames: AsyncIterable<unknown>): Promise<void>;
+  pipePeerReadStream(peer: unknown, stream: InboundStream): Promise<void>;
 }
 
 /** Passes on the `frames` of a stream, and aborts it if one arrives in too many pieces. */
@@ -38,8 +40,10 @@ async function* inFewPieces(stream: RawStream, frames: AsyncIterable<unknown>): 
 export function guardGossipStreams(gossip: object): void {
   const library = gossip as Library;
   const read = library.pipePeerReadStream.bind(library);
-  library.pipePeerReadStream = (peer, frames) =>
-    read(peer, inFewPieces(library.streamsInbound.get(String(peer))!.rawStream, frames));
+  library.pipePeerReadStream = (peer, stream) => {
+    stream.source = inFewPieces(stream.rawStream, stream.source);
+    return read(peer, stream);
+  };
 
   const open = library.createOutboundStream.bind(library);
   library.createOutboundStream = async (peer, connection) => {

@@ -75,12 +75,6 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
     if (stream.status === 'open' || stream.status === 'closing') stream.addEventListener('close', () => resolve());
     else resolve();
   });
-  const waiting: (() => void)[] = [];
-  function wake(): void {
-    for (const resolve of waiting.splice(0)) resolve();
-  }
-  stream.addEventListener('drain', wake);
-  stream.addEventListener('close', wake);
   return {
     closed,
     get writable() {
@@ -95,11 +89,8 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
       }
     },
     async drained() {
-      // The library's own promise is not used here: once resolved, it stays resolved for all later calls.
       if (stream.writeStatus !== 'writable') return closed;
-      if (!stream.writableNeedsDrain) return;
-      // A race with `closed` would keep some memory for each wait, for as long as the stream lives.
-      await new Promise<void>(resolve => waiting.push(resolve));
+      await stream.onDrain().catch(() => closed);
     },
     read({ bytes, end }) {
       let ended = false;
@@ -328,8 +319,7 @@ const SOCKET = { noDelay: true, keepAlive: true };
 
 /** Parts of the library that its types do not show. */
 interface Components {
-  /** Opens ports. */
-  readonly transportManager: { listen(addresses: Multiaddr[]): Promise<void>; getAddrs(): Multiaddr[] };
+  readonly transportManager: { getAddrs(): Multiaddr[] };
   readonly addressManager: { readonly _updatePeerStoreAddresses: { stop(): void } };
 }
 
@@ -357,7 +347,7 @@ export function createLibp2pTransport(init: Libp2pInit): Transport {
    */
   async function listenForIpv4(): Promise<void> {
     const { port } = tcpEndpoint(String(components().transportManager.getAddrs()[0])) ?? listen;
-    await components().transportManager.listen([multiaddr(`/ip4/0.0.0.0/tcp/${port}`)]);
+    await node!.listen(multiaddr(`/ip4/0.0.0.0/tcp/${port}`));
   }
 
   async function start(): Promise<void> {
