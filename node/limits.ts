@@ -29,6 +29,12 @@ export const CONNECTIONS_PENDING_MAX = 128;
 export const CONNECTIONS_PER_HOST_PER_SECOND_MAX = 20;
 /** From the socket's opening to the end of the handshake. Without it, a silent stranger keeps its pending place. */
 export const HANDSHAKE_TIMEOUT_MS = 5_000;
+/** Received during the handshake. Without it, a stranger occupies this node with TLS records of one byte. */
+export const HANDSHAKE_BYTES_MAX = 16 * 1024;
+/** Answers while one protocol is negotiated. Without it, a peer that proposes thousands occupies this node for seconds. */
+export const NEGOTIATION_WRITES_MAX = 8;
+/** The same for a whole handshake: negotiating the encryption, exchanging keys, and negotiating the muxer. */
+export const HANDSHAKE_WRITES_MAX = 3 * NEGOTIATION_WRITES_MAX;
 /**
  * For negotiating the protocol of a stream, and for the request to arrive on it. Long, because on a slow line both wait
  * behind a full window of data on other streams.

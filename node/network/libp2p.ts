@@ -31,6 +31,7 @@ import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
 import { guardGossipStreams } from './gossip-streams.ts';
+import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer, toBytes } from './muxer-guard.ts';
@@ -320,6 +321,7 @@ const SOCKET = { noDelay: true, keepAlive: true };
 /** Parts of the library that its types do not show. */
 interface Components {
   readonly transportManager: { getAddrs(): Multiaddr[] };
+  readonly upgrader: object;
   readonly addressManager: { readonly _updatePeerStoreAddresses: { stop(): void } };
 }
 
@@ -363,6 +365,7 @@ export function createLibp2pTransport(init: Libp2pInit): Transport {
         { maxInboundStreams, maxOutboundStreams: limits.STREAMS_OUTBOUND_MAX },
       );
     }
+    guardHandshakes(components().upgrader);
     guardGossipStreams(node.services.gossip);
     validateFirst(node.services.gossip, handlers);
     relayToValidators(node.services.gossip, handlers);

@@ -16,6 +16,7 @@ import { createTokenBucket } from '../token-bucket.ts';
 import { createCork } from './cork.ts';
 import { frameCost } from './frame-cost.ts';
 import { sliceFrame } from './frame-slices.ts';
+import { limitWrites, type MessageStream } from './handshake-guard.ts';
 import { startIdleTimeout } from './idle-timeout.ts';
 import { createSendWindow, type MeasuredWindow } from './send-window.ts';
 import { pauseSafely } from './stream-pause.ts';
@@ -54,7 +55,9 @@ function compact(data: Data): Bytes {
   return 2 * bytes.length < bytes.buffer.byteLength ? bytes.slice() : bytes;
 }
 
-interface MuxedStream {
+interface MuxedStream extends MessageStream {
+  /** Empty until it is negotiated. */
+  readonly protocol: string;
   recvWindow: number;
   readonly readBuffer: {
     readonly byteLength: number;
@@ -90,6 +93,7 @@ function guardStreams(muxer: Muxer): void {
     // option for this would also make this node send more than the peer has granted.
     stream.recvWindow = limits.STREAM_WINDOW_BYTES;
     compactUnread(stream);
+    limitWrites(stream, limits.NEGOTIATION_WRITES_MAX, () => stream.protocol !== '');
     return stream;
   };
 }

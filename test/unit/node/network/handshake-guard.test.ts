@@ -1,0 +1,90 @@
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { privateKeyFromRaw } from '@libp2p/crypto/keys';
+import type { MessageStream, StreamMuxer } from '@libp2p/interface';
+import { noise } from '@libp2p/noise';
+import { tcp } from '@libp2p/tcp';
+import { tls } from '@libp2p/tls';
+import { yamux } from '@libp2p/yamux';
+import { multiaddr } from '@multiformats/multiaddr';
+import { createLibp2p } from 'libp2p';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { concatBytes, fromHex, utf8 } from '../../../../ledger/types/bytes.ts';
+import { HANDSHAKE_BYTES_MAX, HANDSHAKE_WRITES_MAX, NEGOTIATION_WRITES_MAX } from '../../../../node/limits.ts';
+import { tcpEndpoint } from '../../../../node/network/multiaddr.ts';
+import { keyOf, secretOf, startNode, stopAll } from './nodes.ts';
+
+afterEach(stopAll);
+
+const messageOf = (text: string): string => `${String.fromCharCode(text.length + 1)}${text}\n`;
+const HEADER = messageOf('/multistream/1.0.0');
+const proposals = (count: number): string => HEADER + messageOf('x').repeat(count);
+/** The length of the answers to {@link proposals} after `writes` writes. */
+const answerBytes = (writes: number): number => HEADER.length + (writes - 1) * messageOf('na').length;
+
+describe('a stranger', () => {
+  async function open(): Promise<Socket> {
+    const { address } = await startNode('victim');
+    return connect(tcpEndpoint(address)!.port, '127.0.0.1').on('error', () => {});
+  }
+  const closed = (socket: Socket) => new Promise(resolve => socket.resume().once('close', resolve));
+
+  it('that proposes thousands of protocols gets a few answers', async () => {
+    const socket = await open();
+    socket.write(proposals(3_000));
+    await closed(socket);
+    expect(socket.bytesRead).toBeLessThanOrEqual(answerBytes(HANDSHAKE_WRITES_MAX));
+  });
+
+  it('that sends more than a handshake needs gets no answer', async () => {
+    const socket = await open();
+    socket.write(proposals(HANDSHAKE_BYTES_MAX / 2));
+    await closed(socket);
+    expect(socket.bytesRead).toBe(0);
+  });
+
+  it.each([0, 1])('that leaves %i writes for TLS is disconnected without an uncaught error', async writesLeft => {
+    const socket = await open();
+    socket.write(proposals(HANDSHAKE_WRITES_MAX - 2 - writesLeft) + messageOf('/tls/1.0.0'));
+    await new Promise<void>(resolve => socket.on('data', data => data.includes('/tls/') && resolve()));
+    await closed(connectTls({ socket, rejectUnauthorized: false }).on('error', () => {}));
+  });
+});
+
+describe.each([
+  ['TLS', tls],
+  ['Noise', noise],
+])('a member node that uses %s', (_, encrypter) => {
+  async function startMember(muxers: readonly string[]) {
+    const node = await createLibp2p({
+      privateKey: privateKeyFromRaw(concatBytes(secretOf('mallory').secret, fromHex(keyOf('mallory').slice(2))!)),
+      transports: [tcp()],
+      connectionEncrypters: [encrypter()],
+      streamMuxers: muxers.map(protocol => () => Object.assign(yamux()(), { protocol })),
+    });
+    onTestFinished(() => node.stop());
+    return node;
+  }
+
+  it('and proposes thousands of protocols for a stream gets a few answers', async () => {
+    const { address } = await startNode('victim');
+    const connection = await (await startMember(['/yamux/1.0.0'])).dial(multiaddr(address));
+    const stream: MessageStream = await (connection as unknown as { muxer: StreamMuxer }).muxer.createStream();
+    let bytes = 0;
+    stream.addEventListener('message', ({ data }) => (bytes += data.byteLength));
+    stream.send(utf8(proposals(3_000)));
+    await new Promise(resolve => stream.addEventListener('close', resolve));
+    expect(bytes).toBe(answerBytes(NEGOTIATION_WRITES_MAX));
+  });
+
+  it.each([
+    [NEGOTIATION_WRITES_MAX - 2, 'fulfilled'],
+    [NEGOTIATION_WRITES_MAX - 1, 'rejected'],
+  ])('and first proposes %i unknown muxers has its dial %s', async (unknown, status) => {
+    const { address } = await startNode('victim');
+    const member = await startMember([...Array.from({ length: unknown }, (_, i) => `/unknown/${i}`), '/yamux/1.0.0']);
+    // Otherwise the muxer is agreed on during the exchange of keys.
+    const options: object = { skipStreamMuxerNegotiation: true };
+    expect(await Promise.allSettled([member.dial(multiaddr(address), options)])).toMatchObject([{ status }]);
+  });
+});
