@@ -5,7 +5,7 @@ import { listenFault } from './listen-fault.ts';
 import type { Metrics } from './metrics.ts';
 import { isPipelined } from './rpc/http-response.ts';
 import { discardBody } from './rpc/request-body.ts';
-import { scheduleInput } from './rpc/scheduled-socket.ts';
+import { scheduleInput, UNBUFFERED } from './rpc/scheduled-socket.ts';
 import { type Endpoint, endpointText } from './settings.ts';
 
 export interface MetricsServer {
@@ -24,8 +24,9 @@ export async function startMetricsServer(
   { host, port }: Endpoint,
 ): Promise<MetricsServer> {
   const limits = { headersTimeout: TIMEOUT_MS, requestTimeout: TIMEOUT_MS, keepAliveTimeout: TIMEOUT_MS };
-  const server = createServer({ ...limits, highWaterMark: 0 }, (request, response) => {
-    // No collector does that, and each request of thirty bytes would cost milliseconds and a long response.
+  const options = { ...limits, ...UNBUFFERED, connectionsCheckingInterval: TIMEOUT_MS };
+  const server = createServer(options, (request, response) => {
+    // No collector pipelines requests. Each one of thirty bytes would cost milliseconds and a long response.
     if (isPipelined(response)) return void request.socket.destroy();
     discardBody(request);
     const [path] = (request.url ?? '').split('?');

@@ -25,6 +25,9 @@ export const sendJson = (reply: FastifyReply, text: string): FastifyReply => rep
 /** Whether a response that is not sent yet has to wait for an earlier one on its connection. */
 export const isPipelined = (response: ServerResponse): boolean => response.socket === null;
 
+/** Whether a response on this connection is not finished yet. Node has no public way to ask. */
+export const isResponding = (socket: Socket): boolean => Boolean(Reflect.get(socket, '_httpMessage'));
+
 /** Sets the header Retry-After if the error says when to retry. */
 export function setRetryAfter(reply: FastifyReply, reason: Fault): void {
   const { retryAfterMs } = errorObject(reason).data;

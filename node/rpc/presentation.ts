@@ -37,7 +37,7 @@ export function fromBase64(text: string): Bytes | null {
   // The decoder skips characters outside its alphabet, which results in too few bytes. It also accepts `-` and `_`.
   if (length % 4 !== 0 || bytes.length !== (length / 4) * 3 - padding) return null;
   if (text.includes('-') || text.includes('_')) return null;
-  // Of a character beyond U+00FF it reads the lower byte.
+  // The decoder reads only the lower byte of each character: `Ł` (U+0141) would pass as `A`.
   if (Buffer.byteLength(text) !== length) return null;
   // Only the last character before the padding has unused bits. Encoding everything again would detect these as well,
   // but take twice as long.

@@ -2,6 +2,10 @@ import type { IncomingMessage } from 'node:http';
 import { errorCodes } from 'fastify';
 
 const NO_BODY = Buffer.alloc(0);
+/** The buffer grows with what arrives. If it took the announced length at once, two bytes could cost megabytes. */
+const GROWTH_FACTOR = 4;
+
+const enlarged = (buffer: Buffer, length: number): Buffer => Buffer.concat([buffer], length);
 
 /**
  * Reads the body of a request into one buffer. The framework would keep each chunk until the end, and a chunk of one
@@ -23,8 +27,7 @@ export function readBody(
     if (length > bytesMax) refuse();
     else if (at === 0) body = chunk;
     else {
-      // Not at once to the announced length: two bytes would then cost megabytes.
-      if (length > body.length) body = Buffer.concat([body], Math.min(4 * length, announced || bytesMax));
+      if (length > body.length) body = enlarged(body, Math.min(GROWTH_FACTOR * length, announced || bytesMax));
       body.set(chunk, at);
     }
   }

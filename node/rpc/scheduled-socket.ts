@@ -6,6 +6,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { assert } from '../../ledger/types/assert.ts';
 import { createFairMutex, createScheduler, endOfTick, endOfTurn } from '../scheduler.ts';
 import { callerOf } from './caller.ts';
 
@@ -14,7 +15,7 @@ export const PIECE_BYTES = 8 * 1024;
 /** For how long in each turn of the event loop input is parsed as it arrives. The rest has to queue. */
 const DIRECT_MS = 3;
 
-/** Not that of calls: the body of a large request would wait behind all of them for each piece, and time out. */
+/** In the clients' scheduler, each piece of a large body would wait behind all long calls, and the request time out. */
 const scheduler = createScheduler();
 const runExclusive = createFairMutex();
 let directUntil: number | null = null;
@@ -121,12 +122,16 @@ class ScheduledSocket extends Duplex {
   }
 }
 
+/** Options of a server. By default a paused socket buffers 64 KiB, which can be as many packets of one byte. */
+export const UNBUFFERED = { highWaterMark: 0 };
+
 /**
- * Makes a server parse the input of its connections in slices. Call it before any listener for `connection` is added.
- * Create the server with `highWaterMark: 0`, or a paused socket buffers 65,536 packets of one byte.
+ * Makes a server parse the input of its connections in slices. It must have been created {@link UNBUFFERED}, and have no
+ * listener for `connection` yet.
  */
 export function scheduleInput(server: Server): void {
-  const [serveHttp] = server.listeners('connection');
+  const [serveHttp, ...others] = server.listeners('connection');
+  assert(serveHttp && others.length === 0, 'a listener for connections would be lost');
   server.removeAllListeners('connection');
-  server.on('connection', socket => serveHttp!.call(server, new ScheduledSocket(socket)));
+  server.on('connection', socket => serveHttp.call(server, new ScheduledSocket(socket)));
 }

@@ -15,14 +15,14 @@ import { createConnectionSignals } from './connection-signals.ts';
 import { serveEpcis } from './epcis.ts';
 import { fault } from './errors.ts';
 import { HttpContext } from './http-context.ts';
-import { handleClientError, isPipelined, sendError } from './http-response.ts';
+import { handleClientError, isPipelined, isResponding, sendError } from './http-response.ts';
 import type { Dispatcher } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from './method.ts';
 import { type AllowedOrigins, checkOrigin } from './origin-check.ts';
 import type { ChainReader, NodeReader, Reporter, Submitter, SupplyReader } from './ports.ts';
 import { createQuotas, type QuotaOptions } from './quota.ts';
 import { discardBody, readBody } from './request-body.ts';
-import { scheduleInput } from './scheduled-socket.ts';
+import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
 import { servePages } from './web-routes.ts';
 import { isWebSocketUpgrade, serveWebSocket } from './websocket.ts';
 
@@ -127,12 +127,14 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
     http: {
       headersTimeout: HEADERS_TIMEOUT_MS,
       connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
-      highWaterMark: 0,
+      ...UNBUFFERED,
       maxHeaderSize: HEADER_BYTES_MAX,
       // `checkOrigin` refuses these requests. Those that Node refuses would escape `limitPipelining`.
       requireHostHeader: false,
-      // A refused upgrade is handled like any other request, with the same response and the same limits.
-      shouldUpgradeCallback: request => isWebSocketUpgrade(request) && checkOrigin(request.headers, options) === null,
+      // A refused upgrade is handled like any other request, with the same response and the same limits. The
+      // WebSocket plugin would neither open nor close a connection that still owes a response.
+      shouldUpgradeCallback: request =>
+        isWebSocketUpgrade(request) && !isResponding(request.socket) && checkOrigin(request.headers, options) === null,
     },
     clientErrorHandler: handleClientError,
     frameworkErrors: (error, _request, reply) => sendError(reply as FastifyReply, faultOf(error, ports.reporter)),

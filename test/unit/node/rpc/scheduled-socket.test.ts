@@ -5,12 +5,12 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { PIECE_BYTES, scheduleInput } from '../../../../node/rpc/scheduled-socket.ts';
+import { PIECE_BYTES, scheduleInput, UNBUFFERED } from '../../../../node/rpc/scheduled-socket.ts';
 import { endOfTurn } from '../../../../node/scheduler.ts';
 import { waitUntil } from '../../../wait-until.ts';
 
 async function serve(listener: RequestListener = () => {}) {
-  const server = createServer({ highWaterMark: 0 }, listener);
+  const server = createServer(UNBUFFERED, listener);
   scheduleInput(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => server.close().closeAllConnections());

@@ -710,6 +710,16 @@ describe('connections', () => {
     expect(socket.bytesRead).toBe(0);
   });
 
+  test('are not upgraded behind another request, after which nothing would close them', async () => {
+    const socket = await open(rpc.url);
+    let text = '';
+    socket.on('data', part => (text += part));
+    const upgrade = 'GET /ws HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade, close\r\nUpgrade: websocket\r\n\r\n';
+    socket.write(postOf(STATUS) + upgrade);
+    await closed(socket);
+    expect(text.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 200', 'HTTP/1.1 404']);
+  });
+
   test('beyond the maximum are closed immediately', async () => {
     const small = await rpcServer({ connectionsMax: 2 });
     const sockets = [await open(small.url), await open(small.url)];
