@@ -84,7 +84,9 @@ describe.each([
     const { address } = await startNode('victim');
     const member = await startMember([...Array.from({ length: unknown }, (_, i) => `/unknown/${i}`), '/yamux/1.0.0']);
     // Otherwise the muxer is agreed on during the exchange of keys.
-    const options: object = { skipStreamMuxerNegotiation: true };
-    expect(await Promise.allSettled([member.dial(multiaddr(address), options)])).toMatchObject([{ status }]);
+    const [cipher] = Reflect.get(member, 'components').upgrader.getConnectionEncrypters().values();
+    const secure = cipher.secureOutbound.bind(cipher);
+    cipher.secureOutbound = (socket: unknown) => secure(socket, { skipStreamMuxerNegotiation: true });
+    expect(await Promise.allSettled([member.dial(multiaddr(address))])).toMatchObject([{ status }]);
   });
 });
