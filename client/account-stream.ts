@@ -32,18 +32,22 @@ export async function* followAccount(
   options: Pick<SubscribeOptions, 'retryTimeoutMs' | 'signal'> = {},
 ): AsyncGenerator<AccountState, void> {
   const rpc = rpcClient({ urls });
-  const status = async () => unwrap(await rpc.call('chain_getStatus', {}, options));
-  const { genesisId, finalHeight } = await status();
-  const stateAt = async (minHeight: Height) => unwrap(await readAccount(rpc, address, { ...options, minHeight }));
+  const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));
+  /** The height up to which the last state includes all changes. Blocks may come faster than states are read. */
+  let covered = finalHeight;
+
+  async function stateAt(minHeight: Height): Promise<AccountState> {
+    const heights: Height[] = [];
+    const onAnswer = (height: Height) => heights.push(height);
+    const state = unwrap(await readAccount(rpc, address, { ...options, minHeight, onAnswer }));
+    covered = Math.max(minHeight, Math.min(...heights));
+    return state;
+  }
+
   yield await stateAt(finalHeight);
   // Begin with the block after the state that was read, so that no change between the two calls is missed.
   const filter = { concerns: address };
   const from = `${finalHeight + 1}:0`;
-  let lastHeight = finalHeight;
-  for await (const { item } of subscribe(urls, 'events', { ...options, genesisId, from, filter })) {
-    if (item.height <= lastHeight) continue;
-    // Blocks may come faster than reads. One read covers all that are final before it.
-    lastHeight = Math.max(item.height, (await status()).finalHeight);
-    yield await stateAt(lastHeight);
-  }
+  for await (const { item } of subscribe(urls, 'events', { ...options, genesisId, from, filter }))
+    if (item.height > covered) yield await stateAt(item.height);
 }

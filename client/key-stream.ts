@@ -2,7 +2,7 @@
 import { changesOf, isKeyChange } from '../ledger/modules/kv/changes.ts';
 import { unwrap } from '../ledger/types/errors.ts';
 import type { KeyValue, KnownTransaction, Topics } from './api.ts';
-import { everyItem } from './pages.ts';
+import { joinPages } from './pages.ts';
 import { readAhead } from './read-ahead.ts';
 import { isTransient, pause, RETRY_INTERVAL_MS, type Rpc, rpcClient } from './rpc.ts';
 import { type SubscribeOptions, subscribe } from './subscribe.ts';
@@ -33,7 +33,8 @@ export async function* followKeys(
     // Begin with the block after this one, so that no change during the following calls is missed.
     const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));
     start = { genesisId, ...options, from: `${finalHeight + 1}:0` };
-    for (const { member: _, ...entry } of unwrap(await everyItem(rpc, 'kv_list', filter))) {
+    const present = unwrap(await joinPages(page => rpc.call('kv_list', { ...filter, ...page }, options)));
+    for (const { member: _, ...entry } of present.items) {
       known.set(entry.key, entry.revision);
       yield { ...entry, change: null };
     }

@@ -65,6 +65,8 @@ export interface CallOptions {
    * delivered. If no node gets there within two seconds, the newest answer counts.
    */
   readonly minHeight?: Height;
+  /** Called for each answer, used or not, with the height that it covers; 0 if the node has not said. */
+  readonly onAnswer?: (height: Height) => void;
   /** Called each time a node may have executed the call although its answer was lost or rejected. */
   readonly onResponseLost?: () => void;
   /** Called each time no node could serve the call, and it will be tried again. */
@@ -217,6 +219,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     // NOT_FINAL_YET after a wait is an answer, even from a node that is stale. Whether to wait on another node is for
     // the caller to decide.
     if (!isAnswer(answer) || (!answer.ok && answer.error.code === 'NOT_FINAL_YET')) return answer;
+    call.onAnswer?.(Math.min(received, answered));
     if (isReady && (received >= call.minHeight || isPermanent(answer, call))) {
       highestSeen = Math.max(highestSeen, answered);
       return answer;

@@ -47,6 +47,18 @@ describe('a node URL', () => {
 });
 
 describe('a call', () => {
+  it.each([
+    ['7 8', 7],
+    ['3 4', 3],
+    [null, 0],
+  ])('with the final heights %j reports that its answer covers %i, whatever it asked for', async (header, covered) => {
+    const node = await startNode(() => ({ result: 'yes' }));
+    node.finalHeight = header;
+    const onAnswer = vi.fn();
+    await rpcClient({ urls: [node.url], ...noRetries }).call('token_get', token, { minHeight: 5, onAnswer });
+    expect(onAnswer.mock.calls).toEqual([[covered]]);
+  });
+
   it('shares one listener with all others that have its signal, and leaves none behind', async () => {
     const rpc = rpcClient({ urls: [(await startNode(() => ({ result: 'yes' }))).url] });
     const { signal } = new AbortController();
