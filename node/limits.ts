@@ -106,6 +106,12 @@ export const GOSSIP_FRAME_BYTES_MAX = 4 * MIB;
 export const GOSSIP_MESSAGE_BYTES_MAX = GOSSIP_FRAME_BYTES_MAX - 1 * KIB;
 /** Subscriptions, messages and control entries in one gossip frame. The library's own limits are in the thousands. */
 export const GOSSIP_FRAME_ENTRIES_MAX = 64;
+/**
+ * Gossip frames and the messages in them, new or not, from one peer per second, and the burst. Without it, a megabyte of
+ * empty frames occupies this node for seconds.
+ */
+export const GOSSIP_ITEMS_PER_SECOND_MAX = 5_000;
+export const GOSSIP_ITEMS_BURST_MAX = 10_000;
 /** Memory for one peer's subscriptions: a few topics, each charged its name and one KiB. */
 export const GOSSIP_SUBSCRIPTION_BYTES_MAX = 16 * KIB;
 /**

@@ -366,9 +366,9 @@ export function createLibp2pTransport(init: Libp2pInit): Transport {
       );
     }
     guardHandshakes(components().upgrader);
-    guardGossipStreams(node.services.gossip);
     validateFirst(node.services.gossip, handlers);
     relayToValidators(node.services.gossip, handlers);
+    guardGossipStreams(node.services.gossip);
     for (const [topic, delayMs] of topics) {
       node.services.gossip.topicValidators.set(topic, async () => {
         if (delayMs > 0) await sleep(delayMs);

@@ -130,9 +130,11 @@ function guardInput(socket: Socket): void {
     idleTimeout.refresh();
     const frames = costOf(toBytes(event.data));
     pieces = frames === 0 ? pieces + 1 : 0;
-    if (frames !== null && pieces < limits.FRAME_PIECES_MAX) return throttle(frames);
+    // The throttle acts only on later data, so one chunk must not exceed the burst by itself.
+    if (frames !== null && frames <= limits.FRAMES_BURST_MAX && pieces < limits.FRAME_PIECES_MAX)
+      return throttle(frames);
     event.stopImmediatePropagation();
-    socket.abort(new Error('received a frame longer than the stream window, or in too many pieces'));
+    socket.abort(new Error('received too many frames at once, or one that is too long or in too many pieces'));
   });
 }
 

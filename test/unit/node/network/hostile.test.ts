@@ -24,6 +24,7 @@ import {
   FRAMES_BURST_MAX,
   FRAMES_PER_SECOND_MAX,
   GOSSIP_FRAME_ENTRIES_MAX,
+  GOSSIP_ITEMS_BURST_MAX,
   NETWORK_MESSAGE_BYTES_MAX,
   REQUESTS_PER_PEER_MAX,
   STREAM_WINDOW_BYTES_MAX,
@@ -473,6 +474,29 @@ describe('a hostile member node', () => {
     stream.send(Uint8Array.of(0x80, 0x80, 0x40));
     wire.send(byteByByte(stream, new Uint8Array(FRAME_PIECES_MAX + 1)));
     await eventually('the stream is reset', () => stream.status === 'reset');
+    await stillServes(victim, honest);
+  });
+
+  it.each([
+    ['frames', [0], 20 * GOSSIP_ITEMS_BURST_MAX],
+    ['messages', [120, ...Buffer.alloc(120, Uint8Array.of(0x12, 0))], GOSSIP_ITEMS_BURST_MAX / 5],
+  ])('that gossips thousands of empty %s loses its stream', async (_, frame, count) => {
+    const { victim, honest, connection } = await setup(false, false);
+    const stream = await connection.newStream('/meshsub/1.2.0');
+    stream.send(Buffer.alloc(count * frame.length, Uint8Array.from(frame)));
+    await eventually('the stream has ended', () => stream.status !== 'open');
+    // Not later, with the connection.
+    expect(stream.status).toBe('reset');
+    await stillServes(victim, honest);
+  });
+
+  it('that opens and resets thousands of streams at once is disconnected', async () => {
+    const { victim, honest } = await setup();
+    const [windowUpdate, synAndReset] = [1, 9];
+    wire.send(
+      concatBytes(...Array.from({ length: 3_000 }, (_, i) => yamuxFrame(windowUpdate, synAndReset, 1_001 + 2 * i, 0))),
+    );
+    await eventually('mallory is disconnected', () => victim.downs.length === 1);
     await stillServes(victim, honest);
   });
 
