@@ -22,7 +22,7 @@ import {
   parseQuery,
   type Query,
 } from './epcis-query.ts';
-import { errorObject, fault, httpStatus } from './errors.ts';
+import { errorObject, fault } from './errors.ts';
 import {
   parseBizStep,
   parseDisposition,
@@ -40,7 +40,7 @@ import {
   type SearchPosition,
   searchEvents,
 } from './event-search.ts';
-import { JSON_HEADERS, setRetryAfter } from './http-response.ts';
+import { beginError, JSON_HEADERS } from './http-response.ts';
 import { RESPONSE_BYTES_MAX, responseBacklogFull } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from './method.ts';
 import { PAGE_ITEMS_MAX } from './pagination.ts';
@@ -111,21 +111,18 @@ const EXCEPTIONS: ReadonlyMap<number, string> = new Map([
 
 /** Sends an error as problem details (RFC 7807). */
 function refuse(reply: FastifyReply, reason: Fault): FastifyReply {
-  const status = httpStatus(reason.code);
+  beginError(reply, reason);
+  const status = reply.statusCode;
   const { data } = errorObject(reason);
-  setRetryAfter(reply, reason);
-  return reply
-    .code(status)
-    .headers({ ...JSON_HEADERS, 'content-type': 'application/problem+json; charset=utf-8' })
-    .send(
-      JSON.stringify({
-        type: `epcisException:${EXCEPTIONS.get(status) ?? 'ImplementationException'}`,
-        title: reason.message,
-        status,
-        detail: data.hint,
-        data,
-      }),
-    );
+  return reply.headers({ ...JSON_HEADERS, 'content-type': 'application/problem+json; charset=utf-8' }).send(
+    JSON.stringify({
+      type: `epcisException:${EXCEPTIONS.get(status) ?? 'ImplementationException'}`,
+      title: reason.message,
+      status,
+      detail: data.hint,
+      data,
+    }),
+  );
 }
 
 /**

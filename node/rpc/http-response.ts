@@ -28,17 +28,21 @@ export const isPipelined = (response: ServerResponse): boolean => response.socke
 /** Whether a response on this connection is not finished yet. Node has no public way to ask. */
 export const isResponding = (socket: Socket): boolean => Boolean(Reflect.get(socket, '_httpMessage'));
 
-/** Sets the header Retry-After if the error says when to retry. */
-export function setRetryAfter(reply: FastifyReply, reason: Fault): void {
+/**
+ * Begins the response to a failed request, in whatever format: discards the request's body, and sets the status and, if
+ * the error says when to retry, the header Retry-After.
+ */
+export function beginError(reply: FastifyReply, reason: Fault): void {
+  discardBody(reply.request.raw);
+  reply.code(httpStatus(reason.code));
   const { retryAfterMs } = errorObject(reason).data;
   if (typeof retryAfterMs === 'number') reply.header('retry-after', Math.ceil(retryAfterMs / 1_000));
 }
 
 /** Sends an error, with its HTTP status. */
 export function sendError(reply: FastifyReply, reason: Fault, text = errorText(null, reason)): FastifyReply {
-  discardBody(reply.request.raw);
-  setRetryAfter(reply, reason);
-  return sendJson(reply.code(httpStatus(reason.code)), text);
+  beginError(reply, reason);
+  return sendJson(reply, text);
 }
 
 /** The request did not arrive in time, because the client is slow or this node is busy. */

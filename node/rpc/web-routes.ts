@@ -11,9 +11,9 @@ import { err } from '../../ledger/types/errors.ts';
 import { PROTOCOL_VERSION } from '../network/hello.ts';
 import { VERSION } from '../version.ts';
 import type { ContextOf } from './api-routes.ts';
-import { fault, httpStatus } from './errors.ts';
+import { fault } from './errors.ts';
 import { parseMaxBlocksBehind, readiness } from './health.ts';
-import { sendError, setRetryAfter } from './http-response.ts';
+import { beginError, sendError } from './http-response.ts';
 import { inProcessClient } from './in-process-client.ts';
 import type { Dispatcher } from './json-rpc.ts';
 import { LARGE_BYTES } from './method.ts';
@@ -67,7 +67,7 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
       // Read the time before the page is rendered: the page may miss what is recorded meanwhile.
       const layout = layoutOf(request.url, query);
       const answer = await handle(inProcessClient(dispatcher, context), query);
-      if (!answer.ok) setRetryAfter(reply.code(httpStatus(answer.error.code)), answer.error);
+      if (!answer.ok) beginError(reply, answer.error);
       const content = answer.ok ? answer.value : faultPage(answer.error);
       if (content.type === 'redirect') return reply.redirect(content.to);
       if (content.type === 'archive')

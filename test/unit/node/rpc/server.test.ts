@@ -613,6 +613,7 @@ describe('connections', () => {
   test.each([
     ['read', 'POST /'],
     ['refused', 'POST /nowhere'],
+    ['refused as a capture', 'POST /epcis/capture'],
     ['ignored', 'GET /health/live'],
   ])('keep no object for each chunk of a body that is %s', async (_, line) => {
     const chunks = 60_000;
