@@ -6,7 +6,7 @@ import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { Put } from '../../ledger/modules/kv/put.ts';
 import { findOperation } from '../../ledger/modules/registry.ts';
 import { isTimeField } from '../../ledger/modules/time-fields.ts';
-import { type Bytes, longLivedCopy } from '../../ledger/types/bytes.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Header } from '../../ledger/types/header.ts';
@@ -42,7 +42,7 @@ export function fromBase64(text: string): Bytes | null {
   // Only the last character before the padding has unused bits. Encoding everything again would detect these as well,
   // but take twice as long.
   if (padding > 0 && bytes.toString('base64', bytes.length - (3 - padding)) !== text.slice(-4)) return null;
-  return longLivedCopy(bytes);
+  return new Uint8Array(bytes);
 }
 
 /** 9999-12-31T23:59:59.999Z. Later times have no RFC 3339 form, and are shown as this one. */

@@ -35,7 +35,6 @@ type Done = (error?: Error | null) => void;
 class ScheduledSocket extends Duplex {
   readonly remoteAddress: string | undefined;
   readonly #socket: Socket;
-  readonly #caller: string;
   /** What is left of the last read. The socket is paused while there is any. */
   #unparsed: Buffer | null = null;
   #isQueued = false;
@@ -44,7 +43,6 @@ class ScheduledSocket extends Duplex {
     super({ decodeStrings: false });
     this.remoteAddress = socket.remoteAddress;
     this.#socket = socket;
-    this.#caller = callerOf(socket.remoteAddress).address;
     socket.on('data', (data: Buffer) => {
       this.#unparsed = data;
       this.#advance();
@@ -72,9 +70,10 @@ class ScheduledSocket extends Duplex {
 
   /** Addresses take turns, and so do the connections of each. */
   async #parseInTurns(): Promise<void> {
+    const { address } = callerOf(this.remoteAddress);
     this.#isQueued = true;
     while (this.#canParse)
-      await runExclusive(this.#caller, async () => {
+      await runExclusive(address, async () => {
         while (scheduler.shouldYield()) await scheduler.nextSlice();
         if (this.#canParse) this.#parsePiece();
         // The work that the piece has started counts against the slice.
