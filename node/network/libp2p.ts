@@ -66,6 +66,10 @@ const createCertificate = X509CertificateGenerator.createSelfSigned.bind(X509Cer
 X509CertificateGenerator.createSelfSigned = (certificate, ...provider) =>
   createCertificate({ ...certificate, notBefore: new Date(0) }, ...provider);
 
+/** An ed25519 node key in the form of the library. */
+export const libp2pKeyOf = (nodeKey: SecretKey) =>
+  privateKeyFromRaw(concatBytes(nodeKey.secret, fromHex(publicKeyOf(nodeKey).slice(2))!));
+
 /** The node key of a peer id; null if the key is not ed25519. */
 function keyOf(peer: PeerId): PublicKey | null {
   return peer.type === 'Ed25519' ? (`${KEY_TYPE_BYTES.ed25519}${toHex(peer.publicKey.raw)}` as PublicKey) : null;
@@ -265,7 +269,7 @@ function libp2pOptions({ nodeKey, listen, topics, handlers }: Libp2pInit): Libp2
   };
   return {
     start: false,
-    privateKey: privateKeyFromRaw(concatBytes(nodeKey.secret, fromHex(publicKeyOf(nodeKey).slice(2))!)),
+    privateKey: libp2pKeyOf(nodeKey),
     nodeInfo: { name: 'quorate', version: '1', userAgent: 'quorate' },
     addresses: { listen: [tcpAddress(listen)] },
     transports: [tcp({ dialOpts: SOCKET, listenOpts: SOCKET, maxConnections: SOCKETS_MAX })],

@@ -1,6 +1,5 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { privateKeyFromRaw } from '@libp2p/crypto/keys';
 import type { MessageStream, StreamMuxer } from '@libp2p/interface';
 import { noise } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
@@ -9,10 +8,11 @@ import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
-import { concatBytes, fromHex, utf8 } from '../../../../ledger/types/bytes.ts';
+import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { HANDSHAKE_BYTES_MAX, HANDSHAKE_WRITES_MAX, NEGOTIATION_WRITES_MAX } from '../../../../node/limits.ts';
+import { libp2pKeyOf } from '../../../../node/network/libp2p.ts';
 import { tcpEndpoint } from '../../../../node/network/multiaddr.ts';
-import { keyOf, secretOf, startNode, stopAll } from './nodes.ts';
+import { secretOf, startNode, stopAll } from './nodes.ts';
 
 afterEach(stopAll);
 
@@ -57,7 +57,7 @@ describe.each([
 ])('a member node that uses %s', (_, encrypter) => {
   async function startMember(muxers: readonly string[]) {
     const node = await createLibp2p({
-      privateKey: privateKeyFromRaw(concatBytes(secretOf('mallory').secret, fromHex(keyOf('mallory').slice(2))!)),
+      privateKey: libp2pKeyOf(secretOf('mallory')),
       transports: [tcp()],
       connectionEncrypters: [encrypter()],
       streamMuxers: muxers.map(protocol => () => Object.assign(yamux()(), { protocol })),

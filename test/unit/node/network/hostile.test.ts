@@ -4,7 +4,6 @@
 import { connect } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import { queryObjects } from 'node:v8';
-import { privateKeyFromRaw } from '@libp2p/crypto/keys';
 import { type GossipSub, gossipsub, StrictNoSign } from '@libp2p/gossipsub';
 import { identify } from '@libp2p/identify';
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
@@ -15,7 +14,7 @@ import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
-import { concatBytes, equalBytes, fromHex, utf8 } from '../../../../ledger/types/bytes.ts';
+import { concatBytes, equalBytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import {
   CONNECTIONS_PENDING_MAX,
@@ -32,6 +31,7 @@ import {
 import { encodeFrames } from '../../../../node/network/framing.ts';
 import { GOSSIP_BURST_MAX, GOSSIP_VALIDATING_MESSAGES_MAX } from '../../../../node/network/gossip-guard.ts';
 import { hello, PROTOCOL_VERSION } from '../../../../node/network/hello.ts';
+import { libp2pKeyOf } from '../../../../node/network/libp2p.ts';
 import { DIRECT_VALIDATING_MAX } from '../../../../node/network/message-throttle.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
 import { CHANNELS, channelProtocol } from '../../../../node/network/session.ts';
@@ -83,7 +83,7 @@ const muxer: typeof yamux = init => () => {
 /** Starts mallory. Without `gossip` the test writes the gossip frames itself. */
 async function startHostile(gossip: boolean, encrypter: typeof noise | typeof tls): Promise<Hostile> {
   const node = await createLibp2p({
-    privateKey: privateKeyFromRaw(concatBytes(secretOf('mallory').secret, fromHex(MALLORY.slice(2))!)),
+    privateKey: libp2pKeyOf(secretOf('mallory')),
     transports: [tcp()],
     connectionEncrypters: [encrypter()],
     streamMuxers: [muxer()],
@@ -488,6 +488,15 @@ describe('a hostile member node', () => {
     // Not later, with the connection.
     expect(stream.status).toBe('reset');
     await stillServes(victim, honest);
+  });
+
+  it('that proposes a protocol whose length never ends loses its stream', async () => {
+    const { connection } = await setup(false, false);
+    const stream: Stream = await Reflect.get(connection, 'muxer').createStream();
+    stream.send(Buffer.alloc(100, 0xff));
+    await eventually('the stream has ended', () => stream.status !== 'open');
+    // Not later, with the connection.
+    expect(stream.status).toBe('reset');
   });
 
   it('that opens and resets thousands of streams at once is disconnected', async () => {
