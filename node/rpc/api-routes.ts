@@ -33,7 +33,7 @@ export type ContextOf = (request: FastifyRequest, reply: FastifyReply) => CallCo
 export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: CallPorts, contextOf: ContextOf): void {
   const { chain, node, submitter } = ports;
   const { scheduler } = dispatcher;
-  const finalHeight = finalHeightHeader(chain, node);
+  const beginHeader = finalHeightHeader(chain, node);
   // Small requests that arrive together pass each stage together, while its code is in the processor's caches (Larus and
   // Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002). Waiting would stall the body of a large one.
   const cohort = createGroupScheduler(scheduler);
@@ -55,10 +55,10 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context.signal);
     if (context.isCancelled) return sendError(reply, cancelled());
     if (!isUtf8(body)) return sendJson(reply, errorText(null, fault('PARSE_ERROR', 'Parse error')));
-    const from = chain.finalHeight;
+    const header = beginHeader();
     const { text, refused } = await respond(body.toString('utf8'), dispatcher, context);
     if (text === null) return reply.code(204).send();
-    reply.header('quorate-final-height', finalHeight(from));
+    reply.header('quorate-final-height', header());
     await endOfTurn();
     const isTemporary = refused?.code === 'RATE_LIMITED' || refused?.code === 'BUSY';
     return isTemporary ? sendError(reply, refused, text) : sendJson(reply, text);

@@ -1,5 +1,4 @@
 /** Health checks for load balancers, supervisors, and clients that can switch to another node. */
-import type { Height } from '../../ledger/types/ids.ts';
 import type { UnreadyReason } from '../readiness.ts';
 import type { ChainReader, NodeReader } from './ports.ts';
 
@@ -37,19 +36,25 @@ export function readiness(
 const READINESS_CACHE_MS = 1_000;
 
 /**
- * Returns a function that creates the `Quorate-Final-Height` header of a response (see docs/rpc.md). `from` is the
- * final height when the call arrived: the answer may miss anything above that.
+ * Returns a function to call when a request arrives. Once it is answered, the function that this returns creates the
+ * `Quorate-Final-Height` header (see docs/rpc.md). Both moments count: the answer may be from the first, although the
+ * node has caught up since.
  */
-export function finalHeightHeader(chain: ChainReader, node: NodeReader): (from: Height) => string {
+export function finalHeightHeader(chain: ChainReader, node: NodeReader): () => () => string {
   let checkedAt = Number.NEGATIVE_INFINITY;
-  let suffix = '';
-  return from => {
+  let wasReady = false;
+  function isReady(): boolean {
     const now = performance.now();
-    if (now - checkedAt >= READINESS_CACHE_MS) {
-      checkedAt = now;
-      suffix = readiness(chain, node).ready ? '' : ' not-ready';
-    }
-    return `${from} ${chain.finalHeight}${suffix}`;
+    if (now - checkedAt < READINESS_CACHE_MS) return wasReady;
+    checkedAt = now;
+    // A node that keeps up may lack a block that was just made. The last block of one that catches up may be old.
+    wasReady = readiness(chain, node, wasReady ? BLOCKS_BEHIND_DEFAULT : 0).ready;
+    return wasReady;
+  }
+  return () => {
+    const from = chain.finalHeight;
+    const wasReadyAtArrival = isReady();
+    return () => `${from} ${chain.finalHeight}${wasReadyAtArrival && isReady() ? '' : ' not-ready'}`;
   };
 }
 

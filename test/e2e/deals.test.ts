@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { runningPid, spawnNode } from '../../cli/network/process.ts';
+import { networkUp } from '../../cli/network/up.ts';
 import type { FinalReceipt } from '../../client/api.ts';
 import { readDeal } from '../../client/deal-terms.ts';
 import { rpcClient } from '../../client/rpc.ts';
@@ -96,7 +97,8 @@ it('a deal between two ledgers can be accepted or called off, and completes even
     const settled = await runCommand(settle);
     return settled.code === 0 && settled.json<{ ended: object | null }>().ended !== null;
   });
-  // The first node of a ledger may still be behind.
+  // A node that comes back between two commands may get the block of the first only after the second has asked it.
+  for (const { directory } of [ledgerA, ledgerB]) await networkUp(directory);
   await eventually('both payments are made', async () => (await balances()).join() === '12000,10500');
 
   const third = await run(ledgerA, ...offer);
@@ -215,6 +217,7 @@ it('accepting while a ledger has no quorum reports what is set aside and how to 
     ]);
     return settled.code === 0 && settled.json<{ outcome: string }>().outcome === 'made';
   });
+  await networkUp(ledgerA.directory);
 });
 
 it('a command with a missing or wrong argument names it, and sets nothing aside', async () => {

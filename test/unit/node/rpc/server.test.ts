@@ -123,6 +123,29 @@ describe('JSON-RPC over HTTP', () => {
     expect(await heights()).toBe(`${finalHeight + 1} ${finalHeight + 1} not-ready`);
   });
 
+  test('marks answers as not ready until the node has caught up completely before the call', async () => {
+    const { ledger, post } = await rpcServer();
+    const clock = vi.spyOn(performance, 'now');
+    onTestFinished(() => clock.mockRestore());
+    const isMarked = async (body = STATUS) => /not-ready/.test((await post(body)).headers.get('quorate-final-height')!);
+    const aSecondLater = (blocksBehind: number) => {
+      ledger.condition.blocksBehind = blocksBehind;
+      clock.mockReturnValue(performance.now() + 1_001);
+    };
+    aSecondLater(1);
+    expect(await isMarked(), 'the last block is missing').toBe(true);
+    aSecondLater(3);
+    const params = { height: ledger.chain.finalHeight + 1, timeoutMs: 9_000 };
+    const slow = isMarked(JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'chain_getBlock', params }));
+    await waitUntil(() => ledger.condition.waits.waiting === 1);
+    aSecondLater(0);
+    ledger.record();
+    expect(await slow, 'it has caught up during the call').toBe(true);
+    expect(await isMarked()).toBe(false);
+    aSecondLater(1);
+    expect(await isMarked(), 'a new block is on its way').toBe(false);
+  });
+
   test('answers a batch', async () => {
     const answers = await json(await rpc.post(`[${STATUS},1,${STATUS.replace('"id":1', '"id":2')}]`));
     expect(answers.map((each: Json) => [each.id, each.error?.code])).toEqual([
