@@ -1,10 +1,8 @@
 /** A stranger sends a validator's API what is costliest to parse, and a member measures how long its transfers take. */
 import { connect, type Socket } from 'node:net';
-import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
-import { allMetrics, metricsDelta } from './node-metrics.ts';
-import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
-import { packTransfers, steadyPlan } from './packed-transfers.ts';
-import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+import { startBenchNetwork } from './bench-network.ts';
+import { measureDisturbed, STRANGER, worstOf } from './disturbed-latency.ts';
+import type { BenchProgress, BenchResult } from './result.ts';
 
 /** What each connection sends first, and what it then repeats. */
 interface Flood {
@@ -29,9 +27,6 @@ const FLOODS: Readonly<Record<string, Flood>> = {
 
 const CONNECTIONS = 20;
 const REPEATS_PER_WRITE = 20_000;
-const SAMPLED_PER_SECOND = 10;
-/** Only Linux has more than one loopback address by default. */
-const STRANGER = process.platform === 'linux' ? '127.0.0.2' : '127.0.0.1';
 
 /**
  * Returns the median time from submission to finality on a single validator during the worst flood, each of which lasts
@@ -46,34 +41,13 @@ export async function benchApiFlood(
     const network = await startBenchNetwork({ validators: 1, senders: 100 });
     try {
       const onProgress = (done: number) => progress(`Flood: ${name}`, Math.floor(done), seconds);
-      points.push({ flood: name, ...(await measure(network, flood, seconds, onProgress)) });
+      const start = flood && (() => startFlood(network.nodes[0]!.url, flood));
+      points.push({ flood: name, ...(await measureDisturbed(network, start, seconds, onProgress)) });
     } finally {
       await network.close();
     }
   }
-  const [value, limit] = [Math.max(...points.map(each => each.p50Ms)), points[0]!.p50Ms];
-  return {
-    ...{ name: 'api-flood', value, unit: 'ms', ratio: rounded(limit / value, 3), limit },
-    figures: { seconds, connections: CONNECTIONS, points },
-  };
-}
-
-async function measure(
-  network: BenchNetwork,
-  flood: Flood | null,
-  seconds: number,
-  onProgress: (done: number) => void,
-) {
-  const { genesis, nodes, senders } = network;
-  const plan = steadyPlan(SAMPLED_PER_SECOND * seconds, SAMPLED_PER_SECOND);
-  const transfers = packTransfers(genesis.chainId, senders, plan, () => {});
-  const sampling = { perSecond: SAMPLED_PER_SECOND, seconds, sampledPerSecond: SAMPLED_PER_SECOND };
-  const before = await allMetrics(nodes);
-  const stopFlood = flood && startFlood(nodes[0]!.url, flood);
-  const load = await offerLoad(nodes, transfers, sampling, onProgress).finally(stopFlood);
-  const { p50Ms, maxMs } = finalityPercentiles((await load.waitForAnswers()).samples);
-  const [eventLoopDelayP99Ms] = metricsDelta(before, await allMetrics(nodes), seconds).eventLoopDelayP99Ms;
-  return { p50Ms, maxMs, eventLoopDelayP99Ms, peakMb: network.memory().peakMb[0] };
+  return { name: 'api-flood', ...worstOf(points), figures: { seconds, connections: CONNECTIONS, points } };
 }
 
 /** Replaces each connection that the node closes. Returns a function that ends the flood. */

@@ -89,7 +89,7 @@ export async function startBenchNetwork({
     if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
     if (line.delayMs || line.megabits || observers.some(each => each < validators))
       proxy = await startPeerProxy(homes, slowLines(line));
-    if (!isStopped) await withNodeOption(nodeOption, () => networkUp(directory));
+    if (!isStopped) await networkUpWith(directory, 'NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${nodeOption}`);
     const nodes = nodeHomes(directory).map(({ name, home, rpcUrl }) => ({
       ...{ name, home, url: rpcUrl },
       rpc: rpcClient({ urls: [rpcUrl] }),
@@ -101,14 +101,15 @@ export async function startBenchNetwork({
   }
 }
 
-/** Runs `start` with an environment in which the processes that it starts get `option`. */
-async function withNodeOption(option: string, start: () => Promise<unknown>): Promise<void> {
-  const { NODE_OPTIONS: before = '' } = process.env;
-  process.env.NODE_OPTIONS = `${before} ${option}`;
+/** Starts the nodes of a network with a variable in their environment. */
+export async function networkUpWith(directory: string, name: string, value: string): Promise<void> {
+  const before = process.env[name];
+  process.env[name] = value;
   try {
-    await start();
+    await networkUp(directory);
   } finally {
-    process.env.NODE_OPTIONS = before;
+    if (before === undefined) delete process.env[name];
+    else process.env[name] = before;
   }
 }
 

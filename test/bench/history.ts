@@ -8,7 +8,7 @@ import { identify } from '../../ledger/crypto/ids.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import { transaction } from '../../ledger/types/transaction.ts';
-import { startBenchNetwork } from './bench-network.ts';
+import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { runLoad, VALID_MS } from './load.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 import { transferTemplates, UnsignedTransfers } from './unsigned-transfers.ts';
@@ -19,7 +19,8 @@ export interface HistoryOptions {
   readonly seconds: number;
 }
 
-const SENDERS = 1_000;
+/** One validator without signature checks fills its blocks soonest. */
+export const HISTORY_NETWORK = { validators: 1, senders: 1_000, uncheckedSignatures: true };
 const TIMEOUT_MS = 480_000;
 const PAGE_ITEMS = 50;
 
@@ -27,30 +28,23 @@ type Call = () => Promise<Result<unknown, Fault>>;
 
 /**
  * Returns the median time of `tx_get` for a random transaction, in ms. The limit is that of a call that reads nothing.
- * One validator without signature checks records the transfers, because it fills its blocks soonest. All of them are
- * still in the deduplication window when it starts again, and in the system's file cache.
+ * All transfers are still in the deduplication window when the node starts again, and in the system's file cache.
  */
 export async function benchHistory(options: HistoryOptions, progress: BenchProgress): Promise<BenchResult> {
   const { transactions: count, seconds } = options;
-  const network = await startBenchNetwork({ validators: 1, senders: SENDERS, uncheckedSignatures: true });
+  const network = await startBenchNetwork(HISTORY_NETWORK);
   try {
-    const { genesis, senders, nodes } = network;
-    const { rpc, home } = nodes[0]!;
-    const templates = transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS);
-    const transfers = new UnsignedTransfers(templates, 0).pack(count);
-    const { blocks } = await runLoad(nodes, transfers, done => progress('Committing', done, count), TIMEOUT_MS);
-    const idAt = (at: number) => ({ id: identify(decodeTrusted(transaction, transfers.bytes(at))).id });
-    const anyId = () => idAt(randomInt(count));
+    const { rpc, home } = network.nodes[0]!;
+    const { blocks, idAt, anyId, anyBlock, anyPage } = await recordHistory(network, count, progress);
     let proved = 0;
-    const anyAccount = () => senders[randomInt(SENDERS)]!.address;
     const calls = Object.entries<Call>({
       chain_getStatus: () => rpc.call('chain_getStatus', {}),
       tx_get: () => rpc.call('tx_get', anyId()),
       tx_wait: () => rpc.call('tx_wait', anyId()),
       tx_getProof: () => rpc.call('tx_getProof', anyId()),
       'tx_getProof, in the order of submission': () => rpc.call('tx_getProof', idAt(proved++ % count)),
-      chain_getBlock: () => rpc.call('chain_getBlock', { height: 1 + randomInt(blocks) }),
-      account_getHistory: () => rpc.call('account_getHistory', { address: anyAccount(), limit: PAGE_ITEMS }),
+      chain_getBlock: () => rpc.call('chain_getBlock', anyBlock()),
+      account_getHistory: () => rpc.call('account_getHistory', anyPage()),
     });
     const callMs: Record<string, number> = {};
     for (const [done, [method, call]] of calls.entries()) {
@@ -72,6 +66,20 @@ export async function benchHistory(options: HistoryOptions, progress: BenchProgr
   } finally {
     await network.close();
   }
+}
+
+/** Records transfers on a {@link HISTORY_NETWORK}. Returns the number of blocks, and parameters for calls that read them. */
+export async function recordHistory({ genesis, senders, nodes }: BenchNetwork, count: number, progress: BenchProgress) {
+  const templates = transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS);
+  const transfers = new UnsignedTransfers(templates, 0).pack(count);
+  const { blocks } = await runLoad(nodes, transfers, done => progress('Committing', done, count), TIMEOUT_MS);
+  const idAt = (at: number) => ({ id: identify(decodeTrusted(transaction, transfers.bytes(at))).id });
+  return {
+    ...{ blocks, idAt },
+    anyId: () => idAt(randomInt(count)),
+    anyBlock: () => ({ height: 1 + randomInt(blocks) }),
+    anyPage: () => ({ address: senders[randomInt(senders.length)]!.address, limit: PAGE_ITEMS }),
+  };
 }
 
 /** Repeats a call, one at a time, for `seconds`. Throws if it fails. */

@@ -33,11 +33,12 @@ export class HttpConnection {
   }
 
   /** Connects to the server of `url`. All requests go to the path of `url`. */
-  static open(url: string): Promise<HttpConnection> {
+  static open(url: string, localAddress?: string): Promise<HttpConnection> {
     const { hostname, port, host, pathname } = new URL(url);
     const head = `POST ${pathname} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/json\r\nContent-Length: `;
     return new Promise((resolve, reject) => {
-      const socket = connect(Number(port), hostname, () => resolve(new HttpConnection(socket, head)));
+      const options = { host: hostname, port: Number(port), localAddress };
+      const socket = connect(options, () => resolve(new HttpConnection(socket, head)));
       socket.once('error', reject);
     });
   }

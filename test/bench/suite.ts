@@ -4,6 +4,7 @@
  */
 
 import { benchApiFlood } from './api-flood.ts';
+import { benchBusyReader } from './busy-reader.ts';
 import { benchClients } from './clients.ts';
 import { benchCostlyEvents } from './costly-events.ts';
 import { benchFailover } from './failover.ts';
@@ -110,6 +111,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { seconds: 10 },
     short: null,
     run: benchApiFlood,
+  }),
+  'busy-reader': bench({
+    about: 'time from submission to finality while another address reads blocks, histories or proofs without a pause',
+    defaults: { transactions: 60_000, seconds: 10 },
+    short: null,
+    run: benchBusyReader,
   }),
   'costly-events': bench({
     about: 'time from submission to finality while another member sends events that take long to execute',
