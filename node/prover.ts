@@ -31,7 +31,7 @@ import type { ValidatorSet } from '../ledger/types/validator.ts';
 import { notFoundFault } from './rpc/chain.ts';
 import { fault } from './rpc/errors.ts';
 import type { Prover } from './rpc/ports.ts';
-import { clientScheduler, runForClient } from './scheduler.ts';
+import { clientScheduler, runForClient, type Waiter } from './scheduler.ts';
 import type { StateVersions } from './state/state-versions.ts';
 import { recentValues } from './storage/recent-blocks.ts';
 import type { StateEntry } from './storage/state-store.ts';
@@ -61,14 +61,14 @@ const WORK_PROOFS_WAITING_MAX = 8;
 const WORK_PROOF_RETRY_MS = 1_000;
 
 /** `height` must be that of a final block, and at least 1. */
-type EvidenceOf = (height: Height) => Promise<Result<ChainEvidence, Fault>>;
+type EvidenceOf = (height: Height, waiter?: Waiter) => Promise<Result<ChainEvidence, Fault>>;
 
 export function prover(ports: ProverPorts): Prover {
   const { spec, versions, store } = ports;
   const gather = spec.certificate === null ? collectWorkEvidence(ports) : certifiedEvidence(ports, spec.certificate);
-  const evidence: EvidenceOf = async height =>
+  const evidence: EvidenceOf = async (height, waiter) =>
     height > 0
-      ? gather(height)
+      ? gather(height, waiter)
       : err(
           fault('NOT_FOUND', 'block 0 has no proof: everyone computes it from genesis', {
             hint: 'ask for a height from 1 on',
@@ -79,26 +79,26 @@ export function prover(ports: ProverPorts): Prover {
     TREES_KEPT,
   );
   return {
-    async transaction(id) {
+    async transaction(id, waiter) {
       const notRecorded = () => err(notFoundFault(`transaction ${id} is not recorded here`, store.oldest));
       const position = store.transactionPosition(id);
       if (!position) return notRecorded();
       const { height, index } = position;
-      const chainEvidence = await evidence(height);
+      const chainEvidence = await evidence(height, waiter);
       if (!chainEvidence.ok) return chainEvidence;
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
       // The block may have been deleted meanwhile.
       if (height < store.oldest) return notRecorded();
       const transaction = store.lazyTransactions(height)!.at(index)!;
       const receipt = store.lazyReceipts(height)!.at(index)!;
       return ok(buildTransactionProof(chainEvidence.value, treesAt(height)!, { transaction, receipt, index }));
     },
-    async state(key, height) {
+    async state(key, height, waiter) {
       const tree = await versions.at(height);
       if (!tree) return err(fault('PRUNED', `the state of block ${height} is no longer held`));
-      const chainEvidence = await evidence(height);
+      const chainEvidence = await evidence(height, waiter);
       if (!chainEvidence.ok) return chainEvidence;
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
       return ok(buildStateProof(chainEvidence.value, tree, key));
     },
   };
@@ -111,7 +111,7 @@ export function prover(ports: ProverPorts): Prover {
 export function certifiedEvidence(
   { genesis, versions, store }: Pick<ProverPorts, 'genesis' | 'versions' | 'store'>,
   rule: CertificateRule,
-): (height: Height) => Promise<Result<FinalityEvidence, Fault>> {
+): (height: Height, waiter?: Waiter) => Promise<Result<FinalityEvidence, Fault>> {
   /** By height. Proofs of consecutive set changes need the same leaves. */
   const leaves = new Map<Height, Hash>();
   function leafAt(height: Height): Hash {
@@ -144,9 +144,9 @@ export function certifiedEvidence(
    * Hashes the history below `height`. The first proof needs all of it, which takes ten seconds for a million blocks.
    * The result is saved, so that the first proof after a restart does not take as long again.
    */
-  async function hashHistory(height: Height): Promise<void> {
+  async function hashHistory(height: Height, waiter?: Waiter): Promise<void> {
     while (!isHashed(height)) {
-      await runForClient(hashBlocks(height));
+      await runForClient(hashBlocks(height), waiter);
       const computed = unsaved;
       unsaved = new Map();
       if (computed.size > 0) await store.blockHistory.saveNodes(computed);
@@ -195,7 +195,7 @@ export function certifiedEvidence(
 
   const setAfter = (height: Height): ValidatorSet => toValidatorSet(setHistory.get(versions.final, height)!.validators);
 
-  async function findPath(target: FinalHeader): Promise<readonly SetChange[] | null> {
+  async function findPath(target: FinalHeader, waiter?: Waiter): Promise<readonly SetChange[] | null> {
     const length = changes.findLastIndex(each => each.height < target.header.height) + 1;
     if (lastPath?.length === length) return lastPath.leading;
     const earlier = changes.slice(0, length);
@@ -209,18 +209,18 @@ export function certifiedEvidence(
         return { ...finalHeader(height)!, deciders: setAfter(before), validators: setAfter(height) };
       },
     };
-    const path = await runForClient(findSkippingPath(history, validators, target));
+    const path = await runForClient(findSkippingPath(history, validators, target), waiter);
     lastPath = { length, leading: path };
     return path;
   }
 
-  return async (height): Promise<Result<FinalityEvidence, Fault>> => {
+  return async (height, waiter): Promise<Result<FinalityEvidence, Fault>> => {
     const target = finalHeader(height);
     const origin = store.header(0)?.header;
     if (!target || !origin)
       return err(fault('NOT_FOUND', `block ${height} has no certificate, so nothing can be proven with it`));
     if (height > listedHeight) await listChanges();
-    const path = isUnsigned(target.certificate) ? [] : await findPath(target);
+    const path = isUnsigned(target.certificate) ? [] : await findPath(target, waiter);
     if (path === null)
       return err(
         fault(
@@ -229,7 +229,7 @@ export function certifiedEvidence(
           { hint: 'ask for an earlier block' },
         ),
       );
-    await hashHistory(height);
+    await hashHistory(height, waiter);
     const ancestry = (at: Height) => inclusionOf(at, height, nodes).path;
     return ok({ engine: genesis.consensus.engine, rule, validators, origin, ancestry, changes: path, target });
   };

@@ -99,8 +99,8 @@ export function chainReader({
       const position = store.transactionPosition(id);
       return position && (recordedAt(store, position.height, [position.index])[0] ?? null);
     },
-    async transactionsAt(height, indexes) {
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+    async transactionsAt(height, indexes, waiter) {
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
       return recordedAt(store, height, indexes);
     },
     included(id) {
@@ -198,7 +198,7 @@ export function submitter({ rules, chain, pool, intake, waiters, now }: Submitte
     async simulate(bytes, caller) {
       const checked = await intake.check(bytes, caller);
       if (!checked.ok) return checked;
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
       const retryAfterMs = Math.ceil(executionQuota.pauseMs(checked.value.body.sender));
       if (retryAfterMs > 0)
         return err(

@@ -5,7 +5,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Coroutine } from '../ledger/types/coroutine.ts';
-import { appendLink, type Link, type LinkedList, remove } from '../ledger/types/linked-list.ts';
+import { appendLink, type Link, type LinkedList, moveToEnd, remove } from '../ledger/types/linked-list.ts';
 import { onAbort } from '../ledger/types/on-abort.ts';
 
 /** Length of a slice for clients' and peers' requests. */
@@ -29,24 +29,38 @@ export function endOfTurn(): Promise<void> {
 /** Resolves once the work that was just started or resumed has run up to its next asynchronous wait. */
 export const endOfTick = (): Promise<void> => new Promise(resolve => process.nextTick(resolve));
 
+/** Whom a piece of work is for. */
+export interface Waiter {
+  /**
+   * Identifies the caller, all of whose work shares one place in the queue. Without it, work has a place of its own: leave
+   * it out only for bounded work that other callers may be waiting for, such as that under a shared mutex.
+   */
+  readonly caller?: unknown;
+  /**
+   * If it is aborted during a wait, that ends at once and leaves nothing in the queue. Pass it wherever the waiters are
+   * bounded only by a quota that ends with their connection.
+   */
+  readonly signal?: AbortSignal;
+}
+
 /** Use it directly before each piece of work: `while (scheduler.shouldYield()) await scheduler.nextSlice();` */
 export interface Scheduler {
   /** Whether other work has to run first. */
   shouldYield(): boolean;
-  /**
-   * Resolves in a later slice. Another waiter may have used up that slice already, so check {@link shouldYield} again.
-   * If `signal` is aborted during the wait, it resolves at once and leaves nothing in the queue. Pass it wherever the
-   * waiters are bounded only by a quota that ends with their connection.
-   */
-  nextSlice(signal?: AbortSignal): Promise<void>;
+  /** Resolves in a later slice. Another waiter may have used up that slice already, so check {@link shouldYield} again. */
+  nextSlice(waiter?: Waiter): Promise<void>;
 }
 
+/** The place of a caller in the queue, with the functions that resume its work. It has at least one. */
+type Place = Link<LinkedList<Link<() => void>>>;
+
 /**
- * Creates a scheduler whose users share its slices in order of arrival. A user whose slice is over goes to the end of
- * the queue.
+ * Creates a scheduler whose callers take turns, so that one with much work delays the others no more than one with
+ * little (docs/decisions/0050-callers-take-turns.md). The work of each caller runs in order of arrival.
  */
 export function createScheduler(): Scheduler {
-  const waiting: LinkedList<Link<() => void>> = { first: null, last: null };
+  const queue: LinkedList<Place> = { first: null, last: null };
+  const places = new Map<unknown, Place>();
   let began = performance.now();
   let isPause = false;
   let isServing = false;
@@ -55,30 +69,39 @@ export function createScheduler(): Scheduler {
 
   async function serve(): Promise<void> {
     isServing = true;
-    while (waiting.first !== null) {
+    while (queue.first !== null) {
       isPause = true;
       await setImmediate();
       isPause = false;
       began = performance.now();
+      const opener: Place | null = queue.first;
       // At least one, however late it is.
       do {
-        waiting.first?.member();
+        queue.first?.member.first?.member();
         await endOfTick();
-      } while (waiting.first !== null && !shouldYield());
+      } while (queue.first !== null && !shouldYield());
+      // A caller that had only the rest of this slice keeps its place. It might otherwise never get more than that.
+      if (opener !== null && queue.first === opener) moveToEnd(queue, opener);
     }
     isServing = false;
   }
 
   return {
     shouldYield,
-    nextSlice(signal) {
+    nextSlice({ caller, signal } = {}) {
       const { promise, resolve } = Promise.withResolvers<void>();
+      const place = places.get(caller) ?? appendLink(queue, { first: null, last: null });
+      if (caller !== undefined) places.set(caller, place);
       const resume = (): void => {
         stopListening?.();
-        remove(waiting, link);
+        remove(place.member, link);
+        if (place.member.first === null) {
+          remove(queue, place);
+          places.delete(caller);
+        }
         resolve();
       };
-      const link = appendLink(waiting, resume);
+      const link = appendLink(place.member, resume);
       const stopListening = signal && !signal.aborted ? onAbort(signal, resume) : null;
       if (!isServing) void serve();
       return promise;
@@ -96,15 +119,15 @@ export const clientScheduler: Scheduler = createScheduler();
 export const peerScheduler: Scheduler = createScheduler();
 
 /**
- * Creates a scheduler for one caller that works on several things at once: together they take one place in the queue of
- * `scheduler`. They must all wait with the same signal, or all without one.
+ * Creates a scheduler for work that belongs together, such as the calls of a batch: it waits in `scheduler` like a single
+ * piece, and continues together. All of it must pass the same caller and signal.
  */
 export function createGroupScheduler(scheduler: Scheduler): Scheduler {
   let next: Promise<void> | null = null;
   return {
     shouldYield: () => next !== null || scheduler.shouldYield(),
-    nextSlice(signal) {
-      next ??= scheduler.nextSlice(signal).finally(() => {
+    nextSlice(waiter) {
+      next ??= scheduler.nextSlice(waiter).finally(() => {
         next = null;
       });
       return next;
@@ -134,11 +157,11 @@ export function createFairMutex(): <T>(caller: unknown, work: () => Promise<T>) 
 }
 
 /** Runs `steps` to the end for a client, in slices of {@link clientScheduler}. */
-export async function runForClient<T>(steps: Coroutine<T>): Promise<T> {
+export async function runForClient<T>(steps: Coroutine<T>, waiter?: Waiter): Promise<T> {
   for (;;) {
     const step = steps.next();
     if (step.done) return step.value;
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
   }
 }
 

@@ -205,7 +205,7 @@ export function createIntake(ports: IntakePorts): Intake {
         sliceBytes = 0;
       } else answers[at] = decided;
       // Also after each answer: looking up a receipt may take as long as checking a thousand transactions.
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
     }
     const verdicts = await verifyTransactions(verifier, pending, 'client', undefined, caller);
     let valid: IdentifiedTransaction[] = [];
@@ -218,7 +218,7 @@ export function createIntake(ports: IntakePorts): Intake {
       else {
         answers[at] = refused(reason);
         // A receipt was looked up.
-        if (verdict) while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+        if (verdict) while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
       }
     }
     // The valid transactions belong to the missing answers, in order.

@@ -52,7 +52,7 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     const body = bodyOf(request);
     const context = contextOf(request, reply);
     // Many bodies can be complete at the same time, and parsing them all at once would take seconds.
-    while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context.signal);
+    while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context);
     if (context.isCancelled) return sendError(reply, cancelled());
     if (!isUtf8(body)) return sendJson(reply, errorText(null, fault('PARSE_ERROR', 'Parse error')));
     const header = beginHeader();
@@ -71,7 +71,7 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     const limited = context.charge(transactions.value.length);
     if (limited) return sendError(reply, limited);
     // Many bodies can be complete at the same time, and decoding them all at once would take seconds.
-    while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context.signal);
+    while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context);
     if (context.isCancelled) return sendError(reply, cancelled());
     const admissions = await submitter.submit(transactions.value, context.caller);
     const busy = busyForAll(admissions);

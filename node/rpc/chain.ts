@@ -144,7 +144,7 @@ function getBlock(chain: ChainReader): Method {
     const waited = await chain.waitForBlock(height, timeoutMs, signal, caller);
     if (waited === 'busy') return fault('BUSY', 'too many calls wait already');
     // Many calls may have waited for the same block.
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
     return null;
   }
 

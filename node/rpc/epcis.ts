@@ -223,6 +223,7 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
         PAGE_ITEMS_MAX + 1 - items.length,
         next,
         unparsed,
+        context,
       );
       items.push(...page.items);
       if (!reserve(items.reduce((sum, each) => sum + each.bytes.length, 0))) return err(responseBacklogFull());
@@ -230,7 +231,7 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
     }
     const sign = ascending ? 1 : -1;
     items.sort((a, b) => sign * (a[by] - b[by]));
-    return runForClient(writeFirst(items, limit, reserve));
+    return runForClient(writeFirst(items, limit, reserve), context);
   }
 
   async function runQuery(
@@ -244,12 +245,12 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
     const limited = context.charge(SEARCH_COST);
     if (limited) return err(limited);
     const { eventIDs, limit, countMax, after, order } = query.value;
-    const heights = eventIDs && (await runForClient(heightsOf(latestReader(supply), eventIDs)));
+    const heights = eventIDs && (await runForClient(heightsOf(latestReader(supply), eventIDs), context));
     const eventQuery = { ...query.value.eventQuery, heights };
     const reserve = createReservation(context);
     const found =
       order === null
-        ? ok(await searchEvents(chain, eventQuery, limit, after, write))
+        ? ok(await searchEvents(chain, eventQuery, limit, after, write, context))
         : await searchSorted(eventQuery, order, limit, context, reserve);
     if (!found.ok) return found;
     const { next } = found.value;

@@ -10,7 +10,7 @@ import { indexedAs, termsOf } from '../../ledger/modules/supply/queries/search-t
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import type { Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { heightAtTime } from '../height-at-time.ts';
-import { clientScheduler, runForClient } from '../scheduler.ts';
+import { clientScheduler, runForClient, type Waiter } from '../scheduler.ts';
 import type { EventIndex, EventSearch, SearchedBlock } from '../storage/event-index.ts';
 import { numericCursor } from './pagination.ts';
 import type { ChainReader } from './ports.ts';
@@ -119,6 +119,7 @@ export async function searchEvents<T>(
   limit: number,
   after: SearchPosition | null,
   present: (event: FoundEvent) => T,
+  waiter: Waiter,
 ): Promise<EventsPage<T>> {
   const { terms, happened, recorded, heights, declarations } = query;
   const { events } = chain;
@@ -144,12 +145,12 @@ export async function searchEvents<T>(
     const remaining = indexes.filter(index => isOlder([height, index, 0], start)).reverse();
     for (const { transaction, receipt, index, time } of remaining.length === 0
       ? []
-      : await chain.transactionsAt(height, remaining)) {
+      : await chain.transactionsAt(height, remaining, waiter)) {
       for (const event of [...capturedBy(transaction.body, receipt)].reverse()) {
         const position = [height, index, event.operation];
         if (!isOlder(position, start) || !isIn(event.content.time, happened)) continue;
         if (event.declaration !== null && !declarations) continue;
-        if (!(await runForClient(meetsAll(query, event)))) continue;
+        if (!(await runForClient(meetsAll(query, event), waiter))) continue;
         items.push(present({ ...event, transaction: transaction.id, recordTime: time }));
         bytes += transaction.body.operations[event.operation]!.payload.length;
         if (items.length === limit || bytes > PAGE_BYTES_MAX) return pageEndingAt(position);
@@ -157,11 +158,11 @@ export async function searchEvents<T>(
       bytesRead += transaction.size;
       if (++transactionsRead === TRANSACTIONS_READ_MAX || bytesRead > READ_BYTES_MAX)
         return pageEndingAt([height, index, 0]);
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
     }
     lookups += indexed.flat().length;
     if (lookups >= LOOKUPS_MAX) return pageEndingAt([height, 0, 0]);
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
   }
   return { items, next: null };
 }

@@ -34,11 +34,13 @@ export const HISTORY_ERRORS: readonly ErrorCode[] = ['HISTORY_NOT_KEPT', 'NOT_FI
 async function* readTransactions(
   chain: ChainReader,
   blocks: ReadonlyMap<Height, readonly TransactionPosition[]>,
+  context: CallContext,
 ): AsyncGenerator<RecordedTransaction, void> {
   for (const [height, positions] of blocks)
     yield* await chain.transactionsAt(
       height,
       positions.map(each => each.index),
+      context,
     );
 }
 
@@ -50,7 +52,7 @@ export async function historyPage<T>(
   chain: ChainReader,
   of: HistoryId,
   { since, until, height, limit, cursor: [afterHeight, afterIndex] = [] }: HistoryRequest,
-  { charge }: CallContext,
+  context: CallContext,
   present: (transaction: RecordedTransaction) => T,
 ): Promise<Result<HistoryPage<T>, Fault>> {
   const { history } = chain;
@@ -70,11 +72,11 @@ export async function historyPage<T>(
   const found = positions.filter(each => each.height >= first);
   const shown = found.slice(0, limit);
   const blocks = Map.groupBy(shown, each => each.height);
-  const limited = charge(blocks.size);
+  const limited = context.charge(blocks.size);
   if (limited) return err(limited);
   const items: T[] = [];
   const isFullWith = createPageLimiter();
-  for await (const each of readTransactions(chain, blocks)) {
+  for await (const each of readTransactions(chain, blocks, context)) {
     const item = present(each);
     items.push(item);
     if (isFullWith(item)) break;

@@ -149,8 +149,7 @@ async function respondToCall(request: unknown, dispatcher: Dispatcher, context: 
   if (!method) {
     if (call.id === undefined) return null;
     // Searching for a similar name takes longer than many calls.
-    while (dispatcher.scheduler.shouldYield() && !context.isCancelled)
-      await dispatcher.scheduler.nextSlice(context.signal);
+    while (dispatcher.scheduler.shouldYield() && !context.isCancelled) await dispatcher.scheduler.nextSlice(context);
     return errorText(call.id, context.isCancelled ? cancelled() : methodNotFound(call.method, dispatcher));
   }
 
@@ -170,7 +169,7 @@ export async function invokeMethod<T>(
   present: (value: unknown) => Result<T, Fault>,
 ): Promise<Result<T, Fault>> {
   while (scheduler.shouldYield()) {
-    await scheduler.nextSlice(context.signal);
+    await scheduler.nextSlice(context);
     // The caller has disconnected, or the server is closing and will soon close what the method reads.
     if (context.isCancelled) return err(cancelled());
   }

@@ -16,6 +16,7 @@ import type { SuccessionSummary } from '../../ledger/types/succession.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { FinalityWaiters, FinalReceipt } from '../finality-waiters.ts';
 import type { UnreadyReason } from '../readiness.ts';
+import type { Waiter } from '../scheduler.ts';
 import type { Requester } from '../state/state-versions.ts';
 import type { AccountHistory } from '../storage/account-history.ts';
 import type { EventIndex } from '../storage/event-index.ts';
@@ -104,7 +105,7 @@ export interface ChainReader {
   /**
    * Reads the transactions at `indexes` of one block, once the scheduler allows it. For methods that read many blocks.
    */
-  transactionsAt(height: Height, indexes: readonly number[]): Promise<readonly RecordedTransaction[]>;
+  transactionsAt(height: Height, indexes: readonly number[], waiter: Waiter): Promise<readonly RecordedTransaction[]>;
   /** Finds a transaction in a block that is not final yet; null if it is in none. */
   included(id: TransactionId): IncludedTransaction | null;
   /** null if this node does not keep histories. */
@@ -166,9 +167,9 @@ export interface SupplyReader {
 
 /** Creates proof bundles in their canonical encoding. */
 export interface Prover {
-  transaction(id: TransactionId): Awaitable<Result<Bytes, Fault>>;
+  transaction(id: TransactionId, waiter?: Waiter): Awaitable<Result<Bytes, Fault>>;
   /** `height` must be in the range of the state reader. */
-  state(key: string, height: Height): Awaitable<Result<Bytes, Fault>>;
+  state(key: string, height: Height, waiter?: Waiter): Awaitable<Result<Bytes, Fault>>;
 }
 
 export interface PoolStatus {

@@ -7,7 +7,7 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { assert } from '../../ledger/types/assert.ts';
-import { createFairMutex, createScheduler, endOfTick, endOfTurn } from '../scheduler.ts';
+import { createScheduler, endOfTurn } from '../scheduler.ts';
 import { callerOf } from './caller.ts';
 
 /** Bytes that are parsed without a pause: at worst 400 requests. */
@@ -17,7 +17,6 @@ const DIRECT_MS = 3;
 
 /** In the clients' scheduler, each piece of a large body would wait behind all long calls, and the request time out. */
 const scheduler = createScheduler();
-const runExclusive = createFairMutex();
 let directUntil: number | null = null;
 
 function canParseDirectly(): boolean {
@@ -70,15 +69,13 @@ class ScheduledSocket extends Duplex {
 
   /** Addresses take turns, and so do the connections of each. */
   async #parseInTurns(): Promise<void> {
-    const { address } = callerOf(this.remoteAddress);
+    const waiter = { caller: callerOf(this.remoteAddress).address };
     this.#isQueued = true;
-    while (this.#canParse)
-      await runExclusive(address, async () => {
-        while (scheduler.shouldYield()) await scheduler.nextSlice();
-        if (this.#canParse) this.#parsePiece();
-        // The work that the piece has started counts against the slice.
-        await endOfTick();
-      });
+    while (this.#canParse) {
+      // Wait before each piece, so that the work that the last one has started counts against the slice.
+      await scheduler.nextSlice(waiter);
+      if (this.#canParse) this.#parsePiece();
+    }
     this.#isQueued = false;
     this.#advance();
   }

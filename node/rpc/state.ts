@@ -96,7 +96,7 @@ export function stateMethods(state: StateReader, prover: Prover): Method[] {
         if (limited) return err(limited);
         const at = await resolveVersion(state, height, context);
         if (!at.ok) return at;
-        const bundle = await prover.state(key, at.value.height);
+        const bundle = await prover.state(key, at.value.height, context);
         return bundle.ok ? ok({ bundle: toBase64(bundle.value), height: at.value.height }) : bundle;
       },
     }),

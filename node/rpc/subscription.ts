@@ -168,7 +168,7 @@ async function runSubscription(
    * connection.
    */
   async function sendBlock(): Promise<void> {
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
     if (signal.aborted || isPruned()) return;
     const { height, index: first } = next;
     calls = 1 / READS_PER_CALL;
@@ -178,7 +178,7 @@ async function runSubscription(
     for (const item of TOPICS[topic].read(chain, height, first, filter, concernFilter)) {
       if (item === undefined) {
         calls += 1 / READS_PER_CALL;
-        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
         if (signal.aborted) break;
         continue;
       }

@@ -164,12 +164,12 @@ export function findEvents(chain: ChainReader, supply: SupplyReader): Method {
     },
     result: pageObject(foundObject, { oldestHeight: heightNumber }),
     errors: ['NOT_FOUND', 'BAD_ID', 'BAD_CHECK_DIGIT', 'RATE_LIMITED'],
-    async handler({ limit, cursor = null, ...filters }, { charge }) {
+    async handler({ limit, cursor = null, ...filters }, context) {
       const eventQuery = toEventQuery(latestReader(supply), filters);
       if (!eventQuery.ok) return eventQuery;
-      const limited = charge(SEARCH_COST - 1);
+      const limited = context.charge(SEARCH_COST - 1);
       if (limited) return err(limited);
-      const { items, next } = await searchEvents(chain, eventQuery.value, limit, cursor, present);
+      const { items, next } = await searchEvents(chain, eventQuery.value, limit, cursor, present, context);
       return ok({ items, next: next && encodeCursor(next.join('.')), oldestHeight: chain.events.from });
     },
   });

@@ -241,7 +241,7 @@ function getEvents(supply: SupplyReader): Method {
       const limited = includeContainers && id.value.level === 'lot' ? context.charge(WALK_COST - 1) : null;
       if (limited) return err(limited);
       const steps = eventsOf(latestReader(supply), id.value, cursor, limit, includeContainers, createPageLimiter());
-      const found = await runForClient(untilCancelled(steps, context));
+      const found = await runForClient(untilCancelled(steps, context), context);
       if (found === 'cancelled') return err(cancelled());
       return ok({ items: found.items.map(presentEvent), next: found.next && encodeCursor(found.next) });
     },
@@ -379,9 +379,9 @@ function findItems(supply: SupplyReader): Method {
 
 const searchByNumber =
   (supply: SupplyReader, search: typeof lotsWith) =>
-  async ({ number, limit, cursor }: PageRequest & { readonly number: string }, { charge }: CallContext) => {
-    const limited = charge(WALK_COST - 1);
+  async ({ number, limit, cursor }: PageRequest & { readonly number: string }, context: CallContext) => {
+    const limited = context.charge(WALK_COST - 1);
     if (limited) return err(limited);
-    const { items, next } = await runForClient(search(latestReader(supply), number, cursor ?? null, limit));
+    const { items, next } = await runForClient(search(latestReader(supply), number, cursor ?? null, limit), context);
     return ok({ items, next: next && encodeCursor(next) });
   };

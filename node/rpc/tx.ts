@@ -285,10 +285,10 @@ function getProof(prover: Prover): Method {
     params: { id: hashText },
     result: v.object({ bundle: base64Text }),
     errors: ['NOT_FOUND', 'RESPONSE_TOO_LARGE', 'BUSY', 'RATE_LIMITED'],
-    async handler({ id }, { charge }) {
-      const limited = charge(PROOF_COST - 1);
+    async handler({ id }, context) {
+      const limited = context.charge(PROOF_COST - 1);
       if (limited) return err(limited);
-      const bundle = await prover.transaction(id as TransactionId);
+      const bundle = await prover.transaction(id as TransactionId, context);
       return bundle.ok ? ok({ bundle: toBase64(bundle.value) }) : bundle;
     },
   });

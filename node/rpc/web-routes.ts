@@ -71,7 +71,7 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
       const content = answer.ok ? answer.value : faultPage(answer.error);
       if (content.type === 'redirect') return reply.redirect(content.to);
       if (content.type === 'archive')
-        return download(reply, content.name).send(Readable.from(zip(content.parts), { objectMode: false }));
+        return download(reply, content.name).send(Readable.from(zip(content.parts, context), { objectMode: false }));
       const body = content.type === 'file' ? content.bytes : renderPage(content, layout);
       if (body.length >= LARGE_BYTES && !context.tryReserve(body.length))
         return sendError(reply, fault('BUSY', 'too many large pages are being sent'));

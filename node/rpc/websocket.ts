@@ -118,6 +118,7 @@ function refuseConnection(socket: Socket): void {
 
 function serveConnection(socket: Socket, quota: Quota, sharedDispatcher: Dispatcher, signal: AbortSignal): void {
   const dispatcher = { ...sharedDispatcher, scheduler: createGroupScheduler(sharedDispatcher.scheduler) };
+  const waiter = { caller: quota.caller, signal };
   const recordActivity = monitor(socket);
 
   const send = (text: string): Promise<void> =>
@@ -138,7 +139,7 @@ function serveConnection(socket: Socket, quota: Quota, sharedDispatcher: Dispatc
 
   async function answer(text: string): Promise<void> {
     // Parsing the message is work, too.
-    while (dispatcher.scheduler.shouldYield() && !signal.aborted) await dispatcher.scheduler.nextSlice(signal);
+    while (dispatcher.scheduler.shouldYield() && !signal.aborted) await dispatcher.scheduler.nextSlice(waiter);
     if (signal.aborted) return;
     const { promise: answered, resolve: markAnswered } = Promise.withResolvers<void>();
     let reserved = 0;

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { constants, crc32, deflateRaw } from 'node:zlib';
 import type { FilePart } from '../../explorer/page-handler.ts';
 import { type Fault, FaultError, type Result } from '../../ledger/types/errors.ts';
-import { clientScheduler } from '../scheduler.ts';
+import { clientScheduler, type Waiter } from '../scheduler.ts';
 
 /** Encodes numbers of this many bytes. */
 const littleEndian =
@@ -56,7 +56,10 @@ const header = ({ name }: File, sizes: Buffer): Buffer =>
 const sizesOf = ({ crc, compressedLength, length }: File): Buffer => u32(crc, compressedLength, length);
 
 /** Joins consecutive parts of a file to larger ones. Other work runs between the parts. */
-async function* joinParts(parts: AsyncIterable<Result<FilePart, Fault>>): AsyncGenerator<FilePart, void> {
+async function* joinParts(
+  parts: AsyncIterable<Result<FilePart, Fault>>,
+  waiter?: Waiter,
+): AsyncGenerator<FilePart, void> {
   let [name, text] = ['', ''];
   for await (const part of parts) {
     if (!part.ok) throw new FaultError(part.error);
@@ -66,7 +69,7 @@ async function* joinParts(parts: AsyncIterable<Result<FilePart, Fault>>): AsyncG
     }
     name = part.value.name;
     text += part.value.text;
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
   }
   if (name !== '') yield { name, text };
 }
@@ -75,7 +78,10 @@ async function* joinParts(parts: AsyncIterable<Result<FilePart, Fault>>): AsyncG
  * Creates an archive from the parts of its files, in pieces that can be sent while the rest is being created. Other
  * work runs between the parts. Throws the fault of the first part that has one. The names must be ASCII.
  */
-export async function* zip(parts: AsyncIterable<Result<FilePart, Fault>>): AsyncGenerator<Buffer, void> {
+export async function* zip(
+  parts: AsyncIterable<Result<FilePart, Fault>>,
+  waiter?: Waiter,
+): AsyncGenerator<Buffer, void> {
   const files: File[] = [];
   let piece: Buffer[] = [];
   let offset = 0;
@@ -99,7 +105,7 @@ export async function* zip(parts: AsyncIterable<Result<FilePart, Fault>>): Async
     addContent(file, END);
     write(u32(0x08074b50), sizesOf(file));
   };
-  for await (const { name, text } of joinParts(parts)) {
+  for await (const { name, text } of joinParts(parts, waiter)) {
     let file = files.at(-1);
     if (file?.name !== name) {
       endFile(file);

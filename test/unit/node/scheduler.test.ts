@@ -42,11 +42,11 @@ test('a waiter leaves the queue as soon as its signal is aborted, and the others
   const [gone, served] = [new AbortController(), new AbortController()];
   const resumed: string[] = [];
   const waits = Object.entries({
-    first: scheduler.nextSlice(served.signal).then(() => served.abort()),
-    gone: scheduler.nextSlice(gone.signal),
-    'gone group': createGroupScheduler(scheduler).nextSlice(gone.signal),
+    first: scheduler.nextSlice({ signal: served.signal }).then(() => served.abort()),
+    gone: scheduler.nextSlice({ signal: gone.signal }),
+    'gone group': createGroupScheduler(scheduler).nextSlice({ signal: gone.signal }),
     // If this one did not wait, a loop around it would block the event loop.
-    'aborted before': scheduler.nextSlice(AbortSignal.abort()),
+    'aborted before': scheduler.nextSlice({ signal: AbortSignal.abort() }),
     last: scheduler.nextSlice(),
   }).map(([name, wait]) => wait.then(() => resumed.push(name)));
   gone.abort();
@@ -143,7 +143,7 @@ test('all client requests share one slice, whichever part of the node serves the
     } as never),
   );
   await clientScheduler.nextSlice();
-  await Promise.all(readers.map(each => each.transactionsAt(1, [0])));
+  await Promise.all(readers.map(each => each.transactionsAt(1, [0], {})));
   reading = false;
   expect(new Set(seen).size).toBe(3);
 });

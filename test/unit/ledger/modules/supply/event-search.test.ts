@@ -28,7 +28,7 @@ async function page(
   limit = 500,
   next: SearchPosition | null = null,
 ) {
-  const found = await searchEvents(reader, { ...ANYTHING, ...question }, limit, next, event => event);
+  const found = await searchEvents(reader, { ...ANYTHING, ...question }, limit, next, event => event, {});
   return { hours: found.items.map(each => hourOf(each.content.time)), next: found.next };
 }
 
