@@ -10,7 +10,7 @@ import type { DiskWatch } from './disk-watch.ts';
 import type { VerificationPool } from './intake/verification-pool.ts';
 import type { Verifier } from './intake/verifier.ts';
 import { forkReasonOf } from './readiness.ts';
-import type { ChainReader } from './rpc/ports.ts';
+import { type ChainReader, CONNECTION_LIMITS, type ConnectionLimit } from './rpc/ports.ts';
 import type { StateCache } from './state/state-cache.ts';
 
 /** What the gauges are read from, at each scrape. */
@@ -46,6 +46,8 @@ export interface Metrics {
   rejected(code: string, transactions: number): void;
   /** Records an answered API call. `code` is null for a result, else the error code. */
   called(method: string, code: string | null, durationMs: number): void;
+  /** Counts a connection that the API has refused. */
+  refused(limit: ConnectionLimit): void;
   /** The metrics in Prometheus' text format. */
   text(): Promise<string>;
   readonly contentType: string;
@@ -272,6 +274,14 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     buckets: SECONDS,
     registers,
   });
+  const refused = new Counter({
+    name: 'quorate_rpc_connections_refused_total',
+    help: 'Connections that the API closed at once, by the limit that was reached',
+    labelNames: ['limit'],
+    registers,
+  });
+  // Prometheus sees no increase in a series that begins above 0.
+  for (const limit of CONNECTION_LIMITS) refused.inc({ limit }, 0);
   let lastFinalAt: Millis | null = null;
   const [proposerLabel, rejectedCode, method, code] = [bounded(), bounded(), bounded(), bounded()];
 
@@ -294,6 +304,7 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
       requests.inc({ method: label, code: outcome === null ? 'ok' : code(outcome) });
       seconds.observe({ method: label }, durationMs / 1_000);
     },
+    refused: limit => refused.inc({ limit }),
     text: async () => (await registry.metrics()) + (await processRegistry.metrics()),
     contentType: registry.contentType,
   };

@@ -38,7 +38,7 @@ import { memoryFault, openFilesFault, openFilesLimit, stateCacheMb } from './pre
 import { prover } from './prover.ts';
 import { logReadiness } from './readiness.ts';
 import { type MethodPorts, methods } from './rpc/methods.ts';
-import type { Reporter } from './rpc/ports.ts';
+import type { ServerReporter } from './rpc/ports.ts';
 import { type Server, startServer } from './rpc/server.ts';
 import {
   blockTimeRange,
@@ -257,8 +257,13 @@ async function compose(
     supply,
     node,
   };
+  const shouldLogRefusal = createLogThrottle();
   const server = await openApi(home.config, ports, {
     recordCall: metrics.called,
+    recordRefusal(limit, address) {
+      metrics.refused(limit);
+      if (shouldLogRefusal(limit)) log.warn({ limit, address }, 'the API has no room for more connections');
+    },
     recordError(what, error) {
       log.error({ what, error }, 'a call failed because of a fault in this node');
       if (isDamage(error)) damageFound++;
@@ -292,7 +297,7 @@ async function startPool(
   return count === 0 || bench.uncheckedSignatures ? null : await startVerificationPool(count, fatal);
 }
 
-async function openApi({ rpc }: Config, ports: MethodPorts, reporter: Reporter): Promise<Server> {
+async function openApi({ rpc }: Config, ports: MethodPorts, reporter: ServerReporter): Promise<Server> {
   try {
     return await startServer(rpc, { ...ports, methods: methods(ports), reporter });
   } catch (error) {

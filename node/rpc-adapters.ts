@@ -28,6 +28,7 @@ import { validatorsAt } from './rpc/validator.ts';
 import { clientScheduler } from './scheduler.ts';
 import type { StateVersions } from './state/state-versions.ts';
 import type { TokenNames } from './state/token-names.ts';
+import { recentValues } from './storage/recent-blocks.ts';
 import type { Store } from './storage/store.ts';
 
 export interface ChainPorts {
@@ -53,6 +54,10 @@ export function chainReader({
   now,
 }: ChainPorts): ChainReader {
   const { own } = genesis.consensus;
+  const idsAt = recentValues(height => {
+    const ids = store.receiptIds(height);
+    return ids && Array.from({ length: ids.length }, (_, i) => ids.at(i)!);
+  });
   return {
     get oldestHeight() {
       return store.oldest;
@@ -91,6 +96,12 @@ export function chainReader({
       // Blocks up to a snapshot have no receipts here, so they are served as headers only.
       if (block === null || block.header.height < store.oldest) return null;
       return { block, certificate: store.certificate(block.header.height) };
+    },
+    blockSummary(at) {
+      const stored = store.header(at);
+      if (stored === null || stored.header.height < store.oldest) return null;
+      const transactions = idsAt(stored.header.height);
+      return transactions && { ...stored, transactions, certificate: store.certificate(stored.header.height) };
     },
     waitForBlock: waiters.waitForBlock,
     header: height => store.header(height),

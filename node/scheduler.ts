@@ -29,6 +29,26 @@ export function endOfTurn(): Promise<void> {
 /** Resolves once the work that was just started or resumed has run up to its next asynchronous wait. */
 export const endOfTick = (): Promise<void> => new Promise(resolve => process.nextTick(resolve));
 
+let shortSteps = 0;
+
+/**
+ * Call it for each step of work that gets only one short step in each turn of the event loop, such as verifying
+ * signatures. Between whole slices for clients it would otherwise get a tenth of the time.
+ */
+export function noteShortStep(): void {
+  shortSteps++;
+}
+
+/** Lets the event loop run once, and for up to `limitMs` while each of its turns has a short step. */
+export async function pauseForShortSteps(limitMs: number): Promise<void> {
+  const until = performance.now() + limitMs;
+  let before: number;
+  do {
+    before = shortSteps;
+    await setImmediate();
+  } while (shortSteps > before && performance.now() < until);
+}
+
 /** Whom a piece of work is for. */
 export interface Waiter {
   /**
@@ -56,9 +76,10 @@ type Place = Link<LinkedList<Link<() => void>>>;
 
 /**
  * Creates a scheduler whose callers take turns, so that one with much work delays the others no more than one with
- * little (docs/decisions/0050-callers-take-turns.md). The work of each caller runs in order of arrival.
+ * little (docs/decisions/0050-callers-take-turns.md). The work of each caller runs in order of arrival. `pause` comes
+ * before each slice, with the length of the previous one if work was left after that, and otherwise with 0.
  */
-export function createScheduler(): Scheduler {
+export function createScheduler(pause: (usedMs: number) => Promise<void> = () => setImmediate()): Scheduler {
   const queue: LinkedList<Place> = { first: null, last: null };
   const places = new Map<unknown, Place>();
   let began = performance.now();
@@ -69,9 +90,9 @@ export function createScheduler(): Scheduler {
 
   async function serve(): Promise<void> {
     isServing = true;
-    while (queue.first !== null) {
+    for (let usedMs = 0; queue.first !== null; usedMs = performance.now() - began) {
       isPause = true;
-      await setImmediate();
+      await pause(usedMs);
       isPause = false;
       began = performance.now();
       const opener: Place | null = queue.first;
@@ -113,7 +134,7 @@ export function createScheduler(): Scheduler {
  * The scheduler of all client requests, whichever part of the node serves them. With a scheduler for each part,
  * consensus would have to wait for one slice of each.
  */
-export const clientScheduler: Scheduler = createScheduler();
+export const clientScheduler: Scheduler = createScheduler(pauseForShortSteps);
 
 /** The scheduler of all requests from other nodes. */
 export const peerScheduler: Scheduler = createScheduler();

@@ -17,6 +17,7 @@ import type { Millis } from '../../ledger/types/ids.ts';
 import { costOfSignature } from '../../ledger/types/signature-cost.ts';
 import { createFairShare, type FairShare } from '../fair-share.ts';
 import { lowerBound } from '../lower-bound.ts';
+import { noteShortStep } from '../scheduler.ts';
 import type { VerificationPool } from './verification-pool.ts';
 
 /** Signatures verified before the event loop runs again while many wait: some 1.7 ms. */
@@ -287,6 +288,7 @@ export function createVerifier({
   }
 
   function slice(): void {
+    noteShortStep();
     const isLong = waitingIn(localPriorities) > VERIFY_BACKLOG;
     const taken = take(localPriorities, isLong ? VERIFY_SLICE : VERIFY_SLICE_SHORT);
     for (const [i, verdict] of verifyEach(taken.map(claimOf)).entries()) settle(taken[i]!, verdict);

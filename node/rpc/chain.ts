@@ -8,7 +8,7 @@ import { cancelled, fault } from './errors.ts';
 import { RESPONSE_BYTES_MAX, tooLarge } from './json-rpc.ts';
 import { type CallContext, type Method, method } from './method.ts';
 import { encodeCursor, numericCursor, pageObject, pageParams } from './pagination.ts';
-import type { ChainReader, StoredBlock } from './ports.ts';
+import type { BlockSummary, ChainReader, StoredBlock } from './ports.ts';
 import { formatTimestamp, presentCertificate, presentHeader, presentTransaction } from './presentation.ts';
 import {
   certificateObject,
@@ -105,23 +105,19 @@ function getBlock(chain: ChainReader): Method {
   const runExclusive = createFairMutex();
 
   const present = (
-    { block, certificate }: StoredBlock,
+    { id, header, certificate }: Omit<BlockSummary, 'transactions'>,
     transactions: ValueOf<typeof blockObject>['transactions'],
   ): Answer =>
     ok({
-      id: block.id,
-      header: presentHeader(block.header),
+      id,
+      header: presentHeader(header),
       transactions,
       certificate: certificate && presentCertificate(certificate),
     });
 
   function read(heightOrId: Height | BlockId): Answer {
-    const stored = chain.block(heightOrId);
-    if (!stored) return err(noBlock(heightOrId, chain));
-    return present(
-      stored,
-      stored.block.transactions.map(each => each.id),
-    );
+    const summary = chain.blockSummary(heightOrId);
+    return summary ? present(summary, summary.transactions) : err(noBlock(heightOrId, chain));
   }
 
   const readFull = (heightOrId: Height | BlockId, context: CallContext): Promise<Answer> =>
@@ -137,7 +133,7 @@ function getBlock(chain: ChainReader): Method {
       );
       if (refusal) return err(refusal);
       const presented = await presentTransactions(chain, stored);
-      return presented ? present(stored, presented) : err(tooLarge());
+      return presented ? present({ ...stored.block, certificate: stored.certificate }, presented) : err(tooLarge());
     });
 
   async function wait(height: Height, timeoutMs: number, { signal, caller }: CallContext): Promise<Fault | null> {

@@ -58,6 +58,11 @@ export interface StoredBlock {
   readonly certificate: Certificate | null;
 }
 
+/** A block with the ids of its transactions. */
+export interface BlockSummary extends Pick<StoredBlock, 'certificate'>, Pick<IdentifiedBlock, 'id' | 'header'> {
+  readonly transactions: readonly TransactionId[];
+}
+
 export interface RecordedTransaction {
   readonly transaction: IdentifiedTransaction;
   readonly receipt: Receipt;
@@ -94,6 +99,8 @@ export interface ChainReader {
    */
   readonly oldestHeight: Height;
   block(at: Height | BlockId): StoredBlock | null;
+  /** Much cheaper than {@link block}, as no transaction is decoded or hashed. */
+  blockSummary(at: Height | BlockId): BlockSummary | null;
   /**
    * Resolves once the block at a height is final, after the timeout, or with `busy` immediately if too many calls wait
    * already. Only call it for a height above {@link finalHeight}: for a final block it would wait until the timeout.
@@ -223,6 +230,20 @@ export interface NodeReader {
   evidence(): readonly Evidence[];
   /** Why this node is not ready, such as having no peers; empty if it is. Does not include how far it is behind. */
   unreadyReasons(): readonly UnreadyReason[];
+}
+
+/** Why a connection was closed at once: all callers together, or its own, have too many of its kind. */
+export const CONNECTION_LIMITS = [
+  'connections',
+  'connections_of_address',
+  'websockets',
+  'websockets_of_address',
+] as const;
+export type ConnectionLimit = (typeof CONNECTION_LIMITS)[number];
+
+export interface ServerReporter extends Reporter {
+  /** Called for every connection that is refused because of a limit. */
+  recordRefusal(limit: ConnectionLimit, address: string | undefined): void;
 }
 
 /** Records calls in the metrics, and errors in the log. */

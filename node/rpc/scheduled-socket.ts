@@ -7,7 +7,7 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { assert } from '../../ledger/types/assert.ts';
-import { createScheduler, endOfTurn } from '../scheduler.ts';
+import { createScheduler, endOfTurn, pauseForShortSteps } from '../scheduler.ts';
 import { callerOf } from './caller.ts';
 
 /** Bytes that are parsed without a pause: at worst 400 requests. */
@@ -16,7 +16,7 @@ export const PIECE_BYTES = 8 * 1024;
 const DIRECT_MS = 3;
 
 /** In the clients' scheduler, each piece of a large body would wait behind all long calls, and the request time out. */
-const scheduler = createScheduler();
+const scheduler = createScheduler(pauseForShortSteps);
 let directUntil: number | null = null;
 
 function canParseDirectly(): boolean {

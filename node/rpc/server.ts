@@ -8,7 +8,7 @@ import cors from '@fastify/cors';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { createFairShare } from '../fair-share.ts';
-import { clientScheduler } from '../scheduler.ts';
+import { clientScheduler, noteShortStep } from '../scheduler.ts';
 import { BODY_BYTES_MAX, type ContextOf, serveCalls } from './api-routes.ts';
 import { callerOf } from './caller.ts';
 import { createConnectionSignals } from './connection-signals.ts';
@@ -19,7 +19,7 @@ import { handleClientError, isPipelined, isResponding, sendError } from './http-
 import type { Dispatcher } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from './method.ts';
 import { type AllowedOrigins, checkOrigin } from './origin-check.ts';
-import type { ChainReader, NodeReader, Reporter, Submitter, SupplyReader } from './ports.ts';
+import type { ChainReader, NodeReader, Reporter, ServerReporter, Submitter, SupplyReader } from './ports.ts';
 import { createQuotas, type QuotaOptions } from './quota.ts';
 import { discardBody, readBody } from './request-body.ts';
 import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
@@ -55,7 +55,7 @@ export interface ServerPorts {
   readonly supply: SupplyReader;
   readonly node: NodeReader;
   readonly submitter: Submitter;
-  readonly reporter: Reporter;
+  readonly reporter: ServerReporter;
 }
 
 export interface Server {
@@ -70,7 +70,9 @@ export async function startServer(options: ServerOptions, ports: ServerPorts): P
   const closing = new AbortController();
   const app = createApp(options, ports, closing.signal);
   scheduleInput(app.server);
-  shareConnections(app.server, options);
+  shareConnections(app.server, options, ports.reporter);
+  // Node accepts one connection in each turn (libuv pull request 3696).
+  app.server.on('connection', noteShortStep).on('drop', noteShortStep);
   const { host, port } = options.listen;
   // With the name `localhost`, Fastify would open a second server for IPv6, which would not have the limits of the
   // first one.
@@ -85,13 +87,19 @@ export async function startServer(options: ServerOptions, ports: ServerPorts): P
 }
 
 /** Limits each address to half of the connections, so that no client can keep out all others. */
-function shareConnections(server: HttpServer, { connectionsMax, limitLoopback }: ServerOptions): void {
+function shareConnections(
+  server: HttpServer,
+  { connectionsMax, limitLoopback }: ServerOptions,
+  { recordRefusal }: ServerReporter,
+): void {
   server.maxConnections = connectionsMax;
+  server.on('drop', dropped => recordRefusal('connections', dropped?.remoteAddress));
   const connections = createFairShare();
   server.on('connection', socket => {
     const { address, loopback } = callerOf(socket.remoteAddress);
     if (loopback && !limitLoopback) return;
     if (connections.usedBy(address) >= connectionsMax / 2) {
+      recordRefusal('connections_of_address', socket.remoteAddress);
       socket.destroy();
       return;
     }
@@ -152,8 +160,11 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
     scheduler: clientScheduler,
   };
   const { connectionsMax } = options;
+  const { recordRefusal } = ports.reporter;
   app.register(async calls => serveCalls(calls, dispatcher, ports, contextOf));
-  app.register(async sockets => serveWebSocket(sockets, { dispatcher, connectionsMax, quotaOf, signalOf }));
+  app.register(async sockets =>
+    serveWebSocket(sockets, { dispatcher, connectionsMax, quotaOf, signalOf, recordRefusal }),
+  );
   app.register(async events => serveEpcis(events, ports, contextOf));
   app.register(async pages => servePages(pages, { ...ports, dispatcher }, contextOf));
   return app;

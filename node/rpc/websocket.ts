@@ -12,6 +12,7 @@ import { fault } from './errors.ts';
 import { sendError } from './http-response.ts';
 import { type Dispatcher, errorText, respond } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from './method.ts';
+import type { ServerReporter } from './ports.ts';
 import type { Quota } from './quota.ts';
 import { createSubscriptions } from './subscriber.ts';
 
@@ -57,7 +58,7 @@ interface Socket {
   on(event: 'pong' | 'close', listener: () => void): void;
 }
 
-export interface WebSocketPorts {
+export interface WebSocketPorts extends Pick<ServerReporter, 'recordRefusal'> {
   readonly dispatcher: Dispatcher;
   /** The limit on connections of all kinds, half of which one caller may have. */
   readonly connectionsMax: number;
@@ -100,7 +101,11 @@ export async function serveWebSocket(app: FastifyInstance, ports: WebSocketPorts
       sendError(reply, fault('NO_SUCH_PAGE', 'this is a WebSocket, not a page', { hint: 'open it as ws://…/ws' })),
     wsHandler(socket: Socket, { raw }) {
       const quota = quotaOf(raw.socket);
-      if (open.total >= openMax || open.usedBy(quota.caller) >= openMax / 2) return refuseConnection(socket);
+      const hasItsShare = open.usedBy(quota.caller) >= openMax / 2;
+      if (hasItsShare || open.total >= openMax) {
+        ports.recordRefusal(hasItsShare ? 'websockets_of_address' : 'websockets', raw.socket.remoteAddress);
+        return refuseConnection(socket);
+      }
       open.add(quota.caller, 1);
       socket.on('close', () => open.add(quota.caller, -1));
       serveConnection(socket, quota, dispatcher, signalOf(raw.socket));

@@ -52,6 +52,8 @@ export interface BenchNetworkOptions extends Line {
   readonly uncheckedSignatures?: boolean;
   /** An option of Node for the processes of the nodes. */
   readonly nodeOption?: string;
+  /** More environment variables for the nodes. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** Default: now. */
   readonly genesisTime?: Millis;
   /** Leaves it to the caller to start the nodes. */
@@ -68,6 +70,7 @@ export async function startBenchNetwork({
   rulesVersion,
   uncheckedSignatures = false,
   nodeOption = '',
+  environment = {},
   genesisTime = Date.now(),
   isStopped = false,
   ...line
@@ -89,7 +92,8 @@ export async function startBenchNetwork({
     if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
     if (line.delayMs || line.megabits || observers.some(each => each < validators))
       proxy = await startPeerProxy(homes, slowLines(line));
-    if (!isStopped) await networkUpWith(directory, 'NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${nodeOption}`);
+    const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${nodeOption}`;
+    if (!isStopped) await networkUpWith(directory, { ...environment, NODE_OPTIONS });
     const nodes = nodeHomes(directory).map(({ name, home, rpcUrl }) => ({
       ...{ name, home, url: rpcUrl },
       rpc: rpcClient({ urls: [rpcUrl] }),
@@ -101,15 +105,14 @@ export async function startBenchNetwork({
   }
 }
 
-/** Starts the nodes of a network with a variable in their environment. */
-export async function networkUpWith(directory: string, name: string, value: string): Promise<void> {
-  const before = process.env[name];
-  process.env[name] = value;
+/** Starts the nodes of a network with more variables in their environment. */
+async function networkUpWith(directory: string, variables: Readonly<Record<string, string>>): Promise<void> {
+  const before = process.env;
+  process.env = { ...before, ...variables };
   try {
     await networkUp(directory);
   } finally {
-    if (before === undefined) delete process.env[name];
-    else process.env[name] = before;
+    process.env = before;
   }
 }
 

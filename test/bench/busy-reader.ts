@@ -1,36 +1,51 @@
-/** An auditor reads a validator's history as fast as it can, and a member measures how long its transfers take. */
-import { dirname } from 'node:path';
+/** An auditor reads a validator's history as fast as it can, and a member measures how that slows its transfers. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { stopNode } from '../../cli/network/process.ts';
-import { networkUpWith, startBenchNetwork } from './bench-network.ts';
+import { startBenchNetwork } from './bench-network.ts';
 import { measureDisturbed, STRANGER, worstOf } from './disturbed-latency.ts';
-import { HISTORY_NETWORK, type HistoryOptions, recordHistory } from './history.ts';
+import { type HistoryOptions, recordHistory } from './history.ts';
 import { HttpConnection } from './http-connection.ts';
+import { runLoad } from './load.ts';
+import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 const CONNECTIONS = 200;
 const RETRY_MS = 250;
+const BURST_TRANSFERS = 20_000;
+const TIMEOUT_MS = 120_000;
+/** Callers are told apart by address, like remote ones. The default rate limit would hold back the transfers. */
+const ENVIRONMENT = { QUORATE_RPC_LIMIT_LOOPBACK: 'true', QUORATE_RPC_CALLS_PER_SECOND: '1000000' };
 
 /**
  * Returns the median time from submission to finality on a single validator during the worst kind of reads, each of
- * which lasts for `seconds`. The limit is that time without a reader. Both callers are limited like remote ones.
+ * which lasts for `seconds`. The limit is that time without a reader. Also reports the rate of a burst of transfers.
  */
 export async function benchBusyReader(options: HistoryOptions, progress: BenchProgress): Promise<BenchResult> {
   const { transactions, seconds } = options;
-  const network = await startBenchNetwork(HISTORY_NETWORK);
+  const network = await startBenchNetwork({ validators: 1, senders: 1_000, environment: ENVIRONMENT });
   try {
-    const { anyId, anyBlock, anyPage } = await recordHistory(network, transactions, progress);
-    const { url, home } = network.nodes[0]!;
-    // Recording the history would have taken minutes within the rate limit.
-    await stopNode(home);
-    await networkUpWith(dirname(home), 'QUORATE_RPC_LIMIT_LOOPBACK', 'true');
+    const { genesis, nodes, senders } = network;
+    const sign = (count: number) =>
+      packTransfers(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
+    const { anyId, anyBlock, anyPage } = await recordHistory(network, sign(transactions), progress);
     const reads = { none: null, chain_getBlock: anyBlock, account_getHistory: anyPage, tx_getProof: anyId };
     const points = [];
     for (const [method, params] of Object.entries(reads)) {
       const onProgress = (done: number) => progress(`Reads: ${method}`, Math.floor(done), seconds);
-      const reader = params && createReader(url, method, params);
+      const [reader, burstReader] = [0, 1].map(() => params && createReader(nodes[0]!.url, method, params));
       const measured = await measureDisturbed(network, reader?.start ?? null, seconds, onProgress);
-      points.push({ method, ...measured, readsPerSecond: rounded(reader?.perSecond() ?? 0) });
+      const transfers = sign(BURST_TRANSFERS);
+      const stop = burstReader?.start();
+      const burst = await runLoad(
+        nodes,
+        transfers,
+        done => progress('Committing', done, BURST_TRANSFERS),
+        TIMEOUT_MS,
+      ).finally(stop);
+      points.push({
+        ...{ method, ...measured, readsPerSecond: rounded(reader?.perSecond() ?? 0) },
+        burstPerSecond: rounded(BURST_TRANSFERS / burst.seconds),
+        burstReadsPerSecond: rounded(burstReader?.perSecond() ?? 0),
+      });
     }
     return { name: 'busy-reader', ...worstOf(points), figures: { ...options, connections: CONNECTIONS, points } };
   } finally {

@@ -10,6 +10,7 @@ import type { Fault, Result } from '../../ledger/types/errors.ts';
 import { transaction } from '../../ledger/types/transaction.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { runLoad, VALID_MS } from './load.ts';
+import type { PackedTransactions } from './packed-transactions.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 import { transferTemplates, UnsignedTransfers } from './unsigned-transfers.ts';
 
@@ -19,8 +20,7 @@ export interface HistoryOptions {
   readonly seconds: number;
 }
 
-/** One validator without signature checks fills its blocks soonest. */
-export const HISTORY_NETWORK = { validators: 1, senders: 1_000, uncheckedSignatures: true };
+const SENDERS = 1_000;
 const TIMEOUT_MS = 480_000;
 const PAGE_ITEMS = 50;
 
@@ -28,14 +28,18 @@ type Call = () => Promise<Result<unknown, Fault>>;
 
 /**
  * Returns the median time of `tx_get` for a random transaction, in ms. The limit is that of a call that reads nothing.
- * All transfers are still in the deduplication window when the node starts again, and in the system's file cache.
+ * One validator without signature checks records the transfers, because it fills its blocks soonest. All of them are
+ * still in the deduplication window when it starts again, and in the system's file cache.
  */
 export async function benchHistory(options: HistoryOptions, progress: BenchProgress): Promise<BenchResult> {
   const { transactions: count, seconds } = options;
-  const network = await startBenchNetwork(HISTORY_NETWORK);
+  const network = await startBenchNetwork({ validators: 1, senders: SENDERS, uncheckedSignatures: true });
   try {
-    const { rpc, home } = network.nodes[0]!;
-    const { blocks, idAt, anyId, anyBlock, anyPage } = await recordHistory(network, count, progress);
+    const { genesis, senders, nodes } = network;
+    const { rpc, home } = nodes[0]!;
+    const templates = transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS);
+    const transfers = new UnsignedTransfers(templates, 0).pack(count);
+    const { blocks, idAt, anyId, anyBlock, anyPage } = await recordHistory(network, transfers, progress);
     let proved = 0;
     const calls = Object.entries<Call>({
       chain_getStatus: () => rpc.call('chain_getStatus', {}),
@@ -68,10 +72,13 @@ export async function benchHistory(options: HistoryOptions, progress: BenchProgr
   }
 }
 
-/** Records transfers on a {@link HISTORY_NETWORK}. Returns the number of blocks, and parameters for calls that read them. */
-export async function recordHistory({ genesis, senders, nodes }: BenchNetwork, count: number, progress: BenchProgress) {
-  const templates = transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS);
-  const transfers = new UnsignedTransfers(templates, 0).pack(count);
+/** Records transfers. Returns the number of their blocks, and parameters for calls that read them. */
+export async function recordHistory(
+  { senders, nodes }: BenchNetwork,
+  transfers: PackedTransactions,
+  progress: BenchProgress,
+) {
+  const { count } = transfers;
   const { blocks } = await runLoad(nodes, transfers, done => progress('Committing', done, count), TIMEOUT_MS);
   const idAt = (at: number) => ({ id: identify(decodeTrusted(transaction, transfers.bytes(at))).id });
   return {

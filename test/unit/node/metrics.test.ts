@@ -46,6 +46,7 @@ const NAMES = [
   'quorate_storage_sync_seconds',
   'quorate_rpc_requests_total',
   'quorate_rpc_request_seconds',
+  'quorate_rpc_connections_refused_total',
   'quorate_sync_syncing',
   'quorate_sync_blocks_behind',
 ];

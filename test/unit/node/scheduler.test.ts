@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { chainReader } from '../../../node/rpc-adapters.ts';
 import {
@@ -5,6 +6,8 @@ import {
   createGroupScheduler,
   createScheduler,
   endOfTurn,
+  noteShortStep,
+  pauseForShortSteps,
   runInSlices,
   withTimeLimit,
 } from '../../../node/scheduler.ts';
@@ -119,6 +122,50 @@ test('a task whose slice is over goes to the end of the queue', async () => {
   };
   await Promise.all([work('a', 20), work('b', 1)]);
   expect(done.indexOf('b')).toBeLessThan(3);
+});
+
+test.each([
+  ['takes turns with one that has much', 'aaaabb', 'ababaa'],
+  ['gets a whole slice for its short pieces', 'aaaCCCC', 'aCCCaCa'],
+  ['keeps its place if it had only the rest of a slice', 'DDCCCCa', 'DDCCCCa'],
+])('a caller %s', async (_, arrivals, expected) => {
+  const scheduler = createScheduler();
+  let order = '';
+  const work = async (caller: string) => {
+    await scheduler.nextSlice({ caller });
+    order += caller;
+    busyFor('ab'.includes(caller) ? 6 : 2);
+  };
+  await Promise.all([...arrivals].map(work));
+  expect(order).toBe(expected);
+});
+
+test('a caller all of whose waits were cancelled can queue again', async () => {
+  const scheduler = createScheduler();
+  const gone = new AbortController();
+  const cancelled = scheduler.nextSlice({ caller: 'a', signal: gone.signal });
+  gone.abort();
+  await cancelled;
+  await expect(scheduler.nextSlice({ caller: 'a' })).resolves.toBeUndefined();
+});
+
+test('short steps get as much time as the slice before them, and no more than they need', async () => {
+  const scheduler = createScheduler(pauseForShortSteps);
+  let order = '';
+  const read = async () => {
+    await scheduler.nextSlice();
+    order += 'R';
+    busyFor(8);
+  };
+  const reads = [read(), read(), read(), read(), read()];
+  for (let i = 0; i < 10; i++) {
+    await nextTurn();
+    noteShortStep();
+    order += '.';
+    busyFor(2);
+  }
+  await Promise.all(reads);
+  expect(order).toBe('R....R....R..RR');
 });
 
 test('all client requests share one slice, whichever part of the node serves them', async () => {

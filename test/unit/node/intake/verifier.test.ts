@@ -14,6 +14,7 @@ import {
   VERIFY_SLICE,
   VERIFY_SLICE_SHORT,
 } from '../../../../node/intake/verifier.ts';
+import { pauseForShortSteps } from '../../../../node/scheduler.ts';
 import { keyOf, secretOf } from '../network/nodes.ts';
 
 const claim = (text: string, good = true): SignatureClaim => ({
@@ -48,6 +49,13 @@ describe('verifier', () => {
     await Promise.all(all);
     // The first call found an empty queue and was verified at once.
     expect(order).toEqual(['peer', 'vote', 'proposal', 'peer again', 'client']);
+  });
+
+  it('goes on during the pause that follows a long slice of a client', async () => {
+    const verifier = createVerifier();
+    void verifier.verify(many(4 * VERIFY_SLICE_SHORT), 'peer');
+    await pauseForShortSteps(Number.POSITIVE_INFINITY);
+    expect(verifier.waiting()).toBe(0);
   });
 
   it('verifies the latest proposal first', async () => {

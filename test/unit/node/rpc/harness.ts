@@ -31,7 +31,9 @@ export async function rpcServer(
   const byName = new Map(list.map(each => [each.name, each]));
   const failures: unknown[] = [];
   const called: [string, string | null][] = [];
+  const refusals: string[] = [];
   const reporter = {
+    recordRefusal: (limit: string, address?: string) => void refusals.push(`${limit} ${address}`),
     recordCall: (method: string, code: string | null) => void called.push([method, code]),
     recordError: (what: string, error: unknown) => void failures.push([what, error]),
   };
@@ -86,5 +88,5 @@ export async function rpcServer(
     return error!;
   }
 
-  return { ledger, server, url, methods: list, called, post, call, refused };
+  return { ledger, server, url, methods: list, called, refusals, post, call, refused };
 }

@@ -72,7 +72,7 @@ async function ledger(blocks = BLOCKS) {
     const answer = await methods.find(each => each.name === name)!.call(params as never, unlimited);
     return answer.ok ? answer.value : answer.error;
   };
-  return { call, close: () => store.close() };
+  return { call, reader, store, close: () => store.close() };
 }
 
 const at = (height: number) => new Date(GENESIS_TIME + height * 1_000).toISOString();
@@ -94,6 +94,17 @@ test('kv_get returns the value of a key, now and at earlier heights', async () =
     data: { finalHeight: 4, retryAfterMs: expect.any(Number) },
   });
   expect(await call('kv_get', { key: 'a 2' })).toMatchObject({ code: 'INVALID_PARAMS' });
+  await close();
+});
+
+test('the summary of a block has the ids of its transactions, before and after it is in the database', async () => {
+  const { reader, store, close } = await ledger();
+  const ids = [[], ...BLOCKS].map(block => block.map(each => each.id));
+  const summaries = () => ids.map((_, height) => reader.blockSummary(reader.header(height)!.id)!.transactions);
+  expect(summaries()).toEqual(ids);
+  await store.flush();
+  expect(summaries()).toEqual(ids);
+  expect(reader.blockSummary(ids.length)).toBeNull();
   await close();
 });
 

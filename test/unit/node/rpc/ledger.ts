@@ -271,6 +271,10 @@ export function memoryLedger() {
       const block = typeof at === 'number' ? blocks[at] : blocks.find(each => each.id === at);
       return block ? { block, certificate: certificateOf(block) } : null;
     },
+    blockSummary(at) {
+      const { block, certificate = null } = chain.block(at) ?? {};
+      return block ? { ...block, certificate, transactions: block.transactions.map(each => each.id) } : null;
+    },
     header: height => blocks[height] ?? null,
     receipts: height => receipts[height] ?? null,
     transaction(id) {

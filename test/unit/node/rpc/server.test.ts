@@ -748,6 +748,7 @@ describe('connections', () => {
     const small = await rpcServer({ connectionsMax: 2 });
     const sockets = [await open(small.url), await open(small.url)];
     await closed(await open(small.url));
+    expect(small.refusals).toEqual(['connections 127.0.0.1']);
     // The limit of half the connections does not apply to callers on this machine, which may be all there are.
     expect(await Promise.all(sockets.map(staysOpen))).toEqual([true, true]);
     for (const socket of sockets) socket.destroy();
@@ -758,6 +759,7 @@ describe('connections', () => {
     const small = await rpcServer({ connectionsMax: 4, limitLoopback: true });
     const [first, second] = [await open(small.url), await open(small.url)];
     await closed(await open(small.url));
+    expect(small.refusals).toEqual(['connections_of_address 127.0.0.1']);
     const other = await open(small.url, '127.0.0.2');
     expect(await staysOpen(other)).toBe(true);
     first!.destroy();

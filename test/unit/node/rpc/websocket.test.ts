@@ -27,11 +27,12 @@ test.each([
   ['one address', true, 12],
   ['all callers', false, 24],
 ])('the WebSockets of %s leave connections for calls', async (_, limitLoopback, allowed) => {
-  const { url, call } = await rpcServer({ connectionsMax: 30, limitLoopback });
+  const { url, call, refusals } = await rpcServer({ connectionsMax: 30, limitLoopback });
   const clients = await Promise.all(Array.from({ length: allowed }, () => openSocket(url)));
   for (const each of clients) await each.call('chain_getStatus');
   const blocks = (retryTimeoutMs: number) => subscribe([url], 'blocks', { from: '0:0', retryTimeoutMs }).next();
   await expect(blocks(0)).rejects.toMatchObject({ code: 'BUSY', hint: expect.stringContaining('rpc.connectionsMax') });
+  expect(refusals[0]).toBe(`${limitLoopback ? 'websockets_of_address' : 'websockets'} 127.0.0.1`);
   await call('chain_getStatus');
   clients[0]!.socket.close();
   expect((await blocks(10_000)).value.next).toBe('0:1');
