@@ -1,4 +1,5 @@
 /** The subscriptions of a WebSocket connection. */
+import { onAbort } from '../../ledger/types/on-abort.ts';
 import type { Quota } from './quota.ts';
 
 /** The connection of a subscription, as the subscription uses it. */
@@ -11,7 +12,7 @@ export interface Subscriber extends Quota {
   disconnect(): void;
   /**
    * Runs `work` when no other subscription of the connection is sending, so that only one holds data in memory at a
-   * time. Does nothing if the subscription has ended by then.
+   * time. Resolves without it as soon as the subscription ends.
    */
   runExclusive(work: () => Promise<void>): Promise<void>;
 }
@@ -33,6 +34,26 @@ export interface Subscriptions {
 export const SUBSCRIPTIONS_MAX = 16;
 
 /**
+ * Creates a mutex that a waiter leaves when its signal is aborted. A client that does not read keeps it locked, and can
+ * begin and end any number of subscriptions meanwhile.
+ */
+function createMutex(): (signal: AbortSignal, work: () => Promise<void>) => Promise<void> {
+  /** The functions that wake the holder, which comes first, and the waiters. */
+  const queue = new Set<() => void>();
+  return async (signal, work) => {
+    if (signal.aborted) return;
+    const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
+    if (queue.add(wake).size > 1) await woken.finally(onAbort(signal, wake));
+    try {
+      if (!signal.aborted) await work();
+    } finally {
+      queue.delete(wake);
+      queue.values().next().value?.();
+    }
+  };
+}
+
+/**
  * Manages the subscriptions of a connection. Returns a function that creates the view of a call, whose response has
  * been sent when `answered` resolves. `failed` is called with unexpected errors.
  */
@@ -42,18 +63,20 @@ export function createSubscriptions(
 ): (answered: Promise<void>) => Subscriptions {
   const running = new Map<number, AbortController>();
   let count = 0;
-  let queue = Promise.resolve();
+  const mutex = createMutex();
+  const endAll = (): void => {
+    for (const each of running.values()) each.abort();
+  };
+  connection.signal.addEventListener('abort', endAll, { once: true });
   return answered => ({
     add(feed) {
       if (running.size >= SUBSCRIPTIONS_MAX) return null;
       const subscription = ++count;
       const controller = new AbortController();
       running.set(subscription, controller);
-      const signal = AbortSignal.any([connection.signal, controller.signal]);
-      const runExclusive: Subscriber['runExclusive'] = work => {
-        queue = queue.then(() => (signal.aborted ? undefined : work()));
-        return queue;
-      };
+      if (connection.signal.aborted) endAll();
+      const { signal } = controller;
+      const runExclusive: Subscriber['runExclusive'] = work => mutex(signal, work);
       answered.then(() => feed(subscription, { ...connection, signal, runExclusive })).catch(failed);
       return subscription;
     },

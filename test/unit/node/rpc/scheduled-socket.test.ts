@@ -41,20 +41,24 @@ test('a turn of the event loop has one direct and one queued slice, however many
   expect(Math.max(...countsInTurn)).toBeLessThanOrEqual(2);
 });
 
-test('an address with many connections gets no more turns than another', async () => {
-  const paths: unknown[] = [];
-  const { open } = await serve(({ url }) => {
-    paths.push(url);
-    useUpSlice();
-  });
-  const other = await open();
-  const many = [];
-  for (let i = 0; i < 10; i++) many.push(await open('127.0.0.2'));
-  for (const { client } of many) client.write(pieceFor('/many').repeat(4));
-  other.client.write(pieceFor('/other').repeat(4));
-  await waitUntil(() => paths.length === 44);
-  expect(paths.lastIndexOf('/other')).toBeLessThan(10);
-});
+// Other systems only have one loopback address.
+test.skipIf(process.platform !== 'linux')(
+  'an address with many connections gets no more turns than another',
+  async () => {
+    const paths: unknown[] = [];
+    const { open } = await serve(({ url }) => {
+      paths.push(url);
+      useUpSlice();
+    });
+    const other = await open();
+    const many = [];
+    for (let i = 0; i < 10; i++) many.push(await open('127.0.0.2'));
+    for (const { client } of many) client.write(pieceFor('/many').repeat(4));
+    other.client.write(pieceFor('/other').repeat(4));
+    await waitUntil(() => paths.length === 44);
+    expect(paths.lastIndexOf('/other')).toBeLessThan(10);
+  },
+);
 
 test('a body arrives whole and in order, although its reader pauses', async () => {
   const { url } = await serve((request, response) => {
