@@ -11,6 +11,7 @@ import type { Height } from '../ledger/types/ids.ts';
 import { onAbort } from '../ledger/types/on-abort.ts';
 import type { MethodName, Methods } from './api.ts';
 import { createDeadline } from './deadline.ts';
+import { type FinalHeights, parseFinalHeight } from './final-height.ts';
 import { accessFault, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { parseNodeUrls } from './node-url.ts';
 import {
@@ -215,18 +216,19 @@ export function rpcClient(options: RpcOptions): Rpc {
     finalHeight: string | null,
     call: Call<T>,
   ): Result<T, Fault> {
-    const { received, answered, isReady } = parseFinalHeight(finalHeight);
+    const { received, answered, isReady, hasCaughtUp } = parseFinalHeight(finalHeight);
     // NOT_FINAL_YET after a wait is an answer, even from a node that is stale. Whether to wait on another node is for
     // the caller to decide.
     if (!isAnswer(answer) || (!answer.ok && answer.error.code === 'NOT_FINAL_YET')) return answer;
     call.onAnswer?.(Math.min(received, answered));
-    if (isReady && (received >= call.minHeight || isPermanent(answer, call))) {
+    const isOld = received < call.minHeight || hasCaughtUp;
+    if (isReady && (!isOld || isPermanent(answer, call))) {
       highestSeen = Math.max(highestSeen, answered);
       return answer;
     }
     if (answer.ok) call.onResponseLost?.();
-    call.stale.set(node, { answer, height: answered });
-    return err(received < call.minHeight ? STALE : NOT_READY);
+    call.stale.set(node, { answer, received, answered });
+    return err(isOld ? STALE : NOT_READY);
   }
 
   /**
@@ -307,11 +309,11 @@ export function rpcClient(options: RpcOptions): Rpc {
       // asked to wait does not count.
       leftMs -= Math.max(0, (attempt?.ms ?? 0) - (callOptions.longPollMs ?? 0)) + pauseMs;
       if (!isTransient(answer.error) || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
-        const [newest] = [...call.stale.values()].sort((one, other) => other.height - one.height);
+        const [newest] = [...call.stale.values()].sort((one, other) => other.received - one.received);
         if (newest === undefined) return answer;
         // No node that answers has reached the highest height seen. Either a node reported a wrong one, or the network
         // was created again.
-        highestSeen = newest.height;
+        highestSeen = newest.answered;
         return newest.answer;
       }
       callOptions.onRetry?.();
@@ -363,7 +365,7 @@ interface Call<T> extends CallOptions {
    */
   readonly minHeight: Height;
   /** Answers of nodes that are stale or not ready. */
-  readonly stale: Map<Node, { readonly answer: Result<T, Fault>; readonly height: Height }>;
+  readonly stale: Map<Node, { readonly answer: Result<T, Fault> } & Pick<FinalHeights, 'received' | 'answered'>>;
 }
 
 /** The time limit of a call has passed before its turn. */
@@ -376,23 +378,6 @@ const NOT_SENT: Fault = {
 /** Internal reasons to try another node. Callers never see them. */
 const STALE: Fault = { code: 'STALE', message: '', hint: '', data: { retryAfterMs: STALE_PAUSE_MS } };
 const NOT_READY: Fault = { code: 'NOT_READY', message: '', hint: '' };
-
-/**
- * Parses the header `Quorate-Final-Height` (docs/rpc.md): the final heights when the call was received and when it was
- * answered. Without the header, the answer counts as current.
- */
-function parseFinalHeight(header: string | null): {
-  readonly received: Height;
-  readonly answered: Height;
-  readonly isReady: boolean;
-} {
-  const [, received, answered, notReady] = /^(\d{1,15}) (\d{1,15})( not-ready)?$/.exec(header ?? '') ?? [];
-  return {
-    received: Number(received ?? Number.POSITIVE_INFINITY),
-    answered: Number(answered ?? 0),
-    isReady: notReady === undefined,
-  };
-}
 
 /**
  * Whether another node may answer although this one cannot: it no longer has the data, is not ready, or its proxy

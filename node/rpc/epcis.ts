@@ -40,11 +40,12 @@ import {
   type SearchPosition,
   searchEvents,
 } from './event-search.ts';
+import { finalHeightHeader } from './health.ts';
 import { beginError, JSON_HEADERS } from './http-response.ts';
 import { RESPONSE_BYTES_MAX, responseBacklogFull } from './json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from './method.ts';
 import { PAGE_ITEMS_MAX } from './pagination.ts';
-import type { ChainReader, Reporter, SupplyReader } from './ports.ts';
+import type { ChainReader, NodeReader, Reporter, SupplyReader } from './ports.ts';
 import { formatTimestamp } from './presentation.ts';
 import { latestReader } from './supply.ts';
 
@@ -174,11 +175,14 @@ interface Answer {
 
 export interface EpcisPorts {
   readonly chain: ChainReader;
+  readonly node: NodeReader;
   readonly supply: SupplyReader;
   readonly reporter: Reporter;
 }
 
-export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: EpcisPorts, contextOf: ContextOf): void {
+export function serveEpcis(app: FastifyInstance, ports: EpcisPorts, contextOf: ContextOf): void {
+  const { chain, node, supply, reporter } = ports;
+  const beginHeader = finalHeightHeader(chain, node);
   const write = (event: FoundEvent): string | null => writeEvent(supply.newest(), event);
 
   /** Reserves memory while the texts grow: escapes can make them six times as long as the events. */
@@ -289,7 +293,9 @@ export function serveEpcis(app: FastifyInstance, { chain, supply, reporter }: Ep
       // The end of an eventID (`?ver=CBV2.0`) whose question mark was not escaped.
       if (resource.value.pathFilter?.filter === EVENT_ID_FILTER) params.delete('ver');
       const extensions = String(request.headers['gs1-extensions'] ?? '');
+      const header = beginHeader();
       const found = await runQuery(params, extensions, resource.value.pathFilter, contextOf(request, reply));
+      reply.header('quorate-final-height', header());
       reporter.recordCall('epcis_events', found.ok ? null : found.error.code, performance.now() - began);
       if (!found.ok) return refuse(reply, found.error);
       const { text, next } = found.value;

@@ -33,7 +33,9 @@ export function readiness(
 /**
  * How long readiness is cached. It goes into the header of every response, and checking it costs as much as many calls.
  */
-const READINESS_CACHE_MS = 1_000;
+const READY_CACHE_MS = 1_000;
+/** Short, so that clients do not avoid a node that `/health/ready` has just called ready. */
+const UNREADY_CACHE_MS = 10;
 
 /**
  * Returns a function to call when a request arrives. Once it is answered, the function that this returns creates the
@@ -45,7 +47,7 @@ export function finalHeightHeader(chain: ChainReader, node: NodeReader): () => (
   let wasReady = false;
   function isReady(): boolean {
     const now = performance.now();
-    if (now - checkedAt < READINESS_CACHE_MS) return wasReady;
+    if (now - checkedAt < (wasReady ? READY_CACHE_MS : UNREADY_CACHE_MS)) return wasReady;
     checkedAt = now;
     // A node that keeps up may lack a block that was just made. The last block of one that catches up may be old.
     wasReady = readiness(chain, node, wasReady ? BLOCKS_BEHIND_DEFAULT : 0).ready;
@@ -54,7 +56,11 @@ export function finalHeightHeader(chain: ChainReader, node: NodeReader): () => (
   return () => {
     const from = chain.finalHeight;
     const wasReadyAtArrival = isReady();
-    return () => `${from} ${chain.finalHeight}${wasReadyAtArrival && isReady() ? '' : ' not-ready'}`;
+    return () => {
+      const heights = `${from} ${chain.finalHeight}`;
+      if (!isReady()) return `${heights} not-ready`;
+      return wasReadyAtArrival || from === chain.finalHeight ? heights : `${heights} caught-up`;
+    };
   };
 }
 

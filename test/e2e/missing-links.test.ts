@@ -36,8 +36,9 @@ it.for(['pbft', 'raft'])(
     const before = await finalHeight(nodes[0]!);
     for (let i = 0; i < PAYMENTS; i++)
       for (const each of [nodes[0]!, nodes.at(-1)!]) await makePayment(network, each.rpc);
-    expect(await waitForSameHead(nodes)).toBeGreaterThan(before);
-    await expectSameChain(nodes, await finalHeight(nodes[0]!));
+    const height = await waitForSameHead(nodes);
+    expect(height).toBeGreaterThan(before);
+    await expectSameChain(nodes, height);
   },
 );
 

@@ -98,6 +98,10 @@ it('new rules apply once a quorum has upgraded and voted, and stop only the node
     await pay(0);
   }
   expect(await useNewOperation(1)).toBe('UNKNOWN_OPERATION');
+  await eventually('node0 knows the release of every peer', async () => {
+    const peers = await rpcClient({ urls: [network.urls[0]!] }).call('node_getPeers', {});
+    return peers.ok && peers.value.items.length === 3;
+  });
   await adopt(NEXT);
   expect(await useNewOperation(1)).toBe('final');
   const { height } = await pay(1);

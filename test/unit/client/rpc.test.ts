@@ -305,6 +305,24 @@ describe('a stale node', () => {
     expect(cut.calls).toHaveLength(2);
   });
 
+  it('is asked again if it has caught up during the call, unless it has what the call waited for', async () => {
+    const node = await startNode((_method, _params, count) => {
+      node.finalHeight = count === 2 ? '9 9' : '3 9 caught-up';
+      return count === 1 ? missing : { result: 'yes' };
+    });
+    const rpc = rpcClient({ urls: [node.url] });
+    expect(await rpc.call('token_get', token)).toEqual({ ok: true, value: 'yes' });
+    await rpc.call('token_get', token, { longPollMs: 1_000 });
+    expect(node.calls).toHaveLength(3);
+  });
+
+  it('is compared with others by its height when the call arrived', async () => {
+    const late = Object.assign(await startNode(() => missing), { finalHeight: '3 9 not-ready' });
+    const good = Object.assign(await startNode(() => ({ result: 'yes' })), { finalHeight: '8 8 not-ready' });
+    const rpc = rpcClient({ urls: [late.url, good.url] });
+    expect(await rpc.call('token_get', token)).toEqual({ ok: true, value: 'yes' });
+  });
+
   it('may have accepted a transaction although its answer was discarded', async () => {
     const cut = Object.assign(await startNode(() => ({ result: 'id' })), { finalHeight: '7 7 not-ready' });
     const good = await startNode(() => failure('UNKNOWN_SENDER', -32002));

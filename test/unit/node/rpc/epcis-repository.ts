@@ -17,7 +17,8 @@ export async function repository(context = unlimited) {
     recordCall: (...what: unknown[]) => void called.push(what),
     recordError: () => expect.unreachable(),
   };
-  serveEpcis(app, { chain: ledger.reader, supply: ledger.supply, reporter }, () => context);
+  const node = { unreadyReasons: () => [] } as never;
+  serveEpcis(app, { chain: ledger.reader, node, supply: ledger.supply, reporter }, () => context);
   onTestFinished(() => ledger.close());
   const get = async (url: string, extensions = '') => {
     const { statusCode, headers, body } = await app.inject({ url, headers: { 'gs1-extensions': extensions } });

@@ -123,27 +123,29 @@ describe('JSON-RPC over HTTP', () => {
     expect(await heights()).toBe(`${finalHeight + 1} ${finalHeight + 1} not-ready`);
   });
 
-  test('marks answers as not ready until the node has caught up completely before the call', async () => {
-    const { ledger, post } = await rpcServer();
+  test('marks answers until the node has caught up completely before the call', async () => {
+    const { ledger, post, url } = await rpcServer();
     const clock = vi.spyOn(performance, 'now');
     onTestFinished(() => clock.mockRestore());
-    const isMarked = async (body = STATUS) => /not-ready/.test((await post(body)).headers.get('quorate-final-height')!);
+    const markOf = async (response = post(STATUS)) =>
+      (await response).headers.get('quorate-final-height')!.split(' ')[2];
     const aSecondLater = (blocksBehind: number) => {
       ledger.condition.blocksBehind = blocksBehind;
       clock.mockReturnValue(performance.now() + 1_001);
     };
     aSecondLater(1);
-    expect(await isMarked(), 'the last block is missing').toBe(true);
+    expect(await markOf(), 'the last block is missing').toBe('not-ready');
+    expect(await markOf(fetch(`${url}/epcis/events`))).toBe('not-ready');
     aSecondLater(3);
     const params = { height: ledger.chain.finalHeight + 1, timeoutMs: 9_000 };
-    const slow = isMarked(JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'chain_getBlock', params }));
+    const slow = post(JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'chain_getBlock', params }));
     await waitUntil(() => ledger.condition.waits.waiting === 1);
     aSecondLater(0);
     ledger.record();
-    expect(await slow, 'it has caught up during the call').toBe(true);
-    expect(await isMarked()).toBe(false);
+    expect(await markOf(slow)).toBe('caught-up');
+    expect(await markOf()).toBeUndefined();
     aSecondLater(1);
-    expect(await isMarked(), 'a new block is on its way').toBe(false);
+    expect(await markOf(), 'a new block is on its way').toBeUndefined();
   });
 
   test('answers a batch', async () => {
