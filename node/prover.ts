@@ -29,7 +29,7 @@ import type { Header } from '../ledger/types/header.ts';
 import type { Hash, Height } from '../ledger/types/ids.ts';
 import type { ValidatorSet } from '../ledger/types/validator.ts';
 import { notFoundFault } from './rpc/chain.ts';
-import { fault } from './rpc/errors.ts';
+import { cancelled, fault } from './rpc/errors.ts';
 import type { Prover } from './rpc/ports.ts';
 import { clientScheduler, runForClient, type Waiter } from './scheduler.ts';
 import type { StateVersions } from './state/state-versions.ts';
@@ -87,6 +87,7 @@ export function prover(ports: ProverPorts): Prover {
       const chainEvidence = await evidence(height, waiter);
       if (!chainEvidence.ok) return chainEvidence;
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
+      if (waiter?.signal?.aborted) return err(cancelled());
       // The block may have been deleted meanwhile.
       if (height < store.oldest) return notRecorded();
       const transaction = store.lazyTransactions(height)!.at(index)!;

@@ -164,7 +164,7 @@ export function stateReader(versions: StateVersions, store: Store, names: TokenN
     range: () => ({ oldest: versions.oldest, newest: versions.newest }),
     at: versions.at,
     newest: () => versions.final,
-    keys: async (prefix, after, limit) => (await store.listState(prefix, after, limit)).map(([key]) => key),
+    keys: async (...query) => (await store.listState(...query)).map(([key]) => key),
     tokens: names.names,
   };
 }

@@ -1,7 +1,7 @@
 /**
  * Runs long work in slices, between which the rest of the process gets its turn. However many clients share their
- * slices and however long one response takes, consensus waits for one slice at most. Building and validating blocks has
- * slices of its own.
+ * slices and however long one response takes, consensus waits for one slice of each scheduler at most. Building and
+ * validating blocks has slices of its own.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Coroutine } from '../ledger/types/coroutine.ts';
@@ -154,27 +154,6 @@ export function createGroupScheduler(scheduler: Scheduler): Scheduler {
       return next;
     },
   };
-}
-
-/**
- * Creates a mutex that is fair to callers: work runs one piece at a time, and a caller's next piece queues only after
- * its previous one is done. A caller with a lot of work therefore has one place in the shared queue.
- */
-export function createFairMutex(): <T>(caller: unknown, work: () => Promise<T>) => Promise<T> {
-  const all = Symbol('all');
-  const ends = new Map<unknown, Promise<unknown>>();
-  /** Runs `work` after everything queued under `queue`. */
-  function after<T>(queue: unknown, work: () => Promise<T>): Promise<T> {
-    const result = (ends.get(queue) ?? Promise.resolve()).then(work);
-    const end = result
-      .catch(() => {})
-      .then(() => {
-        if (ends.get(queue) === end) ends.delete(queue);
-      });
-    ends.set(queue, end);
-    return result;
-  }
-  return (caller, work) => after(caller, () => after(all, work));
 }
 
 /** Runs `steps` to the end for a client, in slices of {@link clientScheduler}. */

@@ -119,6 +119,12 @@ export const endpointText = ({ host, port }: Endpoint): string =>
  */
 export const isLoopback = (host: string): boolean => host === '::1' || (isIPv4(host) && host.startsWith('127.'));
 
+/** Whether `text` is an IP address, with or without the length of a prefix. */
+function isSubnet(text: string): boolean {
+  const [, address = '', bits = 1] = /^([\da-fA-F.:]+)(?:\/([1-9]\d{0,2}))?$/.exec(text) ?? [];
+  return isIP(address) !== 0 && Number(bits) <= (isIPv4(address) ? 32 : 128);
+}
+
 /** Where a signer listens: at a socket, or at a port. */
 export type SignerAddress = { readonly path: string } | Endpoint;
 
@@ -207,6 +213,11 @@ export const settings = {
       'origins such as https://explorer.example, or *',
       isOrigin,
       'web pages that may call, besides this node’s own',
+    ),
+    proxies: texts(
+      'addresses or subnets such as 127.0.0.1 or 10.0.0.0/8',
+      isSubnet,
+      'proxies that name each caller in the header X-Forwarded-For, so that limits and turns apply to that address',
     ),
     callsPerSecond: integer(1_000, 1, 1_000_000, 'calls from one address in a second; a batch of n calls counts n'),
     limitLoopback: flag(false, 'whether the rate limit applies to callers on this machine, too'),

@@ -143,19 +143,18 @@ export function accountMethods(state: StateReader, chain: ChainReader): Method[]
         balances: v.array(balanceObject),
         next: nullable(v.string()),
       }),
-      handler({ address, ...request }) {
+      handler({ address, ...request }, context) {
         if (!isAddress(address)) return err(badAddress('address'));
-        const view = state.newest();
-        const present = ({ items, next }: Page<string>) =>
-          ok({
-            ...{ address, ...accountRecordOf(view, address) },
-            balances: items.map(token => presentBalance(view, token, address)),
-            next,
-          });
-        const held = state.tokens()?.filter(token => hasAny(holdingOf(view, token, address)));
-        return held
-          ? present(memoryPage(held, token => token, request))
-          : entriesPage(state, `tokens/held/${address}/`, request, token => token).then(page => present(page.value));
+        const present = ({ items, next }: Page<string>) => {
+          const view = state.newest();
+          const balances = items.map(token => presentBalance(view, token, address));
+          return ok({ address, ...accountRecordOf(view, address), balances, next });
+        };
+        const isHeld = (token: string) => hasAny(holdingOf(state.newest(), token, address));
+        const held = state.tokens()?.filter(isHeld);
+        if (held) return present(memoryPage(held, token => token, request));
+        const listed = entriesPage(state, `tokens/held/${address}/`, request, context, () => token => token);
+        return listed.then(page => (page.ok ? present(page.value) : page));
       },
     }),
     getHistory(chain),

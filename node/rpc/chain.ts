@@ -2,11 +2,12 @@ import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { BlockId, Height } from '../../ledger/types/ids.ts';
 import { totalSize } from '../../ledger/types/transaction.ts';
-import { clientScheduler, createFairMutex } from '../scheduler.ts';
+import { createFairMutex } from '../fair-semaphore.ts';
+import { clientScheduler } from '../scheduler.ts';
 import { VERSION } from '../version.ts';
 import { cancelled, fault } from './errors.ts';
 import { RESPONSE_BYTES_MAX, tooLarge } from './json-rpc.ts';
-import { type CallContext, type Method, method } from './method.ts';
+import { type CallContext, type Method, method, runInTurn } from './method.ts';
 import { encodeCursor, numericCursor, pageObject, pageParams } from './pagination.ts';
 import type { BlockSummary, ChainReader, StoredBlock } from './ports.ts';
 import { formatTimestamp, presentCertificate, presentHeader, presentTransaction } from './presentation.ts';
@@ -121,7 +122,8 @@ function getBlock(chain: ChainReader): Method {
   }
 
   const readFull = (heightOrId: Height | BlockId, context: CallContext): Promise<Answer> =>
-    runExclusive(context.caller, async () => {
+    runInTurn(runExclusive, context, async () => {
+      // Without the caller, as others wait for the mutex.
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
       if (context.isCancelled) return err(cancelled());
       const stored = chain.block(heightOrId);

@@ -151,12 +151,17 @@ export function dealMethods(state: StateReader, chain: ChainReader): Method[] {
       params: { address: addressText, ...pageParams },
       result: pageObject(dealObject),
       errors: ['RATE_LIMITED'],
-      async handler({ address, ...request }, { charge }) {
+      async handler({ address, ...request }, context) {
         if (!isAddress(address)) return err(badAddress('address'));
-        const limited = charge(Math.floor(request.limit / DEALS_PER_CALL));
+        const limited = context.charge(Math.floor(request.limit / DEALS_PER_CALL));
         if (limited) return err(limited);
-        const view = state.newest();
-        return entriesPage(state, `deals/of/${address}/`, request, id => presentOpen(view, id as TransactionId));
+        return entriesPage(
+          state,
+          `deals/of/${address}/`,
+          request,
+          context,
+          view => id => presentOpen(view, id as TransactionId),
+        );
       },
     }),
     method({
@@ -164,9 +169,8 @@ export function dealMethods(state: StateReader, chain: ChainReader): Method[] {
       summary: 'Lists the other ledgers whose proofs this ledger trusts, or has trusted.',
       params: pageParams,
       result: pageObject(ledgerObject),
-      handler(request) {
-        const view = state.newest();
-        return entriesPage(state, 'deals/ledger/', request, ledger => {
+      handler(request, context) {
+        return entriesPage(state, 'deals/ledger/', request, context, view => ledger => {
           const found = remoteLedgers.get(view, ledger as ChainId);
           if (found === null) return null;
           const { genesisId, engine, validators, distrusted } = found;

@@ -161,7 +161,7 @@ export async function searchEvents<T>(
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
     }
     lookups += indexed.flat().length;
-    if (lookups >= LOOKUPS_MAX) return pageEndingAt([height, 0, 0]);
+    if (lookups >= LOOKUPS_MAX || waiter.signal?.aborted) return pageEndingAt([height, 0, 0]);
     while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
   }
   return { items, next: null };

@@ -5,7 +5,7 @@ import type { Height } from '../../ledger/types/ids.ts';
 import { heightAtTime } from '../height-at-time.ts';
 import type { TransactionPosition } from '../storage/block-store.ts';
 import type { HistoryId } from '../storage/history-entries.ts';
-import { type ErrorCode, fault } from './errors.ts';
+import { cancelled, type ErrorCode, fault } from './errors.ts';
 import { parsePeriod } from './event-filters.ts';
 import type { CallContext } from './method.ts';
 import { createPageLimiter, encodeCursor, numericCursor, type Page, pageParams } from './pagination.ts';
@@ -77,6 +77,7 @@ export async function historyPage<T>(
   const items: T[] = [];
   const isFullWith = createPageLimiter();
   for await (const each of readTransactions(chain, blocks, context)) {
+    if (context.isCancelled) return err(cancelled());
     const item = present(each);
     items.push(item);
     if (isFullWith(item)) break;

@@ -112,7 +112,7 @@ export function kvMethods(state: StateReader, chain: ChainReader): Method[] {
         ...pageParams,
       },
       result: pageObject(keyValueObject),
-      async handler({ prefix = '', expired = false, after, ...request }) {
+      async handler({ prefix = '', expired = false, after, ...request }, context) {
         if (after !== undefined && !after.startsWith(prefix))
           return err(
             fault('INVALID_PARAMS', 'parameter after is wrong: it must begin with prefix', {
@@ -120,12 +120,13 @@ export function kvMethods(state: StateReader, chain: ChainReader): Method[] {
             }),
           );
         const cursor = request.cursor ?? after?.slice(prefix.length);
-        const view = state.newest();
-        const { now } = chain.status();
-        return entriesPage(state, PREFIX + prefix, { ...request, cursor }, rest => {
-          const key = prefix + rest;
-          const found = keyValues.get(view, key);
-          return found !== null && isLive(found, now) !== expired ? presentKeyValue(key, found) : null;
+        return entriesPage(state, PREFIX + prefix, { ...request, cursor }, context, view => {
+          const { now } = chain.status();
+          return rest => {
+            const key = prefix + rest;
+            const found = keyValues.get(view, key);
+            return found !== null && isLive(found, now) !== expired ? presentKeyValue(key, found) : null;
+          };
         });
       },
     }),

@@ -1,14 +1,15 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
-import { memberExists, members } from '../../ledger/modules/members/member.ts';
+import { MEMBER_PREFIX, memberExists, members } from '../../ledger/modules/members/member.ts';
 import { NODE_ROLES, nodes } from '../../ledger/modules/members/network-node.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { isMemberId, isPublicKey, type MemberId } from '../../ledger/types/ids.ts';
+import { clientScheduler } from '../scheduler.ts';
 import { accountRecordObject, accountRecordOf, rolesList } from './account.ts';
 import { fault } from './errors.ts';
-import { type Method, method } from './method.ts';
-import { entriesPage, pageObject, pageParams } from './pagination.ts';
+import { type Method, method, runInTurn } from './method.ts';
+import { entriesPage, keysOfPage, listSemaphore, pageObject, pageOfKeys, pageParams } from './pagination.ts';
 import type { StateReader } from './ports.ts';
 import { addressText, countNumber, heightNumber, keyText, oneOf, text } from './schemas.ts';
 import { resolveVersion } from './state.ts';
@@ -47,16 +48,19 @@ function list(state: StateReader): Method {
       }),
     ),
     errors: ['PRUNED', 'NOT_FINAL_YET'],
-    async handler({ height, ...request }, context) {
-      const at = await resolveVersion(state, height, context);
-      if (!at.ok) return at;
-      const { version } = at.value;
-      // Members are never removed, so the newest state has the ids of all members that ever existed.
-      return entriesPage(state, 'members/member/', request, id => {
-        const member = isMemberId(id) ? members.get(version, id) : null;
-        return member && { id, ...member };
-      });
-    },
+    handler: ({ height, ...request }, context) =>
+      runInTurn(listSemaphore, context, async () => {
+        const at = await resolveVersion(state, height, context);
+        if (!at.ok) return at;
+        // Members are never removed, so later states have the ids of all members that ever existed.
+        const keys = await keysOfPage(state, MEMBER_PREFIX, request, at.value.height);
+        const present = (id: string) => {
+          const member = isMemberId(id) ? members.get(at.value.version, id) : null;
+          return member && { id, ...member };
+        };
+        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+        return ok(pageOfKeys(keys, MEMBER_PREFIX, request, present));
+      }),
   });
 }
 
@@ -67,11 +71,10 @@ function listAccounts(state: StateReader): Method {
     params: { member: memberIdText, ...pageParams },
     result: pageObject(v.object({ address: addressText, ...accountRecordObject.entries })),
     errors: ['NOT_FOUND'],
-    handler({ member, ...request }) {
-      const view = state.newest();
-      const known = findMember(view, member);
+    handler({ member, ...request }, context) {
+      const known = findMember(state.newest(), member);
       if (!known.ok) return known;
-      return entriesPage(state, `members/accounts/${member}/`, request, address => ({
+      return entriesPage(state, `members/accounts/${member}/`, request, context, view => address => ({
         address,
         ...accountRecordOf(view, address as Address),
       }));
@@ -86,9 +89,11 @@ function listPrefixes(state: StateReader): Method {
     params: { member: memberIdText, ...pageParams },
     result: pageObject(v.string()),
     errors: ['NOT_FOUND'],
-    handler({ member, ...request }) {
+    handler({ member, ...request }, context) {
       const known = findMember(state.newest(), member);
-      return known.ok ? entriesPage(state, `members/prefixes/${member}/`, request, digits => digits) : known;
+      return known.ok
+        ? entriesPage(state, `members/prefixes/${member}/`, request, context, () => digits => digits)
+        : known;
     },
   });
 }
@@ -101,9 +106,8 @@ function listNodes(state: StateReader): Method {
     result: pageObject(
       v.object({ nodeKey: keyText, name: v.string(), member: memberIdText, role: oneOf(...NODE_ROLES) }),
     ),
-    handler(request) {
-      const view = state.newest();
-      return entriesPage(state, 'members/node/', request, key => {
+    handler(request, context) {
+      return entriesPage(state, 'members/node/', request, context, view => key => {
         if (!isPublicKey(key)) return null;
         const node = nodes.get(view, key);
         return node && { nodeKey: publicKeyText(key), ...node };

@@ -8,7 +8,8 @@ import type { Methods, SocketMethods } from '../../client/api.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { didYouMean } from '../../ledger/types/edit-distance.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
-import { type ErrorCode, fault } from './errors.ts';
+import type { FairSemaphore } from '../fair-semaphore.ts';
+import { cancelled, type ErrorCode, fault } from './errors.ts';
 import type { ValueOf } from './schemas.ts';
 import type { Subscriptions } from './subscriber.ts';
 
@@ -44,6 +45,13 @@ export interface CallContext {
   /** The subscriptions of the caller's WebSocket; null for a call over HTTP. */
   readonly subscriptions: Subscriptions | null;
 }
+
+/** Runs the work of a call once `semaphore` allows it, unless the call is cancelled before. */
+export const runInTurn = async <T>(
+  semaphore: FairSemaphore,
+  context: CallContext,
+  work: () => Promise<Result<T, Fault>>,
+): Promise<Result<T, Fault>> => (await semaphore(context, work)) ?? err(cancelled());
 
 /** A value, or a promise of it. */
 export type Awaitable<T> = T | Promise<T>;

@@ -3,8 +3,12 @@
  * page begins.
  */
 import * as v from 'valibot';
-import { ok } from '../../ledger/types/errors.ts';
-import type { StateReader } from './ports.ts';
+import { type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import type { Height } from '../../ledger/types/ids.ts';
+import { createFairSemaphore } from '../fair-semaphore.ts';
+import { clientScheduler } from '../scheduler.ts';
+import { type CallContext, runInTurn } from './method.ts';
+import type { StateReader, StateVersion } from './ports.ts';
 import { integer, nullable, text } from './schemas.ts';
 
 const PAGE_ITEMS_DEFAULT = 50;
@@ -83,18 +87,44 @@ export function memoryPage<T>(
 }
 
 /**
- * Returns a page of the entries of the newest state whose key begins with `prefix`, in the order of keys. `present`
- * gets the rest of the key. It can return null to leave an entry out, so a page can have fewer items than its limit
- * without being the last.
+ * Bounds the lists that are read from the database at a time, for all callers and for each. They take threads that the
+ * log needs, too, and their entries arrive outside the scheduler's slices.
  */
-export async function entriesPage<T>(
+export const listSemaphore = createFairSemaphore(16, 4);
+
+/**
+ * Returns a page of the entries of the newest state whose key begins with `prefix`, in the order of keys. Entries that
+ * are created during the call may be missing. `presenterFor` gets the state when it is the call's turn, and must not use
+ * an earlier state or time. Its presenter gets the rest of each key, and can return null to leave an entry out, so a page
+ * can have fewer items than its limit without being the last.
+ */
+export function entriesPage<T>(
   state: StateReader,
   prefix: string,
-  { limit, cursor: after }: PageRequest,
+  request: PageRequest,
+  context: CallContext,
+  presenterFor: (view: StateVersion) => (rest: string) => T | null,
+): Promise<Result<Page<T>, Fault>> {
+  // If each call needed the newest block of its own turn, a busy node would answer only a few for each block.
+  const { newest: minHeight } = state.range();
+  return runInTurn(listSemaphore, context, async () => {
+    const keys = await keysOfPage(state, prefix, request, minHeight);
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+    return ok(pageOfKeys(keys, prefix, request, presenterFor(state.newest())));
+  });
+}
+
+/** Reads one key more than the limit, to find out whether there is a next page. Needs a turn of {@link listSemaphore}. */
+export const keysOfPage = (state: StateReader, prefix: string, { limit, cursor }: PageRequest, minHeight: Height) =>
+  state.keys(prefix, cursor === undefined ? null : prefix + cursor, limit + 1, minHeight);
+
+/** Makes a page of the result of {@link keysOfPage}. */
+export function pageOfKeys<T>(
+  keys: readonly string[],
+  prefix: string,
+  { limit }: PageRequest,
   present: (rest: string) => T | null,
-): Promise<{ readonly ok: true; readonly value: Page<T> }> {
-  // Read one more than the limit, to find out whether there is a next page.
-  const keys = await state.keys(prefix, after === undefined ? null : prefix + after, limit + 1);
+): Page<T> {
   const items: T[] = [];
   const isFullWith = createPageLimiter();
   let readCount = 0;
@@ -105,5 +135,5 @@ export async function entriesPage<T>(
     items.push(item);
     if (isFullWith(item)) break;
   }
-  return ok({ items, next: keys.length > readCount ? encodeCursor(keys[readCount - 1]!.slice(prefix.length)) : null });
+  return { items, next: keys.length > readCount ? encodeCursor(keys[readCount - 1]!.slice(prefix.length)) : null };
 }

@@ -14,10 +14,10 @@ import type { BlockId, ChainId, Hash, Height, Millis, PublicKey, TransactionId }
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import type { SuccessionSummary } from '../../ledger/types/succession.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import type { Requester } from '../fair-semaphore.ts';
 import type { FinalityWaiters, FinalReceipt } from '../finality-waiters.ts';
 import type { UnreadyReason } from '../readiness.ts';
 import type { Waiter } from '../scheduler.ts';
-import type { Requester } from '../state/state-versions.ts';
 import type { AccountHistory } from '../storage/account-history.ts';
 import type { EventIndex } from '../storage/event-index.ts';
 import type { Awaitable } from './method.ts';
@@ -158,8 +158,8 @@ export interface StateReader {
   /** The state after the block at `height`; null if it is not or no longer in range, or the request is cancelled. */
   at(height: Height, requester: Requester): Awaitable<StateVersion | null>;
   newest(): StateVersion;
-  /** The keys of the newest version that begin with `prefix` and come after the key `after`, in order. */
-  keys(prefix: string, after: string | null, limit: number): Awaitable<readonly string[]>;
+  /** The keys that begin with `prefix` and come after the key `after`, in order, at `minHeight` or any later height. */
+  keys(prefix: string, after: string | null, limit: number, minHeight: Height): Awaitable<readonly string[]>;
   /** All tokens of the newest version in ascending order; null if there are too many to check each of them. */
   tokens(): readonly string[] | null;
 }

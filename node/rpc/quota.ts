@@ -2,10 +2,11 @@
  * Quotas for resources that all callers of the API share: calls per second, and memory for their requests and
  * responses.
  */
+import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { createFairShare } from '../fair-share.ts';
-import { callerOf } from './caller.ts';
+import { type Caller, callerOf, trustProxies } from './caller.ts';
 import { fault } from './errors.ts';
 import { rateLimiter } from './rate-limit.ts';
 
@@ -32,16 +33,19 @@ export interface QuotaOptions {
    * limits of its own.
    */
   readonly limitLoopback: boolean;
+  /** Addresses and subnets whose requests count for the client that they name. */
+  readonly proxies: readonly string[];
 }
 
-/** Returns a function that returns the quota of the caller at the other end of a connection. */
-export function createQuotas({ callsPerSecond, limitLoopback }: QuotaOptions): (socket: Socket) => Quota {
+/** Returns a function that returns the quota of the caller of a request. */
+export function createQuotas(options: QuotaOptions): (request: IncomingMessage) => Quota {
+  const { callsPerSecond, limitLoopback } = options;
+  const proxies = trustProxies(options.proxies);
   const limiter = rateLimiter({ callsPerSecond, addressesMax: ADDRESSES_MAX });
   const reserved = createFairShare();
-  const quotas = new WeakMap<Socket, Quota>();
+  const connections = new WeakMap<Socket, { readonly quota: Quota; readonly isProxy: boolean }>();
 
-  function create(socket: Socket): Quota {
-    const from = callerOf(socket.remoteAddress);
+  function create(from: Caller): Quota {
     const isLimited = !from.loopback || limitLoopback;
     // Callers on this machine share one address, so each of their connections counts as a caller.
     const caller = isLimited ? from.address : from;
@@ -65,12 +69,15 @@ export function createQuotas({ callsPerSecond, limitLoopback }: QuotaOptions): (
     };
   }
 
-  return socket => {
-    let quota = quotas.get(socket);
-    if (quota === undefined) {
-      quota = create(socket);
-      quotas.set(socket, quota);
+  return ({ socket, headers }) => {
+    let connection = connections.get(socket);
+    if (connection === undefined) {
+      const { remoteAddress } = socket;
+      connection = { quota: create(callerOf(remoteAddress)), isProxy: proxies.has(remoteAddress ?? '') };
+      connections.set(socket, connection);
     }
-    return quota;
+    const client = connection.isProxy ? proxies.clientOf(String(headers['x-forwarded-for'] ?? '')) : null;
+    // A loopback address there is that of the proxy's machine.
+    return client === null ? connection.quota : create({ ...callerOf(client), loopback: false });
   };
 }

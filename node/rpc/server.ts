@@ -151,7 +151,7 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   const quotaOf = createQuotas(options);
   const signalOf = createConnectionSignals(closing);
   const createContext = (response: ServerResponse) =>
-    new HttpContext(quotaOf(response.req.socket), response, signalOf(response.req.socket));
+    new HttpContext(quotaOf(response.req), response, signalOf(response.req.socket));
   const contextOf: ContextOf = (_request, reply) => createContext(reply.raw);
   limitPipelining(app.server, createContext);
   const dispatcher: Dispatcher = {

@@ -16,7 +16,7 @@ import { isPublicKey, type PublicKey } from '../../ledger/types/ids.ts';
 import { badAddress } from './account.ts';
 import { type CallContext, type Method, method } from './method.ts';
 import { entriesPage, type Page, type PageRequest, pageObject, pageParams } from './pagination.ts';
-import type { ChainReader, StateReader } from './ports.ts';
+import type { ChainReader, StateReader, StateVersion } from './ports.ts';
 import { formatTimestamp } from './presentation.ts';
 import { addressText, amountText, countNumber, keyText, oneOf, timeText } from './schemas.ts';
 import { validatorsAt } from './validator.ts';
@@ -34,15 +34,17 @@ const presentValidator = (key: PublicKey, { member, name, status }: Stake) => ({
 async function stakesPage<T>(
   state: StateReader,
   request: PageRequest,
-  { charge }: CallContext,
-  present: (key: PublicKey, stake: Stake) => T | null,
+  context: CallContext,
+  presenterFor: (view: StateVersion) => (key: PublicKey, stake: Stake) => T | null,
 ): Promise<Result<Page<T>, Fault>> {
-  const limited = charge(Math.floor(request.limit / STAKES_PER_CALL));
+  const limited = context.charge(Math.floor(request.limit / STAKES_PER_CALL));
   if (limited) return err(limited);
-  const view = state.newest();
-  return entriesPage(state, 'staking/stake/', request, key => {
-    const stake = isPublicKey(key) ? stakes.get(view, key) : null;
-    return stake && present(key as PublicKey, stake);
+  return entriesPage(state, 'staking/stake/', request, context, view => {
+    const present = presenterFor(view);
+    return key => {
+      const stake = isPublicKey(key) ? stakes.get(view, key) : null;
+      return stake && present(key as PublicKey, stake);
+    };
   });
 }
 
@@ -66,14 +68,16 @@ function list(state: StateReader): Method {
     ),
     errors: ['RATE_LIMITED'],
     handler(request, context) {
-      const powers = new Map(validatorsAt(state.newest()).map(each => [each.key, each.power]));
-      return stakesPage(state, request, context, (key, stake) => ({
-        ...presentValidator(key, stake),
-        power: powers.get(key) ?? 0,
-        bonded: bonded(stake).toString(),
-        unbonding: leaving(stake).toString(),
-        accounts: stake.bonds.length,
-      }));
+      return stakesPage(state, request, context, view => {
+        const powers = new Map(validatorsAt(view).map(each => [each.key, each.power]));
+        return (key, stake) => ({
+          ...presentValidator(key, stake),
+          power: powers.get(key) ?? 0,
+          bonded: bonded(stake).toString(),
+          unbonding: leaving(stake).toString(),
+          accounts: stake.bonds.length,
+        });
+      });
     },
   });
 }
@@ -97,22 +101,23 @@ function listBonds(state: StateReader, chain: ChainReader): Method {
     errors: ['RATE_LIMITED'],
     async handler({ address, ...request }, context) {
       if (!isAddress(address)) return err(badAddress('address'));
-      const view = state.newest();
-      const params = stakingParams.get(view);
-      const rewards = rewardPool.get(view) ?? 0n;
-      const { now } = chain.status();
-      return stakesPage(state, request, context, (key, stake) => {
-        const bond = params && accruedBond(params, stake, address, now);
-        if (bond === null) return null;
-        const earned = bond.earned / EARNED_UNIT;
-        return {
-          ...presentValidator(key, stake),
-          bonded: bond.amount.toString(),
-          unbonding: bond.leaving.map(({ amount, until }) => ({
-            amount: amount.toString(),
-            until: formatTimestamp(until),
-          })),
-          earned: (earned < rewards ? earned : rewards).toString(),
+      return stakesPage(state, request, context, view => {
+        const params = stakingParams.get(view);
+        const rewards = rewardPool.get(view) ?? 0n;
+        const { now } = chain.status();
+        return (key, stake) => {
+          const bond = params && accruedBond(params, stake, address, now);
+          if (bond === null) return null;
+          const earned = bond.earned / EARNED_UNIT;
+          return {
+            ...presentValidator(key, stake),
+            bonded: bond.amount.toString(),
+            unbonding: bond.leaving.map(({ amount, until }) => ({
+              amount: amount.toString(),
+              until: formatTimestamp(until),
+            })),
+            earned: (earned < rewards ? earned : rewards).toString(),
+          };
         };
       });
     },

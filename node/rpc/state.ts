@@ -1,10 +1,11 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import type { Requester } from '../state/state-versions.ts';
+import type { Requester } from '../fair-semaphore.ts';
+import { clientScheduler } from '../scheduler.ts';
 import { cancelled, fault } from './errors.ts';
-import { type Method, method } from './method.ts';
-import { entriesPage, pageObject, pageParams } from './pagination.ts';
+import { type CallContext, type Method, method, runInTurn } from './method.ts';
+import { keysOfPage, listSemaphore, type PageRequest, pageObject, pageOfKeys, pageParams } from './pagination.ts';
 import type { Prover, StateReader, StateVersion } from './ports.ts';
 import { toBase64 } from './presentation.ts';
 import { base64Text, heightNumber, nullable, stateKeyText } from './schemas.ts';
@@ -46,6 +47,24 @@ export async function resolveVersion(
   return err(requester.isCancelled ? cancelled() : pruned(height, state.range().oldest));
 }
 
+async function listAtOneHeight(state: StateReader, prefix: string, request: PageRequest, context: CallContext) {
+  for (let attempt = 0; attempt < LIST_ATTEMPTS && !context.isCancelled; attempt++) {
+    const view = state.newest();
+    const { newest: height } = state.range();
+    const keys = await keysOfPage(state, prefix, request, height);
+    // The keys may be those of a block that has become final since. An entry that it deleted would be missing.
+    if (state.range().newest !== height) continue;
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+    const page = pageOfKeys(keys, prefix, request, rest => {
+      const key = prefix + rest;
+      const value = view.get(key);
+      return value && { key, value: toBase64(value) };
+    });
+    return ok({ ...page, height });
+  }
+  return err(fault('BUSY', 'blocks become final faster than this node can list the state'));
+}
+
 const params = { key: stateKeyText, height: v.optional(heightNumber) };
 
 export function stateMethods(state: StateReader, prover: Prover): Method[] {
@@ -69,20 +88,8 @@ export function stateMethods(state: StateReader, prover: Prover): Method[] {
       params: { prefix: v.optional(stateKeyText), ...pageParams },
       result: pageObject(v.object({ key: stateKeyText, value: base64Text }), { height: heightNumber }),
       errors: ['BUSY'],
-      async handler({ prefix = '', ...request }) {
-        for (let attempt = 0; attempt < LIST_ATTEMPTS; attempt++) {
-          const view = state.newest();
-          const { newest: height } = state.range();
-          const page = await entriesPage(state, prefix, request, rest => {
-            const key = prefix + rest;
-            const value = view.get(key);
-            return value && { key, value: toBase64(value) };
-          });
-          // The keys may be those of a block that has become final since. An entry that it deleted would be missing.
-          if (state.range().newest === height) return ok({ ...page.value, height });
-        }
-        return err(fault('BUSY', 'blocks become final faster than this node can list the state'));
-      },
+      handler: ({ prefix = '', ...request }, context) =>
+        runInTurn(listSemaphore, context, () => listAtOneHeight(state, prefix, request, context)),
     }),
     method({
       name: 'state_getProof',

@@ -1,5 +1,5 @@
 /** The subscriptions of a WebSocket connection. */
-import { onAbort } from '../../ledger/types/on-abort.ts';
+import { createFairMutex } from '../fair-semaphore.ts';
 import type { Quota } from './quota.ts';
 
 /** The connection of a subscription, as the subscription uses it. */
@@ -34,26 +34,6 @@ export interface Subscriptions {
 export const SUBSCRIPTIONS_MAX = 16;
 
 /**
- * Creates a mutex that a waiter leaves when its signal is aborted. A client that does not read keeps it locked, and can
- * begin and end any number of subscriptions meanwhile.
- */
-function createMutex(): (signal: AbortSignal, work: () => Promise<void>) => Promise<void> {
-  /** The functions that wake the holder, which comes first, and the waiters. */
-  const queue = new Set<() => void>();
-  return async (signal, work) => {
-    if (signal.aborted) return;
-    const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
-    if (queue.add(wake).size > 1) await woken.finally(onAbort(signal, wake));
-    try {
-      if (!signal.aborted) await work();
-    } finally {
-      queue.delete(wake);
-      queue.values().next().value?.();
-    }
-  };
-}
-
-/**
  * Manages the subscriptions of a connection. Returns a function that creates the view of a call, whose response has
  * been sent when `answered` resolves. `failed` is called with unexpected errors.
  */
@@ -63,7 +43,7 @@ export function createSubscriptions(
 ): (answered: Promise<void>) => Subscriptions {
   const running = new Map<number, AbortController>();
   let count = 0;
-  const mutex = createMutex();
+  const mutex = createFairMutex();
   const endAll = (): void => {
     for (const each of running.values()) each.abort();
   };
@@ -76,7 +56,7 @@ export function createSubscriptions(
       running.set(subscription, controller);
       if (connection.signal.aborted) endAll();
       const { signal } = controller;
-      const runExclusive: Subscriber['runExclusive'] = work => mutex(signal, work);
+      const runExclusive: Subscriber['runExclusive'] = async work => void (await mutex({ caller: null, signal }, work));
       answered.then(() => feed(subscription, { ...connection, signal, runExclusive })).catch(failed);
       return subscription;
     },

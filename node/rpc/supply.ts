@@ -18,10 +18,11 @@ import {
 import { itemsWith } from '../../ledger/modules/supply/queries/serial-numbers.ts';
 import { issuerOf } from '../../ledger/modules/supply/registration.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
-import { createFairMutex, runForClient } from '../scheduler.ts';
+import { createFairMutex, type FairSemaphore } from '../fair-semaphore.ts';
+import { runForClient } from '../scheduler.ts';
 import { cancelled, fault, refusalFault } from './errors.ts';
 import { findMember, memberIdText } from './member.ts';
-import { type CallContext, type Method, method } from './method.ts';
+import { type CallContext, type Method, method, runInTurn } from './method.ts';
 import { createPageLimiter, encodeCursor, type PageRequest, pageObject, pageParams } from './pagination.ts';
 import type { SupplyReader } from './ports.ts';
 import { formatTimestamp } from './presentation.ts';
@@ -29,7 +30,6 @@ import { countNumber, hashText, heightNumber, nullable, oneOf, text, timeText, t
 import {
   createWalkPager,
   createWalkPorts,
-  type Mutex,
   untilCancelled,
   WALK_COST,
   WALK_ERRORS,
@@ -280,7 +280,7 @@ function recallItem(walks: WalkPorts): Method {
   });
 }
 
-function getRecalls(walks: WalkPorts, runExclusive: Mutex): Method {
+function getRecalls(walks: WalkPorts, runExclusive: FairSemaphore): Method {
   const present = ({ event, ...recall }: RecallAnswer) => {
     const { container: _, ...shown } = presentEvent(event);
     return { ...recall, event: shown };
@@ -297,7 +297,7 @@ function getRecalls(walks: WalkPorts, runExclusive: Mutex): Method {
   });
 }
 
-function listItems(supply: SupplyReader, runExclusive: Mutex): Method {
+function listItems(supply: SupplyReader, runExclusive: FairSemaphore): Method {
   return method({
     name: 'supply_listItems',
     summary:
@@ -326,7 +326,7 @@ function listItems(supply: SupplyReader, runExclusive: Mutex): Method {
       const limited = context.charge(WALK_COST - 1);
       if (limited) return err(limited);
       const ids = items.map(each => each.id);
-      return runExclusive(context.caller, async () => {
+      return runInTurn(runExclusive, context, async () => {
         const nearest = await runForClient(untilCancelled(nearestRecalls(latestReader(supply), ids), context));
         return nearest === 'cancelled'
           ? err(cancelled())

@@ -45,9 +45,8 @@ export function tokenMethods(state: StateReader): Method[] {
       summary: 'Lists all tokens in the order of their symbols.',
       params: pageParams,
       result: pageObject(tokenObject),
-      handler(request) {
-        const view = state.newest();
-        return entriesPage(state, 'tokens/token/', request, id => tokenOf(view, id));
+      handler(request, context) {
+        return entriesPage(state, 'tokens/token/', request, context, view => id => tokenOf(view, id));
       },
     }),
   ];

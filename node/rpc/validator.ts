@@ -13,8 +13,9 @@ import { tallyOf } from '../../ledger/modules/validators/tally.ts';
 import { quorumForEngine } from '../../ledger/types/certificate.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { Height, TransactionId } from '../../ledger/types/ids.ts';
+import { cancelled } from './errors.ts';
 import { type Method, method } from './method.ts';
-import { entriesPage, memoryPage, pageObject, pageParams } from './pagination.ts';
+import { entriesPage, listSemaphore, memoryPage, pageObject, pageParams } from './pagination.ts';
 import type { ChainReader, StateReader, StateVersion } from './ports.ts';
 import { formatTimestamp, presentValue } from './presentation.ts';
 import { addressText, countNumber, hashText, heightNumber, keyText, timeText, type ValueOf } from './schemas.ts';
@@ -64,7 +65,7 @@ export async function formerValidators(
   for (let [end, span] = [height, SEARCH_SPAN]; end >= 0; [end, span] = [end - span, 2 * span]) {
     let last: Height | null = null;
     for (let after = Math.max(-1, end - span); ; after = last) {
-      const keys = await state.keys(SET_HISTORY_PREFIX, after < 0 ? null : setHistory.path(after), SEARCH_SPAN);
+      const keys = await state.keys(SET_HISTORY_PREFIX, after < 0 ? null : setHistory.path(after), SEARCH_SPAN, height);
       const found = keys.map(formerSetHeight).filter(since => since <= end);
       last = found.at(-1) ?? last;
       if (found.length < SEARCH_SPAN || last === null) break;
@@ -85,11 +86,13 @@ function list(state: StateReader): Method {
     params: { height: v.optional(heightNumber), ...pageParams },
     result: pageObject(validatorObject, { height: heightNumber, totalPower: countNumber }),
     errors: ['NOT_FINAL_YET'],
-    async handler({ height, ...request }) {
+    async handler({ height, ...request }, context) {
       const { newest } = state.range();
       const at = height ?? newest;
       if (at > newest) return err(notFinalYet(at, newest));
-      const all = at === newest ? validatorsAt(state.newest()) : await formerValidators(state, at);
+      const all =
+        at === newest ? validatorsAt(state.newest()) : await listSemaphore(context, () => formerValidators(state, at));
+      if (all === null) return err(cancelled());
       const { items, next } = memoryPage(all, each => each.key, request);
       const totalPower = all.reduce((sum, each) => sum + each.power, 0);
       return ok({ items: items.map(present), next, height: at, totalPower });
@@ -114,18 +117,19 @@ function listProposals(state: StateReader, chain: ChainReader): Method {
         needed: countNumber,
       }),
     ),
-    handler(request) {
-      const view = state.newest();
-      const { engine, now } = chain.status();
-      const quorum = quorumForEngine(engine);
-      return entriesPage(state, 'validators/proposal/', request, id => {
-        const proposal = findOpenProposal(view, id as TransactionId, now);
-        if (proposal === null) return null;
-        const { change, proposer, expires } = proposal;
-        const { votes, inFavour, needed } = tallyOf(view, quorum, proposal.votes);
-        return {
-          ...{ id, change: presentChange(change), proposer, until: formatTimestamp(expires) },
-          ...{ votes, inFavour, needed },
+    handler(request, context) {
+      return entriesPage(state, 'validators/proposal/', request, context, view => {
+        const { engine, now } = chain.status();
+        const quorum = quorumForEngine(engine);
+        return id => {
+          const proposal = findOpenProposal(view, id as TransactionId, now);
+          if (proposal === null) return null;
+          const { change, proposer, expires } = proposal;
+          const { votes, inFavour, needed } = tallyOf(view, quorum, proposal.votes);
+          return {
+            ...{ id, change: presentChange(change), proposer, until: formatTimestamp(expires) },
+            ...{ votes, inFavour, needed },
+          };
         };
       });
     },

@@ -5,12 +5,11 @@ import type { Reader } from '../../ledger/modules/supply/queries/reader.ts';
 import type { Walk } from '../../ledger/modules/supply/queries/trace.ts';
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
-import { createFairMutex, runForClient } from '../scheduler.ts';
+import { createFairMutex, type FairSemaphore } from '../fair-semaphore.ts';
+import { runForClient } from '../scheduler.ts';
 import { cancelled, type ErrorCode, fault } from './errors.ts';
-import type { CallContext } from './method.ts';
+import { type CallContext, runInTurn } from './method.ts';
 import { createPageLimiter, encodeCursor, type Page, type PageRequest } from './pagination.ts';
-
-export type Mutex = ReturnType<typeof createFairMutex>;
 
 /** The number of calls that a page of a trace or recall counts as: it may follow thousands of links. */
 export const WALK_COST = 20;
@@ -84,7 +83,7 @@ export function createWalkPager<T, U>(
   name: string,
   begin: (reader: Reader, id: Id) => Walk<T>,
   present: (step: T) => U,
-  runExclusive: Mutex = createFairMutex(),
+  runExclusive: FairSemaphore = createFairMutex(),
   pageMsMax = PAGE_MS_MAX,
 ) {
   async function continueWalk(
@@ -113,9 +112,7 @@ export function createWalkPager<T, U>(
     if (!id.ok) return id;
     const limited = context.charge(WALK_COST - 1);
     if (limited) return err(limited);
-    return runExclusive(context.caller, async () =>
-      context.isCancelled ? err(cancelled()) : continueWalk(id.value, request, context),
-    );
+    return runInTurn(runExclusive, context, () => continueWalk(id.value, request, context));
   };
 }
 

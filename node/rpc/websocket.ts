@@ -62,7 +62,7 @@ export interface WebSocketPorts extends Pick<ServerReporter, 'recordRefusal'> {
   readonly dispatcher: Dispatcher;
   /** The limit on connections of all kinds, half of which one caller may have. */
   readonly connectionsMax: number;
-  readonly quotaOf: (socket: IncomingMessage['socket']) => Quota;
+  readonly quotaOf: (request: IncomingMessage) => Quota;
   /** Aborted when the connection or the server closes. */
   readonly signalOf: (socket: IncomingMessage['socket']) => AbortSignal;
 }
@@ -100,7 +100,7 @@ export async function serveWebSocket(app: FastifyInstance, ports: WebSocketPorts
     handler: (_request, reply) =>
       sendError(reply, fault('NO_SUCH_PAGE', 'this is a WebSocket, not a page', { hint: 'open it as ws://…/ws' })),
     wsHandler(socket: Socket, { raw }) {
-      const quota = quotaOf(raw.socket);
+      const quota = quotaOf(raw);
       const hasItsShare = open.usedBy(quota.caller) >= openMax / 2;
       if (hasItsShare || open.total >= openMax) {
         ports.recordRefusal(hasItsShare ? 'websockets_of_address' : 'websockets', raw.socket.remoteAddress);

@@ -9,7 +9,8 @@ import { PARTS, partIndex, type Tree, update } from '../../ledger/state/tree.ts'
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { createFairMutex, runForClient } from '../scheduler.ts';
+import { createFairMutex, type Requester } from '../fair-semaphore.ts';
+import { runForClient } from '../scheduler.ts';
 import { UNDO_BLOCKS } from '../storage/level.ts';
 import type { StateValues } from '../storage/state-store.ts';
 import type { Store } from '../storage/store.ts';
@@ -28,15 +29,7 @@ const STEP_BYTES = 256 * 1024;
 /** Approximate memory of a replaced entry besides its key and value. */
 const ENTRY_OVERHEAD_BYTES = 256;
 
-/** Who wants to read an earlier state. */
-export interface Requester {
-  /** Identifies it. Different callers take turns. */
-  readonly caller: unknown;
-  /** Whether it no longer waits for the state. */
-  readonly isCancelled: boolean;
-}
-
-const THIS_NODE: Requester = { caller: null, isCancelled: false };
+const THIS_NODE: Requester = { caller: null };
 
 export interface StateVersions {
   readonly oldest: Height;
@@ -185,9 +178,8 @@ export function stateVersions(
       if (height === versions.newest) return chain.final.tree;
       if (height > versions.newest || height < versions.oldest) return null;
       const inTurn = async () =>
-        rebuilt.get(height)?.tree ??
-        (requester.isCancelled || height < versions.oldest ? null : runForClient(rebuild(height)));
-      return rebuilt.get(height)?.tree ?? runExclusive(requester.caller, inTurn);
+        rebuilt.get(height)?.tree ?? (height < versions.oldest ? null : runForClient(rebuild(height)));
+      return rebuilt.get(height)?.tree ?? runExclusive(requester, inTurn);
     },
     prune(replaced) {
       for (const height of rebuilt.keys()) if (height < versions.oldest) rebuilt.delete(height);

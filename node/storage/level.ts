@@ -12,7 +12,7 @@ import { decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { retainHiddenClass } from '../../ledger/types/hidden-class.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { createFairMutex } from '../scheduler.ts';
+import { createFairMutex } from '../fair-semaphore.ts';
 import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
 import { crc32 } from './checksum.ts';
@@ -329,7 +329,8 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
   const blobs = openBlobs(path);
   const readFault = (error: unknown): FaultError => levelReadFault(path, error);
   // Inside LevelDB, a compaction that waits for another would hold one of the few threads that the log needs too.
-  const inTurn = createFairMutex();
+  const mutex = createFairMutex();
+  const inTurn = async (caller: string, work: () => Promise<void>) => void (await mutex({ caller }, work));
   const flush = (): Promise<void> => inTurn('flush', () => emptyLogFiles(database, path)).catch(fail);
 
   function fail(error: unknown): never {

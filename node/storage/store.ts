@@ -140,9 +140,10 @@ export interface Store
   stateEntries(): AsyncIterable<readonly StateEntry[]>;
   /**
    * Returns up to `limit` (at most 1000) entries of the final state whose keys begin with `prefix` and come after the
-   * key `after`, in order of key.
+   * key `after`, in order of key. With `minHeight`, any state from that height on will do, which saves waiting for the
+   * database.
    */
-  listState(prefix: string, after: string | null, limit: number): Promise<readonly StateEntry[]>;
+  listState(prefix: string, after: string | null, limit: number, minHeight?: Height): Promise<readonly StateEntry[]>;
   /**
    * Returns a consistent view of the state in the database, which can be read while more blocks become final. Without a
    * {@link flush} it can be seconds old. null if no block has been written yet.
@@ -459,8 +460,8 @@ async function startStore(parts: Parts): Promise<Store> {
       await level.write(batch => putMeta(batch, CAUGHT_UP, { height: committed!.height }), true);
     },
     stateEntries: state.entries,
-    async listState(prefix, after, limit) {
-      await writeBehind.flush();
+    async listState(prefix, after, limit, minHeight) {
+      if (minHeight === undefined || writeBehind.at(minHeight) !== null) await writeBehind.flush();
       return state.list(prefix, after, limit);
     },
     stateView() {

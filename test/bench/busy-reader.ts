@@ -27,7 +27,13 @@ export async function benchBusyReader(options: HistoryOptions, progress: BenchPr
     const sign = (count: number) =>
       packTransfers(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
     const { anyId, anyBlock, anyPage } = await recordHistory(network, sign(transactions), progress);
-    const reads = { none: null, chain_getBlock: anyBlock, account_getHistory: anyPage, tx_getProof: anyId };
+    const reads = {
+      none: null,
+      chain_getBlock: anyBlock,
+      account_getHistory: anyPage,
+      tx_getProof: anyId,
+      state_list: () => ({ limit: 500 }),
+    };
     const points = [];
     for (const [method, params] of Object.entries(reads)) {
       const onProgress = (done: number) => progress(`Reads: ${method}`, Math.floor(done), seconds);

@@ -113,7 +113,7 @@ export const benches: Readonly<Record<string, Bench>> = {
     run: benchApiFlood,
   }),
   'busy-reader': bench({
-    about: 'time from submission to finality while another address reads blocks, histories or proofs without a pause',
+    about: 'time from submission to finality while another address reads blocks, histories, proofs or lists',
     defaults: { transactions: 60_000, seconds: 10 },
     short: null,
     run: benchBusyReader,

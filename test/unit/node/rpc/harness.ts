@@ -42,6 +42,7 @@ export async function rpcServer(
       listen: { host: '127.0.0.1', port: 0 },
       hosts: [],
       origins: [],
+      proxies: [],
       callsPerSecond: 1_000,
       limitLoopback: false,
       connectionsMax: 100,

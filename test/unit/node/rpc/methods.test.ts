@@ -379,6 +379,20 @@ describe('state', () => {
     vi.restoreAllMocks();
   });
 
+  test.each(['state_list', 'token_list'])('%s of one caller reads only a few pages at a time', async method => {
+    const { ledger, post, call } = await rpcServer();
+    const { promise, resolve } = Promise.withResolvers<string[]>();
+    const keys = vi.spyOn(ledger.state, 'keys').mockReturnValue(promise);
+    const batch = post(JSON.stringify(Array.from({ length: 100 }, (_, id) => ({ jsonrpc: '2.0', id, method }))));
+    await waitUntil(() => keys.mock.calls.length >= 4);
+    keys.mockReturnValue([]);
+    await call(method);
+    const begun = keys.mock.calls.length;
+    resolve([]);
+    expect(begun).toBe(4 + 1);
+    expect(await (await batch).json()).toHaveLength(100);
+  });
+
   test('getProof returns a proof with its height', async () => {
     const listed = await rpc.call('state_list', { prefix: 'test/', limit: 1 });
     expect(listed.items[0]).toEqual({
@@ -940,7 +954,7 @@ test('docs/protocol.md gives the form of state keys', async () => {
   const documented = [...section!.matchAll(/^\| `(\w+\/[^`]+)` \|/gm)].map(
     ([, key]) => new RegExp(`^${key!.replace(/<(.+?)>/g, (_, name) => formOf(name))}$`),
   );
-  const keys = (await rpc.ledger.state.keys('', null, 1_000)).filter(each => !each.startsWith('test/'));
+  const keys = (await rpc.ledger.state.keys('', null, 1_000, 0)).filter(each => !each.startsWith('test/'));
   expect(keys.length).toBeGreaterThan(30);
   expect(keys.filter(key => !documented.some(each => each.test(key)))).toEqual([]);
 });
