@@ -27,7 +27,7 @@ export function endOfTurn(): Promise<void> {
 }
 
 /** Resolves once the work that was just started or resumed has run up to its next asynchronous wait. */
-export const endOfTick = (): Promise<void> => new Promise(resolve => process.nextTick(resolve));
+const endOfTick = (): Promise<void> => new Promise(resolve => process.nextTick(resolve));
 
 let shortSteps = 0;
 

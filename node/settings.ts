@@ -215,7 +215,7 @@ export const settings = {
       'web pages that may call, besides this node’s own',
     ),
     proxies: texts(
-      'addresses or subnets such as 127.0.0.1 or 10.0.0.0/8',
+      'addresses or subnets such as 127.0.0.1 or 10.0.5.0/28',
       isSubnet,
       'proxies that name each caller in the header X-Forwarded-For, so that limits and turns apply to that address',
     ),

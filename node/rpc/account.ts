@@ -153,7 +153,13 @@ export function accountMethods(state: StateReader, chain: ChainReader): Method[]
         const isHeld = (token: string) => hasAny(holdingOf(state.newest(), token, address));
         const held = state.tokens()?.filter(isHeld);
         if (held) return present(memoryPage(held, token => token, request));
-        const listed = entriesPage(state, `tokens/held/${address}/`, request, context, () => token => token);
+        const listed = entriesPage(
+          state,
+          `tokens/held/${address}/`,
+          request,
+          context,
+          () => token => (isHeld(token) ? token : null),
+        );
         return listed.then(page => (page.ok ? present(page.value) : page));
       },
     }),

@@ -155,13 +155,11 @@ export function dealMethods(state: StateReader, chain: ChainReader): Method[] {
         if (!isAddress(address)) return err(badAddress('address'));
         const limited = context.charge(Math.floor(request.limit / DEALS_PER_CALL));
         if (limited) return err(limited);
-        return entriesPage(
-          state,
-          `deals/of/${address}/`,
-          request,
-          context,
-          view => id => presentOpen(view, id as TransactionId),
-        );
+        const prefix = `deals/of/${address}/`;
+        return entriesPage(state, prefix, request, context, view => id => {
+          const hasEnded = view.get(prefix + id) === null;
+          return hasEnded ? null : presentOpen(view, id as TransactionId);
+        });
       },
     }),
     method({

@@ -8,11 +8,11 @@ import { isMemberId, isPublicKey, type MemberId } from '../../ledger/types/ids.t
 import { clientScheduler } from '../scheduler.ts';
 import { accountRecordObject, accountRecordOf, rolesList } from './account.ts';
 import { fault } from './errors.ts';
-import { type Method, method, runInTurn } from './method.ts';
-import { entriesPage, keysOfPage, listSemaphore, pageObject, pageOfKeys, pageParams } from './pagination.ts';
+import { type Method, method } from './method.ts';
+import { entriesPage, pageObject, pageParams } from './pagination.ts';
 import type { StateReader } from './ports.ts';
 import { addressText, countNumber, heightNumber, keyText, oneOf, text } from './schemas.ts';
-import { resolveVersion } from './state.ts';
+import { notFinalYet, resolveVersion } from './state.ts';
 
 export const memberIdText = text(
   'a member id: 1 to 32 of a-z 0-9 -, beginning with a letter',
@@ -48,19 +48,21 @@ function list(state: StateReader): Method {
       }),
     ),
     errors: ['PRUNED', 'NOT_FINAL_YET'],
-    handler: ({ height, ...request }, context) =>
-      runInTurn(listSemaphore, context, async () => {
-        const at = await resolveVersion(state, height, context);
-        if (!at.ok) return at;
-        // Members are never removed, so later states have the ids of all members that ever existed.
-        const keys = await keysOfPage(state, MEMBER_PREFIX, request, at.value.height);
-        const present = (id: string) => {
-          const member = isMemberId(id) ? members.get(at.value.version, id) : null;
-          return member && { id, ...member };
-        };
-        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
-        return ok(pageOfKeys(keys, MEMBER_PREFIX, request, present));
-      }),
+    async handler({ height, ...request }, context) {
+      const { newest } = state.range();
+      if (height !== undefined && height > newest) return err(notFinalYet(height, newest));
+      // Members are never removed, so the newest state has the ids of all members that ever existed.
+      const ids = await entriesPage(state, MEMBER_PREFIX, request, context, () => id => (isMemberId(id) ? id : null));
+      if (!ids.ok) return ids;
+      const at = await resolveVersion(state, height, context);
+      if (!at.ok) return at;
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+      const items = ids.value.items.flatMap(id => {
+        const member = members.get(at.value.version, id);
+        return member ? { id, ...member } : [];
+      });
+      return ok({ items, next: ids.value.next });
+    },
   });
 }
 

@@ -88,7 +88,8 @@ export function memoryPage<T>(
 
 /**
  * Bounds the lists that are read from the database at a time, for all callers and for each. They take threads that the
- * log needs, too, and their entries arrive outside the scheduler's slices.
+ * log needs, too, and their entries arrive outside the scheduler's slices. With a permit, wait for a slice without the
+ * caller: others would wait for its whole backlog.
  */
 export const listSemaphore = createFairSemaphore(16, 4);
 
@@ -109,7 +110,7 @@ export function entriesPage<T>(
   const { newest: minHeight } = state.range();
   return runInTurn(listSemaphore, context, async () => {
     const keys = await keysOfPage(state, prefix, request, minHeight);
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     return ok(pageOfKeys(keys, prefix, request, presenterFor(state.newest())));
   });
 }

@@ -19,6 +19,8 @@ const RESERVED_BYTES_MAX = 256 * 1024 * 1024;
 export interface Quota {
   /** Identifies the caller. */
   readonly caller: unknown;
+  /** The caller's address, for the log. */
+  readonly address: string;
   /** Counts calls against the rate limit. Returns a fault if it is exceeded. */
   charge(calls: number): Fault | null;
   /** Reserves memory until it is released. Returns false if the caller has used up its share. */
@@ -29,8 +31,7 @@ export interface Quota {
 export interface QuotaOptions {
   readonly callsPerSecond: number;
   /**
-   * Whether the rate limit applies to callers on this machine. They share one address, and a proxy on this machine has
-   * limits of its own.
+   * Whether the rate limit applies to callers on this machine. They share one address.
    */
   readonly limitLoopback: boolean;
   /** Addresses and subnets whose requests count for the client that they name. */
@@ -51,6 +52,7 @@ export function createQuotas(options: QuotaOptions): (request: IncomingMessage) 
     const caller = isLimited ? from.address : from;
     return {
       caller,
+      address: from.address,
       charge(calls) {
         if (!isLimited) return null;
         const retryAfterMs = limiter.take(from.address, calls, performance.now());
@@ -77,7 +79,7 @@ export function createQuotas(options: QuotaOptions): (request: IncomingMessage) 
       connections.set(socket, connection);
     }
     const client = connection.isProxy ? proxies.clientOf(String(headers['x-forwarded-for'] ?? '')) : null;
-    // A loopback address there is that of the proxy's machine.
+    // Never exempt a client of a proxy: a loopback address means the proxy's machine.
     return client === null ? connection.quota : create({ ...callerOf(client), loopback: false });
   };
 }

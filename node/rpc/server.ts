@@ -10,7 +10,7 @@ import type { Fault } from '../../ledger/types/errors.ts';
 import { createFairShare } from '../fair-share.ts';
 import { clientScheduler, noteShortStep } from '../scheduler.ts';
 import { BODY_BYTES_MAX, type ContextOf, serveCalls } from './api-routes.ts';
-import { callerOf } from './caller.ts';
+import { callerOf, trustProxies } from './caller.ts';
 import { createConnectionSignals } from './connection-signals.ts';
 import { serveEpcis } from './epcis.ts';
 import { fault } from './errors.ts';
@@ -69,6 +69,8 @@ export interface Server {
 export async function startServer(options: ServerOptions, ports: ServerPorts): Promise<Server> {
   const closing = new AbortController();
   const app = createApp(options, ports, closing.signal);
+  // Older versions of Node drop headers after the first thousand, such as that in which a proxy names its client.
+  app.server.maxHeadersCount = 0;
   scheduleInput(app.server);
   shareConnections(app.server, options, ports.reporter);
   // Node accepts one connection in each turn (libuv pull request 3696).
@@ -86,18 +88,19 @@ export async function startServer(options: ServerOptions, ports: ServerPorts): P
   };
 }
 
-/** Limits each address to half of the connections, so that no client can keep out all others. */
+/** Limits each address but those of proxies to half of the connections, so that no client can keep out all others. */
 function shareConnections(
   server: HttpServer,
-  { connectionsMax, limitLoopback }: ServerOptions,
+  { connectionsMax, limitLoopback, proxies }: ServerOptions,
   { recordRefusal }: ServerReporter,
 ): void {
   server.maxConnections = connectionsMax;
   server.on('drop', dropped => recordRefusal('connections', dropped?.remoteAddress));
   const connections = createFairShare();
+  const isProxy = trustProxies(proxies).has;
   server.on('connection', socket => {
     const { address, loopback } = callerOf(socket.remoteAddress);
-    if (loopback && !limitLoopback) return;
+    if ((loopback && !limitLoopback) || isProxy(socket.remoteAddress ?? '')) return;
     if (connections.usedBy(address) >= connectionsMax / 2) {
       recordRefusal('connections_of_address', socket.remoteAddress);
       socket.destroy();

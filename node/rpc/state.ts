@@ -54,7 +54,7 @@ async function listAtOneHeight(state: StateReader, prefix: string, request: Page
     const keys = await keysOfPage(state, prefix, request, height);
     // The keys may be those of a block that has become final since. An entry that it deleted would be missing.
     if (state.range().newest !== height) continue;
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     const page = pageOfKeys(keys, prefix, request, rest => {
       const key = prefix + rest;
       const value = view.get(key);

@@ -103,7 +103,7 @@ export async function serveWebSocket(app: FastifyInstance, ports: WebSocketPorts
       const quota = quotaOf(raw);
       const hasItsShare = open.usedBy(quota.caller) >= openMax / 2;
       if (hasItsShare || open.total >= openMax) {
-        ports.recordRefusal(hasItsShare ? 'websockets_of_address' : 'websockets', raw.socket.remoteAddress);
+        ports.recordRefusal(hasItsShare ? 'websockets_of_address' : 'websockets', quota.address);
         return refuseConnection(socket);
       }
       open.add(quota.caller, 1);

@@ -28,8 +28,10 @@ test.each([
 ])('%s', async (_, options, expected) => {
   const { post } = await rpcServer({ callsPerSecond: 1, ...options });
   const batch = JSON.stringify(new Array(1_000).fill({ jsonrpc: '2.0', id: 1, method: 'mempool_getStatus' }));
+  // The proxy's header comes after as many as a client likes.
+  const padding = Object.fromEntries(Array.from({ length: 1_100 }, (_, i) => [`h${i}`, 'x']));
   const statuses = [];
   for (const client of ['192.0.2.1', '192.0.2.1', '192.0.2.2'])
-    statuses.push((await post(batch, { 'x-forwarded-for': client })).status);
+    statuses.push((await post(batch, { ...padding, 'x-forwarded-for': client })).status);
   expect(statuses).toEqual(expected);
 });

@@ -393,6 +393,15 @@ describe('state', () => {
     expect(await (await batch).json()).toHaveLength(100);
   });
 
+  test('a list leaves out an entry that was deleted after its key was read', async () => {
+    const { ledger, call } = await rpcServer();
+    vi.spyOn(ledger.state, 'tokens').mockReturnValue(null);
+    const keys = vi.spyOn(ledger.state, 'keys').mockImplementation(prefix => [prefix + '77'.repeat(32)]);
+    expect((await call('deal_list', { address: addressOf('alice') })).items).toEqual([]);
+    keys.mockImplementation(prefix => [`${prefix}QRT`]);
+    expect((await call('account_get', { address: addressOf('nobody') })).balances).toEqual([]);
+  });
+
   test('getProof returns a proof with its height', async () => {
     const listed = await rpc.call('state_list', { prefix: 'test/', limit: 1 });
     expect(listed.items[0]).toEqual({

@@ -746,15 +746,18 @@ describe('connections', () => {
     expect(text.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 200', 'HTTP/1.1 404']);
   });
 
-  test('beyond the maximum are closed immediately', async () => {
-    const small = await rpcServer({ connectionsMax: 2 });
-    const sockets = [await open(small.url), await open(small.url)];
-    await closed(await open(small.url));
-    expect(small.refusals).toEqual(['connections 127.0.0.1']);
-    // The limit of half the connections does not apply to callers on this machine, which may be all there are.
-    expect(await Promise.all(sockets.map(staysOpen))).toEqual([true, true]);
-    for (const socket of sockets) socket.destroy();
-  });
+  test.each([{}, { limitLoopback: true, proxies: ['127.0.0.1'] }])(
+    'beyond the maximum are closed immediately: %j',
+    async options => {
+      const small = await rpcServer({ connectionsMax: 2, ...options });
+      const sockets = [await open(small.url), await open(small.url)];
+      await closed(await open(small.url));
+      expect(small.refusals).toEqual(['connections 127.0.0.1']);
+      // The limit of half the connections does not apply to callers on this machine or a proxy, which may be all there are.
+      expect(await Promise.all(sockets.map(staysOpen))).toEqual([true, true]);
+      for (const socket of sockets) socket.destroy();
+    },
+  );
 
   // Other systems only have one loopback address.
   test.skipIf(process.platform !== 'linux')('of one address can be half of the maximum', async () => {

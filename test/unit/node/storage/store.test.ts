@@ -177,6 +177,13 @@ describe('the store', () => {
     await store.close();
   });
 
+  it('lists a state of at least the height that is asked for', async () => {
+    const store = await open(temporaryDirectory());
+    await store.commit(finalize(makeBlock(0, GENESIS), new Map(), new Map([['item', utf8('new')]])));
+    expect(await store.listState('item', null, 10, 0)).toHaveLength(1);
+    await store.close();
+  });
+
   it('slows down commits that are faster than the database', async () => {
     const store = await open(temporaryDirectory());
     const { finals } = makeChain(400, { transactions: 1, payloadBytes: 10 });
