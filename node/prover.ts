@@ -28,6 +28,7 @@ import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { Header } from '../ledger/types/header.ts';
 import type { Hash, Height } from '../ledger/types/ids.ts';
 import type { ValidatorSet } from '../ledger/types/validator.ts';
+import { createFairMutex } from './fair-semaphore.ts';
 import { notFoundFault } from './rpc/chain.ts';
 import { cancelled, fault } from './rpc/errors.ts';
 import type { Prover } from './rpc/ports.ts';
@@ -240,7 +241,7 @@ export function certifiedEvidence(
 function collectWorkEvidence({ genesis, spec, chain, store }: ProverPorts): EvidenceOf {
   const heightMax = WORK_HEADERS_MAX - finalityDepthOf(spec, genesis.consensus.own);
   let waiting = 0;
-  let lastProof: Promise<unknown> = Promise.resolve();
+  const runExclusive = createFairMutex();
 
   /** Builds one proof at a time. Otherwise a client that requests many at once has them all in memory. */
   return async (height): Promise<Result<WorkEvidence, Fault>> => {
@@ -252,10 +253,8 @@ function collectWorkEvidence({ genesis, spec, chain, store }: ProverPorts): Evid
         }),
       );
     waiting++;
-    const gathered = lastProof.then(() => gather(height)).finally(() => waiting--);
-    // A failure rejects only the call that caused it, not the ones queued after it.
-    lastProof = gathered.catch(() => {});
-    return gathered;
+    // Never null, as nothing cancels it.
+    return (await runExclusive({ caller: null }, () => gather(height)).finally(() => waiting--))!;
   };
 
   async function gather(height: Height): Promise<Result<WorkEvidence, Fault>> {
