@@ -150,16 +150,9 @@ export function accountMethods(state: StateReader, chain: ChainReader): Method[]
           const balances = items.map(token => presentBalance(view, token, address));
           return ok({ address, ...accountRecordOf(view, address), balances, next });
         };
-        const isHeld = (token: string) => hasAny(holdingOf(state.newest(), token, address));
-        const held = state.tokens()?.filter(isHeld);
+        const held = state.tokens()?.filter(token => hasAny(holdingOf(state.newest(), token, address)));
         if (held) return present(memoryPage(held, token => token, request));
-        const listed = entriesPage(
-          state,
-          `tokens/held/${address}/`,
-          request,
-          context,
-          () => token => (isHeld(token) ? token : null),
-        );
+        const listed = entriesPage(state, `tokens/held/${address}/`, request, context, () => token => token);
         return listed.then(page => (page.ok ? present(page.value) : page));
       },
     }),

@@ -156,10 +156,7 @@ export function dealMethods(state: StateReader, chain: ChainReader): Method[] {
         const limited = context.charge(Math.floor(request.limit / DEALS_PER_CALL));
         if (limited) return err(limited);
         const prefix = `deals/of/${address}/`;
-        return entriesPage(state, prefix, request, context, view => id => {
-          const hasEnded = view.get(prefix + id) === null;
-          return hasEnded ? null : presentOpen(view, id as TransactionId);
-        });
+        return entriesPage(state, prefix, request, context, view => id => presentOpen(view, id as TransactionId));
       },
     }),
     method({

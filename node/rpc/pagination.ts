@@ -111,7 +111,10 @@ export function entriesPage<T>(
   return runInTurn(listSemaphore, context, async () => {
     const keys = await keysOfPage(state, prefix, request, minHeight);
     while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
-    return ok(pageOfKeys(keys, prefix, request, presenterFor(state.newest())));
+    const view = state.newest();
+    const present = presenterFor(view);
+    // An entry may have been deleted since its key was read.
+    return ok(pageOfKeys(keys, prefix, request, rest => (view.get(prefix + rest) === null ? null : present(rest))));
   });
 }
 

@@ -398,6 +398,9 @@ describe('state', () => {
     vi.spyOn(ledger.state, 'tokens').mockReturnValue(null);
     const keys = vi.spyOn(ledger.state, 'keys').mockImplementation(prefix => [prefix + '77'.repeat(32)]);
     expect((await call('deal_list', { address: addressOf('alice') })).items).toEqual([]);
+    keys.mockImplementation(prefix => [`${prefix}7777777`]);
+    const { member } = await rpc.call('account_get', { address: addressOf('alice') });
+    expect((await call('member_listPrefixes', { member })).items).toEqual([]);
     keys.mockImplementation(prefix => [`${prefix}QRT`]);
     expect((await call('account_get', { address: addressOf('nobody') })).balances).toEqual([]);
   });
