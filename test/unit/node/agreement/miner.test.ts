@@ -8,6 +8,7 @@ import { DOUBLING, meetsTarget, targetOf } from '../../../../ledger/types/work/h
 import { headerFault } from '../../../../ledger/types/work/header-rule.ts';
 import { childSeal, encodeSeal, isSameButNonce } from '../../../../ledger/types/work/seal.ts';
 import { createMiner, type Miner } from '../../../../node/agreement/miner.ts';
+import { eventually } from '../../../wait-until.ts';
 import { blockOn, genesis, PARAMS, POW_PARAMS } from '../../consensus/pow/harness.ts';
 import { alice, bob, createTestLedger, key, op, transaction } from '../../ledger/fixtures.ts';
 
@@ -99,10 +100,13 @@ describe('the miner', () => {
   it('does not block the event loop', async () => {
     miner = createMiner();
     const search = miner.search('1/0', template, IMPOSSIBLE);
-    const [all, own] = [process.cpuUsage(), process.threadCpuUsage()];
-    // Measure processor time, not elapsed time: on a busy machine the search gets less of it.
-    while (process.cpuUsage(all).user < 300_000) await sleep(10);
-    expect(process.threadCpuUsage(own).user).toBeLessThan(100_000);
+    // A single measurement can include the collection of the garbage of earlier tests.
+    await eventually('another thread does most of the work', async () => {
+      const [all, own] = [process.cpuUsage(), process.threadCpuUsage()];
+      // Measure processor time, not elapsed time: on a busy machine the search gets less of it.
+      while (process.cpuUsage(all).user < 300_000) await sleep(10);
+      return process.threadCpuUsage(own).user < 100_000;
+    });
     miner.cancel('1/0');
     await search;
   });
