@@ -56,14 +56,17 @@ async function* entriesOf(call: RpcCall, fetchEvents: FetchEvents, id: string): 
       if (!page.ok) return yield page;
       madeBy = page.value.findLast(canMake) ?? madeBy;
     }
-  const making = madeBy && (await fetchEvents([madeBy])).get(madeBy.hash);
+  const made = await fetchEvents(madeBy ? [madeBy] : []);
+  if (!made.ok) return yield made;
+  const making = madeBy && made.value.get(madeBy.hash);
   const thing = { id, lot: state?.type === 'item' ? state.lot : null, madeBy, madeAt: making?.places ?? [] };
   for await (const page of pages()) {
     if (!page.ok) return yield page;
     for (let i = 0; i < page.value.length; i += PAGE_SIZE) {
       const events = page.value.slice(i, i + PAGE_SIZE);
       const sent = await fetchEvents(events);
-      yield ok(events.map(event => ({ ...thing, event, sent: sent.get(event.hash) ?? null })));
+      if (!sent.ok) return yield sent;
+      yield ok(events.map(event => ({ ...thing, event, sent: sent.value.get(event.hash) ?? null })));
     }
   }
 }
@@ -86,23 +89,30 @@ function createEventReader(call: RpcCall): FetchEvents {
       call,
       events.filter(({ hash }) => !kept.has(hash)),
     );
-    const known = new Map([...kept, ...found]);
+    if (!found.ok) return found;
+    const known = new Map([...kept, ...found.value]);
     kept = new Map([...known].slice(-KEPT_MAX));
-    return known;
+    return ok(known);
   };
 }
 
-/** Fetches events as they were sent: only they say where something happened. */
+/** Fetches events as they were sent: only they say where something happened. Leaves out those that the node lacks. */
 export async function fetchSent(
   call: RpcCall,
   events: readonly SupplyEvent[],
-): Promise<ReadonlyMap<Hash, EventSummary>> {
+): Promise<Result<ReadonlyMap<Hash, EventSummary>, Fault>> {
+  const sent = new Map<Hash, EventSummary>();
   const byTransaction = [...Map.groupBy(events, each => each.transaction)];
-  const found = await Promise.all(
+  const failures = await Promise.all(
     byTransaction.map(async ([id, recorded]) => {
       const known = await withinRateLimit(() => call('tx_get', { id }));
-      return recorded.map(({ hash }) => [hash, known.ok ? eventIn(known.value, hash) : null] as const);
+      if (!known.ok) return known.error.code === 'NOT_FOUND' ? null : known;
+      for (const { hash } of recorded) {
+        const event = eventIn(known.value, hash);
+        if (event !== null) sent.set(hash, event);
+      }
+      return null;
     }),
   );
-  return new Map(found.flat().flatMap(([hash, event]) => (event === null ? [] : [[hash, event]])));
+  return failures.find(each => each !== null) ?? ok(sent);
 }

@@ -112,7 +112,7 @@ export function chainReader({
     },
     async transactionsAt(height, indexes, waiter) {
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
-      return recordedAt(store, height, indexes);
+      return waiter.signal?.aborted ? [] : recordedAt(store, height, indexes);
     },
     included(id) {
       for (const { block, receipts } of chain.blocksAboveFinal()) {

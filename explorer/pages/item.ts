@@ -99,7 +99,7 @@ export const item: PageHandler = async (call, query) => {
     downstream,
     recalled,
     isProvable: isProvable(status.value),
-    ...{ names, issuers, sent },
+    ...{ names, issuers, sent: sent.ok ? sent.value : new Map() },
   });
 };
 

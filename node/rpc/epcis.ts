@@ -43,7 +43,7 @@ import {
 import { finalHeightHeader } from './health.ts';
 import { beginError, JSON_HEADERS } from './http-response.ts';
 import { RESPONSE_BYTES_MAX, responseBacklogFull } from './json-rpc.ts';
-import { type CallContext, LARGE_BYTES } from './method.ts';
+import { type CallContext, createReservation, type Reserve } from './method.ts';
 import { PAGE_ITEMS_MAX } from './pagination.ts';
 import type { ChainReader, NodeReader, Reporter, SupplyReader } from './ports.ts';
 import { formatTimestamp } from './presentation.ts';
@@ -155,19 +155,6 @@ const unparsed = ({ json: _json, context: _context, content, bytes, ...event }: 
 });
 type UnparsedEvent = ReturnType<typeof unparsed>;
 
-/** Raises the memory that is reserved for a query to `bytes`. Returns false if the caller has used up its share. */
-type Reserve = (bytes: number) => boolean;
-
-function createReservation(context: CallContext): Reserve {
-  let reserved = 0;
-  return bytes => {
-    if (bytes - reserved < LARGE_BYTES) return true;
-    if (!context.tryReserve(bytes - reserved)) return false;
-    reserved = bytes;
-    return true;
-  };
-}
-
 interface Answer {
   readonly text: string;
   readonly next: URLSearchParams | null;
@@ -221,7 +208,7 @@ export function serveEpcis(app: FastifyInstance, ports: EpcisPorts, contextOf: C
       if (pages === SORT_SEARCHES_MAX || items.length > PAGE_ITEMS_MAX)
         return tooManyEvents(`there are more events than can be sorted by ${by}`);
       // Ask for one event more than fits. A full page always has a next one, so the check above then refuses the query.
-      const page: EventsPage<UnparsedEvent> = await searchEvents(
+      const page: Result<EventsPage<UnparsedEvent>, Fault> = await searchEvents(
         chain,
         eventQuery,
         PAGE_ITEMS_MAX + 1 - items.length,
@@ -229,9 +216,10 @@ export function serveEpcis(app: FastifyInstance, ports: EpcisPorts, contextOf: C
         unparsed,
         context,
       );
-      items.push(...page.items);
+      if (!page.ok) return page;
+      items.push(...page.value.items);
       if (!reserve(items.reduce((sum, each) => sum + each.bytes.length, 0))) return err(responseBacklogFull());
-      next = page.next;
+      next = page.value.next;
     }
     const sign = ascending ? 1 : -1;
     items.sort((a, b) => sign * (a[by] - b[by]));
@@ -254,7 +242,7 @@ export function serveEpcis(app: FastifyInstance, ports: EpcisPorts, contextOf: C
     const reserve = createReservation(context);
     const found =
       order === null
-        ? ok(await searchEvents(chain, eventQuery, limit, after, write, context))
+        ? await searchEvents(chain, eventQuery, limit, after, write, context)
         : await searchSorted(eventQuery, order, limit, context, reserve);
     if (!found.ok) return found;
     const { next } = found.value;

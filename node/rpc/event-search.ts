@@ -8,10 +8,14 @@ import { EVENT_TYPES } from '../../ledger/modules/supply/epcis/fields.ts';
 import { type CapturedEvent, capturedBy } from '../../ledger/modules/supply/queries/captured-events.ts';
 import { indexedAs, termsOf } from '../../ledger/modules/supply/queries/search-terms.ts';
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
+import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
+import { createFairSemaphore } from '../fair-semaphore.ts';
 import { heightAtTime } from '../height-at-time.ts';
 import { clientScheduler, runForClient, type Waiter } from '../scheduler.ts';
 import type { EventIndex, EventSearch, SearchedBlock } from '../storage/event-index.ts';
+import { cancelled } from './errors.ts';
+import { type CallContext, runInTurn } from './method.ts';
 import { numericCursor } from './pagination.ts';
 import type { ChainReader } from './ports.ts';
 
@@ -109,18 +113,33 @@ async function* searchAt(
     }
 }
 
+/** A search keeps the transactions of a block and their parsed events. Without this bound, searches fill the memory. */
+const searchSemaphore = createFairSemaphore(8, 2);
+
 /**
  * Returns a page of the events that match a query, starting after the position `after`, or with the newest event.
  * `present` must not keep the event's `json`, which can take eighty times the memory of its text.
  */
-export async function searchEvents<T>(
+export const searchEvents = <T>(
+  chain: ChainReader,
+  query: EventQuery,
+  limit: number,
+  after: SearchPosition | null,
+  present: (event: FoundEvent) => T,
+  context: CallContext,
+): Promise<Result<EventsPage<T>, Fault>> =>
+  runInTurn(searchSemaphore, context, () =>
+    searchPage(chain, query, limit, after, present, { signal: context.signal }),
+  );
+
+async function searchPage<T>(
   chain: ChainReader,
   query: EventQuery,
   limit: number,
   after: SearchPosition | null,
   present: (event: FoundEvent) => T,
   waiter: Waiter,
-): Promise<EventsPage<T>> {
+): Promise<Result<EventsPage<T>, Fault>> {
   const { terms, happened, recorded, heights, declarations } = query;
   const { events } = chain;
   const final = chain.status().finalHeight;
@@ -136,7 +155,7 @@ export async function searchEvents<T>(
 
   const items: T[] = [];
   let [lookups, transactionsRead, bytesRead, bytes] = [0, 0, 0, 0];
-  const pageEndingAt = (position: SearchPosition) => ({ items, next: position });
+  const pageEndingAt = (position: SearchPosition) => ok({ items, next: position });
   const search = { terms: indexed, from: happened[0], until: happened[1] };
   const candidates = heights?.filter(height => height <= newest);
   const blocks = candidates === undefined ? events.search(search, newest) : searchAt(events, search, candidates);
@@ -147,6 +166,7 @@ export async function searchEvents<T>(
       ? []
       : await chain.transactionsAt(height, remaining, waiter)) {
       for (const event of [...capturedBy(transaction.body, receipt)].reverse()) {
+        if (waiter.signal?.aborted) return err(cancelled());
         const position = [height, index, event.operation];
         if (!isOlder(position, start) || !isIn(event.content.time, happened)) continue;
         if (event.declaration !== null && !declarations) continue;
@@ -160,9 +180,10 @@ export async function searchEvents<T>(
         return pageEndingAt([height, index, 0]);
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
     }
-    lookups += indexed.flat().length;
-    if (lookups >= LOOKUPS_MAX || waiter.signal?.aborted) return pageEndingAt([height, 0, 0]);
     while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
+    if (waiter.signal?.aborted) return err(cancelled());
+    lookups += indexed.flat().length;
+    if (lookups >= LOOKUPS_MAX) return pageEndingAt([height, 0, 0]);
   }
-  return { items, next: null };
+  return ok({ items, next: null });
 }

@@ -77,11 +77,11 @@ export async function historyPage<T>(
   const items: T[] = [];
   const isFullWith = createPageLimiter();
   for await (const each of readTransactions(chain, blocks, context)) {
-    if (context.isCancelled) return err(cancelled());
     const item = present(each);
     items.push(item);
     if (isFullWith(item)) break;
   }
+  if (context.isCancelled) return err(cancelled());
   // Undefined if retention has deleted the blocks meanwhile. Everything after them is older, and deleted too.
   const lastShown = shown[items.length - 1];
   const next = lastShown && found.length > items.length ? encodeCursor(`${lastShown.height}.${lastShown.index}`) : null;

@@ -6,31 +6,41 @@ import type { KnownTransaction, MethodName } from '../../client/api.ts';
 import type { RpcCall } from '../../explorer/page-handler.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { createGroupScheduler } from '../scheduler.ts';
-import { cancelled, fault } from './errors.ts';
+import { fault } from './errors.ts';
 import { type Dispatcher, invokeMethod } from './json-rpc.ts';
-import { type CallContext, LARGE_BYTES, type Params } from './method.ts';
+import { type CallContext, createReservation, type Params } from './method.ts';
 
 /** The most memory that a presented transaction takes for each character of its encoding in base64. */
 const BYTES_PER_RAW_CHARACTER = 20;
 
-/** Creates a client for one request for a page. `context` is that of the request. */
+/** A new one each time, so that it is collected together with what waits for it. */
+const never = (): Promise<never> => new Promise(() => {});
+
+/**
+ * Creates a client for one request for a page. `context` is that of the request. Once that is cancelled, calls never
+ * return: a page would take a fault for missing data, and go on to render the rest for nobody.
+ */
 export function inProcessClient(sharedDispatcher: Dispatcher, context: CallContext): RpcCall {
   const dispatcher = { ...sharedDispatcher, scheduler: createGroupScheduler(sharedDispatcher.scheduler) };
+  const reserve = createReservation(context);
+  let pendingCalls = 0;
+  /** Of the transactions that were fetched together. A download keeps no others, however many it reads in all. */
+  let transactionBytes = 0;
 
-  /** A page keeps all its transactions until it is rendered. */
-  function reserve(known: unknown): Result<unknown, Fault> {
-    const bytes = BYTES_PER_RAW_CHARACTER * (known as KnownTransaction).raw.length;
-    return bytes < LARGE_BYTES || context.tryReserve(bytes)
-      ? ok(known)
-      : err(fault('BUSY', 'too many large transactions are being shown'));
+  function keep(known: unknown): Result<unknown, Fault> {
+    transactionBytes += BYTES_PER_RAW_CHARACTER * (known as KnownTransaction).raw.length;
+    return reserve(transactionBytes) ? ok(known) : err(fault('BUSY', 'too many large transactions are being shown'));
   }
 
   async function call(name: MethodName, params: Params): Promise<Result<unknown, Fault>> {
-    // A page can take hundreds of calls, which are useless once the reader has left.
-    if (context.isCancelled) return err(cancelled());
+    if (context.isCancelled) return never();
     const limited = context.charge(1);
     if (limited) return err(limited);
-    return invokeMethod(dispatcher.methods.get(name)!, params, dispatcher, context, name === 'tx_get' ? reserve : ok);
+    if (pendingCalls++ === 0) transactionBytes = 0;
+    const method = dispatcher.methods.get(name)!;
+    const answer = await invokeMethod(method, params, dispatcher, context, name === 'tx_get' ? keep : ok);
+    pendingCalls--;
+    return context.isCancelled ? never() : answer;
   }
 
   return call as RpcCall;

@@ -46,6 +46,19 @@ export interface CallContext {
   readonly subscriptions: Subscriptions | null;
 }
 
+/** Raises the memory that is reserved for a call to `bytes`. Returns false if the caller has used up its share. */
+export type Reserve = (bytes: number) => boolean;
+
+export function createReservation(context: CallContext): Reserve {
+  let reserved = 0;
+  return bytes => {
+    if (bytes - reserved < LARGE_BYTES) return true;
+    if (!context.tryReserve(bytes - reserved)) return false;
+    reserved = bytes;
+    return true;
+  };
+}
+
 /** Runs the work of a call once `semaphore` allows it, unless the call is cancelled before. */
 export const runInTurn = async <T>(
   semaphore: FairSemaphore,

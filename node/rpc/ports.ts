@@ -111,6 +111,7 @@ export interface ChainReader {
   transaction(id: TransactionId): RecordedTransaction | null;
   /**
    * Reads the transactions at `indexes` of one block, once the scheduler allows it. For methods that read many blocks.
+   * None if the waiter's signal is aborted by then, because the database may be closed.
    */
   transactionsAt(height: Height, indexes: readonly number[], waiter: Waiter): Promise<readonly RecordedTransaction[]>;
   /** Finds a transaction in a block that is not final yet; null if it is in none. */

@@ -169,7 +169,9 @@ export function findEvents(chain: ChainReader, supply: SupplyReader): Method {
       if (!eventQuery.ok) return eventQuery;
       const limited = context.charge(SEARCH_COST - 1);
       if (limited) return err(limited);
-      const { items, next } = await searchEvents(chain, eventQuery.value, limit, cursor, present, context);
+      const page = await searchEvents(chain, eventQuery.value, limit, cursor, present, context);
+      if (!page.ok) return page;
+      const { items, next } = page.value;
       return ok({ items, next: next && encodeCursor(next.join('.')), oldestHeight: chain.events.from });
     },
   });

@@ -1,22 +1,23 @@
 /** Routes other than API calls: the explorer for people, and health and version for monitoring. */
 import { hash } from 'node:crypto';
+import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import helmet from '@fastify/helmet';
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteHandlerMethod } from 'fastify';
 import { type PageLayout, renderPage } from '../../explorer/layout.ts';
-import type { PageHandler, Query } from '../../explorer/page-handler.ts';
+import type { PageHandler, PageResponse, Query } from '../../explorer/page-handler.ts';
 import { faultPage, routes } from '../../explorer/routes.ts';
 import { LOCAL_TIME_SCRIPT, REFRESH_SCRIPT, STYLE } from '../../explorer/style.ts';
-import { err } from '../../ledger/types/errors.ts';
+import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
 import { PROTOCOL_VERSION } from '../network/hello.ts';
 import { VERSION } from '../version.ts';
 import type { ContextOf } from './api-routes.ts';
-import { fault } from './errors.ts';
+import { cancelled, fault } from './errors.ts';
 import { parseMaxBlocksBehind, readiness } from './health.ts';
 import { beginError, sendError } from './http-response.ts';
 import { inProcessClient } from './in-process-client.ts';
 import type { Dispatcher } from './json-rpc.ts';
-import { LARGE_BYTES } from './method.ts';
+import { type CallContext, LARGE_BYTES } from './method.ts';
 import type { ChainReader, NodeReader } from './ports.ts';
 import { formatTimestamp } from './presentation.ts';
 import { zip } from './zip.ts';
@@ -66,12 +67,12 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
       const query = queryOf(request);
       // Read the time before the page is rendered: the page may miss what is recorded meanwhile.
       const layout = layoutOf(request.url, query);
-      const answer = await handle(inProcessClient(dispatcher, context), query);
+      const handled = await handle(inProcessClient(dispatcher, context), query);
+      const answer = handled.ok ? await begin(handled.value, request, context) : handled;
       if (!answer.ok) beginError(reply, answer.error);
       const content = answer.ok ? answer.value : faultPage(answer.error);
       if (content.type === 'redirect') return reply.redirect(content.to);
-      if (content.type === 'archive')
-        return download(reply, content.name).send(Readable.from(zip(content.parts, context), { objectMode: false }));
+      if (content.type === 'archive') return download(reply, content.name).send(content.stream);
       const body = content.type === 'file' ? content.bytes : renderPage(content, layout);
       if (body.length >= LARGE_BYTES && !context.tryReserve(body.length))
         return sendError(reply, fault('BUSY', 'too many large pages are being sent'));
@@ -85,6 +86,33 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
     const isBrowser = request.headers.accept?.includes('text/html') === true;
     return isBrowser ? notFound.call(this, request, reply) : reply.callNotFound();
   });
+}
+
+/** An estimate of what an archive keeps while it is written: pages of its list, and text that waits for compression. */
+const ARCHIVE_BYTES = 8 * 1024 * 1024;
+
+type BegunResponse =
+  | Exclude<PageResponse, { type: 'archive' }>
+  | { readonly type: 'archive'; readonly name: string; readonly stream: Readable };
+
+/** Waits for the first piece of an archive. Until that is sent, a fault can still be the response. */
+async function begin(
+  content: PageResponse,
+  { method }: FastifyRequest,
+  context: CallContext,
+): Promise<Result<BegunResponse, Fault>> {
+  if (content.type !== 'archive') return ok(content);
+  // The framework would read the whole archive, after the response and so outside of all limits.
+  if (method === 'HEAD') return ok({ ...content, stream: Readable.from([]) });
+  if (!context.tryReserve(ARCHIVE_BYTES)) return err(fault('BUSY', 'too many downloads are under way'));
+  const stream = Readable.from(zip(content.parts, context), { objectMode: false, highWaterMark: 0 });
+  try {
+    await once(stream, 'readable');
+  } catch (error) {
+    if (error instanceof FaultError) return err(error);
+    throw error;
+  }
+  return context.isCancelled ? err(cancelled()) : ok({ ...content, stream });
 }
 
 const download = (reply: FastifyReply, name: string): FastifyReply =>

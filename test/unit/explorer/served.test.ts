@@ -1,6 +1,9 @@
 import fc from 'fast-check';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { routes } from '../../../explorer/routes.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { fault } from '../../../node/rpc/errors.ts';
+import { waitUntil } from '../../wait-until.ts';
 import { PALLET } from '../ledger/modules/supply/ids.ts';
 import { rpcServer } from '../node/rpc/harness.ts';
 import { transferOf } from '../node/rpc/ledger.ts';
@@ -46,6 +49,37 @@ test('a proof can be downloaded as a file, and is the same as in the API', async
   const value = await fetch(`${rpc.url}/key/proof?name=${encodeURIComponent('$(org)/price"')}`);
   expect(value.headers.get('content-disposition')).toBe('attachment; filename="key--org-price-.proof"');
   expect(await value.text()).toMatch(/^proof of kv\/value\/\$\(org\)\/price" at \d+$/);
+});
+
+/** A server whose spreadsheet of events has a second page, which waits until the test gives it. */
+async function withSecondPage() {
+  const server = await rpcServer({ limitLoopback: true, callsPerSecond: 1_000_000 });
+  const { promise, resolve: give } = Promise.withResolvers<Result<unknown, Fault>>();
+  const secondPage = vi.fn(() => promise);
+  server.methods.find(each => each.name === 'supply_findEvents')!.call = params =>
+    Reflect.get(params, 'cursor') ? secondPage() : ok({ items: [], next: 'MQ' });
+  return { url: `${server.url}/events/sheet`, secondPage, give };
+}
+
+test('a download that fails before its first byte shows the fault, and HEAD does not create it', async () => {
+  const { url, secondPage, give } = await withSecondPage();
+  give(err(fault('NOT_FOUND', 'the list is gone')));
+  expect((await fetch(url, { method: 'HEAD' })).headers.get('content-disposition')).toContain('events.xlsx');
+  const failed = await fetch(url);
+  expect([failed.status, await failed.text()]).toEqual([404, expect.stringContaining('list is gone')]);
+  expect(secondPage).toHaveBeenCalledOnce();
+});
+
+test('the downloads of a caller are limited, and those that it abandons make room and are no errors', async () => {
+  const { url, secondPage, give } = await withSecondPage();
+  const gone = new AbortController();
+  const downloads = Promise.allSettled(Array.from({ length: 32 }, () => fetch(url, { signal: gone.signal })));
+  await waitUntil(() => secondPage.mock.calls.length === 32);
+  expect(await (await fetch(url)).text()).toContain('many downloads');
+  gone.abort();
+  await downloads;
+  give(ok({ items: [], next: null }));
+  await waitUntil(async () => (await fetch(url)).ok);
 });
 
 test('pages count towards the rate limit, and say when to try again', async () => {

@@ -155,12 +155,15 @@ test('the spreadsheet of a lot follows it from the field through containers to i
   expect(rows[8]!['Made from or into']).toBe(
     'Lot PACKED GTIN 04012345222227 2 pieces, Lot OTHER GTIN 04012345222227 5 pieces',
   );
-  const pruned = err({ code: 'PRUNED', message: '', hint: '' });
+  const pruned = err({ code: 'NOT_FOUND', message: '', hint: '' });
   const withoutEvents: RpcCall = async (method, params) => (method === 'tx_get' ? pruned : ledger.call(method, params));
   const incomplete = await rowsAt('/item/sheet', { id: packed }, withoutEvents);
   expect(incomplete.map(({ Remark }) => Remark)).toEqual(
     rows.map(() => 'this node does not have the details: ask another'),
   );
+  const busy = err({ code: 'BUSY', message: '', hint: '' });
+  const refusing: RpcCall = async (method, params) => (method === 'tx_get' ? busy : ledger.call(method, params));
+  await expect(rowsAt('/item/sheet', { id: packed }, refusing)).rejects.toThrow('BUSY');
 });
 
 /** A spreadsheet of a list whose pages, after the first, are given by their cursors. */

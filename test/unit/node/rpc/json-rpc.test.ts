@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import fc from 'fast-check';
 import * as v from 'valibot';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -9,6 +10,7 @@ import { type CallContext, method } from '../../../../node/rpc/method.ts';
 import { rateLimiter } from '../../../../node/rpc/rate-limit.ts';
 import { integer } from '../../../../node/rpc/schemas.ts';
 import { createScheduler } from '../../../../node/scheduler.ts';
+import { waitUntil } from '../../../wait-until.ts';
 import { unlimited } from './context.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -222,11 +224,25 @@ describe('errors', () => {
   });
 });
 
-test('a page makes no more calls once its reader has disconnected', async () => {
-  executed.length = 0;
-  const client = inProcessClient(dispatcher, { ...unlimited, isCancelled: true });
-  expect(await client('test_echo' as 'chain_getStatus', { text: 'a' } as never)).toMatchObject({ ok: false });
-  expect(executed).toEqual([]);
+test('a page does not go on once its reader has disconnected, before or during a call', async () => {
+  const context = { ...unlimited, isCancelled: false };
+  const disconnect = vi.fn(() => ok(Object.assign(context, { isCancelled: true })));
+  const client = inProcessClient(
+    { ...dispatcher, methods: new Map([['chain_getStatus', { ...list[0]!, call: disconnect }]]) },
+    context,
+  );
+  const during = client('chain_getStatus', {});
+  await waitUntil(() => context.isCancelled);
+  expect(await Promise.race([during, client('chain_getStatus', {}), nextTurn('pending')])).toBe('pending');
+  expect(disconnect).toHaveBeenCalledOnce();
+});
+
+test('a page reserves memory for the transactions that it fetches together, not for all that it has read', async () => {
+  const get = { ...list[0]!, call: () => ok({ raw: 'A'.repeat(100_000) }) };
+  const tryReserve = vi.fn(() => true);
+  const client = inProcessClient({ ...dispatcher, methods: new Map([['tx_get', get]]) }, { ...unlimited, tryReserve });
+  for (let i = 0; i < 10; i++) await Promise.all(['a', 'b', 'c'].map(id => client('tx_get', { id })));
+  expect(tryReserve.mock.calls).toEqual(new Array(3).fill([2_000_000]));
 });
 
 test.each([

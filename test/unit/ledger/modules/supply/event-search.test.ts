@@ -2,9 +2,11 @@ import { expect, it, vi } from 'vitest';
 import { foundEventRow } from '../../../../../cli/supply/format.ts';
 import type { FoundEvent } from '../../../../../client/supply-api.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
+import { unwrap } from '../../../../../ledger/types/errors.ts';
 import { ALWAYS, type EventQuery, type SearchPosition, searchEvents } from '../../../../../node/rpc/event-search.ts';
 import { findEvents } from '../../../../../node/rpc/supply-events.ts';
 import { temporaryDirectory } from '../../../../temporary-directory.ts';
+import { waitUntil } from '../../../../wait-until.ts';
 import { unlimited } from '../../../node/rpc/context.ts';
 import { alice, bob, transaction } from '../../fixtures.ts';
 import { declared, inspect, ship, transform } from './event-builders.ts';
@@ -28,7 +30,9 @@ async function page(
   limit = 500,
   next: SearchPosition | null = null,
 ) {
-  const found = await searchEvents(reader, { ...ANYTHING, ...question }, limit, next, event => event, {});
+  const found = unwrap(
+    await searchEvents(reader, { ...ANYTHING, ...question }, limit, next, event => event, unlimited),
+  );
   return { hours: found.items.map(each => hourOf(each.content.time)), next: found.next };
 }
 
@@ -50,6 +54,27 @@ async function recordHours(ledger: StoredEvents): Promise<void> {
   await ledger.record([transaction(alice, captureOf(...[5, 6, 7].map(hour => inspect(hour, [ITEM]))))]);
   await ledger.capture([[inspect(8, [ITEM]), inspect(9, [ITEM])]]);
 }
+
+it('runs few searches of a caller at a time, lets others pass, and ends those that are cancelled', async () => {
+  const ledger = await storedEvents(temporaryDirectory());
+  await recordHours(ledger);
+  const { promise: isReleased, resolve: release } = Promise.withResolvers<void>();
+  const transactionsAt = vi.fn<typeof ledger.reader.transactionsAt>(async (...position) => {
+    await isReleased;
+    return ledger.reader.transactionsAt(...position);
+  });
+  const gone = new AbortController();
+  const context = { ...unlimited, caller: 'greedy', signal: gone.signal };
+  const searches = Array.from({ length: 50 }, () =>
+    searchEvents({ ...ledger.reader, transactionsAt }, ANYTHING, 500, null, event => event, context),
+  );
+  await waitUntil(() => transactionsAt.mock.calls.length >= 2);
+  expect(await all(ledger, {})).toHaveLength(9);
+  gone.abort();
+  release();
+  expect((await Promise.all(searches)).filter(each => each.ok)).toEqual([]);
+  expect(transactionsAt).toHaveBeenCalledTimes(2);
+});
 
 it('returns each event once in pages of any size, while new ones are recorded, and after a restart', async () => {
   const directory = temporaryDirectory();
