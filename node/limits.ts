@@ -68,11 +68,10 @@ export const STREAM_WRITE_BYTES_MAX = 24 * MIB;
 export const CONNECTION_WRITE_BYTES_MAX = 32 * MIB;
 
 /**
- * Frames that are read from one connection per second, and the burst. Opening a stream counts as the third number of
- * frames. Without it, a peer that sends empty frames, or opens streams and resets them, occupies this node for seconds.
+ * Frames in one encrypted record, which is handled without a pause. Opening a stream counts as the second number of
+ * frames. Without it, a record that opens streams and resets them occupies this node for a second.
  */
-export const FRAMES_PER_SECOND_MAX = 10_000;
-export const FRAMES_BURST_MAX = 20_000;
+export const RECORD_FRAMES_MAX = 20_000;
 export const STREAM_OPENING_FRAMES = 20;
 /**
  * Pieces in which one frame of yamux or of gossip may arrive, and after which the unread data of a stream is joined.

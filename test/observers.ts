@@ -24,7 +24,7 @@ export async function addObserver(directory: string, peerCount: number): Promise
   const genesis = JSON.parse(readFileSync(join(directory, 'genesis.json'), 'utf8'));
   genesis.nodes.push({ name, nodeKey, member: genesis.members[0].id, role: 'observer' });
   for (const each of [directory, ...homes, home]) writeFileSync(join(each, 'genesis.json'), JSON.stringify(genesis));
-  const configs = homes.map(each => loadConfig(join(each, 'config.toml'), {}));
+  const configs = homes.slice(0, Math.max(1, peerCount)).map(each => loadConfig(join(each, 'config.toml'), {}));
   const addressOf = (each: string, i: number) =>
     peerAddress(publicKeyOf(loadKey(nodeKeyPath(each))), '127.0.0.1', configs[i]!.network.listen.port);
   const [ports] = await choosePorts(0, 1);

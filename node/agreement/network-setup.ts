@@ -9,7 +9,7 @@ import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import type { MemberId, PublicKey } from '../../ledger/types/ids.ts';
+import type { PublicKey } from '../../ledger/types/ids.ts';
 import { canTrustMembers } from '../intake/client-signatures.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
 import type { PeerGroup } from '../network/admission.ts';
@@ -18,7 +18,6 @@ import { createNetwork, type Network, type Peer } from '../network/network.ts';
 import type { Channel } from '../network/session.ts';
 import { answerSync, type BlockSource, isBulk } from '../network/sync-server.ts';
 import type { Verdict } from '../network/transport.ts';
-import { createGroupScheduler, peerScheduler, type Scheduler } from '../scheduler.ts';
 import type { SnapshotOffer } from '../snapshot/snapshot-offer.ts';
 import { isDamage } from '../storage/fault.ts';
 import type { AgreementPorts } from './agreement.ts';
@@ -74,17 +73,6 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
     snapshots: bindings.offer,
   };
 
-  /**
-   * One scheduler per member. With one per node, a member with many nodes could keep the nodes of others from syncing.
-   */
-  const schedulers = new Map<MemberId | PublicKey, Scheduler>();
-  function schedulerOf({ key }: Peer): Scheduler {
-    const member = memberOfNode(chain.final.senders, chain.final.tree, key);
-    const scheduler = schedulers.get(member) ?? createGroupScheduler(peerScheduler);
-    schedulers.set(member, scheduler);
-    return scheduler;
-  }
-
   async function handleMessage(kind: Channel, bytes: Bytes, from: Peer, publisher: Publisher): Promise<Verdict> {
     try {
       if (kind === 'vote') return await bindings.receiveVote(bytes, from.key, publisher);
@@ -124,7 +112,8 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
           if (verdict === 'reject') network.disconnect(from.key, 'MESSAGE_INVALID');
         });
       },
-      request: (question, from, signal) => answerSync(source, question, signal, schedulerOf(from)),
+      request: (question, from, signal) =>
+        answerSync(source, question, signal, memberOfNode(chain.final.senders, chain.final.tree, from.key)),
       isBulk,
       requestFailed(error) {
         if (isDamage(error)) ports.reportDamage(error);

@@ -30,6 +30,7 @@ import { concatBytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
+import { budgetInput, type TcpSocket } from './budgeted-input.ts';
 import { guardGossipStreams } from './gossip-streams.ts';
 import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
@@ -37,6 +38,7 @@ import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer, toBytes } from './muxer-guard.ts';
 import type { MeasuredWindow } from './send-window.ts';
 import { pauseSafely } from './stream-pause.ts';
+import type { TimeBudget } from './time-budget.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
 import { transportFault } from './transport-fault.ts';
 
@@ -236,6 +238,8 @@ function relayToValidators(gossip: GossipSub, { relayPeers }: TransportHandlers)
 
 /** The send window of each connection, by its muxer. */
 const sendWindows = new WeakMap<StreamMuxer, MeasuredWindow>();
+/** The budget of each admitted connection, by its TCP socket. */
+const budgets = new WeakMap<MultiaddrConnection, () => TimeBudget>();
 
 /** Creates the yamux muxer with the changes of {@link guardMuxer}. */
 function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {
@@ -243,6 +247,8 @@ function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {
     const factory = yamux(init)(...components);
     const create = factory.createStreamMuxer.bind(factory);
     factory.createStreamMuxer = socket => {
+      // TLS holds input back while the peer does not read, and delivers it outside of any step.
+      socket.addEventListener('message', () => budgets.get(Reflect.get(socket, 'stream'))?.().chargeTick());
       const { muxer, sendWindow } = guardMuxer(socket as Libp2pStream, () => create(socket));
       sendWindows.set(muxer, sendWindow);
       return muxer;
@@ -265,7 +271,11 @@ function libp2pOptions({ nodeKey, listen, topics, handlers }: Libp2pInit): Libp2
     // With Noise, unsent data is buffered in this socket instead of the muxer's.
     socket.maxWriteBufferLength = limits.CONNECTION_WRITE_BYTES_MAX;
     const closed = new Promise<void>(resolve => socket.addEventListener('close', () => resolve()));
-    return handlers.admit({ key, direction, closed, abort: () => socket.abort(new Error('replaced')) });
+    if (!handlers.admit({ key, direction, closed, abort: () => socket.abort(new Error('replaced')) })) return false;
+    const budgetNow = () => handlers.budgetOf(key);
+    budgets.set(socket, budgetNow);
+    budgetInput(socket as unknown as TcpSocket, budgetNow);
+    return true;
   };
   return {
     start: false,

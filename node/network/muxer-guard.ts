@@ -9,17 +9,14 @@
  *   whose peer does not read.
  * - It keeps the data of a frame as a view of all that arrived with it, but counts only the data.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import * as limits from '../limits.ts';
-import { createTokenBucket } from '../token-bucket.ts';
 import { createCork } from './cork.ts';
 import { frameCost } from './frame-cost.ts';
 import { sliceFrame } from './frame-slices.ts';
 import { limitWrites, type MessageStream } from './handshake-guard.ts';
 import { startIdleTimeout } from './idle-timeout.ts';
 import { createSendWindow, type MeasuredWindow } from './send-window.ts';
-import { pauseSafely } from './stream-pause.ts';
 import { coalesceWindowUpdates } from './window-credit.ts';
 
 /** Bytes as the library passes them: an array, or a list of arrays. */
@@ -27,11 +24,8 @@ type Data = Uint8Array | { subarray(): Uint8Array };
 
 /** The parts of the library's encrypted socket that are used here. */
 interface Socket {
-  readonly readStatus: string;
   maxWriteBufferLength?: number;
   send(data: Data): boolean;
-  pause(): void;
-  resume(): void;
   abort(error: Error): void;
   addEventListener(type: 'drain' | 'close', listener: () => void): void;
   addEventListener(type: 'message', listener: (event: Event & { readonly data: Data }) => void): void;
@@ -98,31 +92,9 @@ function guardStreams(muxer: Muxer): void {
   };
 }
 
-/** Returns a function that takes the number of frames received, and pauses the connection while there are too many. */
-function throttleFrames(socket: Socket): (frames: number) => void {
-  const bucket = createTokenBucket(limits.FRAMES_PER_SECOND_MAX, limits.FRAMES_BURST_MAX, performance.now());
-  const isOverdrawn = (): boolean => bucket.left(performance.now()) < 0;
-  const reading = pauseSafely(socket);
-  let isWaiting = false;
-
-  async function wait(): Promise<void> {
-    isWaiting = true;
-    reading.pause();
-    while (isOverdrawn()) await sleep(bucket.nextTokenMs(), undefined, { ref: false });
-    isWaiting = false;
-    reading.resume();
-  }
-
-  return frames => {
-    bucket.take(frames);
-    if (!isWaiting && isOverdrawn()) void wait();
-  };
-}
-
 /** Must be called before the muxer is created, so that its listener runs before the muxer's own. */
 function guardInput(socket: Socket): void {
   const costOf = frameCost(limits.STREAM_WINDOW_BYTES_MAX);
-  const throttle = throttleFrames(socket);
   const idleTimeout = startIdleTimeout(() => socket.abort(new Error('idle timeout: nothing received')));
   socket.addEventListener('close', idleTimeout.stop);
   let pieces = 0;
@@ -130,9 +102,7 @@ function guardInput(socket: Socket): void {
     idleTimeout.refresh();
     const frames = costOf(toBytes(event.data));
     pieces = frames === 0 ? pieces + 1 : 0;
-    // The throttle acts only on later data, so one chunk must not exceed the burst by itself.
-    if (frames !== null && frames <= limits.FRAMES_BURST_MAX && pieces < limits.FRAME_PIECES_MAX)
-      return throttle(frames);
+    if (frames !== null && frames <= limits.RECORD_FRAMES_MAX && pieces < limits.FRAME_PIECES_MAX) return;
     event.stopImmediatePropagation();
     socket.abort(new Error('received too many frames at once, or one that is too long or in too many pieces'));
   });

@@ -31,6 +31,7 @@ import {
   type Session,
 } from './session.ts';
 import { createSharedRates } from './shared-rate.ts';
+import { createTimeBudgets, GROUP_SHARE, type TimeBudget, VALIDATORS_SHARE } from './time-budget.ts';
 import type { Connection, Direction, PendingConnection, Stream, Verdict } from './transport.ts';
 
 export interface Peer {
@@ -179,6 +180,9 @@ export function createNetwork(options: NetworkOptions): Network {
   const links = new Map<PublicKey, Link>();
   const gossip = createGossip(now);
   const rates = createSharedRates(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now);
+  const budgets = createTimeBudgets(now, group => {
+    if (shouldLog(`flood ${group}`)) log.warn({ code: 'PEER_FLOOD', group }, 'peers send too much and are read slowly');
+  });
   const counters: NetworkCounters = {
     bytesSent: 0,
     bytesReceived: 0,
@@ -285,6 +289,13 @@ export function createNetwork(options: NetworkOptions): Network {
   const validatorOf = ({ peer }: Link): NodeId | undefined =>
     options.validators().find(each => each === peer?.hello.validator?.key);
 
+  function budgetOf(key: PublicKey): TimeBudget {
+    const link = links.get(key);
+    const validator = link && validatorOf(link);
+    if (validator) return budgets.of(`nodes of ${validator}`, VALIDATORS_SHARE / options.validators().length);
+    return budgets.of(link?.group ?? peerGroupOf(key).name, GROUP_SHARE);
+  }
+
   function ended(link: Link, reason: DisconnectReason): void {
     const { key } = link.session;
     if (links.get(key) === link) links.delete(key);
@@ -363,6 +374,7 @@ export function createNetwork(options: NetworkOptions): Network {
     topics: GOSSIP_TOPICS,
     handlers: {
       admit,
+      budgetOf,
       connected,
       stream,
       readFailed: (error, node) =>
@@ -409,6 +421,7 @@ export function createNetwork(options: NetworkOptions): Network {
       gossipTimer = setInterval(() => {
         checkGossip();
         rates.prune();
+        budgets.prune();
       }, GOSSIP_CHECK_MS);
     },
     async stop() {

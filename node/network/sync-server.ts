@@ -169,13 +169,15 @@ const isLongEnough = (bytes: number, elapsedMs: Millis): boolean =>
 /**
  * Yields the frames of the response to a request until `signal` aborts, which it does when the peer has disconnected.
  * None if the request is malformed. Lets other work run between two reads when the time slice of the scheduler is used
- * up: database reads are synchronous, so votes would otherwise wait for a whole response. `longScheduler` schedules
- * responses with many blocks; the default is the scheduler that all peers share.
+ * up: database reads are synchronous, so votes would otherwise wait for a whole response. The requests of one `member`
+ * share a turn, or its many nodes could keep those of others from syncing. `longScheduler` is for responses with many
+ * blocks.
  */
 export async function* answerSync(
   source: BlockSource,
   request: Bytes,
   signal: AbortSignal,
+  member?: string,
   longScheduler: Scheduler = peerScheduler,
 ): AsyncGenerator<Bytes> {
   const decoded = decode(syncQuestion, request);
@@ -189,7 +191,7 @@ export async function* answerSync(
   const frames = framesOf(source, question);
   const began = performance.now();
   for (let sent = 0; !signal.aborted && !isLongEnough(sent, performance.now() - began); ) {
-    while (scheduler.shouldYield()) await scheduler.nextSlice();
+    while (scheduler.shouldYield()) await scheduler.nextSlice({ caller: member });
     const { done, value } = frames.next();
     if (done) return;
     if (!value) continue;

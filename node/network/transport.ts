@@ -5,6 +5,7 @@
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import type { MeasuredWindow } from './send-window.ts';
+import type { TimeBudget } from './time-budget.ts';
 
 /**
  * The verdict on a gossiped message: relay it (`accept`), drop it (`ignore`), or drop it and count it against the
@@ -67,6 +68,8 @@ export interface PendingConnection {
 export interface TransportHandlers {
   /** Called after the handshake and before any stream is open. Returning false closes the connection. */
   admit(candidate: PendingConnection): boolean;
+  /** The budget that the input of an admitted node is charged to at present. */
+  budgetOf(node: PublicKey): TimeBudget;
   connected(connection: Connection): void;
   /** A peer has opened a stream for one of the protocols. */
   stream(protocol: string, stream: Stream, connection: Connection): void;

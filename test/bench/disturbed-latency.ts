@@ -1,5 +1,5 @@
-/** Measures how long a member's transfers take while somebody else keeps the API of its node busy. */
-import type { BenchNetwork } from './bench-network.ts';
+/** Measures how long a member's transfers take while somebody else keeps its node busy. */
+import { type BenchNetwork, memoryOf } from './bench-network.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
@@ -25,7 +25,7 @@ export async function measureDisturbed(
   const load = await offerLoad(nodes, transfers, sampling, onProgress).finally(stop);
   const { p50Ms, maxMs } = finalityPercentiles((await load.waitForAnswers()).samples);
   const [eventLoopDelayP99Ms] = metricsDelta(before, await allMetrics(nodes), seconds).eventLoopDelayP99Ms;
-  return { p50Ms, maxMs, eventLoopDelayP99Ms, peakMb: network.memory().peakMb[0] };
+  return { p50Ms, maxMs, eventLoopDelayP99Ms, peakMb: memoryOf(nodes).peakMb[0] };
 }
 
 /** Compares the worst median with the first one, which must be that without a disturbance. */

@@ -1,7 +1,8 @@
-/** Starts the worker processes of the API benchmark: the load, and a bare HTTP server to compare the node with. */
+/** Starts the worker processes of benchmarks: loads, and a bare HTTP server to compare the node with. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import type { FloodTask } from './peer-flood-worker.ts';
 import type { LoadReply, LoadReport, LoadStart, LoadTask } from './rpc-load-worker.ts';
 
 const start = (name: string): ChildProcess =>
@@ -45,6 +46,14 @@ export function startLoad(options: LoadStart): LoadProcess {
     },
     close: () => end(child),
   };
+}
+
+/** Resolves once the flood has begun, with a function that ends it. */
+export async function startPeerFlood(task: FloodTask): Promise<() => Promise<void>> {
+  const child = start('peer-flood-worker');
+  child.send(task);
+  await nextMessage(child);
+  return () => end(child);
 }
 
 export interface BareServer {

@@ -25,6 +25,7 @@ import { benchMemory } from './memory.ts';
 import { benchObserver } from './observer.ts';
 import { benchOutage } from './outage.ts';
 import { benchOverload } from './overload.ts';
+import { benchPeerFlood } from './peer-flood.ts';
 import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
 import { benchRejoin } from './rejoin.ts';
@@ -111,6 +112,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { seconds: 10 },
     short: null,
     run: benchApiFlood,
+  }),
+  'peer-flood': bench({
+    about: 'time from submission to finality while all nodes of a member flood a validator',
+    defaults: { seconds: 10 },
+    short: null,
+    run: benchPeerFlood,
   }),
   'busy-reader': bench({
     about: 'time from submission to finality while another address reads blocks, histories, proofs or lists',

@@ -4,24 +4,15 @@
 import { connect } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import { queryObjects } from 'node:v8';
-import { type GossipSub, gossipsub, StrictNoSign } from '@libp2p/gossipsub';
-import { identify } from '@libp2p/identify';
-import type { Connection, Libp2p, Stream } from '@libp2p/interface';
-import { noise } from '@libp2p/noise';
-import { tcp } from '@libp2p/tcp';
-import { tls } from '@libp2p/tls';
-import { yamux } from '@libp2p/yamux';
+import type { Connection, MessageStream, Stream } from '@libp2p/interface';
 import { multiaddr } from '@multiformats/multiaddr';
-import { createLibp2p } from 'libp2p';
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { concatBytes, equalBytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import {
   CONNECTIONS_PENDING_MAX,
   DIRECT_MESSAGE_BYTES_MAX,
   FRAME_PIECES_MAX,
-  FRAMES_BURST_MAX,
-  FRAMES_PER_SECOND_MAX,
   GOSSIP_FRAME_ENTRIES_MAX,
   GOSSIP_ITEMS_BURST_MAX,
   NETWORK_MESSAGE_BYTES_MAX,
@@ -31,10 +22,18 @@ import {
 import { encodeFrames } from '../../../../node/network/framing.ts';
 import { GOSSIP_BURST_MAX, GOSSIP_VALIDATING_MESSAGES_MAX } from '../../../../node/network/gossip-guard.ts';
 import { hello, PROTOCOL_VERSION } from '../../../../node/network/hello.ts';
-import { libp2pKeyOf } from '../../../../node/network/libp2p.ts';
 import { DIRECT_VALIDATING_MAX } from '../../../../node/network/message-throttle.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
 import { CHANNELS, channelProtocol } from '../../../../node/network/session.ts';
+import { BURST_MS } from '../../../../node/network/time-budget.ts';
+import {
+  type Encryption,
+  type HostilePeer,
+  sendEmptyRecords,
+  startHostilePeer,
+  wireOf,
+  writeHello,
+} from '../../../hostile-peer.ts';
 import { eventually } from '../../../wait-until.ts';
 import {
   CHAIN,
@@ -50,8 +49,7 @@ import {
 } from './nodes.ts';
 import { yamuxFrame } from './yamux-frame.ts';
 
-type Hostile = Libp2p<{ identify: unknown; gossip: GossipSub }>;
-const hostiles: Hostile[] = [];
+const hostiles: HostilePeer[] = [];
 
 afterEach(async () => {
   await Promise.all(hostiles.splice(0).map(node => node.stop()));
@@ -61,42 +59,7 @@ afterEach(async () => {
 const MALLORY = keyOf('mallory');
 
 /** The raw connection below mallory's streams. */
-interface Wire {
-  send(bytes: Uint8Array): void;
-  /** Drops all received data. */
-  deaf: boolean;
-}
-let wire: Wire;
-
-const muxer: typeof yamux = init => () => {
-  const factory = yamux(init)();
-  const create = factory.createStreamMuxer.bind(factory);
-  factory.createStreamMuxer = socket => {
-    const own: Wire = { send: bytes => void socket.send(bytes), deaf: false };
-    socket.addEventListener('message', event => own.deaf && event.stopImmediatePropagation());
-    wire = own;
-    return create(socket);
-  };
-  return factory;
-};
-
-/** Starts mallory. Without `gossip` the test writes the gossip frames itself. */
-async function startHostile(gossip: boolean, encrypter: typeof noise | typeof tls): Promise<Hostile> {
-  const node = await createLibp2p({
-    privateKey: libp2pKeyOf(secretOf('mallory')),
-    transports: [tcp()],
-    connectionEncrypters: [encrypter()],
-    streamMuxers: [muxer()],
-    services: {
-      identify: identify(),
-      ...(gossip && { gossip: gossipsub({ globalSignaturePolicy: StrictNoSign, allowPublishToZeroTopicPeers: true }) }),
-    },
-  });
-  for (const protocol of CHANNELS.map(channelProtocol)) await node.handle(protocol, () => {});
-  if (!gossip) await node.handle('/meshsub/1.2.0', () => {});
-  hostiles.push(node as unknown as Hostile);
-  return node as unknown as Hostile;
-}
+let wire: MessageStream;
 
 const HELLO = encodeFrames([
   encode(hello, {
@@ -110,27 +73,21 @@ const HELLO = encodeFrames([
   }),
 ]);
 
-async function sendHello(connection: Connection, bytes = HELLO): Promise<Stream> {
-  const stream = await connection.newStream('/quorate/hello/1');
-  stream.addEventListener('message', () => {});
-  stream.send(bytes);
-  return stream;
-}
+const sendHello = (connection: Connection, bytes = HELLO): Promise<Stream> => writeHello(connection, bytes);
 
 /** Starts a victim that is connected to an honest node and to mallory. */
 async function setup(
   withHello = true,
   gossip = true,
-  {
-    encrypter = noise,
-    handlers = {},
-  }: { encrypter?: typeof noise | typeof tls; handlers?: Partial<NetworkHandlers> } = {},
-): Promise<{ victim: TestNode; honest: TestNode; mallory: Hostile; connection: Connection }> {
+  { encrypter = 'Noise', handlers = {} }: { encrypter?: Encryption; handlers?: Partial<NetworkHandlers> } = {},
+): Promise<{ victim: TestNode; honest: TestNode; mallory: HostilePeer; connection: Connection }> {
   const victim = await startNode('victim', { handlers });
   const honest = await startNode('honest', { peers: [victim.address] });
   await eventually('the honest peer is connected', () => connected(victim, honest));
-  const mallory = await startHostile(gossip, encrypter);
+  const mallory = await startHostilePeer(secretOf('mallory'), gossip, encrypter);
+  hostiles.push(mallory);
   const connection = await mallory.dial(multiaddr(victim.address));
+  wire = wireOf(connection);
   if (withHello) {
     await sendHello(connection);
     await eventually('mallory is a peer', () => victim.network.peers().length === 2);
@@ -332,28 +289,40 @@ describe('a hostile member node', () => {
     await stillServes(victim, honest);
   });
 
-  const encrypters = [
-    { title: 'TLS', encrypter: tls },
-    { title: 'Noise', encrypter: noise },
-  ];
+  const encrypters: Encryption[] = ['TLS', 'Noise'];
 
-  it.each(encrypters)('that sends any number of empty frames is read slowly ($title)', async ({ encrypter }) => {
-    const { victim, honest, connection } = await setup(true, true, { encrypter });
+  const sendEmptyFrames = (_: Connection, count: number) =>
+    wire.send(Buffer.alloc(12 * count, yamuxFrame(0, 0, 999, 0)));
+
+  it.each([
+    ['frames', 'TLS', sendEmptyFrames],
+    ['records', 'Noise', sendEmptyRecords],
+  ] as const)('that sends empty %s (%s) is read slowly, and loses nothing', async (_, encrypter, send) => {
+    // Time passes only while the victim handles the first votes of mallory, whose budget therefore cannot recover.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
+    let [votes, hasHonestVote] = [0, false];
+    const direct: NetworkHandlers['direct'] = (_channel, _bytes, { key }) => {
+      if (key !== MALLORY) hasHonestVote = true;
+      else if (votes++ < 2) clock.mockReturnValue(performance.now() + 2 * BURST_MS);
+    };
+    const { victim, honest, connection } = await setup(true, true, { encrypter, handlers: { direct } });
     const vote = await connection.newStream('/quorate/vote/1');
-    const frames = new Array<Uint8Array>(FRAMES_BURST_MAX + 4 * FRAMES_PER_SECOND_MAX);
-    const since = performance.now();
-    wire.send(concatBytes(...frames.fill(yamuxFrame(0, 0, Number(vote.id), 0))));
-    vote.send(encodeFrames([utf8('vote')]));
-    await stillServes(victim, honest);
-    await eventually('the vote behind the frames is received', () =>
-      victim.direct.some(each => each.from === MALLORY && equalBytes(each.bytes, utf8('vote'))),
-    );
-    expect(performance.now() - since).toBeGreaterThan(1_500);
+    for (let i = 0; i < 10; i++) {
+      send(connection, 5_000);
+      vote.send(encodeFrames([utf8('vote')]));
+    }
+    await eventually('mallory is reported', () => victim.log.some(line => line.code === 'PEER_FLOOD') || votes === 10);
+    expect(votes).toBe(2);
+    honest.network.sendTo(victim.key, 'vote', utf8('honest'));
+    await eventually('the honest vote has arrived', () => hasHonestVote);
+    clock.mockReturnValue(performance.now() + 1_000);
+    await eventually('the votes behind the flood are received', () => votes === 10);
   });
 
   it.each(encrypters)(
-    'that does not read and makes the victim buffer too much is disconnected ($title)',
-    async ({ encrypter }) => {
+    'that does not read and makes the victim buffer too much is disconnected (%s)',
+    async encrypter => {
       const { victim, honest, connection } = await setup(true, true, {
         encrypter,
         handlers: {
@@ -365,7 +334,8 @@ describe('a hostile member node', () => {
       const streams = await Promise.all(
         Array.from({ length: REQUESTS_PER_PEER_MAX }, () => connection.newStream('/quorate/request/1')),
       );
-      wire.deaf = true;
+      // Drop what arrives, so that mallory's own library does not close the connection.
+      Reflect.set(wire, 'onData', () => {});
       for (const stream of streams) {
         // Grant credit for more than the whole response, so that all of it leaves the stream's buffer.
         wire.send(yamuxFrame(1, 0, Number(stream.id), 2 ** 30));
@@ -510,7 +480,7 @@ describe('a hostile member node', () => {
   });
 
   it('that sends a yamux frame byte by byte is disconnected', async () => {
-    const { victim, honest, connection } = await setup(true, true, { encrypter: tls });
+    const { victim, honest, connection } = await setup(true, true, { encrypter: 'TLS' });
     wire.send(yamuxFrame(0, 0, 999_999, 100_000));
     for (let sent = 0; sent < 99_999 && connection.status === 'open'; sent++) {
       try {

@@ -42,6 +42,7 @@ async function startTransport(
       stream: () => {},
       readFailed: () => {},
       gossip: async () => 'ignore',
+      budgetOf: () => ({ run: step => step(), chargeTick: () => {} }),
       relayPeers: () => [],
       ...handlers,
     },

@@ -331,7 +331,7 @@ describe('the sync server', () => {
     async function readAnswer(question: SyncQuestion): Promise<void> {
       const source = { ...sourceOf([]), snapshots };
       const request = encode(syncQuestion, question);
-      for await (const _ of answerSync(source, request, new AbortController().signal, scheduler));
+      for await (const _ of answerSync(source, request, new AbortController().signal, 'acme', scheduler));
     }
     const answers = Array.from({ length: 8 }, (_, i) =>
       readAnswer(i % 2 ? { type: 'headers', below: 50 } : { type: 'bodies', from: 1, count: 50 }),
@@ -345,12 +345,31 @@ describe('the sync server', () => {
     expect(most).toBeLessThan(20);
   });
 
+  it('gives a member with many requests no more turns than one with a single request', async () => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const scheduler = createScheduler();
+    const question = encode(syncQuestion, { type: 'range', from: 1, count: 50 });
+    const reads: string[] = [];
+    async function readAnswer(member: string): Promise<void> {
+      const blockBytes = () => {
+        vi.advanceTimersByTime(10);
+        reads.push(member);
+        return new Uint8Array(1);
+      };
+      const source = { blockBytes, certificate: () => null };
+      for await (const _ of answerSync(source, question, new AbortController().signal, member, scheduler));
+    }
+    await Promise.all([...new Array(20).fill('many'), 'single'].map(readAnswer));
+    expect(reads.lastIndexOf('single')).toBeLessThan(3 * 50);
+  });
+
   it('serves single blocks without waiting for peers that download ranges', async () => {
     const busy = { shouldYield: () => true, nextSlice: () => Promise.reject(new Error('it waits')) };
     const id = blockId(CHAIN_BLOCKS[40]!.header);
     for (const request of [{ type: 'block', id } as const, { type: 'branch', id, count: 2 } as const]) {
       const question = encode(syncQuestion, request);
-      const answer = answerSync(sourceOf(CHAIN_BLOCKS), question, new AbortController().signal, busy);
+      const answer = answerSync(sourceOf(CHAIN_BLOCKS), question, new AbortController().signal, 'acme', busy);
       expect((await answer.next()).done).toBe(false);
     }
   });
@@ -366,7 +385,7 @@ describe('the sync server', () => {
     const source = { blockBytes: () => large, certificate: () => null };
     const question = encode(syncQuestion, { type: 'range', from: 0, count: 100 });
     let count = 0;
-    for await (const _ of answerSync(source, question, new AbortController().signal, createScheduler())) {
+    for await (const _ of answerSync(source, question, new AbortController().signal, 'acme', createScheduler())) {
       vi.advanceTimersByTime(msPerBlock);
       count++;
     }

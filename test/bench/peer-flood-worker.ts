@@ -1,0 +1,60 @@
+/** A worker process that acts as the nodes of a dishonest member. It floods one node until its parent disconnects. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { multiaddr } from '@multiformats/multiaddr';
+import { publicKeyOf } from '#crypto';
+import type { SecretKey } from '../../ledger/crypto/port.ts';
+import { genesisId } from '../../ledger/genesis.ts';
+import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
+import { encode } from '../../ledger/types/codec.ts';
+import { type Home, loadHome } from '../../node/home.ts';
+import { CONNECTIONS_PER_HOST_PER_SECOND_MAX } from '../../node/limits.ts';
+import { encodeFrames } from '../../node/network/framing.ts';
+import { type Hello, hello, PROTOCOL_VERSION, validatorBinding } from '../../node/network/hello.ts';
+import { tcpAddress } from '../../node/network/multiaddr.ts';
+import { GOSSIP_PROTOCOL, socketOf, startHostilePeer, writeHello } from '../hostile-peer.ts';
+import { PEER_FLOODS, ROUND_MS } from './peer-floods.ts';
+
+export interface FloodTask {
+  /** A key of {@link PEER_FLOODS}. */
+  readonly flood: string;
+  /** The home of the victim. */
+  readonly victim: string;
+  /** The homes of the attacking nodes, which must not be running. */
+  readonly attackers: readonly string[];
+}
+
+const DIAL_INTERVAL_MS = 2_000 / CONNECTIONS_PER_HOST_PER_SECOND_MAX;
+
+function helloOf({ genesis, nodeKey, validator }: Home): Hello {
+  const { chainId, consensus } = genesis;
+  return {
+    ...{ protocolVersion: PROTOCOL_VERSION, chainId, genesisId: genesisId(genesis), engine: consensus.engine },
+    ...{ height: 0, rulesVersionMax: RULES_VERSION_MAX },
+    validator: validator && validatorBinding(validator.key as SecretKey, validator.self, chainId, publicKeyOf(nodeKey)),
+  };
+}
+
+/** Connects one node. Returns a function that floods until the connection is closed. */
+async function connect(home: Home, task: FloodTask): Promise<() => Promise<void>> {
+  const { encryption, round } = PEER_FLOODS[task.flood]!;
+  const peer = await startHostilePeer(home.nodeKey, false, encryption);
+  const connection = await peer.dial(multiaddr(tcpAddress(loadHome(task.victim, {}).config.network.listen)));
+  await writeHello(connection, encodeFrames([encode(hello, helloOf(home))]));
+  const gossip = await connection.newStream(GOSSIP_PROTOCOL);
+  const sendRound = async () => round(connection, gossip);
+  return async () => {
+    for (; connection.status === 'open'; await sleep(ROUND_MS))
+      if (!socketOf(connection).writableNeedsDrain) await sendRound().catch(() => {});
+  };
+}
+
+process.once('disconnect', () => process.exit());
+process.once('message', async (task: FloodTask) => {
+  const floods = [];
+  for (const each of task.attackers) {
+    floods.push(await connect(loadHome(each, {}), task));
+    await sleep(DIAL_INTERVAL_MS);
+  }
+  process.send!('connected');
+  for (const flood of floods) void flood();
+});

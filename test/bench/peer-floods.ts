@@ -1,0 +1,42 @@
+/** What a dishonest member's nodes can send without breaking a rule, or the limits of a single connection. */
+import type { Connection, Stream } from '@libp2p/interface';
+import { encode } from '../../ledger/types/codec.ts';
+import { encodeFrames } from '../../node/network/framing.ts';
+import { REQUEST_PROTOCOL } from '../../node/network/requests.ts';
+import { syncQuestion } from '../../node/network/sync-messages.ts';
+import { DATA, SYN, WINDOW_UPDATE } from '../../node/network/yamux-frame.ts';
+import { type Encryption, sendEmptyRecords, wireOf } from '../hostile-peer.ts';
+import { yamuxFrame } from '../unit/node/network/yamux-frame.ts';
+
+export const ROUND_MS = 100;
+
+interface PeerFlood {
+  readonly encryption: Encryption;
+  /** Sends what one node sends in {@link ROUND_MS}. */
+  round(connection: Connection, gossip: Stream): unknown;
+}
+
+const RESET = 8;
+const UNUSED_STREAM = 1_000_001;
+
+function repeatFrame(count: number, frame: Uint8Array): PeerFlood {
+  const bytes = Buffer.alloc(count * frame.length, frame);
+  return { encryption: 'TLS', round: connection => wireOf(connection).send(bytes) };
+}
+
+async function requestBlocks(connection: Connection): Promise<void> {
+  const stream = await connection.newStream(REQUEST_PROTOCOL);
+  stream.send(encodeFrames([encode(syncQuestion, { type: 'range', from: 1, count: 512 })]));
+  await stream.close();
+  for await (const _ of stream);
+}
+
+export const PEER_FLOODS: Readonly<Record<string, PeerFlood>> = {
+  none: { encryption: 'TLS', round: () => {} },
+  'empty frames': repeatFrame(900, yamuxFrame(DATA, 0, UNUSED_STREAM, 0)),
+  'long frames': repeatFrame(16, yamuxFrame(DATA, 0, UNUSED_STREAM, 65_536, new Uint8Array(65_536))),
+  'new streams': repeatFrame(45, yamuxFrame(WINDOW_UPDATE, SYN | RESET, UNUSED_STREAM, 0)),
+  'empty gossip': { encryption: 'TLS', round: (_, gossip) => gossip.send(new Uint8Array(450)) },
+  'empty records': { encryption: 'Noise', round: connection => sendEmptyRecords(connection, 2_000) },
+  'requests for blocks': { encryption: 'TLS', round: requestBlocks },
+};

@@ -1,0 +1,87 @@
+import { setImmediate } from 'node:timers/promises';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { BURST_MS, CHARGE_MS_MAX, createTimeBudgets, SPARE_SHARE } from '../../../../node/network/time-budget.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout'] }));
+afterEach(() => void vi.useRealTimers());
+
+function setup() {
+  let now = 0;
+  const reported = new Set<string>();
+  const budgets = createTimeBudgets(
+    () => now,
+    name => reported.add(name),
+  );
+  const spend = (ms: number): void => {
+    now += ms;
+  };
+  /** Starts a connection that always has another step, whose work is done in a late microtask. */
+  function flood(name: string, share: number, stepMs: number) {
+    const spent = { ms: 0 };
+    async function step(): Promise<void> {
+      for (let i = 0; i < 5; i++) await null;
+      spend(stepMs);
+      spent.ms += stepMs;
+      if (now < 100_000) budgets.of(name, share).run(step);
+    }
+    budgets.of(name, share).run(step);
+    return spent;
+  }
+  async function pass(ms: number): Promise<void> {
+    await setImmediate();
+    for (const end = now + ms; now < end; await setImmediate()) {
+      spend(10);
+      budgets.prune();
+      vi.advanceTimersByTime(10);
+    }
+  }
+  return { budgets, reported, spend, flood, pass };
+}
+
+it('gives the connections of a group its share and the spare in all, in turns', async () => {
+  const { flood, pass, reported } = setup();
+  const connections = Array.from({ length: 10 }, () => flood('member', 0.1, 20));
+  await pass(60_000);
+  for (const { ms } of connections) expect(ms / 60_000).toBeCloseTo((0.1 + SPARE_SHARE) / 10, 2);
+  expect([...reported]).toEqual(['member']);
+});
+
+it('lets groups take turns at the spare, however many connections they have', async () => {
+  const { flood, pass } = setup();
+  for (let i = 0; i < 60; i++) flood('many', 0.01, 20);
+  const single = flood('single', 0.01, 20);
+  await pass(60_000);
+  expect(single.ms / 60_000).toBeCloseTo(0.01 + SPARE_SHARE / 2, 1);
+});
+
+it('runs the steps of a group within its share at once, while others wait', async () => {
+  const { budgets, spend, flood, pass, reported } = setup();
+  flood('flooder', 0.01, 200);
+  const step = vi.fn(() => spend(9));
+  for (let i = 1; i <= 200; i++) {
+    await pass(100);
+    budgets.of('honest', 0.1).run(step);
+    expect(step).toHaveBeenCalledTimes(i);
+  }
+  expect([...reported]).toEqual(['flooder']);
+});
+
+it('does not make a peer pay for the time in which this process was suspended', async () => {
+  const { budgets, spend, pass } = setup();
+  const step = vi.fn(() => spend(3_600_000));
+  for (let i = 0; i < 3; i++) budgets.of('honest', 0.5).run(step);
+  await pass(2 * CHARGE_MS_MAX);
+  expect(step).toHaveBeenCalledTimes(3);
+});
+
+it('charges work outside of steps', async () => {
+  const { budgets, spend, pass } = setup();
+  for (let i = 0; i < 2; i++) {
+    budgets.of('member', 0.01).chargeTick();
+    spend(3 * BURST_MS);
+    await pass(0);
+  }
+  const step = vi.fn();
+  budgets.of('member', 0.01).run(step);
+  expect(step).not.toHaveBeenCalled();
+});
