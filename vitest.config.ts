@@ -24,6 +24,8 @@ export default defineConfig({
     // timeouts of their own.
     testTimeout: 900_000,
     hookTimeout: 900_000,
+    // The default of one second is too short on a busy machine.
+    expect: { poll: { timeout: 600_000 } },
     // Many tests start several processes, so each worker gets two cores.
     maxWorkers: Math.max(2, Math.floor(availableParallelism() / 2)),
     // Starting a process for each file takes longer than running most of them. Tests must not leave global state

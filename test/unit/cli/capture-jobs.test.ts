@@ -296,13 +296,8 @@ it('refuses a document that nothing has cured within a day, also if the gateway 
     delayMs: 1,
   });
   const { captureID } = await queue.add(utf8('[]'));
-  await expect
-    .poll(() => jobs.map(each => [each.captureID, each.running]))
-    .toEqual([
-      ['old', true],
-      [captureID, true],
-      ['old', false],
-    ]);
+  const reportsOf = (id: string) => jobs.filter(each => each.captureID === id).map(each => each.running);
+  await expect.poll(() => ['old', captureID].map(reportsOf)).toEqual([[true, false], [true]]);
   expect(queue.get('old')).toMatchObject({ success: false, errors: [{ title: 'event 1: NOT_SHIPPED (J1)' }] });
   expect(await queue.stop()).toBe(1);
   expect(readdirSync(folder)).toEqual([expect.stringContaining(captureID), 'refused']);

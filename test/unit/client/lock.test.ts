@@ -5,13 +5,14 @@ import { pause } from '../../../client/rpc.ts';
 import { parseTransactionFile } from '../../../client/transaction-file.ts';
 import { accountAddress } from '../../../ledger/crypto/keys.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { REAL_DEADLINES } from '../../active-time.ts';
 import { waitUntil } from '../../wait-until.ts';
 import { failure, type StubAnswer, startStubServer } from './stub-server.ts';
 
 const key = { type: 'ed25519', secret: new Uint8Array(32).fill(7) } as const;
 const holder = { address: accountAddress(1, [publicKeyOf(key)]), key };
 
-it('renews a lock in time that a slow node has granted late', async () => {
+it('renews a lock in time that a slow node has granted late', REAL_DEADLINES, async () => {
   const [ttlMs, slowMs] = [5_000, 3_500];
   let id = '';
   const node = await startStubServer(async (method, { tx }, count): Promise<StubAnswer> => {

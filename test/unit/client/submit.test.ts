@@ -10,6 +10,7 @@ import { accountAddress } from '../../../ledger/crypto/keys.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
+import { REAL_DEADLINES } from '../../active-time.ts';
 import { waitUntil } from '../../wait-until.ts';
 import { deadUrl, failure, type StubAnswer, type StubServer, startStubServer } from './stub-server.ts';
 
@@ -245,7 +246,7 @@ describe('submitUntilFinal', () => {
     expect(await submitUntilFinal(rpc, tx, { timeoutMs: 100 })).toMatchObject(fault('OUTCOME_UNKNOWN'));
   });
 
-  it('respects timeoutMs with dead and frozen nodes, and asks each node within it', async () => {
+  it('respects timeoutMs with dead and frozen nodes, and asks each node within it', REAL_DEADLINES, async () => {
     const submitWithin = async (urls: readonly string[], timeoutMs: number) => {
       const began = performance.now();
       const outcome = await submitUntilFinal(rpcClient({ urls }), tx, { timeoutMs });

@@ -4,6 +4,7 @@ import type { Topics } from '../../../client/api.ts';
 import { rpcClient } from '../../../client/rpc.ts';
 import { type SubscribeOptions, type SubscriptionItem, subscribe } from '../../../client/subscribe.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { REAL_DEADLINES } from '../../active-time.ts';
 import { waitUntil } from '../../wait-until.ts';
 import { rpcServer } from '../node/rpc/harness.ts';
 import { addressOf, base64Of, transferOf } from '../node/rpc/ledger.ts';
@@ -131,7 +132,7 @@ test('switches to another node if one is dead or silent', async () => {
   expect(await first(1, urls, 'blocks', options)).toMatchObject([{ next: '1:1' }]);
 });
 
-test('tries every node before it gives up, however long the first ones are silent', async () => {
+test('tries every node before it gives up, however long the first ones are silent', REAL_DEADLINES, async () => {
   const urls = [await listenWith(() => {}), await listenWith(() => {}), node.url];
   const began = performance.now();
   expect(await first(1, urls, 'blocks', { from: '1:0', idleTimeoutMs: 200, retryTimeoutMs: 100 })).toHaveLength(1);

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Bytes, concatBytes } from '../../../../ledger/types/bytes.ts';
 import { createFrameReader, encodeFrames } from '../../../../node/network/framing.ts';
+import { collectGarbage } from '../../../garbage-collection.ts';
 import { messagesOf } from './nodes.ts';
 
 describe('framing', () => {
@@ -63,6 +64,8 @@ describe('framing', () => {
     const reader = createFrameReader(16 * 1024 * 1024);
     const whole = encodeFrames([new Uint8Array(8 * 1024 * 1024).fill(5)]);
     const cost = (work: () => void): number => {
+      // Otherwise the garbage of earlier tests may be collected during the work.
+      collectGarbage();
       const since = process.cpuUsage();
       work();
       return process.cpuUsage(since).user;
