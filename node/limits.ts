@@ -72,7 +72,7 @@ export const CONNECTION_WRITE_BYTES_MAX = 32 * MIB;
  * frames. Without it, a record that opens streams and resets them occupies this node for a second.
  */
 export const RECORD_FRAMES_MAX = 20_000;
-export const STREAM_OPENING_FRAMES = 20;
+export const STREAM_OPENING_FRAMES = 200;
 /**
  * Pieces in which one frame of yamux or of gossip may arrive, and after which the unread data of a stream is joined.
  * The libraries keep an object for each, so without it data that is sent byte by byte takes hundreds of times its length.

@@ -88,6 +88,7 @@ export const item: PageHandler = async (call, query) => {
     fetchSent(call, events.value.items),
     steps.length > 2 ? recalledAmong(call, steps, recalls) : new Set<string>(),
   ]);
+  if (!sent.ok) return sent;
   return itemPage({
     recalls,
     alerts,
@@ -99,7 +100,7 @@ export const item: PageHandler = async (call, query) => {
     downstream,
     recalled,
     isProvable: isProvable(status.value),
-    ...{ names, issuers, sent: sent.ok ? sent.value : new Map() },
+    ...{ names, issuers, sent: sent.value },
   });
 };
 

@@ -1,4 +1,5 @@
 /** Hands what a peer sends to the network library in pieces, before decryption, and no faster than its budget allows. */
+import type { Duplex } from 'node:stream';
 import type { TimeBudget } from './time-budget.ts';
 
 /** Bytes that are handled in one step: about one TLS record. */
@@ -12,6 +13,20 @@ export interface TcpSocket {
   sendResume(): void;
 }
 
+/** The way from the library's TLS connection to the stream that feeds it. A Noise connection has none. */
+interface TlsConnection {
+  readonly socket?: { readonly _handle?: { readonly _parentWrap?: { readonly stream?: Duplex } } };
+}
+
+/**
+ * The library stops decrypting while the peer does not read. Input would then pass its steps for free, and all be handled
+ * at once when the peer chooses.
+ */
+export function keepDecrypting(connection: object): void {
+  const encrypted = (connection as TlsConnection).socket?._handle?._parentWrap?.stream;
+  if (encrypted) encrypted.pause = () => encrypted;
+}
+
 /** `budgetNow` is asked for each piece, because a peer turns out to be a validator only with its hello. */
 export function budgetInput(socket: TcpSocket, budgetNow: () => TimeBudget): void {
   const receive = socket.onData.bind(socket);
@@ -23,7 +38,7 @@ export function budgetInput(socket: TcpSocket, budgetNow: () => TimeBudget): voi
   function advance(): void {
     if (isQueued || socket.readStatus !== 'readable') return;
     isQueued = unread !== null;
-    if (isQueued) budgetNow().run(receivePiece);
+    if (isQueued) budgetNow()(receivePiece);
     else resume();
   }
 

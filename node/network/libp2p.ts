@@ -30,7 +30,7 @@ import { concatBytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
-import { budgetInput, type TcpSocket } from './budgeted-input.ts';
+import { budgetInput, keepDecrypting, type TcpSocket } from './budgeted-input.ts';
 import { guardGossipStreams } from './gossip-streams.ts';
 import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
@@ -38,7 +38,6 @@ import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer, toBytes } from './muxer-guard.ts';
 import type { MeasuredWindow } from './send-window.ts';
 import { pauseSafely } from './stream-pause.ts';
-import type { TimeBudget } from './time-budget.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
 import { transportFault } from './transport-fault.ts';
 
@@ -238,8 +237,6 @@ function relayToValidators(gossip: GossipSub, { relayPeers }: TransportHandlers)
 
 /** The send window of each connection, by its muxer. */
 const sendWindows = new WeakMap<StreamMuxer, MeasuredWindow>();
-/** The budget of each admitted connection, by its TCP socket. */
-const budgets = new WeakMap<MultiaddrConnection, () => TimeBudget>();
 
 /** Creates the yamux muxer with the changes of {@link guardMuxer}. */
 function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {
@@ -247,8 +244,7 @@ function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {
     const factory = yamux(init)(...components);
     const create = factory.createStreamMuxer.bind(factory);
     factory.createStreamMuxer = socket => {
-      // TLS holds input back while the peer does not read, and delivers it outside of any step.
-      socket.addEventListener('message', () => budgets.get(Reflect.get(socket, 'stream'))?.().chargeTick());
+      keepDecrypting(socket);
       const { muxer, sendWindow } = guardMuxer(socket as Libp2pStream, () => create(socket));
       sendWindows.set(muxer, sendWindow);
       return muxer;
@@ -272,9 +268,7 @@ function libp2pOptions({ nodeKey, listen, topics, handlers }: Libp2pInit): Libp2
     socket.maxWriteBufferLength = limits.CONNECTION_WRITE_BYTES_MAX;
     const closed = new Promise<void>(resolve => socket.addEventListener('close', () => resolve()));
     if (!handlers.admit({ key, direction, closed, abort: () => socket.abort(new Error('replaced')) })) return false;
-    const budgetNow = () => handlers.budgetOf(key);
-    budgets.set(socket, budgetNow);
-    budgetInput(socket as unknown as TcpSocket, budgetNow);
+    budgetInput(socket as unknown as TcpSocket, () => handlers.budgetOf(key));
     return true;
   };
   return {

@@ -1,6 +1,6 @@
 /**
  * Limits the time that this node spends on what peers send, with a hierarchical token bucket: each group of peers has a
- * guaranteed share, and those that need more take turns at a common spare. Limits on frames or messages miss whatever
+ * guaranteed share, and those that need more get equal parts of a common spare. Limits on frames or messages miss whatever
  * they do not count (docs/decisions/0051-time-budgets-for-peers.md).
  */
 import type { Millis } from '../../ledger/types/ids.ts';
@@ -18,15 +18,11 @@ export const CHARGE_MS_MAX = 500;
 /** A group is reported each time it has waited this long without its share having recovered. */
 const REPORT_AFTER_MS = 5_000;
 
-export interface TimeBudget {
-  /**
-   * Runs `step` at once, or in its turn if there is no time left. Charges its duration, and that of the microtasks that
-   * follow. `step` must not throw.
-   */
-  run(step: () => void): void;
-  /** Charges the rest of the current tick, for work that a library has put off until after its step. */
-  chargeTick(): void;
-}
+/**
+ * Runs `step` at once, or in its turn if there is no time left. Charges its duration, and that of the microtasks that
+ * follow. `step` must not throw.
+ */
+export type TimeBudget = (step: () => void) => void;
 
 export interface TimeBudgets {
   /** The budget with this name, for use in this tick. It outlasts connections, and keeps its share until it is pruned. */
@@ -35,10 +31,13 @@ export interface TimeBudgets {
   prune(): void;
 }
 
-interface Budget extends TimeBudget {
+interface Budget {
   readonly name: string;
   readonly bucket: TokenBucket;
   readonly steps: (() => void)[];
+  readonly run: TimeBudget;
+  /** The time that it has had of the spare, as a finish tag of start-time fair queueing (Goyal, Vin and Cheng, 1996). */
+  borrowedMs: Millis;
   waitedMs: Millis;
 }
 
@@ -48,35 +47,41 @@ export function createTimeBudgets(now: () => Millis, report: (name: string) => v
   const budgets = new Map<string, Budget>();
   /** The budgets that have steps, in the order of their turns. */
   const waiting = new Set<Budget>();
+  /** The start tag of the last step that borrowed. No budget can save up by starting below it. */
+  let virtualMs = 0;
   let isCharging = false;
   let timer: NodeJS.Timeout | null = null;
 
-  const payerOf = ({ bucket }: Budget): TokenBucket | undefined => [bucket, spare].find(each => each.left(now()) > 0);
-
-  function charge(payer: TokenBucket): void {
-    isCharging = true;
-    const since = now();
-    queueMicrotask(() => process.nextTick(settle, payer, since));
-  }
-
-  function settle(payer: TokenBucket, since: Millis): void {
-    payer.take(Math.min(now() - since, CHARGE_MS_MAX));
-    isCharging = false;
-    runNext();
-  }
-
   function runNext(): void {
     if (isCharging) return;
+    let borrower: Budget | null = null;
     for (const budget of waiting) {
-      const payer = payerOf(budget);
-      if (!payer) continue;
-      waiting.delete(budget);
-      if (budget.steps.length > 1) waiting.add(budget);
-      charge(payer);
-      budget.steps.shift()!();
-      return;
+      if (budget.bucket.left(now()) > 0) return void runStep(budget, budget.bucket);
+      if (borrower === null || budget.borrowedMs < borrower.borrowedMs) borrower = budget;
     }
-    if (waiting.size > 0 && timer === null) timer = setTimeout(retry, WAIT_MS_MIN).unref();
+    if (borrower === null) return;
+    if (spare.left(now()) > 0) runStep(borrower, spare);
+    else if (timer === null) timer = setTimeout(retry, WAIT_MS_MIN).unref();
+  }
+
+  function runStep(budget: Budget, payer: TokenBucket): void {
+    waiting.delete(budget);
+    if (budget.steps.length > 1) waiting.add(budget);
+    isCharging = true;
+    const since = now();
+    queueMicrotask(() => process.nextTick(settle, budget, payer, since));
+    budget.steps.shift()!();
+  }
+
+  function settle(budget: Budget, payer: TokenBucket, since: Millis): void {
+    const ms = Math.min(now() - since, CHARGE_MS_MAX);
+    payer.take(ms);
+    if (payer === spare) {
+      virtualMs = Math.max(virtualMs, budget.borrowedMs);
+      budget.borrowedMs = virtualMs + ms;
+    }
+    isCharging = false;
+    runNext();
   }
 
   function retry(): void {
@@ -90,14 +95,11 @@ export function createTimeBudgets(now: () => Millis, report: (name: string) => v
 
   function createBudget(name: string, share: number): Budget {
     const budget: Budget = {
-      ...{ name, bucket: bucketOf(share), steps: [], waitedMs: 0 },
+      ...{ name, bucket: bucketOf(share), steps: [], borrowedMs: 0, waitedMs: 0 },
       run(step) {
         budget.steps.push(step);
         waiting.add(budget);
         runNext();
-      },
-      chargeTick() {
-        if (!isCharging) charge(payerOf(budget) ?? spare);
       },
     };
     budgets.set(name, budget);
@@ -105,7 +107,7 @@ export function createTimeBudgets(now: () => Millis, report: (name: string) => v
   }
 
   return {
-    of: (name, share) => budgets.get(name) ?? createBudget(name, share),
+    of: (name, share) => (budgets.get(name) ?? createBudget(name, share)).run,
     prune() {
       for (const [name, { steps, bucket }] of budgets)
         if (steps.length === 0 && bucket.left(now()) >= BURST_MS) budgets.delete(name);

@@ -129,6 +129,7 @@ export const searchEvents = <T>(
   context: CallContext,
 ): Promise<Result<EventsPage<T>, Fault>> =>
   runInTurn(searchSemaphore, context, () =>
+    // Without its caller, behind whose other calls the search would keep a permit that others wait for.
     searchPage(chain, query, limit, after, present, { signal: context.signal }),
   );
 

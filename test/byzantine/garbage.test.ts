@@ -65,7 +65,7 @@ async function bareTransport(): Promise<{ transport: Transport; connections: Con
       stream: () => {},
       readFailed: () => {},
       gossip: async () => 'ignore',
-      budgetOf: () => ({ run: step => step(), chargeTick: () => {} }),
+      budgetOf: () => step => step(),
       relayPeers: () => [],
     },
   });

@@ -15,7 +15,7 @@ it('delivers all input in order and in pieces, only in steps, whenever the libra
         sendPause: () => (isReading = false),
         sendResume: () => (isReading = true),
       };
-      budgetInput(socket, () => ({ run: step => steps.push(step), chargeTick: () => {} }));
+      budgetInput(socket, () => step => steps.push(step));
       for (const each of [...actions, 'resume', 'step', 'step', 'step', 'step']) {
         if (typeof each === 'number') {
           if (!isReading) continue;

@@ -30,6 +30,7 @@ import {
   type Encryption,
   type HostilePeer,
   sendEmptyRecords,
+  socketOf,
   startHostilePeer,
   wireOf,
   writeHello,
@@ -308,16 +309,37 @@ describe('a hostile member node', () => {
     };
     const { victim, honest, connection } = await setup(true, true, { encrypter, handlers: { direct } });
     const vote = await connection.newStream('/quorate/vote/1');
-    for (let i = 0; i < 10; i++) {
+    for (let sent = 1; sent <= 10; sent++) {
       send(connection, 5_000);
       vote.send(encodeFrames([utf8('vote')]));
+      await eventually('a vote within the budget is received', () => sent > 2 || votes === sent);
     }
-    await eventually('mallory is reported', () => victim.log.some(line => line.code === 'PEER_FLOOD') || votes === 10);
-    expect(votes).toBe(2);
+    await wait(500);
     honest.network.sendTo(victim.key, 'vote', utf8('honest'));
     await eventually('the honest vote has arrived', () => hasHonestVote);
+    expect(votes).toBe(2);
     clock.mockReturnValue(performance.now() + 1_000);
     await eventually('the votes behind the flood are received', () => votes === 10);
+  });
+
+  it('that does not read cannot make TLS put off its input', async () => {
+    let isAnswering = false;
+    async function* request() {
+      isAnswering = true;
+      yield new Uint8Array(NETWORK_MESSAGE_BYTES_MAX);
+    }
+    const { victim, connection } = await setup(true, true, { encrypter: 'TLS', handlers: { request } });
+    const vote = await connection.newStream('/quorate/vote/1');
+    const stream = await connection.newStream('/quorate/request/1');
+    Reflect.get(socketOf(connection), 'socket').pause();
+    wire.send(yamuxFrame(1, 0, Number(stream.id), 2 ** 30));
+    stream.send(encodeFrames([utf8('?')]));
+    await eventually('the response has begun', () => isAnswering);
+    await wait(200);
+    vote.send(encodeFrames([utf8('vote')]));
+    await eventually('the vote or a timeout has come', () => victim.direct.length + victim.downs.length > 0);
+    expect(victim.downs).toEqual([]);
+    connection.abort(new Error('done'));
   });
 
   it.each(encrypters)(

@@ -42,7 +42,7 @@ async function startTransport(
       stream: () => {},
       readFailed: () => {},
       gossip: async () => 'ignore',
-      budgetOf: () => ({ run: step => step(), chargeTick: () => {} }),
+      budgetOf: () => step => step(),
       relayPeers: () => [],
       ...handlers,
     },

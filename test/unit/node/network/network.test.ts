@@ -8,6 +8,7 @@ import { REDIAL_MS_MAX } from '../../../../node/network/dialer.ts';
 import { GOSSIP_VOTE_REPEAT_MS } from '../../../../node/network/gossip.ts';
 import { validatorBinding } from '../../../../node/network/hello.ts';
 import { addressKey, peerAddress, peerIdText, tcpEndpoint } from '../../../../node/network/multiaddr.ts';
+import { BURST_MS } from '../../../../node/network/time-budget.ts';
 import type { Verdict } from '../../../../node/network/transport.ts';
 import { endpointText } from '../../../../node/settings.ts';
 import { activeTimeMs } from '../../../active-time.ts';
@@ -434,4 +435,40 @@ describe('gossip', () => {
     await eventually('the message of c is received', () => isReceived);
     expect(b.network.peers().map(peer => peer.key)).toEqual([c.key]);
   });
+});
+
+it('gives the nodes of a member one budget of time, and its validator another', async () => {
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+  onTestFinished(() => clock.mockRestore());
+  const [costly, sibling, validator] = await Promise.all([
+    startNode('costly'),
+    startNode('sibling'),
+    startNode('voter'),
+  ]);
+  const senders: PublicKey[] = [];
+  const victim = await startNode('victim', {
+    network: { validators: () => [validator.validator], peerGroupOf: () => ({ name: 'acme', reserved: 0 }) },
+    handlers: {
+      direct(_channel, _bytes, { key }) {
+        senders.push(key);
+        if (key === costly.key) clock.mockReturnValue(performance.now() + 2 * BURST_MS);
+      },
+    },
+  });
+  for (const each of [costly, sibling, validator]) {
+    await each.network.dial(victim.address);
+    await eventually('the node is connected', () => connected(victim, each));
+  }
+  const vote = ({ network }: TestNode) => network.sendTo(victim.key, 'vote', utf8('vote'));
+  for (const count of [1, 2]) {
+    vote(costly);
+    await eventually('the share, then the spare is used up', () => senders.length === count);
+  }
+  vote(sibling);
+  await wait(200);
+  vote(validator);
+  await eventually('the validator is read', () => senders.includes(validator.key));
+  expect(senders).not.toContain(sibling.key);
+  clock.mockReturnValue(performance.now() + 1_000);
+  await eventually('the other node is read', () => senders.includes(sibling.key));
 });

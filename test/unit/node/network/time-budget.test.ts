@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { BURST_MS, CHARGE_MS_MAX, createTimeBudgets, SPARE_SHARE } from '../../../../node/network/time-budget.ts';
+import { CHARGE_MS_MAX, createTimeBudgets, SPARE_SHARE } from '../../../../node/network/time-budget.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout'] }));
 afterEach(() => void vi.useRealTimers());
@@ -22,9 +22,9 @@ function setup() {
       for (let i = 0; i < 5; i++) await null;
       spend(stepMs);
       spent.ms += stepMs;
-      if (now < 100_000) budgets.of(name, share).run(step);
+      if (now < 100_000) budgets.of(name, share)(step);
     }
-    budgets.of(name, share).run(step);
+    budgets.of(name, share)(step);
     return spent;
   }
   async function pass(ms: number): Promise<void> {
@@ -46,10 +46,10 @@ it('gives the connections of a group its share and the spare in all, in turns', 
   expect([...reported]).toEqual(['member']);
 });
 
-it('lets groups take turns at the spare, however many connections they have', async () => {
+it('divides the spare equally, however many connections a group has and however long its steps are', async () => {
   const { flood, pass } = setup();
-  for (let i = 0; i < 60; i++) flood('many', 0.01, 20);
-  const single = flood('single', 0.01, 20);
+  for (let i = 0; i < 60; i++) flood('many', 0.01, 200);
+  const single = flood('single', 0.01, 1);
   await pass(60_000);
   expect(single.ms / 60_000).toBeCloseTo(0.01 + SPARE_SHARE / 2, 1);
 });
@@ -60,7 +60,7 @@ it('runs the steps of a group within its share at once, while others wait', asyn
   const step = vi.fn(() => spend(9));
   for (let i = 1; i <= 200; i++) {
     await pass(100);
-    budgets.of('honest', 0.1).run(step);
+    budgets.of('honest', 0.1)(step);
     expect(step).toHaveBeenCalledTimes(i);
   }
   expect([...reported]).toEqual(['flooder']);
@@ -69,19 +69,7 @@ it('runs the steps of a group within its share at once, while others wait', asyn
 it('does not make a peer pay for the time in which this process was suspended', async () => {
   const { budgets, spend, pass } = setup();
   const step = vi.fn(() => spend(3_600_000));
-  for (let i = 0; i < 3; i++) budgets.of('honest', 0.5).run(step);
+  for (let i = 0; i < 3; i++) budgets.of('honest', 0.5)(step);
   await pass(2 * CHARGE_MS_MAX);
   expect(step).toHaveBeenCalledTimes(3);
-});
-
-it('charges work outside of steps', async () => {
-  const { budgets, spend, pass } = setup();
-  for (let i = 0; i < 2; i++) {
-    budgets.of('member', 0.01).chargeTick();
-    spend(3 * BURST_MS);
-    await pass(0);
-  }
-  const step = vi.fn();
-  budgets.of('member', 0.01).run(step);
-  expect(step).not.toHaveBeenCalled();
 });
