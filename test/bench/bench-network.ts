@@ -122,6 +122,7 @@ export async function nodeInfo({ rpc, name }: BenchNode) {
   return info.value;
 }
 
+/** The nodes must be running. */
 export function memoryOf(nodes: readonly BenchNode[]): ReturnType<BenchNetwork['memory']> {
   const statuses = nodes.map(({ home }) => readFileSync(`/proc/${runningPid(home)}/status`, 'utf8'));
   const field = (status: string, name: string) => Number(new RegExp(`${name}:\\s+(\\d+) kB`).exec(status)?.[1]) / 1024;

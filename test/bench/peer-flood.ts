@@ -9,6 +9,7 @@ import { allMetrics } from './node-metrics.ts';
 import { PEER_FLOODS } from './peer-floods.ts';
 import type { BenchProgress, BenchResult } from './result.ts';
 
+const VALIDATORS = 4;
 const START_TIMEOUT_MS = 120_000;
 
 /**
@@ -28,11 +29,12 @@ export async function benchPeerFlood(
 }
 
 async function measureFlood(flood: string, seconds: number, onProgress: (done: number) => void) {
-  const observers = new Array<number>(MEMBER_NODES_MAX - 1).fill(4);
-  const network = await startBenchNetwork({ validators: 4, observers, senders: 100, isStopped: true });
+  onProgress(0);
+  const observers = new Array<number>(MEMBER_NODES_MAX - 1).fill(VALIDATORS);
+  const network = await startBenchNetwork({ validators: VALIDATORS, observers, senders: 100, isStopped: true });
   try {
     // The observers belong to the member of the first validator.
-    const honest = network.nodes.slice(1, 4);
+    const honest = network.nodes.slice(1, VALIDATORS);
     const attackers = network.nodes.filter(each => !honest.includes(each)).map(each => each.home);
     const victim = honest[0]!;
     await Promise.all(honest.map(each => catchUp(each, 1, START_TIMEOUT_MS, () => {})));

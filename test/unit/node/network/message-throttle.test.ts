@@ -109,12 +109,12 @@ describe('the message throttle', () => {
   });
 
   it('gives the nodes of a member one rate, and its validator another', async () => {
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
     const peerGroupOf = () => ({ name: 'member', reserved: 0 });
     const a = await startNode('a', { network: { peerGroupOf, validators: () => [keyOf('d validator')] } });
     const [b, c, d] = await Promise.all(['b', 'c', 'd'].map(name => startNode(name, { peers: [a.address] })));
     await eventually('connected', () => [b, c, d].every(each => connected(a, each!)));
-    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-    onTestFinished(() => clock.mockRestore());
     const senders = () => a.direct.map(each => each.from);
     b!.network.sendTo(a.key, 'vote', new Uint8Array(DIRECT_MESSAGE_BYTES_MAX));
     await vi.waitFor(() => expect(senders()).toEqual([b!.key]), 10_000);
@@ -167,12 +167,12 @@ describe('the message throttle', () => {
   });
 
   it('takes more bytes from a trusted validator', async () => {
-    const a = await startNode('a', withValidator('b', true));
-    const b = await startNode('b', { peers: [a.address] });
-    await eventually('connected', () => connected(a, b));
     // No tokens are added while the clock stands still.
     const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
     onTestFinished(() => clock.mockRestore());
+    const a = await startNode('a', withValidator('b', true));
+    const b = await startNode('b', { peers: [a.address] });
+    await eventually('connected', () => connected(a, b));
     const size = DIRECT_MESSAGE_BYTES_MAX;
     for (let sent = 1; sent * size < 2 * DIRECT_BURST_MAX * DIRECT_BODY_BYTES_PER_TOKEN; sent++) {
       b.network.sendTo(a.key, 'transactions', new Uint8Array(size));

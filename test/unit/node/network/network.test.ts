@@ -332,9 +332,9 @@ describe('gossip', () => {
   }
 
   it('relays votes between validators that are not connected, and each transmission once', async () => {
-    const [a, b, c] = await startLine();
     const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
     onTestFinished(() => clock.mockRestore());
+    const [a, b, c] = await startLine();
     expect(a.network.sendTo(c.key, 'vote', utf8('vote'))).toBe(false);
     a.network.publish('votes', utf8('vote'));
     await eventually('c has received the vote', () => c.gossiped.length === 1);
