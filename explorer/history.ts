@@ -1,6 +1,6 @@
 /** Finds what is recorded of a thing, of everything that it was made from, and of everything that was made from it. */
 import type { SupplyEvent } from '../client/supply-api.ts';
-import { type Fault, ok, type Result } from '../ledger/types/errors.ts';
+import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { Hash } from '../ledger/types/ids.ts';
 import { PAGE_SIZE } from './components.ts';
 import type { EventSummary } from './event.ts';
@@ -76,7 +76,7 @@ const canMake = ({ type, action, container, voidedBy }: SupplyEvent): boolean =>
   voidedBy === null &&
   (type === 'TransformationEvent' || `${type} ${action}` === 'ObjectEvent ADD');
 
-type FetchEvents = (events: readonly SupplyEvent[]) => ReturnType<typeof fetchSent>;
+type FetchEvents = (events: readonly SupplyEvent[]) => Promise<Result<ReadonlyMap<Hash, EventSummary>, Fault>>;
 
 /** Events that are kept. Without this bound, they could fill the memory. */
 const KEPT_MAX = 4 * PAGE_SIZE;
@@ -85,28 +85,31 @@ const KEPT_MAX = 4 * PAGE_SIZE;
 function createEventReader(call: RpcCall): FetchEvents {
   let kept: ReadonlyMap<Hash, EventSummary> = new Map();
   return async events => {
-    const found = await fetchSent(
+    const { sent, fault } = await fetchSent(
       call,
       events.filter(({ hash }) => !kept.has(hash)),
     );
-    if (!found.ok) return found;
-    const known = new Map([...kept, ...found.value]);
+    if (fault) return err(fault);
+    const known = new Map([...kept, ...sent]);
     kept = new Map([...known].slice(-KEPT_MAX));
     return ok(known);
   };
 }
 
-/** Fetches events as they were sent: only they say where something happened. Leaves out those that the node lacks. */
+/**
+ * Fetches events as they were sent: only they say where something happened. `fault` is set if one is missing for another
+ * reason than that the node lacks it.
+ */
 export async function fetchSent(
   call: RpcCall,
   events: readonly SupplyEvent[],
-): Promise<Result<ReadonlyMap<Hash, EventSummary>, Fault>> {
+): Promise<{ readonly sent: ReadonlyMap<Hash, EventSummary>; readonly fault: Fault | null }> {
   const sent = new Map<Hash, EventSummary>();
   const byTransaction = [...Map.groupBy(events, each => each.transaction)];
-  const failures = await Promise.all(
+  const faults = await Promise.all(
     byTransaction.map(async ([id, recorded]) => {
       const known = await withinRateLimit(() => call('tx_get', { id }));
-      if (!known.ok) return known.error.code === 'NOT_FOUND' ? null : known;
+      if (!known.ok) return known.error.code === 'NOT_FOUND' ? null : known.error;
       for (const { hash } of recorded) {
         const event = eventIn(known.value, hash);
         if (event !== null) sent.set(hash, event);
@@ -114,5 +117,5 @@ export async function fetchSent(
       return null;
     }),
   );
-  return failures.find(each => each !== null) ?? ok(sent);
+  return { sent, fault: faults.find(each => each !== null) ?? null };
 }

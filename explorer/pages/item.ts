@@ -83,12 +83,12 @@ export const item: PageHandler = async (call, query) => {
   if (!status.ok) return status;
   const steps = [upstream, downstream].flatMap(itemsOf);
   const names = await fetchNames(call, []);
-  const [issuers, sent, recalled] = await Promise.all([
+  // Missing details must not hide the page, which may warn of a recall.
+  const [issuers, { sent }, recalled] = await Promise.all([
     fetchIssuers(call, names),
     fetchSent(call, events.value.items),
     steps.length > 2 ? recalledAmong(call, steps, recalls) : new Set<string>(),
   ]);
-  if (!sent.ok) return sent;
   return itemPage({
     recalls,
     alerts,
@@ -100,7 +100,7 @@ export const item: PageHandler = async (call, query) => {
     downstream,
     recalled,
     isProvable: isProvable(status.value),
-    ...{ names, issuers, sent: sent.value },
+    ...{ names, issuers, sent },
   });
 };
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { routes } from '../../../explorer/routes.ts';
-import { ok, unwrap } from '../../../ledger/types/errors.ts';
+import { err, ok, unwrap } from '../../../ledger/types/errors.ts';
 import { LOT, SERIAL } from '../ledger/modules/supply/ids.ts';
 import { createTestLedger } from './test-ledger.ts';
 
@@ -28,6 +28,12 @@ test('a history shows where each event happened, also if its transaction records
   const history = page.slice(page.indexOf('<h2>History')).replace(/<[^>]*>/g, '');
   expect(history).toMatch(/at Location 9521321000018 .*document P-700/);
   expect(history).not.toContain('9521321000001');
+});
+
+test('the page of an item is shown even if the node is too busy for the details of its events', async () => {
+  const busy: RpcCall = async (method, params) =>
+    method === 'tx_get' ? err({ code: 'BUSY', message: '', hint: '' }) : call(method, params);
+  expect(await item!(busy, { id: SERIAL(3) })).toMatchObject({ value: { type: 'page' } });
 });
 
 test('the page of a lot says how its events can be proved', async () => {
