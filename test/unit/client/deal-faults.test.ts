@@ -123,7 +123,8 @@ it('a deal that has expired on one ledger only is called off as soon as it expir
   const { id, decider, other, balances } = offer(2_000);
   vi.setSystemTime(Date.now() + OPEN_MS - 1_000);
   const settling = settleDeal(id, { decider, others: [other] }, { account: BOB, shouldAccept: true });
-  await vi.advanceTimersByTimeAsync(10_000);
+  // In steps, because the nodes can wait for a real turn of the event loop before the next timer is set.
+  for (let step = 0; step < 1_000; step++) await vi.advanceTimersByTimeAsync(10);
   expect(await settling).toMatchObject({ value: { ended: { outcome: 'off' } } });
   expect(balances()).toEqual(UNCHANGED);
 });
