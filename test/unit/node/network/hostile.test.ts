@@ -28,6 +28,7 @@ import { CHANNELS, channelProtocol } from '../../../../node/network/session.ts';
 import { BURST_MS } from '../../../../node/network/time-budget.ts';
 import {
   type Encryption,
+  GOSSIP_PROTOCOL,
   type HostilePeer,
   sendEmptyRecords,
   socketOf,
@@ -297,14 +298,15 @@ describe('a hostile member node', () => {
 
   it.each([
     ['frames', 'TLS', sendEmptyFrames],
+    ['frames', 'Noise', sendEmptyFrames],
     ['records', 'Noise', sendEmptyRecords],
   ] as const)('that sends empty %s (%s) is read slowly, and loses nothing', async (_, encrypter, send) => {
     // Time passes only while the victim handles the first votes of mallory, whose budget therefore cannot recover.
     const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
     onTestFinished(() => clock.mockRestore());
-    let [votes, hasHonestVote] = [0, false];
-    const direct: NetworkHandlers['direct'] = (_channel, _bytes, { key }) => {
-      if (key !== MALLORY) hasHonestVote = true;
+    let votes = 0;
+    const direct: NetworkHandlers['direct'] = (channel, bytes, { key }) => {
+      if (key !== MALLORY) victim.direct.push({ channel, bytes, from: key });
       else if (votes++ < 2) clock.mockReturnValue(performance.now() + 2 * BURST_MS);
     };
     const { victim, honest, connection } = await setup(true, true, { encrypter, handlers: { direct } });
@@ -315,8 +317,7 @@ describe('a hostile member node', () => {
       await eventually('a vote within the budget is received', () => sent > 2 || votes === sent);
     }
     await wait(500);
-    honest.network.sendTo(victim.key, 'vote', utf8('honest'));
-    await eventually('the honest vote has arrived', () => hasHonestVote);
+    await stillServes(victim, honest);
     expect(votes).toBe(2);
     clock.mockReturnValue(performance.now() + 1_000);
     await eventually('the votes behind the flood are received', () => votes === 10);
@@ -397,7 +398,7 @@ describe('a hostile member node', () => {
 
   it('that floods gossip does not suppress honest messages', async () => {
     const { victim, honest, connection } = await setup(true, false);
-    const stream = await connection.newStream('/meshsub/1.2.0');
+    const stream = await connection.newStream(GOSSIP_PROTOCOL);
     const before = process.memoryUsage().heapUsed;
     for (let i = 0; i < GOSSIP_BURST_MAX && stream.status === 'open'; i += GOSSIP_FRAME_ENTRIES_MAX) {
       stream.send(gossipFrame(i, GOSSIP_FRAME_ENTRIES_MAX));
@@ -411,7 +412,7 @@ describe('a hostile member node', () => {
 
   it('that puts too many messages into one gossip frame is ignored', async () => {
     const { victim, honest, connection } = await setup(true, false);
-    const stream = await connection.newStream('/meshsub/1.2.0');
+    const stream = await connection.newStream(GOSSIP_PROTOCOL);
     stream.send(gossipFrame(0, GOSSIP_FRAME_ENTRIES_MAX + 1));
     await wait(300);
     expect(victim.gossiped).toEqual([]);
@@ -420,7 +421,7 @@ describe('a hostile member node', () => {
 
   it.each([
     ['/quorate/vote/1', 'MESSAGE_INVALID'],
-    ['/meshsub/1.2.0', 'STREAM_LOST'],
+    [GOSSIP_PROTOCOL, 'STREAM_LOST'],
   ])('that writes to the stream that the victim has opened for %s is disconnected', async (protocol, code) => {
     const { victim, honest, connection } = await setup();
     await waitForGossip();
@@ -461,7 +462,7 @@ describe('a hostile member node', () => {
 
   it('that sends a gossip frame byte by byte loses its stream', async () => {
     const { victim, honest, connection } = await setup(true, false);
-    const stream = await connection.newStream('/meshsub/1.2.0');
+    const stream = await connection.newStream(GOSSIP_PROTOCOL);
     // A protobuf length of 1 MiB.
     stream.send(Uint8Array.of(0x80, 0x80, 0x40));
     wire.send(byteByByte(stream, new Uint8Array(FRAME_PIECES_MAX + 1)));
@@ -474,7 +475,7 @@ describe('a hostile member node', () => {
     ['messages', [120, ...Buffer.alloc(120, Uint8Array.of(0x12, 0))], GOSSIP_ITEMS_BURST_MAX / 5],
   ])('that gossips thousands of empty %s loses its stream', async (_, frame, count) => {
     const { victim, honest, connection } = await setup(false, false);
-    const stream = await connection.newStream('/meshsub/1.2.0');
+    const stream = await connection.newStream(GOSSIP_PROTOCOL);
     stream.send(Buffer.alloc(count * frame.length, Uint8Array.from(frame)));
     await eventually('the stream has ended', () => stream.status !== 'open');
     // Not later, with the connection.
@@ -519,7 +520,7 @@ describe('a hostile member node', () => {
 
   it('that announces a gossip frame above the size limit is disconnected', async () => {
     const { victim, honest, connection } = await setup(true, false);
-    const stream = await connection.newStream('/meshsub/1.2.0');
+    const stream = await connection.newStream(GOSSIP_PROTOCOL);
     // A protobuf length of 64 MiB, then as much as the window lets through.
     stream.send(Uint8Array.of(0x80, 0x80, 0x80, 0x20));
     stream.send(new Uint8Array(200_000));
