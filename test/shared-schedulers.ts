@@ -1,13 +1,5 @@
-/**
- * Begins a new slice of the shared schedulers after each test file. One that has begun while a fake clock was ahead would
- * not end for the next files of this process.
- */
-import { setImmediate } from 'node:timers/promises';
+/** Keeps the fake clocks of one test file from stopping the shared schedulers of the next. */
 import { afterAll } from 'vitest';
-import { clientScheduler, peerScheduler } from '../node/scheduler.ts';
+import { beginNewSlices } from './unit/node/fast-clock.ts';
 
-afterAll(async () => {
-  // Otherwise the wait could join the slice that is being served.
-  await setImmediate();
-  await Promise.all([clientScheduler.nextSlice(), peerScheduler.nextSlice()]);
-});
+afterAll(beginNewSlices);

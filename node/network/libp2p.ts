@@ -37,7 +37,6 @@ import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer, toBytes } from './muxer-guard.ts';
 import type { MeasuredWindow } from './send-window.ts';
-import { pauseSafely } from './stream-pause.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
 import { transportFault } from './transport-fault.ts';
 
@@ -119,7 +118,13 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
       stream.addEventListener('message', ({ data }) => guarded(() => bytes(toBytes(data))));
       if (stream.readableEnded) once();
     },
-    ...pauseSafely(stream),
+    // The library's own functions throw after the stream has ended.
+    pause() {
+      if (stream.readStatus === 'readable') stream.pause();
+    },
+    resume() {
+      if (stream.readStatus === 'paused') stream.resume();
+    },
     close: () => void stream.close().catch(() => {}),
     abort: reason => stream.abort(new Error(reason)),
   };

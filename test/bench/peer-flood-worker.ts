@@ -35,10 +35,10 @@ function helloOf({ genesis, nodeKey, validator }: Home): Hello {
 }
 
 /** Connects one node. Returns a function that floods until the connection is closed. */
-async function connect(home: Home, task: FloodTask): Promise<() => Promise<void>> {
-  const { encryption, round } = PEER_FLOODS[task.flood]!;
+async function connect(home: Home, address: string, flood: string): Promise<() => Promise<void>> {
+  const { encryption, round } = PEER_FLOODS[flood]!;
   const peer = await startHostilePeer(home.nodeKey, false, encryption);
-  const connection = await peer.dial(multiaddr(tcpAddress(loadHome(task.victim, {}).config.network.listen)));
+  const connection = await peer.dial(multiaddr(address));
   await writeHello(connection, encodeFrames([encode(hello, helloOf(home))]));
   const gossip = await connection.newStream(GOSSIP_PROTOCOL);
   const sendRound = async () => round(connection, gossip);
@@ -50,9 +50,10 @@ async function connect(home: Home, task: FloodTask): Promise<() => Promise<void>
 
 process.once('disconnect', () => process.exit());
 process.once('message', async (task: FloodTask) => {
+  const address = tcpAddress(loadHome(task.victim, {}).config.network.listen);
   const floods = [];
   for (const each of task.attackers) {
-    floods.push(await connect(loadHome(each, {}), task));
+    floods.push(await connect(loadHome(each, {}), address, task.flood));
     await sleep(DIAL_INTERVAL_MS);
   }
   process.send!('connected');
