@@ -66,6 +66,11 @@ export const STREAM_WRITE_BYTES_MAX = 24 * MIB;
  * and the replies to whatever the peer sends. Without it, a peer that sends and never reads fills this node's memory.
  */
 export const CONNECTION_WRITE_BYTES_MAX = 32 * MIB;
+/**
+ * Frames that are added to the full write buffer of a connection before it is cut. Streams wait then, but replies do not,
+ * and each can take many times its length in memory (CVE-2019-9512, the ping flood of HTTP/2).
+ */
+export const CONNECTION_WRITE_FRAMES_MAX = 10_000;
 
 /**
  * Frames in one encrypted record, which is handled without a pause. Opening a stream counts as the second number of
@@ -103,6 +108,8 @@ export const DIRECT_QUEUE_BYTES_MAX = 8 * MIB;
 export const GOSSIP_FRAME_BYTES_MAX = 4 * MIB;
 /** The largest gossiped message. The rest of the frame is for its envelope. */
 export const GOSSIP_MESSAGE_BYTES_MAX = GOSSIP_FRAME_BYTES_MAX - 1 * KIB;
+/** All of a gossip frame but the data of its first message. Without it, decoding one frame takes up to 0.3 s. */
+export const GOSSIP_ENVELOPE_BYTES_MAX = 4 * KIB;
 /** Subscriptions, messages and control entries in one gossip frame. The library's own limits are in the thousands. */
 export const GOSSIP_FRAME_ENTRIES_MAX = 64;
 /**

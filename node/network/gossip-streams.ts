@@ -3,8 +3,14 @@
  * has opened, and limits only the bytes of a frame: neither the number of its pieces nor that of frames. A stream that is
  * aborted here ends its connection.
  */
-import { FRAME_PIECES_MAX, GOSSIP_ITEMS_BURST_MAX, GOSSIP_ITEMS_PER_SECOND_MAX } from '../limits.ts';
+import {
+  FRAME_PIECES_MAX,
+  GOSSIP_ENVELOPE_BYTES_MAX,
+  GOSSIP_ITEMS_BURST_MAX,
+  GOSSIP_ITEMS_PER_SECOND_MAX,
+} from '../limits.ts';
 import { createTokenBucket, type TokenBucket } from '../token-bucket.ts';
+import { envelopeBytes } from './gossip-envelope.ts';
 
 interface RawStream {
   onData(data: unknown): void;
@@ -14,7 +20,7 @@ interface RawStream {
 
 interface InboundStream {
   readonly rawStream: RawStream;
-  source: AsyncIterable<unknown>;
+  source: AsyncIterable<{ subarray(): Uint8Array }>;
 }
 
 /** Parts of the library that its types do not show. */
@@ -38,7 +44,7 @@ function createBuckets(): (peer: unknown) => TokenBucket {
   };
 }
 
-/** Passes on the frames of a stream, and aborts it if they are too many or one arrives in too many pieces. */
+/** Passes on the frames of a stream, and aborts it if they are too many, or one has too many pieces or too long an envelope. */
 async function* withinLimits({ rawStream: stream, source }: InboundStream, bucketNow: () => TokenBucket) {
   const receive = stream.onData.bind(stream);
   let pieces = 0;
@@ -52,7 +58,10 @@ async function* withinLimits({ rawStream: stream, source }: InboundStream, bucke
     if (bucket.left(performance.now()) < 1) return stream.abort(new Error('received too many gossip frames'));
     bucket.take(1);
     pieces = 0;
-    yield frame;
+    const bytes = frame.subarray();
+    if (envelopeBytes(bytes) > GOSSIP_ENVELOPE_BYTES_MAX)
+      return stream.abort(new Error('received a gossip frame with too long an envelope'));
+    yield bytes;
   }
 }
 

@@ -27,7 +27,7 @@ import { publicKeyOf, sha256 } from '#crypto';
 import { KEY_TYPE_BYTES, type SecretKey } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { concatBytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
-import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
+import { HASH_LENGTH, type Millis, type PublicKey } from '../../ledger/types/ids.ts';
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
 import { budgetInput, keepDecrypting, type TcpSocket } from './budgeted-input.ts';
@@ -160,7 +160,8 @@ function gossip(topics: Libp2pInit['topics']) {
     // of another message to suppress it.
     globalSignaturePolicy: StrictNoSign,
     msgIdFn: message => sha256(utf8(message.topic), Uint8Array.of(0), message.data),
-    msgIdToStrFn: toHex,
+    // The library keeps the ids that peers name in IDONTWANT, however long they are.
+    msgIdToStrFn: id => toHex(id.subarray(0, HASH_LENGTH)),
     allowedTopics: [...topics.keys()],
     fallbackToFloodsub: false,
     floodPublish: true,

@@ -120,12 +120,18 @@ function guardOutput(socket: Socket, sent: (bytes: number) => void): void {
     }
   });
   socket.maxWriteBufferLength = limits.CONNECTION_WRITE_BYTES_MAX;
-  socket.addEventListener('drain', cork.drained);
+  let framesWhileFull = 0;
+  socket.addEventListener('drain', () => {
+    framesWhileFull = 0;
+    cork.drained();
+  });
   socket.send = data => {
     const frame = coalesce(toBytes(data));
     if (frame === null) return true;
     const isWritable = cork.send(sliceFrame(frame));
     sent(frame.length);
+    if (!isWritable && ++framesWhileFull === limits.CONNECTION_WRITE_FRAMES_MAX)
+      socket.abort(new Error('too many frames wait for a peer that does not read'));
     return isWritable;
   };
 }

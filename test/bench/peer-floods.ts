@@ -1,4 +1,5 @@
 /** What a dishonest member's nodes can send without breaking a rule, or the limits of a single connection. */
+import { randomBytes } from 'node:crypto';
 import type { Connection, Stream } from '@libp2p/interface';
 import { encode } from '../../ledger/types/codec.ts';
 import { encodeFrames } from '../../node/network/framing.ts';
@@ -6,6 +7,7 @@ import { REQUEST_PROTOCOL } from '../../node/network/requests.ts';
 import { syncQuestion } from '../../node/network/sync-messages.ts';
 import { DATA, SYN, WINDOW_UPDATE } from '../../node/network/yamux-frame.ts';
 import { type Encryption, sendEmptyRecords, wireOf } from '../hostile-peer.ts';
+import { emptyControls, idontwant, lengthPrefixed } from '../unit/node/network/gossip-frame.ts';
 import { yamuxFrame } from '../unit/node/network/yamux-frame.ts';
 
 export const ROUND_MS = 100;
@@ -24,6 +26,13 @@ function repeatFrame(count: number, frame: Uint8Array): PeerFlood {
   return { encryption: 'TLS', round: connection => wireOf(connection).send(bytes) };
 }
 
+const gossipFrames = (count: number, content: () => Uint8Array): PeerFlood => ({
+  encryption: 'TLS',
+  round(_, gossip) {
+    for (let i = 0; i < count && !gossip.writableNeedsDrain; i++) gossip.send(lengthPrefixed(content()));
+  },
+});
+
 async function requestBlocks(connection: Connection): Promise<void> {
   const stream = await connection.newStream(REQUEST_PROTOCOL);
   stream.send(encodeFrames([encode(syncQuestion, { type: 'range', from: 1, count: 512 })]));
@@ -37,6 +46,8 @@ export const PEER_FLOODS: Readonly<Record<string, PeerFlood>> = {
   'long frames': repeatFrame(16, yamuxFrame(DATA, 0, UNUSED_STREAM, 65_536, new Uint8Array(65_536))),
   'new streams': repeatFrame(45, yamuxFrame(WINDOW_UPDATE, SYN | RESET, UNUSED_STREAM, 0)),
   'empty gossip': { encryption: 'TLS', round: (_, gossip) => gossip.send(new Uint8Array(450)) },
+  'gossip controls': gossipFrames(1, () => emptyControls(2_000)),
+  'gossip ids': gossipFrames(50, () => idontwant(randomBytes(4_000))),
   'empty records': { encryption: 'Noise', round: connection => sendEmptyRecords(connection, 2_000) },
   'requests for blocks': { encryption: 'TLS', round: requestBlocks },
 };

@@ -10,9 +10,11 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { concatBytes, equalBytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import {
+  CONNECTION_WRITE_FRAMES_MAX,
   CONNECTIONS_PENDING_MAX,
   DIRECT_MESSAGE_BYTES_MAX,
   FRAME_PIECES_MAX,
+  GOSSIP_ENVELOPE_BYTES_MAX,
   GOSSIP_FRAME_ENTRIES_MAX,
   GOSSIP_ITEMS_BURST_MAX,
   NETWORK_MESSAGE_BYTES_MAX,
@@ -37,6 +39,7 @@ import {
   writeHello,
 } from '../../../hostile-peer.ts';
 import { eventually } from '../../../wait-until.ts';
+import { emptyControls, gossipMessage, idontwant, lengthPrefixed } from './gossip-frame.ts';
 import {
   CHAIN,
   connected,
@@ -323,13 +326,14 @@ describe('a hostile member node', () => {
     await eventually('the votes behind the flood are received', () => votes === 10);
   });
 
-  it('that does not read cannot make TLS put off its input', async () => {
+  /** Mallory has stopped reading, and a response has filled the buffers of the victim's operating system. */
+  async function setupCongested(encrypter: Encryption) {
     let isAnswering = false;
     async function* request() {
       isAnswering = true;
       yield new Uint8Array(NETWORK_MESSAGE_BYTES_MAX);
     }
-    const { victim, connection } = await setup(true, true, { encrypter: 'TLS', handlers: { request } });
+    const { victim, connection } = await setup(true, true, { encrypter, handlers: { request } });
     const vote = await connection.newStream('/quorate/vote/1');
     const stream = await connection.newStream('/quorate/request/1');
     Reflect.get(socketOf(connection), 'socket').pause();
@@ -337,10 +341,25 @@ describe('a hostile member node', () => {
     stream.send(encodeFrames([utf8('?')]));
     await eventually('the response has begun', () => isAnswering);
     await wait(200);
-    vote.send(encodeFrames([utf8('vote')]));
-    await eventually('the vote or a timeout has come', () => victim.direct.length + victim.downs.length > 0);
-    expect(victim.downs).toEqual([]);
-    connection.abort(new Error('done'));
+    async function isVoteReceived(): Promise<boolean> {
+      vote.send(encodeFrames([utf8('vote')]));
+      await eventually('the vote or the end has come', () => victim.direct.length + victim.downs.length > 0);
+      connection.abort(new Error('done'));
+      return victim.direct.length > 0;
+    }
+    return isVoteReceived;
+  }
+
+  it('that does not read cannot make TLS put off its input', async () => {
+    const isVoteReceived = await setupCongested('TLS');
+    expect(await isVoteReceived()).toBe(true);
+  });
+
+  it.each(encrypters)('that does not read the replies to its pings is disconnected (%s)', async encrypter => {
+    const isVoteReceived = await setupCongested(encrypter);
+    const ping = yamuxFrame(2, 1, 0, 0);
+    wire.send(Buffer.alloc(3 * CONNECTION_WRITE_FRAMES_MAX * ping.length, ping));
+    expect(await isVoteReceived()).toBe(false);
   });
 
   it.each(encrypters)(
@@ -383,18 +402,8 @@ describe('a hostile member node', () => {
     await stillServes(victim, honest);
   });
 
-  /** A gossipsub frame (protobuf) of many messages of four bytes each on one topic. */
-  function gossipFrame(from: number, count: number): Uint8Array {
-    const topic = utf8('quorate/transactions/1');
-    const messages = Array.from({ length: count }, (_, i) => {
-      const data = new Uint8Array(4);
-      new DataView(data.buffer).setUint32(0, from + i);
-      const fields = concatBytes(Uint8Array.of(0x12, data.length), data, Uint8Array.of(0x22, topic.length), topic);
-      return concatBytes(Uint8Array.of(0x12, fields.length), fields);
-    });
-    const body = concatBytes(...messages);
-    return concatBytes(Uint8Array.of((body.length & 0x7f) | 0x80, body.length >> 7), body);
-  }
+  const gossipFrame = (from: number, count: number): Uint8Array =>
+    lengthPrefixed(...Array.from({ length: count }, (_, i) => gossipMessage(utf8(`${from + i}`))));
 
   it('that floods gossip does not suppress honest messages', async () => {
     const { victim, honest, connection } = await setup(true, false);
@@ -479,6 +488,19 @@ describe('a hostile member node', () => {
     stream.send(Buffer.alloc(count * frame.length, Uint8Array.from(frame)));
     await eventually('the stream has ended', () => stream.status !== 'open');
     // Not later, with the connection.
+    expect(stream.status).toBe('reset');
+    await stillServes(victim, honest);
+  });
+
+  it.each([
+    ['many controls', emptyControls(GOSSIP_ENVELOPE_BYTES_MAX)],
+    ['a long id', idontwant(new Uint8Array(GOSSIP_ENVELOPE_BYTES_MAX))],
+    ['a long topic', gossipMessage(utf8('data'), 't'.repeat(GOSSIP_ENVELOPE_BYTES_MAX))],
+  ])('that gossips %s in one frame loses its stream', async (_, content) => {
+    const { victim, honest, connection } = await setup(false, false);
+    const stream = await connection.newStream(GOSSIP_PROTOCOL);
+    stream.send(lengthPrefixed(content));
+    await eventually('the stream has ended', () => stream.status !== 'open');
     expect(stream.status).toBe('reset');
     await stillServes(victim, honest);
   });
