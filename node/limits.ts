@@ -21,16 +21,21 @@ export const NETWORK_MESSAGE_BYTES_MAX = BLOCK_BYTES_MAX + 256 * KIB;
 /** Connected nodes. Without it, peers that keep opening connections use up the node's file descriptors. */
 export const CONNECTIONS_MAX = 256;
 /** Sockets in the handshake. Without it, strangers hold memory and cause signature checks without being admitted. */
-export const CONNECTIONS_PENDING_MAX = 128;
-/**
- * New sockets per second from one address. Without it, a stranger with one machine takes all places for handshakes, and
- * no peer can connect. High enough for a whole network on one machine to restart.
- */
+export const CONNECTIONS_PENDING_MAX = 168;
+/** Inbound handshakes of all addresses. Without it, a few strangers take all of this node's time, or all those places. */
+export const HANDSHAKES_PER_SECOND_MAX = 20;
+/** Sockets that wait for their turn at that rate. It takes as many addresses to keep all others out. */
+export const HANDSHAKES_WAITING_MAX = 40;
+/** New sockets per second from one address. High enough for a whole network on one machine to restart. */
 export const CONNECTIONS_PER_HOST_PER_SECOND_MAX = 20;
 /** From the socket's opening to the end of the handshake. Without it, a silent stranger keeps its pending place. */
 export const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** Received during the handshake. Without it, a stranger occupies this node with TLS records of one byte. */
 export const HANDSHAKE_BYTES_MAX = 16 * 1024;
+/** The least that a piece of those counts as. Without it, a stranger sends them byte by byte. */
+export const HANDSHAKE_PIECE_BYTES_MIN = 64;
+/** The TLS certificate of a node has about 380 bytes. Without it, parsing that of a stranger takes up to 0.2 s. */
+export const CERTIFICATE_BYTES_MAX = 640;
 /** Answers while one protocol is negotiated. Without it, a peer that proposes thousands occupies this node for seconds. */
 export const NEGOTIATION_WRITES_MAX = 8;
 /** The same for a whole handshake: negotiating the encryption, exchanging keys, and negotiating the muxer. */
@@ -267,8 +272,8 @@ export const DEFERRED_HEIGHTS_MAX = 128;
 export const WAITERS_MAX = 20_000;
 
 assert(
-  CONNECTIONS_PER_HOST_PER_SECOND_MAX * (HANDSHAKE_TIMEOUT_MS / 1_000 + 1) < CONNECTIONS_PENDING_MAX,
-  'sockets from one address could take all places for handshakes',
+  HANDSHAKES_WAITING_MAX + HANDSHAKES_PER_SECOND_MAX * (HANDSHAKE_TIMEOUT_MS / 1_000 + 1) < CONNECTIONS_PENDING_MAX,
+  'silent sockets could take all places for handshakes',
 );
 assert(STREAM_WINDOW_BYTES <= STREAM_WINDOW_BYTES_MAX, 'a stream would start with more than its largest window');
 assert(STREAM_WINDOW_BYTES_MAX <= STREAM_READ_BYTES_MAX, 'an honest sender would overrun the read buffer');

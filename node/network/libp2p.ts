@@ -21,7 +21,6 @@ import { tcp } from '@libp2p/tcp';
 import { tls } from '@libp2p/tls';
 import { yamux } from '@libp2p/yamux';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
-import { X509CertificateGenerator } from '@peculiar/x509';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { publicKeyOf, sha256 } from '#crypto';
 import { KEY_TYPE_BYTES, type SecretKey } from '../../ledger/crypto/port.ts';
@@ -31,6 +30,7 @@ import { HASH_LENGTH, type Millis, type PublicKey } from '../../ledger/types/ids
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
 import { budgetInput, keepDecrypting, type TcpSocket } from './budgeted-input.ts';
+import { backdateCertificates, refuseLongCertificates } from './certificates.ts';
 import { guardGossipStreams } from './gossip-streams.ts';
 import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
@@ -57,14 +57,8 @@ export interface Libp2pInit {
 
 type Services = { identify: unknown; gossip: GossipSub };
 
-/**
- * Makes the certificates of this node valid from 1970 on. Both sides create one for every TLS connection, and the
- * library makes it valid from an hour ago. Nodes whose clocks differ by more could not connect: they would learn
- * neither the reason nor the time of the others.
- */
-const createCertificate = X509CertificateGenerator.createSelfSigned.bind(X509CertificateGenerator);
-X509CertificateGenerator.createSelfSigned = (certificate, ...provider) =>
-  createCertificate({ ...certificate, notBefore: new Date(0) }, ...provider);
+backdateCertificates();
+refuseLongCertificates();
 
 /** An ed25519 node key in the form of the library. */
 export const libp2pKeyOf = (nodeKey: SecretKey) =>

@@ -1,4 +1,5 @@
-/** A worker process that acts as the nodes of a dishonest member. It floods one node until its parent disconnects. */
+/** A worker process that acts as a dishonest member's nodes, or as strangers. It floods one node until its parent disconnects. */
+import { createConnection } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { multiaddr } from '@multiformats/multiaddr';
 import { publicKeyOf } from '#crypto';
@@ -11,11 +12,12 @@ import { CONNECTIONS_PER_HOST_PER_SECOND_MAX } from '../../node/limits.ts';
 import { encodeFrames } from '../../node/network/framing.ts';
 import { type Hello, hello, PROTOCOL_VERSION, validatorBinding } from '../../node/network/hello.ts';
 import { tcpAddress } from '../../node/network/multiaddr.ts';
+import type { Endpoint } from '../../node/settings.ts';
 import { GOSSIP_PROTOCOL, socketOf, startHostilePeer, writeHello } from '../hostile-peer.ts';
-import { PEER_FLOODS, ROUND_MS } from './peer-floods.ts';
+import { PEER_FLOODS, ROUND_MS, STRANGER_FLOODS } from './peer-floods.ts';
 
 export interface FloodTask {
-  /** A key of {@link PEER_FLOODS}. */
+  /** A key of {@link PEER_FLOODS} or {@link STRANGER_FLOODS}. */
   readonly flood: string;
   /** The home of the victim. */
   readonly victim: string;
@@ -48,14 +50,26 @@ async function connect(home: Home, address: string, flood: string): Promise<() =
   };
 }
 
-process.once('disconnect', () => process.exit());
-process.once('message', async (task: FloodTask) => {
-  const address = tcpAddress(loadHome(task.victim, {}).config.network.listen);
+async function floodAsMember({ attackers, flood }: FloodTask, victim: Endpoint): Promise<void> {
   const floods = [];
-  for (const each of task.attackers) {
-    floods.push(await connect(loadHome(each, {}), address, task.flood));
+  for (const each of attackers) {
+    floods.push(await connect(loadHome(each, {}), tcpAddress(victim), flood));
     await sleep(DIAL_INTERVAL_MS);
   }
-  process.send!('connected');
-  for (const flood of floods) void flood();
+  for (const start of floods) void start();
+}
+
+function floodAsStrangers({ flood }: FloodTask, victim: Endpoint): void {
+  const { addresses, send } = STRANGER_FLOODS[flood]!;
+  setInterval(() => {
+    for (let i = 1; i <= addresses; i++)
+      send(createConnection({ ...victim, localAddress: `127.0.1.${i}` }).on('error', () => {}));
+  }, 1_000 / CONNECTIONS_PER_HOST_PER_SECOND_MAX);
+}
+
+process.once('disconnect', () => process.exit());
+process.once('message', async (task: FloodTask) => {
+  const start = task.flood in STRANGER_FLOODS ? floodAsStrangers : floodAsMember;
+  await start(task, loadHome(task.victim, {}).config.network.listen);
+  process.send!('flooding');
 });

@@ -1,4 +1,4 @@
-/** All nodes of a dishonest member flood a validator that a quorum needs, whose client measures how long transfers take. */
+/** A dishonest member or strangers flood a validator that a quorum needs, whose client measures how long transfers take. */
 
 import { MEMBER_NODES_MAX } from '../../ledger/modules/members/network-node.ts';
 import { startBenchNetwork } from './bench-network.ts';
@@ -6,7 +6,7 @@ import { catchUp } from './catch-up.ts';
 import { measureDisturbed, worstOf } from './disturbed-latency.ts';
 import { startPeerFlood } from './load-process.ts';
 import { allMetrics } from './node-metrics.ts';
-import { PEER_FLOODS } from './peer-floods.ts';
+import { PEER_FLOODS, STRANGER_FLOODS } from './peer-floods.ts';
 import type { BenchProgress, BenchResult } from './result.ts';
 
 const VALIDATORS = 4;
@@ -21,7 +21,7 @@ export async function benchPeerFlood(
   progress: BenchProgress,
 ): Promise<BenchResult> {
   const points = [];
-  for (const flood of Object.keys(PEER_FLOODS)) {
+  for (const flood of Object.keys({ ...PEER_FLOODS, ...STRANGER_FLOODS })) {
     const onProgress = (done: number) => progress(`Flood: ${flood}`, Math.floor(done), seconds);
     points.push({ flood, ...(await measureFlood(flood, seconds, onProgress)) });
   }

@@ -1,5 +1,7 @@
-/** What a dishonest member's nodes can send without breaking a rule, or the limits of a single connection. */
+/** What a dishonest member's nodes can send within the limits of a single connection, and what strangers can. */
+
 import { randomBytes } from 'node:crypto';
+import type { Socket } from 'node:net';
 import type { Connection, Stream } from '@libp2p/interface';
 import { encode } from '../../ledger/types/codec.ts';
 import { encodeFrames } from '../../node/network/framing.ts';
@@ -7,6 +9,7 @@ import { REQUEST_PROTOCOL } from '../../node/network/requests.ts';
 import { syncQuestion } from '../../node/network/sync-messages.ts';
 import { DATA, SYN, WINDOW_UPDATE } from '../../node/network/yamux-frame.ts';
 import { type Encryption, sendEmptyRecords, wireOf } from '../hostile-peer.ts';
+import { certificateWithNames, shakeHands, TLS_PROPOSAL } from '../hostile-stranger.ts';
 import { emptyControls, idontwant, lengthPrefixed } from '../unit/node/network/gossip-frame.ts';
 import { yamuxFrame } from '../unit/node/network/yamux-frame.ts';
 
@@ -50,4 +53,24 @@ export const PEER_FLOODS: Readonly<Record<string, PeerFlood>> = {
   'gossip ids': gossipFrames(50, () => idontwant(randomBytes(4_000))),
   'empty records': { encryption: 'Noise', round: connection => sendEmptyRecords(connection, 2_000) },
   'requests for blocks': { encryption: 'TLS', round: requestBlocks },
+};
+
+interface StrangerFlood {
+  /** Each address opens as many sockets as it may. */
+  readonly addresses: number;
+  send(socket: Socket): unknown;
+}
+
+function handshakes(addresses: number, names: number): StrangerFlood {
+  const certificate = certificateWithNames(names);
+  return { addresses, send: socket => shakeHands(socket, certificate) };
+}
+
+export const STRANGER_FLOODS: Readonly<Record<string, StrangerFlood>> = {
+  'long certificates': handshakes(1, 4_500),
+  handshakes: handshakes(32, 100),
+  'abandoned handshakes': {
+    addresses: 32,
+    send: socket => socket.once('data', () => socket.end()).write(TLS_PROPOSAL),
+  },
 };

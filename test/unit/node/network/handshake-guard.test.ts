@@ -6,18 +6,23 @@ import { tcp } from '@libp2p/tcp';
 import { tls } from '@libp2p/tls';
 import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
+import { ExtensionFactory } from '@peculiar/x509';
 import { createLibp2p } from 'libp2p';
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { HANDSHAKE_BYTES_MAX, HANDSHAKE_WRITES_MAX, NEGOTIATION_WRITES_MAX } from '../../../../node/limits.ts';
 import { libp2pKeyOf } from '../../../../node/network/libp2p.ts';
 import { tcpEndpoint } from '../../../../node/network/multiaddr.ts';
+import {
+  certificateWithNames,
+  MULTISTREAM_HEADER as HEADER,
+  messageOf,
+  shakeHands,
+} from '../../../hostile-stranger.ts';
 import { secretOf, startNode, stopAll } from './nodes.ts';
 
 afterEach(stopAll);
 
-const messageOf = (text: string): string => `${String.fromCharCode(text.length + 1)}${text}\n`;
-const HEADER = messageOf('/multistream/1.0.0');
 const proposals = (count: number): string => HEADER + messageOf('x').repeat(count);
 /** The length of the answers to {@link proposals} after `writes` writes. */
 const answerBytes = (writes: number): number => HEADER.length + (writes - 1) * messageOf('na').length;
@@ -41,6 +46,18 @@ describe('a stranger', () => {
     socket.write(proposals(HANDSHAKE_BYTES_MAX / 2));
     await closed(socket);
     expect(socket.bytesRead).toBe(0);
+  });
+
+  it.each([
+    [1, true],
+    [1_000, false],
+  ])('whose certificate has %d names has them parsed: %s', async (names, isParsed) => {
+    const parse = vi.spyOn(ExtensionFactory, 'create');
+    onTestFinished(() => parse.mockRestore());
+    const socket = await open();
+    shakeHands(socket, certificateWithNames(names));
+    await closed(socket);
+    expect(parse.mock.results.some(({ value }) => value.type === '2.5.29.17')).toBe(isParsed);
   });
 
   it.each([0, 1])('that leaves %i writes for TLS is disconnected without an uncaught error', async writesLeft => {

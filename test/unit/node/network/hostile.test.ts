@@ -116,14 +116,14 @@ async function stillServes(victim: TestNode, honest: TestNode): Promise<void> {
   });
 }
 
-it('a stranger that opens sockets without a handshake leaves room for peers', async () => {
+it.each([1, 12])('strangers at %d addresses that open silent sockets leave room for peers', async addresses => {
   const victim = await startNode('victim');
   const port = Number(/tcp\/(\d+)/.exec(victim.address)![1]);
-  const sockets = Array.from({ length: CONNECTIONS_PENDING_MAX }, () =>
-    connect({ port, host: '127.0.0.1', localAddress: '127.0.0.2' }).on('error', () => {}),
+  const sockets = Array.from({ length: CONNECTIONS_PENDING_MAX + 1 }, (_, i) =>
+    connect({ port, host: '127.0.0.1', localAddress: `127.0.0.${2 + (i % addresses)}` }).on('error', () => {}),
   );
   onTestFinished(() => sockets.forEach(each => void each.destroy()));
-  await eventually('the last socket is refused', () => sockets.at(-1)!.destroyed);
+  await eventually('a socket is refused', () => sockets.some(each => each.destroyed));
   const honest = await startNode('honest', { peers: [victim.address] });
   await eventually('the peer is connected', () => connected(victim, honest));
   // Not because the first handshakes have timed out.
