@@ -38,17 +38,23 @@ export const answerLost = ({ message }: Error): Fault => ({
   hint: 'check what it did before you run it again',
 });
 
+/** Whether the operating system has reported the error. */
+export function isSystemError(error: unknown): error is NodeJS.ErrnoException & { readonly code: string } {
+  const isOwn = error instanceof FaultError || error instanceof InvariantError;
+  return !isOwn && /^E[A-Z]+$/.test(String((error as NodeJS.ErrnoException).code));
+}
+
 /** Converts anything that was thrown to a fault. */
 export function faultOf(error: unknown): Fault {
   if (error instanceof FaultError) return error;
   if (error instanceof CommanderError) return usageOf(error);
-  const { message, code, path } = error as NodeJS.ErrnoException;
-  if (error instanceof InvariantError || typeof code !== 'string' || !/^E[A-Z]+$/.test(code))
+  if (!isSystemError(error))
     return {
       code: 'INTERNAL_ERROR',
-      message: `unexpected error: ${message ?? String(error)}`,
+      message: `unexpected error: ${(error as Error).message ?? String(error)}`,
       hint: 'if the latest release does the same, please report it, with the command that caused it',
     };
+  const { message, code, path } = error;
   const what = message.replace(`${code}: `, '');
   return {
     code,
@@ -67,6 +73,7 @@ const SYSTEM_HINTS: Readonly<Record<string, string>> = {
   EACCES: NO_RIGHTS,
   EPERM: NO_RIGHTS,
   EBUSY: 'another program has this file open: close it there, and run this again',
+  EMFILE: 'too many files and sockets are open: raise the limit with ulimit -n',
   ENOSPC: 'the disk is full: free some space',
   EADDRINUSE: 'another process has this port: choose another one',
 };

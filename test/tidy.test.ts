@@ -121,7 +121,7 @@ describe('imports', () => {
 
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
-      /^node\/(node|store-verification|succession|preflight|home|keys|config|engines|version|network\/multiaddr|signer\/server|rpc\/origin-check)\.ts$/;
+      /^node\/(node|store-verification|succession|preflight|home|keys|config|engines|version|network\/multiaddr|signer\/server|rpc\/plain-server)\.ts$/;
     for (const path of product.filter(each => each.startsWith('cli/'))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
         expect(specifier, path).toMatch(entries);

@@ -45,7 +45,7 @@ async function serve(options: GatewayOptions, context: Context): Promise<void> {
   const wallet = await openWallet(home, options.wallet, options);
   const folder = join(home, 'gateway', options.wallet);
   const unlock = await lockFolder(folder);
-  const log = createGatewayLog(output);
+  const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
   // It goes on if its log cannot be written, because the disk is full or the program that reads it has ended.
   process.stdout.removeAllListeners('error').on('error', () => {});
   const jobs = createCaptureJobs({

@@ -3,7 +3,7 @@
  * and do not send them again, so they must survive a crash of the gateway or of the machine.
  */
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -56,7 +56,7 @@ export function openAcceptedDocuments(folder: string): AcceptedDocuments {
         createdAt: new Date(Number(time)).toISOString(),
         length: file.size,
         read() {
-          if (existsSync(path)) return readFileSync(path);
+          if (statSync(path, { throwIfNoEntry: false })) return readFileSync(path);
           throw new FaultError({
             code: 'WITHDRAWN',
             message: 'the document was withdrawn: its file was deleted',

@@ -13,7 +13,7 @@ import type { SplitDocument } from '../../ledger/modules/supply/epcis/document.t
 import type { RefusalCode } from '../../ledger/modules/supply/refusals.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
-import { faultOf } from '../fault.ts';
+import { faultOf, isSystemError } from '../fault.ts';
 import type { AcceptedDocument, AcceptedDocuments } from './accepted-documents.ts';
 import { type CaptureResult, type EventResult, TOGETHER_BYTES_MAX, TOGETHER_MAX } from './capture.ts';
 import { expandedBytes } from './document-limits.ts';
@@ -41,7 +41,7 @@ export interface CaptureJob {
 
 export interface JobPorts {
   readonly documents: AcceptedDocuments;
-  /** Reads an accepted document. A fault ends its job. */
+  /** Reads an accepted document. A fault ends its job, but an error of the operating system does not. */
   parse(document: Bytes): Promise<SplitDocument>;
   /**
    * Captures documents in this order, and returns a result for each. May be called several times for the same one, and
@@ -55,7 +55,7 @@ export interface JobPorts {
    * document of a job with errors is kept after its end.
    */
   onResult(job: CaptureJob, captured: CaptureResult | null, refusedPath: string | null): void;
-  /** Called before a retry: no node accepted the document, or the network did not record all events in time. */
+  /** Called before a retry: the document could not be read, no node accepted it, or not all was recorded in time. */
   onDelay(reason: Fault): void;
   readonly delayMs?: number;
 }
@@ -199,7 +199,8 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
   const { signal } = stopped;
   /** Both include documents that are still being received. */
   let [documentsHeld, bytesHeld] = [0, 0];
-  let last = Promise.resolve();
+  let capturing = Promise.resolve();
+  let removing = Promise.resolve();
 
   function hold(bytes: number): void {
     documentsHeld += 1;
@@ -220,7 +221,7 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
     }
   }
 
-  /** Reads the documents that are captured next. Ends the first one if it cannot be read. */
+  /** Reads the documents that are captured next. Ends the first one if it is invalid or withdrawn. */
   async function readNext(): Promise<readonly SplitDocument[]> {
     const read: SplitDocument[] = [];
     let bytes = 0;
@@ -231,7 +232,9 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
       try {
         read.push(await parse(document.read()));
       } catch (error) {
-        if (read.length === 0) fail(error);
+        if (read.length > 0) break;
+        if (isSystemError(error)) throw error;
+        fail(error);
         break;
       }
     }
@@ -250,10 +253,11 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
       results = await capture(read, signal);
     } catch (error) {
       if (signal.aborted) return true;
-      if (error instanceof FaultError) onDelay(error);
+      const isTemporary = error instanceof FaultError || isSystemError(error);
+      if (isTemporary) onDelay(faultOf(error));
       else if (read.length === 1) fail(error);
       else countMax = 1;
-      return error instanceof FaultError;
+      return isTemporary;
     }
     countMax = results.length < read.length ? results.length : Math.min(2 * countMax, TOGETHER_MAX);
     for (const result of results) {
@@ -315,7 +319,7 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
     // If the file stays, the next start of the gateway captures it again, which records nothing twice.
     if (job.success) {
       const removed = document.remove().catch(() => {});
-      last = last.then(() => removed);
+      removing = removing.then(() => removed);
     } else
       try {
         refusedPath = document.refuse();
@@ -369,8 +373,7 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
 
   function enqueue(queued: Queued): void {
     hold(queued.document.length);
-    queue.push(queued);
-    last = last.then(captureWaiting);
+    if (queue.push(queued) === 1) capturing = capturing.then(captureWaiting);
   }
 
   function accept(document: AcceptedDocument, notices: readonly string[]): CaptureJob {
@@ -401,7 +404,8 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
     list: () => [...jobs.values()].slice(-LISTED_MAX).reverse(),
     async stop() {
       stopped.abort();
-      await last;
+      await capturing;
+      await removing;
       return documentsHeld + refused.size;
     },
   };

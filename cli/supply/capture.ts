@@ -224,13 +224,21 @@ const HINTS: Readonly<Record<string, string>> = {
     'an event with the same content is recorded under that eventID, and the two count as one: if it happened twice, give this one a more precise eventTime, or a field of your own that tells them apart',
 };
 
+/** How long events are read before the rest of the process has its turn. A long document takes seconds. */
+const TURN_MS = 20;
+let turnEndsAt = 0;
+
+async function yieldIfDue(): Promise<void> {
+  if (performance.now() < turnEndsAt) return;
+  await setImmediate();
+  turnEndsAt = performance.now() + TURN_MS;
+}
+
 /** Reads the first documents that can be captured together. Looks at no more than one of the others. */
 async function readTogether(documents: readonly SplitDocument[], ports: CapturePorts) {
   const together = [];
   let count = 0;
   for (const [i, document] of documents.entries()) {
-    // Many short documents would hold up the process like a long one.
-    if (i > 0) await setImmediate();
     const { parts, notices } = partsOf(document, i, count, ports.chainInfo.limits.eventBytesMax);
     count += parts.length;
     ports.onProgress?.(0, count);
@@ -253,9 +261,6 @@ function partsOf({ events, notices }: SplitDocument, document: number, firstInde
   return { parts, notices: [...notices, ...divided] };
 }
 
-/** How long events are read before the rest of the process has its turn. A long document takes seconds. */
-const TURN_MS = 20;
-
 /**
  * Reads the events, and refuses those that no node would accept. `declared` are the events that are declared an error,
  * even if the declaration itself cannot be read.
@@ -265,12 +270,8 @@ async function readEvents(parts: readonly Part[], { chainInfo }: CapturePorts) {
   const readable: Readable[] = [];
   const declared: (DeclaredError & Part)[] = [];
   const { eventBytesMax } = chainInfo.limits;
-  let turnEndsAt = performance.now() + TURN_MS;
   for (const part of parts) {
-    if (performance.now() > turnEndsAt) {
-      await setImmediate();
-      turnEndsAt = performance.now() + TURN_MS;
-    }
+    await yieldIfDue();
     const { position, split } = part;
     const { json, ignoreFields } = split;
     const event = readEvent(json, ignoreFields, EVENT_BYTES_MAX);

@@ -7,12 +7,29 @@ import type { RequestProblem } from './gateway.ts';
 
 type GatewayLog = Pick<JobPorts, 'onResult' | 'onDelay'> & { onRefusal(problem: RequestProblem): void };
 
-/** Writes what happens in a gateway: a line for each result, and with --json everything on stdout. */
-export function createGatewayLog(output: Output): GatewayLog {
+/** Without it, a program that has stopped reading the log fills the gateway's memory. */
+const UNREAD_BYTES_MAX = 16 * 1024 * 1024;
+
+/**
+ * Writes what happens in a gateway: a line for each result, and with --json everything on stdout. While too much of it is
+ * unread, results and refusals are only counted.
+ */
+export function createGatewayLog(output: Output, unreadBytes: () => number): GatewayLog {
   let lastDelay = '';
+  let dropped = 0;
+
+  function admitEntry(): boolean {
+    const hasRoom = unreadBytes() <= UNREAD_BYTES_MAX;
+    if (hasRoom && dropped > 0)
+      output.answerLine({ dropped }, () => `entries dropped while the log was not read: ${dropped}`);
+    dropped = hasRoom ? 0 : dropped + 1;
+    return hasRoom;
+  }
+
   return {
     onResult(job, captured, refusedPath) {
       lastDelay = '';
+      if (!admitEntry()) return;
       const summary = Object.entries(captured?.counts ?? {}).map(([outcome, count]) => `${count} ${wordsOf(outcome)}`);
       const warnings = [
         ...(captured?.notices ?? []).map(notice => `note: ${notice}`),
@@ -42,6 +59,7 @@ export function createGatewayLog(output: Output): GatewayLog {
       else output.note(`waiting: ${text}`);
     },
     onRefusal(problem) {
+      if (!admitEntry()) return;
       const { status, title, detail } = problem;
       output.answerLine(
         { refused: problem },

@@ -4,15 +4,22 @@
  * it can record events in the name of the wallet.
  */
 import { once } from 'node:events';
-import { createServer, type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { splitDocument } from '../../ledger/modules/supply/epcis/document.ts';
 import { normaliseUtf8 } from '../../ledger/types/byte-order-mark.ts';
 import { type Bytes, utf8 } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { writeJson } from '../../ledger/types/json.ts';
-import { checkOrigin } from '../../node/rpc/origin-check.ts';
-import { faultOf } from '../fault.ts';
+import { openFilesLimit } from '../../node/preflight.ts';
+import {
+  checkOrigin,
+  clientScheduler,
+  createPlainServer,
+  discardBody,
+  isPipelined,
+} from '../../node/rpc/plain-server.ts';
+import { faultOf, isSystemError } from '../fault.ts';
 import type { CaptureJobs } from './capture-jobs.ts';
 import {
   BODY_BYTES_MAX,
@@ -28,8 +35,8 @@ import { convertXml } from './epcis-xml.ts';
 import { decodeXml } from './xml.ts';
 
 const HOST = '127.0.0.1';
-/** Reserved at first for a document whose length is not known. Most are shorter. */
-const CHUNKED_BYTES = 256 * 1024;
+/** Each can hold a list of jobs that its client does not read. */
+const CONNECTIONS_MAX = 2_048;
 /** A notice stays in memory while its document waits, and can list millions of names. */
 const NOTICE_LENGTH_MAX = 1_000;
 const RETRY_AFTER_S = '30';
@@ -74,31 +81,33 @@ const refusal = (
   problem: { type: `epcisException:${type}Exception`, title, status, detail },
 });
 
-const BUSY = refusal(503, 'Implementation', 'too many documents wait to be captured', 'send it again later', {
-  'retry-after': RETRY_AFTER_S,
-});
+const unavailable = (title: string, detail: string, headers: Answer['headers'] = {}): Answer =>
+  refusal(503, 'Implementation', title, detail, { 'retry-after': RETRY_AFTER_S, ...headers });
+
+const BUSY = unavailable('too many documents wait to be captured', 'send it again later');
+/** The answers would otherwise pile up without a bound, if the client does not read them. */
+const PIPELINED = unavailable('requests must not be pipelined', 'wait for each answer', { connection: 'close' });
 
 /**
- * Receives a document, or says why it is not accepted. Reserves space with `reserve` before reading, so that documents
+ * Receives a document, or says why it is not accepted. Calls `reserve` for more space as it arrives, so that documents
  * which are being received fit into memory. Throws CAPTURE_LIMIT_EXCEEDED if it is too long.
  */
 async function bodyOf(request: IncomingMessage, reserve: (bytes: number) => boolean): Promise<Bytes | Answer> {
-  const expected = Number(request.headers['content-length'] ?? CHUNKED_BYTES);
-  if (expected > BODY_BYTES_MAX) throw tooLong();
-  if (!reserve(expected)) return BUSY;
+  const lengthMax = Number(request.headers['content-length'] ?? BODY_BYTES_MAX);
+  if (lengthMax > BODY_BYTES_MAX) throw tooLong();
   // A list of chunks would take a hundred times the memory if each had one byte.
-  let body = Buffer.alloc(expected);
+  let body = Buffer.alloc(0);
   let length = 0;
-  for await (const chunk of request) {
-    if (length + chunk.length > BODY_BYTES_MAX) throw tooLong();
-    if (length + chunk.length > body.length) {
-      if (!reserve(BODY_BYTES_MAX - body.length)) return BUSY;
-      const received = body;
-      body = Buffer.alloc(BODY_BYTES_MAX);
-      body.set(received);
-    }
-    body.set(chunk, length);
+  // The sender of a request that is destroyed may not get the answer.
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     length += chunk.length;
+    if (length > lengthMax) throw tooLong();
+    if (length > body.length) {
+      const capacity = Math.min(2 * length, lengthMax);
+      if (!reserve(capacity - body.length)) return BUSY;
+      body = Buffer.concat([body], capacity);
+    }
+    body.set(chunk, length - chunk.length);
   }
   return body.subarray(0, length);
 }
@@ -170,6 +179,8 @@ async function capture({ jobs, conceal }: GatewayPorts, request: IncomingMessage
   try {
     const body = await bodyOf(request, reserve);
     if (!(body instanceof Uint8Array)) return body;
+    // Otherwise many senders would leave no time to record what they have sent.
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
     const converted = isXml ? fromXml(body, /\bcharset="?([\w-]+)/i.exec(type)?.[1]) : null;
     const document = converted?.document ?? normaliseUtf8(body);
     const growthBytes = checkDocument(document, conceal !== null) - body.length;
@@ -181,6 +192,7 @@ async function capture({ jobs, conceal }: GatewayPorts, request: IncomingMessage
   } catch (error) {
     const { code, message, hint } = faultOf(error);
     if (code === LIMIT_EXCEEDED) return refusal(413, 'CaptureLimitExceeded', message, hint);
+    if (isSystemError(error)) return unavailable(message, hint);
     return error instanceof FaultError
       ? refusal(400, 'Validation', message, hint)
       : refusal(500, 'Implementation', message, hint);
@@ -233,9 +245,11 @@ export async function startGateway(
   conceal: Conceal | null = null,
   onRefusal: (problem: RequestProblem) => void = () => {},
 ): Promise<Gateway> {
-  const server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, async (request, response) => {
+  const server = createPlainServer({ keepAliveTimeout: KEEP_ALIVE_MS }, async (request, response) => {
     try {
-      const { status, headers, problem, body = problem } = await answerTo({ jobs, conceal }, request);
+      const answer = isPipelined(response) ? PIPELINED : await answerTo({ jobs, conceal }, request);
+      const { status, headers, problem, body = problem } = answer;
+      discardBody(request);
       if (problem !== undefined && request.method === 'POST') onRefusal(problem);
       response.writeHead(status, { ...HEADERS, 'content-type': 'application/json', ...headers });
       response.end(body === undefined ? undefined : JSON.stringify(body));
@@ -244,6 +258,8 @@ export async function startGateway(
       response.destroy();
     }
   });
+  // The other half is left for documents, and for the connections to nodes.
+  server.maxConnections = Math.min(CONNECTIONS_MAX, (openFilesLimit(process.pid) ?? Number.POSITIVE_INFINITY) / 2);
   server.listen(port, HOST);
   await once(server, 'listening');
   return {

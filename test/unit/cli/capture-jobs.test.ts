@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { outputTo } from '../../../cli/output.ts';
 import { lockFolder, openAcceptedDocuments } from '../../../cli/supply/accepted-documents.ts';
 import type { CaptureResult, EventResult } from '../../../cli/supply/capture.ts';
@@ -78,6 +78,24 @@ it('goes on after a file that is damaged, and removes what a crash left unfinish
     [expect.any(String), true],
   ]);
   expect(readdirSync(folder)).toEqual(['1766000000000-directory.jsonld', 'refused']);
+});
+
+it.each(['parse', 'capture'] as const)('keeps a document while %s finds no free file descriptor', async step => {
+  const ports = { parse: vi.fn(parse), capture: vi.fn(async () => [none]) };
+  ports[step].mockRejectedValueOnce(Object.assign(new Error('too many open files'), { code: 'EMFILE' }));
+  const { jobs, delays } = await run(join(root, step), () => none, ports);
+  expect(jobs).toMatchObject([{ success: true }]);
+  expect(delays).toEqual([expect.stringMatching(/^EMFILE: .*ulimit/)]);
+});
+
+it('counts what it leaves out of a log that is not read', () => {
+  const lines: string[] = [];
+  const stdout = { write: (line: string) => lines.push(line) } as unknown as NodeJS.WriteStream;
+  const unread = [1e9, 1e9, 0, 0];
+  const log = createGatewayLog(outputTo({ stdout, stderr: stdout }, true), () => unread.shift()!);
+  const refused = { type: '', title: '', status: 400, detail: '' };
+  while (unread.length > 0) log.onRefusal(refused);
+  expect(lines.map(each => JSON.parse(each))).toEqual([{ dropped: 2 }, { refused }, { refused }]);
 });
 
 it('lets only one gateway at a time capture the documents of a wallet', async () => {
@@ -307,7 +325,7 @@ it.each([false, true])('writes what happens in a gateway, with --json: %s', json
   const written = { stdout: '', stderr: '' };
   const stream = (name: keyof typeof written) =>
     ({ write: (text: string) => (written[name] += text) }) as unknown as NodeJS.WriteStream;
-  const log = createGatewayLog(outputTo({ stdout: stream('stdout'), stderr: stream('stderr') }, json));
+  const log = createGatewayLog(outputTo({ stdout: stream('stdout'), stderr: stream('stderr') }, json), () => 0);
   const down = { code: 'UNREACHABLE', message: 'nothing answers', hint: '' };
   for (const _ of ['once', 'again']) log.onDelay(down);
   log.onRefusal({

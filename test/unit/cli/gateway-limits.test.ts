@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { openAcceptedDocuments } from '../../../cli/supply/accepted-documents.ts';
 import type { CaptureResult } from '../../../cli/supply/capture.ts';
@@ -46,8 +49,42 @@ async function scene({ conceal = null as Conceal | null, freeBytes = Number.POSI
       ...{ method: 'POST', body, duplex: 'half' },
       headers: { 'content-type': text.startsWith('<') ? 'application/xml' : 'application/json' },
     });
-  return { post, added };
+  const open = () => connect(Number(new URL(gateway.url).port), '127.0.0.1').on('error', () => {});
+  return { post, open, added };
 }
+
+const headOf = (length: number, more = ''): string =>
+  `POST /capture HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ${length}\r\n${more}\r\n`;
+
+it('reserves space for what has arrived of a document, not for what may follow', async () => {
+  const { post, open } = await scene({ freeBytes: 2_000_000 });
+  const silent = open();
+  silent.write(`${headOf(2_000_000, 'Expect: 100-continue\r\n')}{`);
+  await once(silent, 'data');
+  const text = json(many(2_000, EVENT));
+  expect((await post(text, new Blob([text]).stream())).status).toBe(202);
+});
+
+it('lets a sender finish a document for which there is no space, so that it gets the answer', async () => {
+  const socket = (await scene({ freeBytes: 1_000_000 })).open();
+  const error = await new Promise(resolve => socket.write(headOf(30_000_000) + ' '.repeat(30_000_000), resolve));
+  expect(error).toBeFalsy();
+  expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 503/);
+});
+
+it('refuses pipelined requests after it has answered the first', async () => {
+  const { open, added } = await scene();
+  const [socket, text] = [open(), json([EVENT])];
+  socket.write((headOf(text.length) + text).repeat(5));
+  expect((await readText(socket)).match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['202', '503']);
+  expect(added).toHaveLength(1);
+});
+
+it('tells a sender to try again if the disk is full', async () => {
+  const { post } = await scene({ conceal: () => Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC' })) });
+  const { status, headers } = await post(json([EVENT]));
+  expect([status, headers.get('retry-after')]).toEqual([503, '30']);
+});
 
 it.each<[string, () => string]>([
   ['millions of objects', () => `[${'{},'.repeat(2_000_000)}{}]`],

@@ -166,6 +166,35 @@ describe('the metrics server', () => {
     expect(text).toHaveBeenCalledOnce();
   });
 
+  it('answers a collector while another address holds all connections', async () => {
+    server = await startMetricsServer(
+      { text: async () => '', contentType: 'text/plain' },
+      { host: '127.0.0.1', port: 0 },
+    );
+    const target = { host: '127.0.0.1', port: Number(new URL(server.url).port), localAddress: '127.0.0.2' };
+    const sockets = Array.from({ length: 20 }, () =>
+      connect(target)
+        .on('error', () => {})
+        .resume(),
+    );
+    await waitUntil(() => sockets.filter(each => each.closed).length >= 4);
+    expect((await fetch(`${server.url}/metrics`)).status).toBe(200);
+  });
+
+  it('lets concurrent requests share collections, but never one from before they were sent', async () => {
+    let collections = 0;
+    const text = async () => String(++collections);
+    server = await startMetricsServer({ text, contentType: 'text/plain' }, { host: '127.0.0.1', port: 0 });
+    async function scrapeThreeTimes(): Promise<void> {
+      for (let i = 0; i < 3; i++) {
+        const before = collections;
+        expect(await (await fetch(`${server!.url}/metrics`)).json()).toBeGreaterThan(before);
+      }
+    }
+    await Promise.all(Array.from({ length: 6 }, scrapeThreeTimes));
+    expect(collections).toBeLessThan(18);
+  });
+
   it('names the setting to change when its port is in use', async () => {
     const metrics = createMetrics(() => parts);
     server = await startMetricsServer(metrics, { host: '127.0.0.1', port: 0 });

@@ -1,0 +1,15 @@
+/** The defences of the API for HTTP servers without its framework: the metrics, and the gateway of the command line. */
+import { createServer, type RequestListener, type Server, type ServerOptions } from 'node:http';
+import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
+
+export { clientScheduler } from '../scheduler.ts';
+export { isPipelined } from './http-response.ts';
+export { checkOrigin } from './origin-check.ts';
+export { discardBody } from './request-body.ts';
+
+/** Creates a server that parses its input in slices. */
+export function createPlainServer(options: ServerOptions, listener: RequestListener): Server {
+  const server = createServer({ ...options, ...UNBUFFERED }, listener);
+  scheduleInput(server);
+  return server;
+}
