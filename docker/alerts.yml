@@ -88,6 +88,13 @@ groups:
         annotations:
           summary: "a peer of {{ $labels.instance }} receives messages too slowly"
           description: "Check the load of the other nodes, and the network to them."
+      - alert: QuoratePeerFlood
+        expr: increase(quorate_network_floods_total[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "peers of {{ $labels.instance }} send more than it has time for"
+          description: "`PEER_FLOOD` in its log says which. If the machine is not overloaded, contact their operator."
       - alert: QuorateSignaturesWait
         expr: quorate_verification_waiting_signatures > 5000
         for: 1m

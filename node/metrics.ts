@@ -184,6 +184,11 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     'Messages published by gossip, because direct delivery may not reach every validator',
     ({ agreement }) => agreement.network.counters.gossipPublished,
   );
+  total(
+    'quorate_network_floods_total',
+    'Times that the input of peers was held back for five seconds, because they sent too much',
+    ({ agreement }) => agreement.network.counters.floods,
+  );
   gauge('quorate_ledger_oldest_height', 'Lowest height whose block this node has', ({ reader }) => reader.oldestHeight);
   gauge('quorate_ledger_state_keys', 'Keys in the final state', ({ chain }) => treeSize(chain.final.tree));
   gauge(

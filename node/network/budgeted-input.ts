@@ -31,7 +31,7 @@ export function keepDecrypting(connection: object): void {
 export function budgetInput(socket: TcpSocket, budgetNow: () => TimeBudget): void {
   const receive = socket.onData.bind(socket);
   const resume = socket.sendResume.bind(socket);
-  /** What is left of the last read. The socket is paused while there is any. */
+  /** What is left of the last read. The socket is paused while there is any. It is lost if the peer closes the connection. */
   let unread: Uint8Array | null = null;
   let isQueued = false;
 

@@ -31,7 +31,7 @@ import {
   type Session,
 } from './session.ts';
 import { createSharedRates } from './shared-rate.ts';
-import { createTimeBudgets, GROUP_SHARE, type TimeBudget, VALIDATORS_SHARE } from './time-budget.ts';
+import { createTimeBudgets, type TimeBudget, VALIDATORS_SHARE } from './time-budget.ts';
 import type { Connection, Direction, PendingConnection, Stream, Verdict } from './transport.ts';
 
 export interface Peer {
@@ -101,6 +101,8 @@ export interface NetworkCounters {
   /** Messages that this node has published by gossip. */
   gossipPublished: number;
   requestsServed: number;
+  /** Times that the input of peers has waited five seconds for its budget. */
+  floods: number;
 }
 
 export interface Network {
@@ -181,6 +183,7 @@ export function createNetwork(options: NetworkOptions): Network {
   const gossip = createGossip(now);
   const rates = createSharedRates(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now);
   const budgets = createTimeBudgets(now, group => {
+    count('floods');
     if (shouldLog(`flood ${group}`)) log.warn({ code: 'PEER_FLOOD', group }, 'peers send too much and are read slowly');
   });
   const counters: NetworkCounters = {
@@ -189,6 +192,7 @@ export function createNetwork(options: NetworkOptions): Network {
     directDropped: 0,
     gossipPublished: 0,
     requestsServed: 0,
+    floods: 0,
   };
   let transportStart: Promise<void> | null = null;
   let stopping = false;
@@ -292,8 +296,8 @@ export function createNetwork(options: NetworkOptions): Network {
   function budgetOf(key: PublicKey): TimeBudget {
     const link = links.get(key);
     const validator = link && validatorOf(link);
-    if (validator) return budgets.of(`nodes of ${validator}`, VALIDATORS_SHARE / options.validators().length);
-    return budgets.of(link?.group ?? peerGroupOf(key).name, GROUP_SHARE);
+    if (validator) return budgets.ofValidator(`nodes of ${validator}`, VALIDATORS_SHARE / options.validators().length);
+    return budgets.ofGroup(link?.group ?? peerGroupOf(key).name);
   }
 
   function ended(link: Link, reason: DisconnectReason): void {

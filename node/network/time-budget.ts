@@ -7,15 +7,16 @@ import type { Millis } from '../../ledger/types/ids.ts';
 import { createTokenBucket, type TokenBucket } from '../token-bucket.ts';
 import { WAIT_MS_MIN } from './shared-rate.ts';
 
-/** Fractions of all time: the spare, what the other validators divide equally, and what each other group has. */
+/** Fractions of all time: the spare, what the other validators divide equally, and what each and all other groups have. */
 export const SPARE_SHARE = 1 / 3;
 export const VALIDATORS_SHARE = 2 / 3;
-export const GROUP_SHARE = 1 / 100;
+const GROUP_SHARE = 1 / 100;
+export const GROUPS_SHARE = 1 / 10;
 /** What a share can save up. */
 export const BURST_MS = 100;
 /** The most that one step is charged. This process may have been suspended during it, which is not the peer's fault. */
 export const CHARGE_MS_MAX = 500;
-/** A group is reported each time it has waited this long without its share having recovered. */
+/** Each time steps have waited this long without the spare having recovered, the group that took most of it is reported. */
 const REPORT_AFTER_MS = 5_000;
 
 /**
@@ -24,78 +25,98 @@ const REPORT_AFTER_MS = 5_000;
  */
 export type TimeBudget = (step: () => void) => void;
 
+/** A budget is for use in this tick. It outlasts connections, and keeps its share until it is pruned. */
 export interface TimeBudgets {
-  /** The budget with this name, for use in this tick. It outlasts connections, and keeps its share until it is pruned. */
-  of(name: string, share: number): TimeBudget;
+  ofValidator(name: string, share: number): TimeBudget;
+  ofGroup(name: string): TimeBudget;
   /** Forgets the budgets that are not in use. */
   prune(): void;
 }
 
 interface Budget {
   readonly name: string;
-  readonly bucket: TokenBucket;
+  /** Its own share, and any that this is a part of. All of them pay for a step. */
+  readonly buckets: readonly [TokenBucket, ...TokenBucket[]];
   readonly steps: (() => void)[];
   readonly run: TimeBudget;
   /** The time that it has had of the spare, as a finish tag of start-time fair queueing (Goyal, Vin and Cheng, 1996). */
+  finishTag: Millis;
+  /** What it has had of the spare since the last report. */
   borrowedMs: Millis;
-  waitedMs: Millis;
 }
 
 export function createTimeBudgets(now: () => Millis, report: (name: string) => void): TimeBudgets {
   const bucketOf = (share: number): TokenBucket => createTokenBucket(share * 1_000, BURST_MS, now());
   const spare = bucketOf(SPARE_SHARE);
+  const allGroups = bucketOf(GROUPS_SHARE);
   const budgets = new Map<string, Budget>();
   /** The budgets that have steps, in the order of their turns. */
   const waiting = new Set<Budget>();
   /** The start tag of the last step that borrowed. No budget can save up by starting below it. */
   let virtualMs = 0;
+  let highestTag = 0;
+  let waitedMs = 0;
   let isCharging = false;
   let timer: NodeJS.Timeout | null = null;
+
+  const hasTimeLeft = (bucket: TokenBucket): boolean => bucket.left(now()) > 0;
+  const isFull = (bucket: TokenBucket): boolean => bucket.left(now()) >= BURST_MS;
 
   function runNext(): void {
     if (isCharging) return;
     let borrower: Budget | null = null;
     for (const budget of waiting) {
-      if (budget.bucket.left(now()) > 0) return void runStep(budget, budget.bucket);
-      if (borrower === null || budget.borrowedMs < borrower.borrowedMs) borrower = budget;
+      if (budget.buckets.every(hasTimeLeft)) return void runStep(budget, budget.buckets);
+      if (borrower === null || budget.finishTag < borrower.finishTag) borrower = budget;
     }
     if (borrower === null) return;
-    if (spare.left(now()) > 0) runStep(borrower, spare);
+    // One that is behind need not wait until the overdraft of another is paid off.
+    const creditMs = borrower.finishTag < highestTag ? BURST_MS : 0;
+    if (spare.left(now()) + creditMs > 0) runStep(borrower, [spare]);
     else if (timer === null) timer = setTimeout(retry, WAIT_MS_MIN).unref();
   }
 
-  function runStep(budget: Budget, payer: TokenBucket): void {
+  function runStep(budget: Budget, payers: readonly TokenBucket[]): void {
     waiting.delete(budget);
     if (budget.steps.length > 1) waiting.add(budget);
     isCharging = true;
     const since = now();
-    queueMicrotask(() => process.nextTick(settle, budget, payer, since));
+    queueMicrotask(() => process.nextTick(settle, budget, payers, since));
     budget.steps.shift()!();
   }
 
-  function settle(budget: Budget, payer: TokenBucket, since: Millis): void {
+  function settle(budget: Budget, payers: readonly TokenBucket[], since: Millis): void {
     const ms = Math.min(now() - since, CHARGE_MS_MAX);
-    payer.take(ms);
-    if (payer === spare) {
-      virtualMs = Math.max(virtualMs, budget.borrowedMs);
-      budget.borrowedMs = virtualMs + ms;
+    for (const each of payers) each.take(ms);
+    if (payers.includes(spare)) {
+      virtualMs = Math.max(virtualMs, budget.finishTag);
+      budget.finishTag = virtualMs + ms;
+      budget.borrowedMs += ms;
+      highestTag = Math.max(highestTag, budget.finishTag);
     }
     isCharging = false;
     runNext();
   }
 
+  function forgetWaits(): void {
+    waitedMs = 0;
+    for (const budget of budgets.values()) budget.borrowedMs = 0;
+  }
+
   function retry(): void {
     timer = null;
-    for (const budget of waiting) {
-      budget.waitedMs += WAIT_MS_MIN;
-      if (budget.waitedMs % REPORT_AFTER_MS === 0) report(budget.name);
+    if (waiting.size === 0) return;
+    waitedMs += WAIT_MS_MIN;
+    if (waitedMs >= REPORT_AFTER_MS) {
+      report(budgets.values().reduce((a, b) => (a.borrowedMs >= b.borrowedMs ? a : b)).name);
+      forgetWaits();
     }
     runNext();
   }
 
-  function createBudget(name: string, share: number): Budget {
+  function createBudget(name: string, buckets: Budget['buckets']): Budget {
     const budget: Budget = {
-      ...{ name, bucket: bucketOf(share), steps: [], borrowedMs: 0, waitedMs: 0 },
+      ...{ name, buckets, steps: [], finishTag: 0, borrowedMs: 0 },
       run(step) {
         budget.steps.push(step);
         waiting.add(budget);
@@ -107,10 +128,12 @@ export function createTimeBudgets(now: () => Millis, report: (name: string) => v
   }
 
   return {
-    of: (name, share) => (budgets.get(name) ?? createBudget(name, share)).run,
+    ofValidator: (name, share) => (budgets.get(name) ?? createBudget(name, [bucketOf(share)])).run,
+    ofGroup: name => (budgets.get(name) ?? createBudget(name, [bucketOf(GROUP_SHARE), allGroups])).run,
     prune() {
-      for (const [name, { steps, bucket }] of budgets)
-        if (steps.length === 0 && bucket.left(now()) >= BURST_MS) budgets.delete(name);
+      if (isFull(spare)) forgetWaits();
+      for (const [name, { steps, buckets }] of budgets)
+        if (steps.length === 0 && isFull(buckets[0])) budgets.delete(name);
     },
   };
 }

@@ -30,6 +30,7 @@ const NAMES = [
   'quorate_network_bytes_received_total',
   'quorate_network_messages_dropped_total',
   'quorate_network_messages_gossiped_total',
+  'quorate_network_floods_total',
   'quorate_ledger_transactions_total',
   'quorate_ledger_block_seconds',
   'quorate_ledger_oldest_height',
@@ -52,7 +53,7 @@ const NAMES = [
 ];
 
 const { chain } = createTestLedger();
-const counters = { bytesSent: 1_000, bytesReceived: 2_000, directDropped: 3, gossipPublished: 0, requestsServed: 0 };
+const counters = { bytesSent: 1_000, bytesReceived: 2_000, directDropped: 3, gossipPublished: 0, floods: 0 };
 const parts = {
   ...{ chain, firstHeight: 0, self: null, damageFound: 2, overdueMs: () => 1_500 },
   reader: { status: () => ({ syncing: true, blocksBehind: 6 }), oldestHeight: 0 },
