@@ -15,6 +15,7 @@ import type { Height } from '../../ledger/types/ids.ts';
 import { createFairMutex } from '../fair-semaphore.ts';
 import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
+import { readCheckedPage } from './checked-page.ts';
 import { crc32 } from './checksum.ts';
 import { BUCKET, type Bucket, heightOf } from './database-keys.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
@@ -114,7 +115,7 @@ export interface Level {
   firstKey(prefix: Bytes): Promise<Bytes | null>;
   /**
    * Yields all entries whose keys begin with `prefix`, in order of key and in pages. Later writes do not change what an
-   * iteration yields once it has begun.
+   * iteration yields once it has begun. Rely on the pages only after the last: an unreadable table is reported then.
    */
   scan(prefix: Bytes): AsyncGenerator<(readonly [key: Bytes, value: Bytes])[]>;
   /** Same as {@link scan} for a bucket whose keys are text, and faster. Yields the keys without their bucket. */
@@ -396,11 +397,9 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
     );
 
   const sealedPage = (prefix: Bytes, after: Bytes | null, limit: number) =>
-    iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) })
-      .all()
-      .catch(error => {
-        throw readFault(error);
-      });
+    readCheckedPage(iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) })).catch(error => {
+      throw readFault(error);
+    });
 
   return {
     path,

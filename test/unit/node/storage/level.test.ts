@@ -1,7 +1,7 @@
-import { mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { InvariantError } from '../../../../ledger/types/assert.ts';
 import { type Bytes, concatBytes, fromHex, utf8 } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
@@ -200,3 +200,28 @@ describe('a flush', () => {
     await expect(flushIgnored(Number.POSITIVE_INFINITY)).rejects.toMatchObject({ code: 'STORE_FAILED' });
   });
 });
+
+it.each([3, 20_000])(
+  'does not fill a page with old values of %d bytes if a newer table is unreadable',
+  async length => {
+    const path = temporaryDirectory();
+    const [prefix, key] = [Uint8Array.of(BUCKET.state), textKey(BUCKET.state, 'key')];
+    const written = await openLevel(path);
+    for (const version of [1, 2]) {
+      await written.write(batch => batch.put(key, new Uint8Array(length).fill(version)));
+      await written.flush();
+    }
+    await written.close();
+    const newest = join(
+      path,
+      readdirSync(path)
+        .sort()
+        .findLast(name => name.endsWith('.ldb'))!,
+    );
+    writeFileSync(newest, readFileSync(newest).fill(0));
+    const level = await openLevel(path);
+    onTestFinished(() => level.close());
+    await expect(level.page(prefix, null, 1)).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
+    await expect(level.firstKey(prefix)).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
+  },
+);
