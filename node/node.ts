@@ -34,7 +34,7 @@ import { createLogThrottle } from './log-throttle.ts';
 import { createMetrics } from './metrics.ts';
 import { startMetricsServer } from './metrics-server.ts';
 import { createTransactionBatches } from './network/transaction-batches.ts';
-import { memoryFault, openFilesFault, openFilesLimit, stateCacheMb } from './preflight.ts';
+import { clientsAllowed, memoryFault, openFilesFault, openFilesLimit, stateCacheMb, tlsFault } from './preflight.ts';
 import { prover } from './prover.ts';
 import { logReadiness } from './readiness.ts';
 import { type MethodPorts, methods } from './rpc/methods.ts';
@@ -74,6 +74,7 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
   for (const fault of [
     openFilesFault(home.config, openFilesLimit(process.pid)),
     memoryFault(home.config),
+    tlsFault(home.config),
     genesisTimeFault(home.genesis, Date.now()),
   ])
     if (fault) log.warn({ code: fault.code, hint: fault.hint }, fault.message);
@@ -297,7 +298,8 @@ async function startPool(
   return count === 0 || bench.uncheckedSignatures ? null : await startVerificationPool(count, fatal);
 }
 
-async function openApi({ rpc }: Config, ports: MethodPorts, reporter: ServerReporter): Promise<Server> {
+async function openApi(config: Config, ports: MethodPorts, reporter: ServerReporter): Promise<Server> {
+  const rpc = { ...config.rpc, connectionsMax: clientsAllowed(config, openFilesLimit(process.pid)) };
   try {
     return await startServer(rpc, { ...ports, methods: methods(ports), reporter });
   } catch (error) {

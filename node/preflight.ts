@@ -82,6 +82,16 @@ const OWN_FILES = 100;
 export const openFilesNeeded = ({ rpc }: Config): number =>
   OWN_FILES + CONNECTIONS_MAX + CONNECTIONS_PENDING_MAX + rpc.connectionsMax;
 
+/** Clients for which a node has room however low its limit is. Most have far fewer peers than they may. */
+const CLIENTS_MIN = 10;
+
+/** Returns how many clients may connect, so that they leave the files that the store needs. */
+export function clientsAllowed(config: Config, filesAllowed: number | null): number {
+  const { connectionsMax } = config.rpc;
+  const lacking = filesAllowed === null ? 0 : openFilesNeeded(config) - filesAllowed;
+  return Math.min(connectionsMax, Math.max(CLIENTS_MIN, connectionsMax - lacking));
+}
+
 /** Returns how many files the process `pid` may have open; null where the system does not say. */
 export function openFilesLimit(pid: number): number | null {
   try {
@@ -92,17 +102,23 @@ export function openFilesLimit(pid: number): number | null {
   }
 }
 
-/**
- * Returns a fault if the open file limit is too low for these settings, so that the node could run out of file
- * descriptors for connections.
- */
+/** Returns a fault if the open file limit is too low for these settings. */
 export function openFilesFault(config: Config, allowed: number | null): Fault | null {
   const needed = openFilesNeeded(config);
   if (allowed === null || allowed >= needed) return null;
   return {
     code: 'TOO_FEW_FILES',
-    message: `the system lets the node have ${allowed} files and sockets open, and its settings may take ${needed}: above the limit neither peers nor clients can connect`,
+    message: `the system lets the node have ${allowed} files and sockets open, and its settings may take ${needed}: at most ${clientsAllowed(config, allowed)} clients can connect`,
     hint: 'raise the limit, with LimitNOFILE in the service file or with ulimit -n, or lower rpc.connectionsMax; then start the node again',
+  };
+}
+
+export function tlsFault({ network }: Config): Fault | null {
+  if (!network.tls) return null;
+  return {
+    code: 'TLS_ENABLED',
+    message: 'with network.tls, whoever reaches the peer port can stall this node with costly certificates',
+    hint: 'let only the nodes of members through the firewall, or remove the setting: connections are encrypted without it, too',
   };
 }
 

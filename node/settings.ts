@@ -201,6 +201,10 @@ export const settings = {
       isMultiaddr,
       'nodes that this node keeps dialling; the ledger says who may connect, and while this node’s ledger is out of date, whoever answers at these addresses may, too: with /p2p/… at the end, only a node with that key',
     ),
+    tls: flag(
+      false,
+      'whether to use TLS 1.3 instead of Noise with nodes that have this setting, too; whoever reaches the port can then stall this node with costly certificates',
+    ),
   },
   rpc: {
     listen: endpoint('127.0.0.1:7401', 'the address that clients call; anything but loopback belongs behind TLS'),

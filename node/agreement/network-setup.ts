@@ -89,6 +89,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
     nodeKey,
     listen: config.network.listen,
     peers: config.network.peers,
+    tls: config.network.tls,
     hello: () => ({
       protocolVersion: PROTOCOL_VERSION,
       chainId,

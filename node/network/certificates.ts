@@ -1,4 +1,4 @@
-/** Changes how the network library treats the certificates that both sides create for every TLS connection. */
+/** Once imported, changes how the network library treats the certificates that both sides create for every TLS connection. */
 import { X509Certificate, X509CertificateGenerator } from '@peculiar/x509';
 import { CERTIFICATE_BYTES_MAX } from '../limits.ts';
 
@@ -6,14 +6,14 @@ import { CERTIFICATE_BYTES_MAX } from '../limits.ts';
  * Makes the certificates of this process valid from 1970 on, instead of from an hour ago. Nodes whose clocks differ by
  * more could not connect: they would learn neither the reason nor the time of the others.
  */
-export function backdateCertificates(): void {
+function backdateCertificates(): void {
   const create = X509CertificateGenerator.createSelfSigned.bind(X509CertificateGenerator);
   X509CertificateGenerator.createSelfSigned = (certificate, ...provider) =>
     create({ ...certificate, notBefore: new Date(0) }, ...provider);
 }
 
-/** Makes a handshake fail before a long certificate is parsed. The certificates of the API are not affected. */
-export function refuseLongCertificates(): void {
+/** Makes a handshake fail before the library parses a long certificate. OpenSSL has already parsed the whole chain. */
+function refuseLongCertificates(): void {
   const library: { toArrayBuffer(encoded: unknown): ArrayBuffer } = Object.getPrototypeOf(X509Certificate);
   const { toArrayBuffer } = library;
   library.toArrayBuffer = encoded => {
@@ -22,3 +22,6 @@ export function refuseLongCertificates(): void {
     return bytes;
   };
 }
+
+backdateCertificates();
+refuseLongCertificates();

@@ -1,5 +1,5 @@
 /**
- * Joins all frames that are sent to one peer in the same turn of the event loop into one write and one TLS record. A
+ * Joins all frames that are sent to one peer in the same turn of the event loop into one write and one record. A
  * proposer sends the block, the proposal and its own vote on three streams. Without this each frame would cost as much
  * as all three together.
  */

@@ -1,5 +1,5 @@
 /**
- * Implements {@link Transport} with libp2p: TCP, TLS 1.3 or Noise, yamux, identify and gossipsub. This is the only file
+ * Implements {@link Transport} with libp2p: TCP, Noise or TLS 1.3, yamux, identify and gossipsub. This is the only file
  * that imports libp2p. A peer id is an ed25519 node key. libp2p's own limits are in the thousands or missing, so this
  * file sets a limit for everything.
  */
@@ -18,7 +18,6 @@ import type {
 } from '@libp2p/interface';
 import { noise } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
-import { tls } from '@libp2p/tls';
 import { yamux } from '@libp2p/yamux';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
@@ -30,7 +29,6 @@ import { HASH_LENGTH, type Millis, type PublicKey } from '../../ledger/types/ids
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
 import { budgetInput, keepDecrypting, type TcpSocket } from './budgeted-input.ts';
-import { backdateCertificates, refuseLongCertificates } from './certificates.ts';
 import { guardGossipStreams } from './gossip-streams.ts';
 import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
@@ -43,6 +41,8 @@ import { transportFault } from './transport-fault.ts';
 export interface Libp2pInit {
   readonly nodeKey: SecretKey;
   readonly listen: Endpoint;
+  /** Whether to prefer TLS to Noise (docs/decisions/0052-noise-by-default.md). */
+  readonly tls?: boolean;
   /**
    * The protocols that peers may open streams for, each with the maximum number of concurrent streams on a connection.
    */
@@ -57,8 +57,12 @@ export interface Libp2pInit {
 
 type Services = { identify: unknown; gossip: GossipSub };
 
-backdateCertificates();
-refuseLongCertificates();
+/** Only for nodes that use it: its libraries take time and memory. */
+async function loadTls() {
+  const { tls } = await import('@libp2p/tls');
+  await import('./certificates.ts');
+  return tls();
+}
 
 /** An ed25519 node key in the form of the library. */
 export const libp2pKeyOf = (nodeKey: SecretKey) =>
@@ -235,6 +239,30 @@ function relayToValidators(gossip: GossipSub, { relayPeers }: TransportHandlers)
   };
 }
 
+/**
+ * Reduces what a peer says about itself to the protocols that this node has too, which gossip needs. The library would
+ * store all of it, which takes seconds for long addresses or thousands of protocols.
+ */
+function reduceIdentify(node: Libp2p<Services>): void {
+  const library = node.services.identify as {
+    _identify(...args: unknown[]): Promise<{ publicKey: unknown; protocols: string[] }>;
+  };
+  const read = library._identify.bind(library);
+  library._identify = async (...args) => {
+    const { publicKey, protocols } = await read(...args);
+    return { publicKey, listenAddrs: [], protocols: node.getProtocols().filter(each => protocols.includes(each)) };
+  };
+}
+
+/** The library's limit on unsent bytes does not count a piece that it has begun to write. */
+const JOINED_BYTES_MAX = 256 * 1024;
+
+/** Noise would send the length, the content and the tag of a message in separate packets. */
+function joinWrites(socket: MultiaddrConnection): void {
+  const send = socket.send.bind(socket);
+  socket.send = data => send(data.byteLength > JOINED_BYTES_MAX ? data : data.subarray());
+}
+
 /** The send window of each connection, by its muxer. */
 const sendWindows = new WeakMap<StreamMuxer, MeasuredWindow>();
 
@@ -259,7 +287,7 @@ function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {
  */
 const HANG_UP_MS = 50;
 
-function libp2pOptions({ nodeKey, listen, topics, handlers }: Libp2pInit): Libp2pOptions<Services> {
+async function libp2pOptions({ nodeKey, listen, tls, topics, handlers }: Libp2pInit): Promise<Libp2pOptions<Services>> {
   assert(nodeKey.type === 'ed25519', 'a node key is ed25519');
   const admit = (peer: PeerId, socket: MultiaddrConnection, direction: Direction): boolean => {
     const key = keyOf(peer);
@@ -268,6 +296,7 @@ function libp2pOptions({ nodeKey, listen, topics, handlers }: Libp2pInit): Libp2
     socket.maxWriteBufferLength = limits.CONNECTION_WRITE_BYTES_MAX;
     const closed = new Promise<void>(resolve => socket.addEventListener('close', () => resolve()));
     if (!handlers.admit({ key, direction, closed, abort: () => socket.abort(new Error('replaced')) })) return false;
+    joinWrites(socket);
     budgetInput(socket as unknown as TcpSocket, () => handlers.budgetOf(key));
     return true;
   };
@@ -277,7 +306,7 @@ function libp2pOptions({ nodeKey, listen, topics, handlers }: Libp2pInit): Libp2
     nodeInfo: { name: 'quorate', version: '1', userAgent: 'quorate' },
     addresses: { listen: [tcpAddress(listen)] },
     transports: [tcp({ dialOpts: SOCKET, listenOpts: SOCKET, maxConnections: SOCKETS_MAX })],
-    connectionEncrypters: [tls(), noise()],
+    connectionEncrypters: tls ? [await loadTls(), noise()] : [noise()],
     streamMuxers: [
       muxer({
         // The send window needs the only ping that may be under way.
@@ -361,7 +390,7 @@ export function createLibp2pTransport(init: Libp2pInit): Transport {
   }
 
   async function start(): Promise<void> {
-    node = await createLibp2p(libp2pOptions(init));
+    node = await createLibp2p(await libp2pOptions(init));
     node.addEventListener('connection:open', ({ detail }) => handlers.connected(adapt(detail)));
     for (const [protocol, maxInboundStreams] of protocols) {
       await node.handle(
@@ -374,6 +403,7 @@ export function createLibp2pTransport(init: Libp2pInit): Transport {
       );
     }
     guardHandshakes(components().upgrader);
+    reduceIdentify(node);
     validateFirst(node.services.gossip, handlers);
     relayToValidators(node.services.gossip, handlers);
     guardGossipStreams(node.services.gossip);

@@ -69,6 +69,8 @@ export interface NetworkHandlers {
 export interface NetworkOptions {
   readonly nodeKey: SecretKey;
   readonly listen: Endpoint;
+  /** The setting `network.tls`. */
+  readonly tls?: boolean;
   /**
    * Multiaddrs of the configured peers. This node keeps dialling them. While its ledger is out of date, it admits them
    * even if that does not list them.
@@ -370,6 +372,7 @@ export function createNetwork(options: NetworkOptions): Network {
   const transport = createLibp2pTransport({
     nodeKey: options.nodeKey,
     listen: options.listen,
+    tls: options.tls ?? false,
     protocols: new Map([
       [HELLO_PROTOCOL, 1],
       ...CHANNELS.map(channel => [channelProtocol(channel), 1] as const),

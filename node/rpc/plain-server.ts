@@ -11,5 +11,6 @@ export { discardBody } from './request-body.ts';
 export function createPlainServer(options: ServerOptions, listener: RequestListener): Server {
   const server = createServer({ ...options, ...UNBUFFERED }, listener);
   scheduleInput(server);
-  return server;
+  // Otherwise a client that closes its side after the request gets no answer.
+  return Object.assign(server, { httpAllowHalfOpen: true });
 }

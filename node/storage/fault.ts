@@ -64,7 +64,9 @@ export function diskFault(code: string, path: string, error: NodeJS.ErrnoExcepti
   return new FaultError({
     code,
     message: `${path}: ${error.message}`,
-    hint: 'check the disk and the permissions of the data directory, then start the node again: it never continues after such an error',
+    hint: /too many open files/i.test(error.message)
+      ? 'raise the limit on open files, with LimitNOFILE in the service file or with ulimit -n; then start the node again'
+      : 'check the disk and the permissions of the data directory, then start the node again: it never continues after such an error',
     data: { path, cause: error.code ?? error.name },
   });
 }

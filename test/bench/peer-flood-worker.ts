@@ -25,6 +25,7 @@ export interface FloodTask {
   readonly attackers: readonly string[];
 }
 
+const STRANGER_ADDRESSES = 32;
 const DIAL_INTERVAL_MS = 2_000 / CONNECTIONS_PER_HOST_PER_SECOND_MAX;
 
 function helloOf({ genesis, nodeKey, validator }: Home): Hello {
@@ -38,8 +39,8 @@ function helloOf({ genesis, nodeKey, validator }: Home): Hello {
 
 /** Connects one node. Returns a function that floods until the connection is closed. */
 async function connect(home: Home, address: string, flood: string): Promise<() => Promise<void>> {
-  const { encryption, round } = PEER_FLOODS[flood]!;
-  const peer = await startHostilePeer(home.nodeKey, false, encryption);
+  const round = PEER_FLOODS[flood]!;
+  const peer = await startHostilePeer(home.nodeKey, false, 'Noise');
   const connection = await peer.dial(multiaddr(address));
   await writeHello(connection, encodeFrames([encode(hello, helloOf(home))]));
   const gossip = await connection.newStream(GOSSIP_PROTOCOL);
@@ -60,9 +61,9 @@ async function floodAsMember({ attackers, flood }: FloodTask, victim: Endpoint):
 }
 
 function floodAsStrangers({ flood }: FloodTask, victim: Endpoint): void {
-  const { addresses, send } = STRANGER_FLOODS[flood]!;
+  const send = STRANGER_FLOODS[flood]!;
   setInterval(() => {
-    for (let i = 1; i <= addresses; i++)
+    for (let i = 1; i <= STRANGER_ADDRESSES; i++)
       send(createConnection({ ...victim, localAddress: `127.0.1.${i}` }).on('error', () => {}));
   }, 1_000 / CONNECTIONS_PER_HOST_PER_SECOND_MAX);
 }

@@ -17,6 +17,7 @@ import type { SecretKey } from '../../../ledger/crypto/port.ts';
 import { type Genesis, genesisId } from '../../../ledger/genesis.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { type Config, parseConfig } from '../../../node/config.ts';
+import { clientsAllowed } from '../../../node/preflight.ts';
 import type { SignerAddress } from '../../../node/settings.ts';
 import { startStubServer } from '../client/stub-server.ts';
 import { readGenesis, secretKey } from '../ledger/fixtures.ts';
@@ -46,6 +47,11 @@ it.each([
 ])('judges a limit of %s open files for a node with %i clients as %s', (allowed, connectionsMax, code) => {
   const config = unwrap(parseConfig(`rpc.connectionsMax = ${connectionsMax}`, {}));
   expect(judgeOpenFileLimit(config, allowed).code).toBe(code);
+});
+
+it('leaves clients only the open files that a node does not need itself', () => {
+  const config = unwrap(parseConfig('', {}));
+  expect([null, 8_192, 1_024, 256].map(limit => clientsAllowed(config, limit))).toEqual([1_000, 1_000, 500, 10]);
 });
 
 it.each([

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { openAcceptedDocuments } from '../../../cli/supply/accepted-documents.ts';
 import type { CaptureResult } from '../../../cli/supply/capture.ts';
@@ -78,6 +79,12 @@ it('refuses pipelined requests after it has answered the first', async () => {
   socket.write((headOf(text.length) + text).repeat(5));
   expect((await readText(socket)).match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['202', '503']);
   expect(added).toHaveLength(1);
+});
+
+it('answers a sender that has closed its side of the connection', async () => {
+  const { open } = await scene({ conceal: document => sleep(50, { document, notices: [] }) });
+  const text = json([EVENT]);
+  expect(await readText(open().end(headOf(text.length) + text))).toMatch(/^HTTP\/1.1 202/);
 });
 
 it('tells a sender to try again if the disk is full', async () => {

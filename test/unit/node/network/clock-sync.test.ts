@@ -30,8 +30,8 @@ test('a node whose clock is an hour ahead adopts the time of the validators it i
   clockSync.stop();
 });
 
-test('nodes whose clocks differ by a day can connect', async () => {
-  const self = await startNode('self');
+test('nodes whose clocks differ by a day can connect with TLS', async () => {
+  const self = await startNode('self', { network: { tls: true } });
   const other = new Worker(new URL('node-a-day-behind.ts', import.meta.url), { workerData: self.address });
   onTestFinished(async () => void (await other.terminate()));
   await waitUntil(() => self.ups.some(each => each.key === keyOf('behind')));

@@ -10,7 +10,7 @@ export function lengthPrefixed(...parts: Bytes[]): Bytes {
 }
 
 /** A protobuf field that has a length. */
-const field = (number: number, ...parts: Bytes[]): Bytes =>
+export const field = (number: number, ...parts: Bytes[]): Bytes =>
   concatBytes(Uint8Array.of((number << 3) | 2), lengthPrefixed(...parts));
 
 export const gossipMessage = (data: Bytes, topic = 'quorate/transactions/1'): Bytes =>

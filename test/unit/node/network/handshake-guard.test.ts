@@ -18,6 +18,7 @@ import {
   MULTISTREAM_HEADER as HEADER,
   messageOf,
   shakeHands,
+  TLS_PROPOSAL,
 } from '../../../hostile-stranger.ts';
 import { secretOf, startNode, stopAll } from './nodes.ts';
 
@@ -28,8 +29,8 @@ const proposals = (count: number): string => HEADER + messageOf('x').repeat(coun
 const answerBytes = (writes: number): number => HEADER.length + (writes - 1) * messageOf('na').length;
 
 describe('a stranger', () => {
-  async function open(): Promise<Socket> {
-    const { address } = await startNode('victim');
+  async function open(network: { tls?: true } = { tls: true }): Promise<Socket> {
+    const { address } = await startNode('victim', { network });
     return connect(tcpEndpoint(address)!.port, '127.0.0.1').on('error', () => {});
   }
   const closed = (socket: Socket) => new Promise(resolve => socket.resume().once('close', resolve));
@@ -39,6 +40,13 @@ describe('a stranger', () => {
     socket.write(proposals(3_000));
     await closed(socket);
     expect(socket.bytesRead).toBeLessThanOrEqual(answerBytes(HANDSHAKE_WRITES_MAX));
+  });
+
+  it('that proposes TLS is refused by default', async () => {
+    const socket = await open({});
+    let answer = '';
+    socket.on('data', data => (answer += data)).write(TLS_PROPOSAL);
+    await expect.poll(() => answer).toBe(HEADER + messageOf('na'));
   });
 
   it('that sends more than a handshake needs gets no answer', async () => {
@@ -84,7 +92,7 @@ describe.each([
   }
 
   it('and proposes thousands of protocols for a stream gets a few answers', async () => {
-    const { address } = await startNode('victim');
+    const { address } = await startNode('victim', { network: { tls: true } });
     const connection = await (await startMember(['/yamux/1.0.0'])).dial(multiaddr(address));
     const stream: MessageStream = await (connection as unknown as { muxer: StreamMuxer }).muxer.createStream();
     let bytes = 0;
@@ -98,7 +106,7 @@ describe.each([
     [NEGOTIATION_WRITES_MAX - 2, 'fulfilled'],
     [NEGOTIATION_WRITES_MAX - 1, 'rejected'],
   ])('and first proposes %i unknown muxers has its dial %s', async (unknown, status) => {
-    const { address } = await startNode('victim');
+    const { address } = await startNode('victim', { network: { tls: true } });
     const member = await startMember([...Array.from({ length: unknown }, (_, i) => `/unknown/${i}`), '/yamux/1.0.0']);
     // Otherwise the muxer is agreed on during the exchange of keys.
     const [cipher] = Reflect.get(member, 'components').upgrader.getConnectionEncrypters().values();

@@ -86,7 +86,7 @@ async function setup(
   gossip = true,
   { encrypter = 'Noise', handlers = {} }: { encrypter?: Encryption; handlers?: Partial<NetworkHandlers> } = {},
 ): Promise<{ victim: TestNode; honest: TestNode; mallory: HostilePeer; connection: Connection }> {
-  const victim = await startNode('victim', { handlers });
+  const victim = await startNode('victim', { handlers, network: { tls: encrypter === 'TLS' } });
   const honest = await startNode('honest', { peers: [victim.address] });
   await eventually('the honest peer is connected', () => connected(victim, honest));
   const mallory = await startHostilePeer(secretOf('mallory'), gossip, encrypter);

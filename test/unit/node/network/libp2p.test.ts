@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import os, { type NetworkInterfaceInfo } from 'node:os';
 import { queryObjects } from 'node:v8';
+import { publicKeyToProtobuf } from '@libp2p/crypto/keys';
 import type { Libp2p } from '@libp2p/interface';
 import { noise } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
@@ -12,12 +13,15 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
 import { STREAM_WINDOW_BYTES } from '../../../../node/limits.ts';
+import * as guard from '../../../../node/network/handshake-guard.ts';
 import { createLibp2pTransport } from '../../../../node/network/libp2p.ts';
 import { peerAddress, tcpEndpoint } from '../../../../node/network/multiaddr.ts';
 import type { Connection, Stream, Transport, TransportHandlers } from '../../../../node/network/transport.ts';
 import { parseEndpoint } from '../../../../node/settings.ts';
+import { startHostilePeer } from '../../../hostile-peer.ts';
 import { timeoutsOf } from '../../../timers.ts';
 import { eventually } from '../../../wait-until.ts';
+import { field, lengthPrefixed } from './gossip-frame.ts';
 import { keyOf, secretOf, wait } from './nodes.ts';
 
 const PROTOCOL = '/test/1';
@@ -51,6 +55,30 @@ async function startTransport(
   await transport.start();
   return transport;
 }
+
+it('keeps nothing that a peer says about itself but the protocols that both have', async () => {
+  const guarded = vi.spyOn(guard, 'guardHandshakes');
+  onTestFinished(() => guarded.mockRestore());
+  const victim = await startTransport('victim', {});
+  const { events } = Reflect.get(guarded.mock.lastCall![0], 'components');
+  const peer = await startHostilePeer(secretOf('mallory'), false, 'Noise');
+  onTestFinished(() => peer.stop());
+  const answer = lengthPrefixed(
+    field(1, publicKeyToProtobuf(peer.peerId.publicKey!)),
+    field(2, multiaddr('/ip4/10.0.0.1/tcp/1').bytes),
+    ...['/invented/1', PROTOCOL].map(each => field(3, utf8(each))),
+  );
+  await peer.unhandle('/ipfs/id/1.0.0');
+  await peer.handle('/ipfs/id/1.0.0', stream => {
+    stream.send(answer);
+    return stream.close();
+  });
+  const [[{ detail }]] = await Promise.all([
+    once(events, 'peer:identify'),
+    peer.dial(multiaddr(victim.addresses()[0])),
+  ]);
+  expect(detail).toMatchObject({ protocols: [PROTOCOL], listenAddrs: [] });
+});
 
 describe('on the IPv6 address for all', () => {
   it('listens for IPv4 as well, on the same port', async () => {

@@ -4,4 +4,4 @@ import { startNode } from './nodes.ts';
 
 const now = Date.now;
 Date.now = () => now() - 24 * 60 * 60 * 1_000;
-await startNode('behind', { peers: [workerData] });
+await startNode('behind', { network: { tls: true }, peers: [workerData] });
