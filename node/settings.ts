@@ -203,7 +203,7 @@ export const settings = {
     ),
     tls: flag(
       false,
-      'whether to use TLS 1.3 instead of Noise with nodes that have this setting, too; whoever reaches the port can then stall this node with costly certificates',
+      'whether to prefer TLS 1.3 to Noise with nodes that speak it; whoever reaches the port can then stall this node with costly certificates',
     ),
   },
   rpc: {

@@ -10,6 +10,7 @@ import {
   openFilesLimit,
   openFilesNeeded,
   spaceFault,
+  tlsFault,
 } from '../../node/preflight.ts';
 import { type Finding, fine, runCheck, unknown, warning } from './finding.ts';
 
@@ -24,7 +25,13 @@ export const examineMachine = async (dataPath: string, config: Config, pid: numb
   await runCheck('disk', async () => judgeDisk(dataPath, await measureDisk(dataPath))),
   judgeMemory(config),
   judgeOpenFileLimit(config, openFilesLimit(pid ?? process.pid)),
+  ...judgeEncryption(config),
 ];
+
+export function judgeEncryption(config: Config): Finding[] {
+  const fault = tlsFault(config);
+  return fault ? [warning('encryption', fault)] : [];
+}
 
 export function judgeDisk(path: string, disk: Disk): Finding {
   const { writeMs } = disk;

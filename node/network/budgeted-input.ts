@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream';
 import type { TimeBudget } from './time-budget.ts';
 
-/** Bytes that are handled in one step: about one TLS record. */
+/** Bytes that are passed on in one step. They can complete a record of four times the length. */
 export const INPUT_PIECE_BYTES = 16 * 1024;
 
 /** The parts of the library's TCP socket that are used here. */

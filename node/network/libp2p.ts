@@ -34,6 +34,7 @@ import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer, toBytes } from './muxer-guard.ts';
+import { joinReceivedRecords, joinSentRecords } from './noise-records.ts';
 import type { MeasuredWindow } from './send-window.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
 import { transportFault } from './transport-fault.ts';
@@ -254,15 +255,6 @@ function reduceIdentify(node: Libp2p<Services>): void {
   };
 }
 
-/** The library's limit on unsent bytes does not count a piece that it has begun to write. */
-const JOINED_BYTES_MAX = 256 * 1024;
-
-/** Noise would send the length, the content and the tag of a message in separate packets. */
-function joinWrites(socket: MultiaddrConnection): void {
-  const send = socket.send.bind(socket);
-  socket.send = data => send(data.byteLength > JOINED_BYTES_MAX ? data : data.subarray());
-}
-
 /** The send window of each connection, by its muxer. */
 const sendWindows = new WeakMap<StreamMuxer, MeasuredWindow>();
 
@@ -273,6 +265,7 @@ function muxer(init: Parameters<typeof yamux>[0]): ReturnType<typeof yamux> {
     const create = factory.createStreamMuxer.bind(factory);
     factory.createStreamMuxer = socket => {
       keepDecrypting(socket);
+      joinReceivedRecords(socket);
       const { muxer, sendWindow } = guardMuxer(socket as Libp2pStream, () => create(socket));
       sendWindows.set(muxer, sendWindow);
       return muxer;
@@ -296,7 +289,7 @@ async function libp2pOptions({ nodeKey, listen, tls, topics, handlers }: Libp2pI
     socket.maxWriteBufferLength = limits.CONNECTION_WRITE_BYTES_MAX;
     const closed = new Promise<void>(resolve => socket.addEventListener('close', () => resolve()));
     if (!handlers.admit({ key, direction, closed, abort: () => socket.abort(new Error('replaced')) })) return false;
-    joinWrites(socket);
+    joinSentRecords(socket);
     budgetInput(socket as unknown as TcpSocket, () => handlers.budgetOf(key));
     return true;
   };

@@ -10,7 +10,7 @@ import {
   judgeClock,
   judgeHealth,
 } from '../../../cli/doctor/connections.ts';
-import { judgeDisk, judgeOpenFileLimit } from '../../../cli/doctor/machine.ts';
+import { judgeDisk, judgeEncryption, judgeOpenFileLimit } from '../../../cli/doctor/machine.ts';
 import { judgeConnected, judgeVote } from '../../../cli/doctor/validators.ts';
 import type { StakedValidator } from '../../../client/validator-api.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
@@ -47,6 +47,11 @@ it.each([
 ])('judges a limit of %s open files for a node with %i clients as %s', (allowed, connectionsMax, code) => {
   const config = unwrap(parseConfig(`rpc.connectionsMax = ${connectionsMax}`, {}));
   expect(judgeOpenFileLimit(config, allowed).code).toBe(code);
+});
+
+it('warns of TLS between nodes, which is off by default', () => {
+  expect(judgeEncryption(unwrap(parseConfig('', {})))).toEqual([]);
+  expect(judgeEncryption(unwrap(parseConfig('network.tls = true', {})))).toMatchObject([{ code: 'TLS_ENABLED' }]);
 });
 
 it('leaves clients only the open files that a node does not need itself', () => {

@@ -441,6 +441,8 @@ describe('a hostile member node', () => {
     await stillServes(victim, honest);
   });
 
+  const countArrays = () => queryObjects(Uint8Array, { format: 'count' });
+
   /** Returns one yamux frame for each byte. */
   const byteByByte = ({ id }: Stream, bytes: Uint8Array): Uint8Array =>
     concatBytes(...Array.from(bytes, byte => yamuxFrame(0, 0, Number(id), 1, [byte])));
@@ -459,14 +461,31 @@ describe('a hostile member node', () => {
     vote!.send(encodeFrames(new Array(DIRECT_VALIDATING_MAX + 1).fill(utf8('vote'))));
     await eventually('the stream is paused', () => received.length === DIRECT_VALIDATING_MAX);
     const message = Uint8Array.from({ length: 3 * FRAME_PIECES_MAX }, (_, i) => i % 251);
-    const arrays = () => queryObjects(Uint8Array, { format: 'count' });
-    const before = arrays();
+    const before = countArrays();
     wire.send(byteByByte(vote!, encodeFrames([message])));
     blocks!.send(encodeFrames([utf8('block')]));
     await eventually('the bytes have arrived', () => received.length === DIRECT_VALIDATING_MAX + 1);
-    expect(arrays() - before).toBeLessThan(FRAME_PIECES_MAX);
+    expect(countArrays() - before).toBeLessThan(FRAME_PIECES_MAX);
     release();
     await eventually('the message is complete', () => equalBytes(received.at(-1)!, message));
+  });
+
+  it('that sends encrypted records byte by byte makes the victim keep few objects, and loses nothing', async () => {
+    const { victim, connection } = await setup();
+    const vote = await connection.newStream('/quorate/vote/1');
+    const message = Uint8Array.from({ length: 6_000 }, (_, i) => i % 251);
+    const data = encodeFrames([message]);
+    const frame = yamuxFrame(0, 0, Number(vote.id), data.length, data);
+    const encrypt = (bytes: Uint8Array): Uint8Array => Reflect.get(wire, 'encrypt').call(wire, bytes).subarray();
+    // Nothing else may come in between.
+    wire.send = () => true;
+    const records = concatBytes(encrypt(frame.subarray(0, 3_000)), encrypt(frame.subarray(3_000)));
+    const before = countArrays();
+    for (const byte of records.subarray(0, -1)) await setImmediate(socketOf(connection).send(Uint8Array.of(byte)));
+    expect(countArrays() - before).toBeLessThan(1_000);
+    socketOf(connection).send(records.subarray(-1));
+    await eventually('the message is complete', () => victim.direct.some(({ bytes }) => equalBytes(bytes, message)));
+    connection.abort(new Error('done'));
   });
 
   it('that sends a gossip frame byte by byte loses its stream', async () => {

@@ -1,0 +1,44 @@
+/** Keeps the records of Noise in one piece. The library passes them on as lists of whatever pieces it has got. */
+
+/** A record has 65,535 bytes with its tag (Noise Protocol Framework, section 3). */
+export const RECORD_CONTENT_BYTES_MAX = 65_519;
+/** The library's limit on unsent bytes does not count a piece that it has begun to write. */
+const JOINED_BYTES_MAX = 4 * RECORD_CONTENT_BYTES_MAX;
+const READS_UNJOINED_MAX = 256;
+
+/** An array, or a list of arrays. */
+interface Pieces {
+  readonly byteLength: number;
+  subarray(): Uint8Array;
+}
+
+interface Decoder {
+  readonly buffer: Pieces & { consume(bytes: number): void; append(bytes: Uint8Array): void };
+  decode(data: Pieces): Iterable<Pieces>;
+}
+
+/** Otherwise the length, the content and the tag of a record leave the TCP `socket` in separate packets. */
+export function joinSentRecords(socket: { send(data: Pieces): boolean }): void {
+  const send = socket.send.bind(socket);
+  socket.send = data => send(data.byteLength > JOINED_BYTES_MAX ? data : data.subarray());
+}
+
+/**
+ * Otherwise a frame that arrives byte by byte takes 200 times its length in memory, and quadratic time: 50 s for 260 KB.
+ * Does nothing to a TLS connection.
+ */
+export function joinReceivedRecords(connection: object): void {
+  const { decoder } = connection as { decoder?: Decoder };
+  if (decoder === undefined) return;
+  const { buffer } = decoder;
+  const decode = decoder.decode.bind(decoder);
+  let reads = 0;
+  decoder.decode = function* (data) {
+    if (++reads % READS_UNJOINED_MAX === 0 && buffer.byteLength > 0) {
+      const joined = buffer.subarray();
+      buffer.consume(joined.length);
+      buffer.append(joined);
+    }
+    for (const record of decode(data)) yield record.subarray();
+  };
+}
