@@ -29,11 +29,12 @@ import { HASH_LENGTH, type Millis, type PublicKey } from '../../ledger/types/ids
 import * as limits from '../limits.ts';
 import type { Endpoint } from '../settings.ts';
 import { budgetInput, keepDecrypting, type TcpSocket } from './budgeted-input.ts';
+import { toBytes } from './byte-list.ts';
 import { guardGossipStreams } from './gossip-streams.ts';
 import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
-import { guardMuxer, toBytes } from './muxer-guard.ts';
+import { guardMuxer } from './muxer-guard.ts';
 import { joinReceivedRecords, joinSentRecords } from './noise-records.ts';
 import type { MeasuredWindow } from './send-window.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';

@@ -9,8 +9,8 @@
  *   whose peer does not read.
  * - It keeps the data of a frame as a view of all that arrived with it, but counts only the data.
  */
-import type { Bytes } from '../../ledger/types/bytes.ts';
 import * as limits from '../limits.ts';
+import { type ByteList, compact, type Data, joinPieces, toBytes } from './byte-list.ts';
 import { createCork } from './cork.ts';
 import { frameCost } from './frame-cost.ts';
 import { sliceFrame } from './frame-slices.ts';
@@ -18,9 +18,6 @@ import { limitWrites, type MessageStream } from './handshake-guard.ts';
 import { startIdleTimeout } from './idle-timeout.ts';
 import { createSendWindow, type MeasuredWindow } from './send-window.ts';
 import { coalesceWindowUpdates } from './window-credit.ts';
-
-/** Bytes as the library passes them: an array, or a list of arrays. */
-type Data = Uint8Array | { subarray(): Uint8Array };
 
 /** The parts of the library's encrypted socket that are used here. */
 interface Socket {
@@ -35,30 +32,11 @@ interface Muxer {
   ping(): Promise<number>;
 }
 
-/**
- * Converts to a contiguous, plain Uint8Array. Node's Buffer must not be passed on, because its `slice` does not copy.
- */
-export function toBytes(data: Data): Bytes {
-  const bytes = data instanceof Uint8Array ? data : data.subarray();
-  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
-/** Returns the data in at most twice its memory. Otherwise a peer could make each unread byte keep 16 KB. */
-function compact(data: Data): Bytes {
-  const bytes = toBytes(data);
-  return 2 * bytes.length < bytes.buffer.byteLength ? bytes.slice() : bytes;
-}
-
 interface MuxedStream extends MessageStream {
   /** Empty until it is negotiated. */
   readonly protocol: string;
   recvWindow: number;
-  readonly readBuffer: {
-    readonly byteLength: number;
-    subarray(): Uint8Array;
-    consume(bytes: number): void;
-    append(bytes: Bytes): void;
-  };
+  readonly readBuffer: ByteList;
   onData(data: Data): void;
 }
 
@@ -69,11 +47,7 @@ function compactUnread(stream: MuxedStream): void {
   let pieces = 0;
   stream.onData = data => {
     pieces = readBuffer.byteLength === 0 ? 1 : pieces + 1;
-    if (pieces % limits.FRAME_PIECES_MAX === 0) {
-      const joined = compact(readBuffer);
-      readBuffer.consume(joined.length);
-      readBuffer.append(joined);
-    }
+    if (pieces % limits.FRAME_PIECES_MAX === 0) joinPieces(readBuffer);
     receive(compact(data));
   };
 }

@@ -1,4 +1,5 @@
 /** Keeps the records of Noise in one piece. The library passes them on as lists of whatever pieces it has got. */
+import { type ByteList, type Data, joinPieces } from './byte-list.ts';
 
 /** A record has 65,535 bytes with its tag (Noise Protocol Framework, section 3). */
 export const RECORD_CONTENT_BYTES_MAX = 65_519;
@@ -6,19 +7,13 @@ export const RECORD_CONTENT_BYTES_MAX = 65_519;
 const JOINED_BYTES_MAX = 4 * RECORD_CONTENT_BYTES_MAX;
 const READS_UNJOINED_MAX = 256;
 
-/** An array, or a list of arrays. */
-interface Pieces {
-  readonly byteLength: number;
-  subarray(): Uint8Array;
-}
-
 interface Decoder {
-  readonly buffer: Pieces & { consume(bytes: number): void; append(bytes: Uint8Array): void };
-  decode(data: Pieces): Iterable<Pieces>;
+  readonly buffer: ByteList;
+  decode(data: Data): Iterable<Data>;
 }
 
 /** Otherwise the length, the content and the tag of a record leave the TCP `socket` in separate packets. */
-export function joinSentRecords(socket: { send(data: Pieces): boolean }): void {
+export function joinSentRecords(socket: { send(data: Data): boolean }): void {
   const send = socket.send.bind(socket);
   socket.send = data => send(data.byteLength > JOINED_BYTES_MAX ? data : data.subarray());
 }
@@ -34,11 +29,7 @@ export function joinReceivedRecords(connection: object): void {
   const decode = decoder.decode.bind(decoder);
   let reads = 0;
   decoder.decode = function* (data) {
-    if (++reads % READS_UNJOINED_MAX === 0 && buffer.byteLength > 0) {
-      const joined = buffer.subarray();
-      buffer.consume(joined.length);
-      buffer.append(joined);
-    }
+    if (++reads % READS_UNJOINED_MAX === 0 && buffer.byteLength > 0) joinPieces(buffer);
     for (const record of decode(data)) yield record.subarray();
   };
 }
