@@ -29,6 +29,7 @@ import type { Header } from '../ledger/types/header.ts';
 import type { Hash, Height } from '../ledger/types/ids.ts';
 import type { ValidatorSet } from '../ledger/types/validator.ts';
 import { createFairMutex } from './fair-semaphore.ts';
+import { createFairShare } from './fair-share.ts';
 import { notFoundFault } from './rpc/chain.ts';
 import { cancelled, fault } from './rpc/errors.ts';
 import type { Prover } from './rpc/ports.ts';
@@ -57,7 +58,7 @@ const UNSAVED_NODES_MAX = 1_000;
 const LEAVES_KEPT = 4_096;
 /** Blocks whose Merkle trees are cached, at 128 bytes for each transaction. Clients prove what they sent together. */
 const TREES_KEPT = 8;
-/** Work proofs that wait while another is built. Each takes many megabytes. */
+/** Work proofs that wait while another is built, as a fair share among callers. Each takes many megabytes. */
 const WORK_PROOFS_WAITING_MAX = 8;
 const WORK_PROOF_RETRY_MS = 1_000;
 
@@ -240,21 +241,21 @@ export function certifiedEvidence(
 /** Returns a function that collects all headers from block 1 to the head, up to the number that a bundle holds. */
 function collectWorkEvidence({ genesis, spec, chain, store }: ProverPorts): EvidenceOf {
   const heightMax = WORK_HEADERS_MAX - finalityDepthOf(spec, genesis.consensus.own);
-  let waiting = 0;
+  const waiting = createFairShare();
   const runExclusive = createFairMutex();
 
   /** Builds one proof at a time. Otherwise a client that requests many at once has them all in memory. */
-  return async (height): Promise<Result<WorkEvidence, Fault>> => {
-    if (waiting >= WORK_PROOFS_WAITING_MAX)
+  return async (height, { caller } = {}): Promise<Result<WorkEvidence, Fault>> => {
+    if (waiting.availableTo(caller, WORK_PROOFS_WAITING_MAX) === 0)
       return err(
         fault('BUSY', 'too many proofs of work are requested at once', {
           hint: 'request them one after the other',
           data: { retryAfterMs: WORK_PROOF_RETRY_MS },
         }),
       );
-    waiting++;
+    waiting.add(caller, 1);
     // Never null, as nothing cancels it.
-    return (await runExclusive({ caller: null }, () => gather(height)).finally(() => waiting--))!;
+    return (await runExclusive({ caller }, () => gather(height)).finally(() => waiting.add(caller, -1)))!;
   };
 
   async function gather(height: Height): Promise<Result<WorkEvidence, Fault>> {

@@ -112,7 +112,7 @@ describe('a proof of work', () => {
     });
   });
 
-  test('is built one at a time, and only a few requests may wait', async () => {
+  test('is built one at a time, only a few requests may wait, and callers take turns', async () => {
     const { genesis, store, chain, mine } = await miner();
     for (let height = 1; height <= DEPTH + 1; height++) await mine();
     const tree = chain.final.tree;
@@ -133,6 +133,11 @@ describe('a proof of work', () => {
       expect(codes.slice(0, 8)).toEqual(Array(8).fill('ok'));
       expect(codes.slice(8)).toEqual(Array(32).fill('BUSY'));
     }
+    const flood = ask();
+    expect(await Promise.race([flood, proofs.state('nothing', height, { caller: 'other' })])).toMatchObject({
+      ok: true,
+    });
+    await flood;
     expect(most).toBe(1);
   });
 });
