@@ -5,6 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../log.ts';
+import { createLogThrottle } from '../log-throttle.ts';
 import { replaceFile } from '../replace-file.ts';
 
 export interface AddressBook {
@@ -17,25 +18,30 @@ export interface AddressBook {
 export function openAddressBook(dataDirectory: string, log: Log): AddressBook {
   const path = join(dataDirectory, 'peers');
   let text = '';
-  const attempt = (access: () => void): void => {
+  const shouldLog = createLogThrottle();
+  const attempt = (what: string, access: () => void): void => {
     try {
       access();
     } catch (error) {
-      log.warn({ path, error: String(error) }, 'the addresses of other nodes cannot be kept for the next start');
+      if (shouldLog(what))
+        log.warn({ path, error: String(error) }, 'the addresses of other nodes cannot be kept for the next start');
     }
   };
-  attempt(() => {
+  attempt('read', () => {
     if (existsSync(path)) text = readFileSync(path, 'utf8');
   });
+  let saved = text;
   return {
     get addresses() {
       return text.split('\n').filter(each => each !== '');
     },
     replace(addresses) {
-      const changed = addresses.map(each => `${each}\n`).join('');
-      if (changed === text) return;
-      text = changed;
-      attempt(() => replaceFile(path, text, 0o600));
+      text = addresses.map(each => `${each}\n`).join('');
+      if (text === saved) return;
+      attempt('write', () => {
+        replaceFile(path, text, 0o600);
+        saved = text;
+      });
     },
   };
 }

@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { encode, type TypeOf } from '../../../../ledger/types/codec.ts';
@@ -112,13 +112,17 @@ test('a node that starts again without the one that it was told to dial finds th
   expect(expelling.addressBook.addresses.map(addressKey)).toEqual([b.key]);
 });
 
-test('a node that cannot keep the addresses says so, and goes on', () => {
+test('a node that cannot keep the addresses says so, goes on, and tries again', () => {
   const data = temporaryDirectory();
   mkdirSync(join(data, 'peers'));
   const book = openAddressBook(data, log);
   book.replace(['/ip4/10.0.0.1/tcp/7400']);
   expect(book.addresses).toHaveLength(1);
+  book.replace(book.addresses);
   expect(warnings).toHaveLength(2);
+  rmdirSync(join(data, 'peers'));
+  book.replace(book.addresses);
+  expect(openAddressBook(data, log).addresses).toEqual(book.addresses);
 });
 
 test('writes addresses to the disk now and then, whatever ports a peer names, and not after the network has stopped', async () => {
