@@ -37,6 +37,7 @@ import { createTransactionBatches } from './network/transaction-batches.ts';
 import { clientsAllowed, memoryFault, openFilesFault, openFilesLimit, stateCacheMb, tlsFault } from './preflight.ts';
 import { prover } from './prover.ts';
 import { logReadiness } from './readiness.ts';
+import { createRequestFaults } from './request-faults.ts';
 import { type MethodPorts, methods } from './rpc/methods.ts';
 import type { ServerReporter } from './rpc/ports.ts';
 import { type Server, startServer } from './rpc/server.ts';
@@ -54,7 +55,6 @@ import { openStateCache } from './state/state-cache.ts';
 import { stateVersions } from './state/state-versions.ts';
 import { createSupplyIndex } from './state/supply-index.ts';
 import { createTokenNames } from './state/token-names.ts';
-import { isDamage } from './storage/fault.ts';
 import { openStore } from './storage/store.ts';
 
 export interface StartOptions {
@@ -102,7 +102,7 @@ async function compose(
   const keptMs = Math.max(retention, SNAPSHOT_AGE_MS_MAX + 2 * genesis.limits.windowMs);
   const metrics = createMetrics(() => ({
     ...{ chain, reader, cache, pool, agreement, verifier, verificationPool, firstHeight },
-    ...{ overdueMs, disk, clock, self, damageFound },
+    ...{ overdueMs, disk, clock, self, damageFound: requestFaults.damageFound() },
   }));
   const store = await openStore(home.dataDirectory, {
     ...{ genesisId: networkId, accountHistory, retention: { keptMs }, votedMarker: home.votedMarker, failed: fatal },
@@ -137,7 +137,7 @@ async function compose(
   const overdueTimer = createOverdueTimer(genesis.consensus.params);
   const overdueMs = () => overdueTimer.overdueMs(pool.oldestWaitingSince(), now());
   const self = home.validator?.self ?? null;
-  let damageFound = 0;
+  const requestFaults = createRequestFaults(log);
   const batches = createTransactionBatches(
     batch => agreement.network.broadcast('transactions', batch),
     () => pool.ready,
@@ -210,10 +210,7 @@ async function compose(
       log.debug({ height, id: block.id, transactions, decisionMs, executionMs }, 'final');
     },
     restart,
-    reportDamage(error) {
-      log.error({ error }, 'data that another node has requested is damaged');
-      damageFound++;
-    },
+    recordError: requestFaults.record,
     report(equivocation) {
       evidence.add(equivocation);
       // A dishonest validator can do it at every height.
@@ -246,7 +243,7 @@ async function compose(
   const node = nodeReader({
     ...{ nodeKey: publicKeyOf(home.nodeKey), validator: home.validator, evidence: evidence.all },
     ...{ chain, store, spec, agreement, clock, overdueMs, uncheckedSignatures },
-    damageFound: () => damageFound,
+    damageFound: requestFaults.damageFound,
   });
   onStop(logReadiness(node.unreadyReasons, log));
   const ports = {
@@ -265,10 +262,7 @@ async function compose(
       metrics.refused(limit);
       if (shouldLogRefusal(limit)) log.warn({ limit, address }, 'the API has no room for more connections');
     },
-    recordError(what, error) {
-      log.error({ what, error }, 'a call failed because of a fault in this node');
-      if (isDamage(error)) damageFound++;
-    },
+    recordError: requestFaults.record,
   });
   onStop(() => server.close());
   if (home.config.metrics.enabled) {

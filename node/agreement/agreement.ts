@@ -14,7 +14,6 @@ import { memberOfNode } from '../../ledger/sender-cache.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { block as blockCodec, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import { encode } from '../../ledger/types/codec.ts';
-import type { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Hash, Height, Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { createMonotonicClock, type NetworkClock } from '../clock.ts';
@@ -101,8 +100,8 @@ export interface AgreementPorts {
    * the record of this validator's votes was deleted.
    */
   restart(): void;
-  /** Data that was read for a peer is damaged. */
-  reportDamage(error: FaultError): void;
+  /** A fault of this node has failed the request of a peer. */
+  recordError(what: string, error: unknown): void;
   /** An invariant is broken or the disk has failed: the node must stop. */
   fatal(error: unknown): void;
 }

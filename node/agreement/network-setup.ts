@@ -19,14 +19,14 @@ import type { Channel } from '../network/session.ts';
 import { answerSync, type BlockSource, isBulk } from '../network/sync-server.ts';
 import type { Verdict } from '../network/transport.ts';
 import type { SnapshotOffer } from '../snapshot/snapshot-offer.ts';
-import { isDamage } from '../storage/fault.ts';
+import { isDatabaseFault } from '../storage/fault.ts';
 import type { AgreementPorts } from './agreement.ts';
 import type { Incoming, Publisher } from './incoming.ts';
 import { otherValidators } from './perform.ts';
 
 type Ports = Pick<
   AgreementPorts,
-  'home' | 'module' | 'networkId' | 'store' | 'chain' | 'intake' | 'clock' | 'log' | 'reportDamage' | 'fatal'
+  'home' | 'module' | 'networkId' | 'store' | 'chain' | 'intake' | 'clock' | 'log' | 'recordError' | 'fatal'
 >;
 
 export interface NetworkBindings {
@@ -117,7 +117,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
         answerSync(source, question, signal, memberOfNode(chain.final.senders, chain.final.tree, from.key)),
       isBulk,
       requestFailed(error) {
-        if (isDamage(error)) ports.reportDamage(error);
+        if (isDatabaseFault(error)) ports.recordError('sync', error);
         else fatal(error);
       },
       peerUp: bindings.peerUp,

@@ -20,7 +20,6 @@ import {
   type SnapshotSync,
   type SnapshotSyncPorts,
 } from '../snapshot/snapshot-sync.ts';
-import { isDamage } from '../storage/fault.ts';
 import { discardStage, withStage } from '../storage/snapshot-stage.ts';
 import type { AgreementPorts } from './agreement.ts';
 
@@ -29,7 +28,7 @@ export const SNAPSHOT_DISK_FREE_BYTES = 1024 * 1024 * 1024;
 /** The greatest age of an offered snapshot, and as long again for its download. */
 const RECENT_SNAPSHOT_MS = 2 * SNAPSHOT_AGE_MS_MAX;
 
-type OfferPorts = Pick<AgreementPorts, 'home' | 'module' | 'store' | 'versions' | 'log' | 'reportDamage'>;
+type OfferPorts = Pick<AgreementPorts, 'home' | 'module' | 'store' | 'versions' | 'recordError'>;
 type FetchPorts = Pick<AgreementPorts, 'home' | 'networkId' | 'module' | 'chain' | 'log'>;
 
 /** Returns the check that `bytes` more would not nearly fill the disk. It rejects with SNAPSHOT_NO_ROOM. */
@@ -46,7 +45,7 @@ const spaceCheck =
   };
 
 /** null if the engine makes no certificates, because a snapshot could not be verified then. */
-export function snapshotOffer({ home, module, store, versions, log, reportDamage }: OfferPorts): SnapshotOffer | null {
+export function snapshotOffer({ home, module, store, versions, recordError }: OfferPorts): SnapshotOffer | null {
   const { genesis, dataDirectory } = home;
   const rule = module.spec.certificate;
   return (
@@ -55,10 +54,7 @@ export function snapshotOffer({ home, module, store, versions, log, reportDamage
       ...{ genesis, rule, store, versions, dataDirectory },
       checkSpace: spaceCheck(dataDirectory, diskSpace),
       now: () => performance.now(),
-      failed(error) {
-        if (isDamage(error)) reportDamage(error);
-        else log.error({ error }, 'failed to create a snapshot for other nodes');
-      },
+      failed: error => recordError('snapshot', error),
     })
   );
 }

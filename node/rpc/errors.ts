@@ -4,8 +4,9 @@
  * and its word in `data.code`.
  */
 import { concernsTime } from '../../ledger/modules/time-fields.ts';
-import type { Fault } from '../../ledger/types/errors.ts';
+import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import type { FinalReceipt } from '../finality-waiters.ts';
+import { isDatabaseFault } from '../storage/fault.ts';
 import { formatTimestamp, presentFinalReceipt } from './presentation.ts';
 
 interface ErrorRow {
@@ -38,6 +39,8 @@ export const ERRORS = {
     status: 500,
     hint: 'this node has a fault: check its log, and use another node meanwhile',
   },
+  STORE_DAMAGED: { number: -32603, status: 500, hint: 'use another node: the log of this one says how to repair it' },
+  STORE_FAILED: { number: -32603, status: 500, hint: 'use another node: the log of this one names the cause' },
 
   DUPLICATE: {
     number: -32001,
@@ -176,6 +179,15 @@ const rows: ReadonlyMap<string, ErrorRow> = new Map(Object.entries(ERRORS));
  */
 export function fault(code: ErrorCode, message: string, more: Partial<Pick<Fault, 'hint' | 'data'>> = {}): Fault {
   return { code, message, hint: ERRORS[code].hint, ...more };
+}
+
+/**
+ * What a client learns of an exception. The details of this node's own faults name its files, and a code that is not in
+ * {@link ERRORS} would pass for a refusal by the ledger.
+ */
+export function publicFault(error: unknown): Fault {
+  if (isDatabaseFault(error)) return fault(error.code as ErrorCode, 'this node cannot use a part of its database');
+  return error instanceof FaultError && rows.has(error.code) ? error : fault('INTERNAL_ERROR', 'Internal error');
 }
 
 /** The error for a transaction that is already recorded, with its receipt. */

@@ -8,9 +8,9 @@
  */
 
 import { didYouMean } from '../../ledger/types/edit-distance.ts';
-import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
+import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { createGroupScheduler, type Scheduler } from '../scheduler.ts';
-import { cancelled, ERRORS, errorObject, fault } from './errors.ts';
+import { cancelled, ERRORS, errorObject, fault, publicFault } from './errors.ts';
 import { type CallContext, LARGE_BYTES, LARGE_REQUEST_BYTES, type Method, type Params, VALUE_BYTES } from './method.ts';
 import type { Reporter } from './ports.ts';
 
@@ -182,7 +182,7 @@ export async function invokeMethod<T>(
     result = called.ok ? present(called.value) : called;
   } catch (error) {
     recordError(method.name, error);
-    result = err(error instanceof FaultError ? error : fault('INTERNAL_ERROR', 'Internal error'));
+    result = err(publicFault(error));
   }
   recordCall(method.name, result.ok ? null : result.error.code, performance.now() - began);
   return result;

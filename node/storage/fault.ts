@@ -1,7 +1,7 @@
 /**
  * The faults of the storage layer. The node may have lost something that it promised to keep, and nothing is repaired
- * silently. Each fault prevents the start or stops the node, except damage that was only read for a client or a peer:
- * their request fails, and the node reports that it is not ready.
+ * silently. Each fault prevents the start or stops the node, except that of a read for a client or a peer: their
+ * request fails, and after damage the node reports that it is not ready.
  */
 import { FaultError } from '../../ledger/types/errors.ts';
 
@@ -32,6 +32,13 @@ export function storeDamaged(path: string, what: string): FaultError {
 /** Whether an error is that of {@link storeDamaged}. */
 export const isDamage = (error: unknown): error is FaultError =>
   error instanceof FaultError && error.code === 'STORE_DAMAGED';
+
+/** Whether the database is damaged, or an access to it has failed. */
+export const isDatabaseFault = (error: unknown): error is FaultError =>
+  error instanceof FaultError && ['STORE_DAMAGED', 'STORE_FAILED'].includes(error.code);
+
+/** Whether the process had no file descriptor left. LevelDB tells that only in the message. */
+export const isOutOfFiles = ({ message }: Error): boolean => /too many open files/i.test(message);
 
 export function wrongGenesis(path: string): FaultError {
   return new FaultError({
@@ -64,7 +71,7 @@ export function diskFault(code: string, path: string, error: NodeJS.ErrnoExcepti
   return new FaultError({
     code,
     message: `${path}: ${error.message}`,
-    hint: /too many open files/i.test(error.message)
+    hint: isOutOfFiles(error)
       ? 'raise the limit on open files, with LimitNOFILE in the service file or with ulimit -n; then start the node again'
       : 'check the disk and the permissions of the data directory, then start the node again: it never continues after such an error',
     data: { path, cause: error.code ?? error.name },

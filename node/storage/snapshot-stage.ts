@@ -15,7 +15,7 @@ import type { Hash, Height } from '../../ledger/types/ids.ts';
 import { encodeBlock, openBlockStore, putHeader, type StoredHeader } from './block-store.ts';
 import { BUCKET, type Bucket, heightKey, idKey, textKey } from './database-keys.ts';
 import { syncDirectory } from './directory.ts';
-import { isDamage } from './fault.ts';
+import { isDamage, isOutOfFiles } from './fault.ts';
 import { type Level, openLevel, PAGE_ENTRIES_MAX } from './level.ts';
 import { CHECKPOINT, FINAL, FORMAT, putFormat, putMeta, readMeta, SNAPSHOT_BASE, setUpDatabase } from './metadata.ts';
 import type { BlockRef } from './recovery.ts';
@@ -86,7 +86,10 @@ async function finalHeightOf(path: string): Promise<Height> {
 export const discardStage = (dataDirectory: string): Promise<void> =>
   rm(stagingPath(dataDirectory), { recursive: true, force: true });
 
-/** Opens the stage for `use`, and closes it in any case. Deletes it if `use` fails, for example on damaged data. */
+/**
+ * Opens the stage for `use`, and closes it in any case. Deletes it if `use` fails, for example on damaged data, but not
+ * for want of a file descriptor: the data is intact then, and could not be deleted either.
+ */
 export async function withStage<T>(
   dataDirectory: string,
   genesisId: Hash,
@@ -97,7 +100,7 @@ export async function withStage<T>(
     return await use(stage);
   } catch (error) {
     await stage.close();
-    await discardStage(dataDirectory);
+    if (!isOutOfFiles(error as Error)) await discardStage(dataDirectory);
     throw error;
   } finally {
     await stage.close();
@@ -212,11 +215,13 @@ async function deleteStaleEntries(level: Level, chunks: readonly Chunk[], stored
 /** Opens an interrupted stage; null if there is none that can be continued. */
 async function reopen(dataDirectory: string, genesisId: Hash): Promise<Level | null> {
   if (!existsSync(stagingPath(dataDirectory))) return null;
+  let level: Level | undefined;
   try {
-    const level = await openLevel(stagingPath(dataDirectory));
+    level = await openLevel(stagingPath(dataDirectory));
     if (!level.isNew && readMeta(level, FORMAT)?.genesisId === genesisId) return level;
     await level.close();
   } catch (error) {
+    await level?.close();
     if (!isDamage(error)) throw error;
   }
   return null;
@@ -225,6 +230,11 @@ async function reopen(dataDirectory: string, genesisId: Hash): Promise<Level | n
 async function startStage(dataDirectory: string, genesisId: Hash): Promise<Level> {
   await discardStage(dataDirectory);
   const level = await openLevel(stagingPath(dataDirectory));
-  await setUpDatabase(level, genesisId);
-  return level;
+  try {
+    await setUpDatabase(level, genesisId);
+    return level;
+  } catch (error) {
+    await level.close();
+    throw error;
+  }
 }

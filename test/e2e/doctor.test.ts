@@ -299,7 +299,9 @@ describe('the doctor', () => {
       if (at >= 0) writeSync(file, new Uint8Array(8), 0, 8, at);
       closeSync(file);
     }
-    expect((await node.rpc.call('chain_getBlock', { height })).ok).toBe(false);
+    const answer = await node.rpc.call('chain_getBlock', { height });
+    expect(answer).toMatchObject({ ok: false, error: { code: 'STORE_DAMAGED' } });
+    expect(JSON.stringify(answer)).not.toContain(level);
     expect(await problemsOf(node.home)).toEqual(['fault health NODE_NOT_READY']);
     expect((await readiness(node.url))!.reasons).toEqual([expect.stringMatching(/^a call found damage/)]);
     const [metrics] = await allMetrics(network.nodes);

@@ -22,7 +22,7 @@ import { syncQuestion } from '../../../../node/network/sync-messages.ts';
 import { resumeChain } from '../../../../node/state/resume.ts';
 import { openStateCache } from '../../../../node/state/state-cache.ts';
 import { stateVersions } from '../../../../node/state/state-versions.ts';
-import { storeDamaged } from '../../../../node/storage/fault.ts';
+import { diskFault, storeDamaged } from '../../../../node/storage/fault.ts';
 import { openStore } from '../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { waitUntil } from '../../../wait-until.ts';
@@ -71,7 +71,7 @@ async function createValidator(name: string, validators: number, ports: Partial<
     flushTransactions() {},
     finalised() {},
     report() {},
-    reportDamage: fatal,
+    recordError: (_what, error) => fatal(error),
     restart() {},
     ...ports,
   });
@@ -177,26 +177,31 @@ it('a miner whose clock is set back continues', async () => {
   await stop();
 });
 
-it('a damaged block fails the request of a peer and is reported, but does not stop the node', async () => {
-  const damage: unknown[] = [];
-  const validator = await createValidator('damaged', 2, { reportDamage: error => void damage.push(error) });
-  const { agreement, store, networkId, homes, stop } = validator;
-  const fault = storeDamaged('level', 'a value does not match its checksum');
-  vi.spyOn(store, 'blockBytes').mockImplementation(() => {
-    throw fault;
-  });
-  await agreement.start();
-  const { nodeKey } = loadHome(homes[1]!, {});
-  const peer = await startNode('peer', {
-    peers: agreement.network.addresses(),
-    hello: { chainId: CHAIN, genesisId: networkId, validator: null },
-    network: { nodeKey },
-  });
-  await waitUntil(() => peer.ups.length > 0);
-  const question = encode(syncQuestion, { type: 'range', from: 0, count: 1 });
-  const response = peer.network.request(peer.ups[0]!.key, question, new AbortController().signal);
-  for await (const frame of response) expect(frame).toEqual({ ok: false, error: 'REQUEST_CUT' });
-  expect(damage).toEqual([fault]);
-  await stopNode(peer);
-  await stop();
-});
+it.each([
+  ['damaged', storeDamaged('level', 'a value does not match its checksum')],
+  ['unreadable', diskFault('STORE_FAILED', 'level', new Error('too many open files'))],
+])(
+  'a block that is %s fails the request of a peer and is reported, but does not stop the node',
+  async (name, fault) => {
+    const errors: unknown[] = [];
+    const validator = await createValidator(name, 2, { recordError: (_what, error) => void errors.push(error) });
+    const { agreement, store, networkId, homes, stop } = validator;
+    vi.spyOn(store, 'blockBytes').mockImplementation(() => {
+      throw fault;
+    });
+    await agreement.start();
+    const { nodeKey } = loadHome(homes[1]!, {});
+    const peer = await startNode('peer', {
+      peers: agreement.network.addresses(),
+      hello: { chainId: CHAIN, genesisId: networkId, validator: null },
+      network: { nodeKey },
+    });
+    await waitUntil(() => peer.ups.length > 0);
+    const question = encode(syncQuestion, { type: 'range', from: 0, count: 1 });
+    const response = peer.network.request(peer.ups[0]!.key, question, new AbortController().signal);
+    for await (const frame of response) expect(frame).toEqual({ ok: false, error: 'REQUEST_CUT' });
+    expect(errors).toEqual([fault]);
+    await stopNode(peer);
+    await stop();
+  },
+);

@@ -10,6 +10,7 @@ import { type CallContext, method } from '../../../../node/rpc/method.ts';
 import { rateLimiter } from '../../../../node/rpc/rate-limit.ts';
 import { integer } from '../../../../node/rpc/schemas.ts';
 import { createScheduler } from '../../../../node/scheduler.ts';
+import { diskFault, storeDamaged } from '../../../../node/storage/fault.ts';
 import { waitUntil } from '../../../wait-until.ts';
 import { unlimited } from './context.ts';
 
@@ -68,6 +69,9 @@ const list = [
     handler({ how }) {
       if (how === 'result') return err(fault('NOT_FOUND', 'no such thing'));
       if (how === 'fault') throw new FaultError(fault('BUSY', 'too much'));
+      if (how === 'damage') throw storeDamaged('/secret', 'a wrong checksum');
+      if (how === 'database') throw diskFault('STORE_FAILED', '/secret', new Error('permission denied'));
+      if (how === 'swap') throw diskFault('SWAP_READ_FAILED', '/secret', new Error('i/o error'));
       if (how === 'bigint') return ok(1n as unknown as null);
       if (how === 'later') return Promise.reject(new Error('secret at /somewhere/file.ts:1'));
       throw new Error('secret at /somewhere/file.ts:1');
@@ -177,6 +181,9 @@ describe('errors', () => {
   test.each([
     ['result', -32004, 'NOT_FOUND', 'no such thing'],
     ['fault', -32006, 'BUSY', 'too much'],
+    ['damage', -32603, 'STORE_DAMAGED', 'this node cannot use a part of its database'],
+    ['database', -32603, 'STORE_FAILED', 'this node cannot use a part of its database'],
+    ['swap', -32603, 'INTERNAL_ERROR', 'Internal error'],
     ['throw', -32603, 'INTERNAL_ERROR', 'Internal error'],
     ['later', -32603, 'INTERNAL_ERROR', 'Internal error'],
     ['bigint', -32603, 'INTERNAL_ERROR', 'Internal error'],

@@ -1,9 +1,11 @@
-import { renameSync } from 'node:fs';
+import { readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { Level } from 'level';
 import { expect, test } from 'vitest';
 import { sha256Hex } from '../../../../ledger/crypto/native.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { openBlockStore } from '../../../../node/storage/block-store.ts';
+import { diskFault } from '../../../../node/storage/fault.ts';
 import { openLevel } from '../../../../node/storage/level.ts';
 import { putFormat } from '../../../../node/storage/metadata.ts';
 import { withStage } from '../../../../node/storage/snapshot-stage.ts';
@@ -24,6 +26,26 @@ test('a snapshot has its own certificates only, and none of an earlier one that 
   const heights = Array.from({ length: 10 }, (_, height) => height).filter(height => certificate(height) !== null);
   await level.close();
   expect(heights).toEqual([2, 8]);
+});
+
+test('a stage whose description is damaged is replaced', async () => {
+  const directory = temporaryDirectory();
+  await withStage(directory, id, async () => {});
+  const database = new Level(join(directory, 'level.staged'));
+  for (const key of await database.keys().all()) await database.put(key, 'damaged');
+  await database.close();
+  await withStage(directory, id, stage => stage.finish({ height: 1, id }, []));
+  expect(readdirSync(directory)).toEqual(['level.ready']);
+});
+
+test.each([
+  ['Too many open files', ['level.staged']],
+  ['Input/output error', []],
+])('a download that fails with "%s" leaves %j', async (message, left) => {
+  const directory = temporaryDirectory();
+  const fault = diskFault('STORE_FAILED', directory, new Error(message));
+  await expect(withStage(directory, id, () => Promise.reject(fault))).rejects.toBe(fault);
+  expect(readdirSync(directory)).toEqual(left);
 });
 
 test('a snapshot is never a new database, even if the creation of its stage was interrupted', async () => {
