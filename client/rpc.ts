@@ -380,11 +380,11 @@ const STALE: Fault = { code: 'STALE', message: '', hint: '', data: { retryAfterM
 const NOT_READY: Fault = { code: 'NOT_READY', message: '', hint: '' };
 
 /**
- * Whether another node may answer although this one cannot: it no longer has the data, is not ready, or its proxy
- * denies access.
+ * Whether another node may answer although this one cannot: it no longer has the data or cannot read it, is not ready,
+ * or its proxy denies access.
  */
 export const isNodeSpecific = ({ code }: Fault): boolean =>
-  ['PRUNED', 'SIGN_IN_NEEDED', 'ACCESS_REFUSED', 'NOT_READY'].includes(code);
+  ['PRUNED', 'STORE_DAMAGED', 'STORE_FAILED', 'SIGN_IN_NEEDED', 'ACCESS_REFUSED', 'NOT_READY'].includes(code);
 
 /** Whether later blocks cannot change an answer: it is what a long poll waited for, or the receipt of a transaction. */
 const isPermanent = <T>(answer: Result<T, Fault>, { longPollMs }: CallOptions): boolean =>

@@ -211,14 +211,18 @@ describe('a call', () => {
     expect(await rpc.call('token_get', token, { longPollMs: 10_000 })).toMatchObject({ ok: true });
   });
 
-  it('asks the next node after PRUNED, and returns PRUNED if no node has the data', async () => {
-    const pruned = await startNode(() => failure('PRUNED', -32009));
+  it.each([
+    ['PRUNED', -32009],
+    ['STORE_DAMAGED', -32603],
+    ['STORE_FAILED', -32603],
+  ])('asks the next node after %s, and returns that if no node has the data', async (code, number) => {
+    const failing = await startNode(() => failure(code, number));
     const { url } = await startNode(() => ({ result: { decimals: 2 } }));
-    const both = rpcClient({ urls: [pruned.url, url] });
+    const both = rpcClient({ urls: [failing.url, url] });
     expect(await both.call('token_get', token)).toMatchObject({ ok: true });
-    const alone = rpcClient({ urls: [pruned.url, await deadUrl()] });
-    expect(await alone.call('token_get', token)).toMatchObject({ ok: false, error: { code: 'PRUNED' } });
-    expect(pruned.calls.length).toBe(2);
+    const alone = rpcClient({ urls: [failing.url, await deadUrl()] });
+    expect(await alone.call('token_get', token)).toMatchObject({ ok: false, error: { code } });
+    expect(failing.calls.length).toBe(2);
   });
 
   it('rejects when its signal is aborted', async () => {
