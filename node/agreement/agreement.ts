@@ -275,7 +275,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     validator &&
     openSigner({
       ...validator,
-      ...{ chainId, nodeKey: home.nodeKey, log, refused: forgottenVotes.refused },
+      ...{ chainId, judgeSigning: module.judgeSigning, nodeKey: home.nodeKey, log, refused: forgottenVotes.refused },
       // Peers read a hello only once. They connect again within a second.
       bound() {
         for (const { key } of network.peers()) network.disconnect(key, 'REPLACED');

@@ -177,7 +177,7 @@ const beyondLoopback = (address: SignerAddress): FaultError =>
   new FaultError({
     code: 'SIGNER_BEYOND_LOOPBACK',
     message: `${signerAddressText(address)} can be reached from other machines, and connections to a signer are not encrypted`,
-    hint: 'listen at 127.0.0.1, and let the node connect through a tunnel: see "A key outside the node" in docs/operations.md',
+    hint: 'listen at a socket, and let the node connect through a tunnel: see "A key outside the node" in docs/operations.md',
   });
 
 const engineWithoutJudgement = (engine: string): FaultError =>

@@ -4,21 +4,22 @@ import { publicKeyOf, sign, verify } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
-import { type ChainId, type NodeId, publicKey } from '../../ledger/types/ids.ts';
+import { type NodeId, publicKey } from '../../ledger/types/ids.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
 import type { Log } from '../log.ts';
 import { createFrameReader, encodeFrames } from '../network/framing.ts';
 import { bindingPayload, type Hello, validatorBinding } from '../network/hello.ts';
 import { type SignerAddress, signerAddressText } from '../settings.ts';
+import { type Ask, createSigningQueue, type Sign, type SigningQueuePorts } from './signing-queue.ts';
 import { FRAME_BYTES_MAX, readAnswer } from './wire.ts';
 
 export interface Signer {
   readonly self: NodeId;
   /**
-   * Calls `signed` with the signature: at once if the key is here. A signer answers later, in the order of the calls,
-   * or never if it cannot be reached: to the engine, the message is then lost on the way.
+   * Calls `signed` with the signature: at once if the key is here. A signer may answer later, or never if it cannot be
+   * reached or a later vote supersedes this one: to the engine, the message is then lost on the way.
    */
-  sign(payload: Bytes, signed: (signature: Bytes) => void): void;
+  readonly sign: Sign;
   /** The authorisation of this node for its hello; null until the signer has given it. */
   readonly binding: Hello['validator'];
   /** Why there are no signatures at present; null if there are. */
@@ -26,15 +27,14 @@ export interface Signer {
   close(): void;
 }
 
-export interface SignerPorts {
+export interface SignerPorts extends Pick<SigningQueuePorts, 'chainId' | 'judgeSigning'> {
   readonly self: NodeId;
   readonly key: SecretKey | SignerAddress;
-  readonly chainId: ChainId;
   readonly nodeKey: SecretKey;
   readonly log: Pick<Log, 'info' | 'warn'>;
   /** The signer has authorised this node after the start. Peers do not know that yet. */
   bound(): void;
-  /** The signer refuses a payload, because the validator has signed something that contradicts it. */
+  /** The signer refuses a vote, because the validator has signed something that contradicts it. */
   refused(reason: string): void;
 }
 
@@ -54,23 +54,23 @@ export function openSigner(ports: SignerPorts): Signer {
 const RETRY_MS = 500;
 /** A hardware module may take a second. A connection is given up if an answer takes this long, or up to twice. */
 const ANSWER_MS_MAX = 5_000;
-/** Without a limit, a slow signer would have to sign ever more messages that nobody needs any longer. */
-const WAITING_MAX = 100;
 
 interface Request {
   /** The length of the value that is expected. */
   readonly length: number;
   answered(value: Bytes): void;
+  refused(reason: string): void;
 }
 
 /** Keeps a connection with the signer, and opens it again whenever it is lost. */
 function connectSigner(
-  { self, log, bound, refused }: SignerPorts,
+  { self, chainId, judgeSigning, log, bound, refused }: SignerPorts,
   address: SignerAddress,
   authorisation: Bytes,
 ): Signer {
   const signer = signerAddressText(address);
   let socket: Socket;
+  let enqueue: Sign;
   let retry: NodeJS.Timeout | undefined;
   /** What the signer has not answered yet, in order. The first answer on a connection is its greeting. */
   let requests: Request[] = [];
@@ -104,30 +104,32 @@ function connectSigner(
     });
   }
 
-  function ask(payload: Bytes, signed: (signature: Bytes) => void): void {
+  function ask(payload: Bytes, signed: (signature: Bytes) => void, onRefusal = lose): void {
     const answered = (signature: Bytes): void =>
       verify(self, payload, signature) ? signed(signature) : lose('its signature is not valid');
-    requests.push({ length: SIGNATURE_BYTES, answered });
+    requests.push({ length: SIGNATURE_BYTES, answered, refused: onRefusal });
     socket.write(encodeFrames([payload]));
   }
 
-  function signPayload(payload: Bytes, signed: (signature: Bytes) => void): void {
-    if (fault === null && requests.length < WAITING_MAX) ask(payload, signed);
-  }
+  /** Only a vote can contradict anything. Any other refusal is a fault of the signer, and no sign of forgotten votes. */
+  const askVote: Ask = (payload, answered) =>
+    ask(payload, answered, reason => {
+      refused(reason);
+      answered(null);
+    });
 
   function take(frame: Bytes): void {
     const request = requests.shift();
     const answer = request === undefined ? null : readAnswer(frame, request.length);
     if (answer === null) lose('its answer is malformed');
     else if (answer.ok) request!.answered(answer.value);
-    // Whoever does not even authorise this node says nothing about its votes.
-    else if (fault === null) refused(answer.error);
-    else lose(answer.error);
+    else request!.refused(answer.error);
   }
 
   function open(): void {
     const reader = createFrameReader(FRAME_BYTES_MAX);
-    requests = [{ length: encode(publicKey, self).length, answered: greeted }];
+    requests = [{ length: encode(publicKey, self).length, answered: greeted, refused: lose }];
+    enqueue = createSigningQueue({ chainId, judgeSigning, askVote, askInformation: ask });
     socket = connect(address).setNoDelay();
     socket.on('data', chunk => {
       reader.push(chunk);
@@ -145,13 +147,15 @@ function connectSigner(
   const watch = setInterval(() => {
     if (oldest !== undefined && oldest === requests[0]) lose('it does not answer');
     // While there is nothing to sign, each side must still notice when the other has vanished.
-    if (requests.length === 0) signPayload(authorisation, () => {});
+    if (fault === null && requests.length === 0) ask(authorisation, () => {});
     oldest = requests[0];
   }, ANSWER_MS_MAX);
   open();
   return {
     self,
-    sign: signPayload,
+    sign(payload, signed) {
+      if (fault === null) enqueue(payload, signed);
+    },
     get binding() {
       return binding;
     },

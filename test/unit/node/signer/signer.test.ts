@@ -4,6 +4,7 @@ import { createServer, type Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf, sign, verify } from '#crypto';
+import { judgeSigning } from '../../../../consensus/bft/signing.ts';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
@@ -21,7 +22,7 @@ const keyIn = (home: string, name = 'validator') => loadKey(join(home, 'keys', `
 function connected(home: string, ports: Partial<SignerPorts> = {}): Signer {
   return openSigner({
     ...{ self: publicKeyOf(keyIn(home)), key: { path: join(home, 'signer.sock') }, chainId: CHAIN },
-    ...{ nodeKey: keyIn(home, 'node'), log: { info() {}, warn() {} }, bound() {} },
+    ...{ judgeSigning, nodeKey: keyIn(home, 'node'), log: { info() {}, warn() {} }, bound() {} },
     refused: reason => expect.fail(reason),
     ...ports,
   });
@@ -138,7 +139,7 @@ it('does not conclude from another signer that votes are lost, even if one has s
   server.close();
 });
 
-it('shows that it is there while there is nothing to sign', async () => {
+it('shows that it is there while there is nothing to sign, and does not conclude from a refusal that votes are lost', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   onTestFinished(() => void vi.useRealTimers());
   const home = await createHome();
@@ -146,13 +147,12 @@ it('shows that it is there while there is nothing to sign', async () => {
   const payload = bindingPayload(CHAIN, publicKeyOf(keyIn(home, 'node')));
   let asked = 0;
   const server = await foreignSigner(home, doneFrame(encode(publicKey, publicKeyOf(key))), () => {
-    asked++;
-    return doneFrame(sign(key, payload));
+    return ++asked === 1 ? doneFrame(sign(key, payload)) : refusalFrame('the module is locked');
   });
   const signer = connected(home);
   await waitUntil(() => signer.binding !== null);
   vi.advanceTimersByTime(5_000);
-  await waitUntil(() => asked >= 2);
+  await waitUntil(() => asked >= 2 && signer.fault === 'the module is locked');
   signer.close();
   server.close();
 });
