@@ -292,13 +292,14 @@ export function createNetwork(options: NetworkOptions): Network {
   }
 
   /** The current validator that a node acts for. */
-  const validatorOf = ({ peer }: Link): NodeId | undefined =>
-    options.validators().find(each => each === peer?.hello.validator?.key);
+  const validatorOf = ({ peer }: Link, validators = options.validators()): NodeId | undefined =>
+    validators.find(each => each === peer?.hello.validator?.key);
 
   function budgetOf(key: PublicKey): TimeBudget {
     const link = links.get(key);
-    const validator = link && validatorOf(link);
-    if (validator) return budgets.ofValidator(`nodes of ${validator}`, VALIDATORS_SHARE / options.validators().length);
+    const validators = options.validators();
+    const validator = link && validatorOf(link, validators);
+    if (validator) return budgets.ofValidator(`nodes of ${validator}`, VALIDATORS_SHARE / validators.length);
     return budgets.ofGroup(link?.group ?? peerGroupOf(key).name);
   }
 

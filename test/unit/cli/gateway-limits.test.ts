@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { openAcceptedDocuments } from '../../../cli/supply/accepted-documents.ts';
 import type { CaptureResult } from '../../../cli/supply/capture.ts';
 import { type CaptureJob, type CaptureJobs, createCaptureJobs } from '../../../cli/supply/capture-jobs.ts';
@@ -10,6 +10,7 @@ import { type Conceal, startGateway } from '../../../cli/supply/gateway.ts';
 import { parseDocument } from '../../../client/epcis.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import * as preflight from '../../../node/preflight.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
 import { waitUntil } from '../../wait-until.ts';
 
@@ -64,6 +65,20 @@ it('reserves space for what has arrived of a document, not for what may follow',
   await once(silent, 'data');
   const text = json(many(2_000, EVENT));
   expect((await post(text, new Blob([text]).stream())).status).toBe(202);
+});
+
+it('leaves half of its file descriptors to documents and nodes', async () => {
+  const limit = vi.spyOn(preflight, 'openFilesLimit').mockReturnValue(6);
+  onTestFinished(() => limit.mockRestore());
+  const { open } = await scene();
+  const areServed = [];
+  for (let i = 0; i < 4; i++) {
+    const socket = open();
+    socket.write(headOf(2, 'Expect: 100-continue\r\n'));
+    await new Promise(resolve => socket.once('data', resolve).once('close', resolve));
+    areServed.push(socket.bytesRead > 0);
+  }
+  expect(areServed).toEqual([true, true, true, false]);
 });
 
 it('lets a sender finish a document for which there is no space, so that it gets the answer', async () => {

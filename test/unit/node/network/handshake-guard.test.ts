@@ -10,7 +10,13 @@ import { ExtensionFactory } from '@peculiar/x509';
 import { createLibp2p } from 'libp2p';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
-import { HANDSHAKE_BYTES_MAX, HANDSHAKE_WRITES_MAX, NEGOTIATION_WRITES_MAX } from '../../../../node/limits.ts';
+import {
+  HANDSHAKE_BYTES_MAX,
+  HANDSHAKE_PIECE_BYTES_MIN,
+  HANDSHAKE_WRITES_MAX,
+  NEGOTIATION_WRITES_MAX,
+} from '../../../../node/limits.ts';
+import { guardHandshakes } from '../../../../node/network/handshake-guard.ts';
 import { libp2pKeyOf } from '../../../../node/network/libp2p.ts';
 import { tcpEndpoint } from '../../../../node/network/multiaddr.ts';
 import {
@@ -27,6 +33,18 @@ afterEach(stopAll);
 const proposals = (count: number): string => HEADER + messageOf('x').repeat(count);
 /** The length of the answers to {@link proposals} after `writes` writes. */
 const answerBytes = (writes: number): number => HEADER.length + (writes - 1) * messageOf('na').length;
+
+it('ends a handshake that arrives byte by byte long before it has all the bytes that it may have', () => {
+  const upgrader = { _performUpgrade: (_socket: object) => new Promise(() => {}) };
+  guardHandshakes(upgrader);
+  const onData = vi.fn();
+  const socket = { direction: 'outbound', onData, send: () => true, abort: vi.fn() };
+  void upgrader._performUpgrade(socket);
+  const pieces = HANDSHAKE_BYTES_MAX / HANDSHAKE_PIECE_BYTES_MIN;
+  for (let i = 0; i <= pieces; i++) socket.onData(Uint8Array.of(0));
+  expect(onData).toHaveBeenCalledTimes(pieces);
+  expect(socket.abort).toHaveBeenCalledOnce();
+});
 
 describe('a stranger', () => {
   async function open(network: { tls?: true } = { tls: true }): Promise<Socket> {
