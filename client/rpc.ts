@@ -88,7 +88,7 @@ export interface Rpc {
   /**
    * Sends calls of one method in batches of up to {@link BATCH_CALLS_MAX}. Returns their results in the order of
    * `params`. If the request of a batch fails as a whole, each of its results is that fault. `options` apply to each
-   * batch.
+   * batch, and to each call that is repeated singly because another node may have the data.
    */
   callMany<M extends MethodName>(
     method: M,
@@ -334,7 +334,11 @@ export function rpcClient(options: RpcOptions): Rpc {
       for (let from = 0; from < params.length; from += BATCH_CALLS_MAX) {
         const batch = params.slice(from, from + BATCH_CALLS_MAX);
         const answers = await callWithRetries(batchCall(method, batch), callOptions);
-        results.push(...(answers.ok ? answers.value : batch.map(() => answers)));
+        const failOver = (answer: (typeof results)[number], i: number) =>
+          !answer.ok && isNodeSpecific(answer.error) && nodes.length > 1
+            ? callWithRetries(singleCall(method, batch[i]), callOptions)
+            : answer;
+        results.push(...(answers.ok ? await Promise.all(answers.value.map(failOver)) : batch.map(() => answers)));
       }
       return results;
     },

@@ -411,6 +411,16 @@ describe('callMany', () => {
     expect(answers.map(each => (each.ok ? each.value : each.error.code))).toEqual(['A', 'NOT_FOUND', 'C']);
   });
 
+  it('asks the next node for what one cannot read', async () => {
+    const failing = await startNode((_method, { token }) => (token === 'B' ? failure('STORE_FAILED') : { result: 1 }));
+    const { url } = await startNode(() => ({ result: 2 }));
+    const answers = await rpcClient({ urls: [failing.url, url] }).callMany('token_get', [
+      { token: 'A' },
+      { token: 'B' },
+    ]);
+    expect(answers.map(each => each.ok && each.value)).toEqual([1, 2]);
+  });
+
   it('returns the fault of the request for every call', async () => {
     const raw = JSON.stringify({
       jsonrpc: '2.0',
