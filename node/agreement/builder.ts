@@ -19,6 +19,7 @@ import { canTrustMembers, verifyPooled } from '../intake/client-signatures.ts';
 import { createExecutionQuota, withinQuota } from '../intake/execution-quota.ts';
 import { createTimeShare } from '../intake/time-share.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
+import { createLogThrottle, PEER_LINES_MAX } from '../log-throttle.ts';
 import { runInSlices } from '../scheduler.ts';
 import { selectWithin } from './build-budget.ts';
 import type { HostEffect } from './driver.ts';
@@ -45,6 +46,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
   const { signer, chain, pool, held, verifier, miner, budget, params, log, post } = ports;
   /** Jobs whose block is not complete yet. */
   const pending = new Set<JobId>();
+  const shouldLog = createLogThrottle(PEER_LINES_MAX);
   const { certificate } = ports.module.spec;
   const trustsMembers = canTrustMembers(certificate);
 
@@ -115,7 +117,8 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     if (!pending.has(job)) return;
     if (falsified === null) return answerBuilt(job, null);
     if (falsified.size === 0) return answerBuilt(job, block);
-    log.warn({ transactions: [...falsified] }, 'another node relayed transactions with invalid signatures');
+    if (shouldLog('falsified'))
+      log.warn({ transactions: [...falsified] }, 'another node relayed transactions with invalid signatures');
     const valid = block.transactions.filter(({ id }) => !falsified.has(id));
     // The new build also leaves out transactions that depended on an invalid one.
     answerBuilt(job, chain.build(sourceOf(valid), request)?.block ?? null);

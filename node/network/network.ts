@@ -9,7 +9,7 @@ import { err, type Result } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import { DIRECT_MESSAGE_BYTES_MAX, GOSSIP_MESH, REQUESTS_PER_PEER_MAX } from '../limits.ts';
 import type { Log } from '../log.ts';
-import { createLogThrottle } from '../log-throttle.ts';
+import { createLogThrottle, PEER_LINES_MAX } from '../log-throttle.ts';
 import type { Endpoint } from '../settings.ts';
 import { createAdmission, type PeerGroup } from './admission.ts';
 import { createDialer } from './dialer.ts';
@@ -213,6 +213,7 @@ export function createNetwork(options: NetworkOptions): Network {
   const shouldLog = createLogThrottle();
   /** Separate, because unknown nodes can generate any number of keys and would use up the throttle's memory. */
   const shouldLogRefusal = createLogThrottle();
+  const shouldLogPeer = createLogThrottle(PEER_LINES_MAX);
   const peerGroupOf = (key: PublicKey): PeerGroup =>
     configured.has(key) ? { name: key, reserved: 1 } : options.peerGroupOf(key);
   const admission = createAdmission({
@@ -262,7 +263,8 @@ export function createNetwork(options: NetworkOptions): Network {
           roundTripMs: session.roundTripMs,
         };
         dialer.peerUp(key);
-        log.info({ node: key, address: connection.address, height: received.height }, 'peer connected');
+        if (shouldLogPeer(key))
+          log.info({ node: key, address: connection.address, height: received.height }, 'peer connected');
         handlers.peerUp(link.peer);
       },
       direct: (channel, message) => (link.peer ? handlers.direct(channel, message, link.peer) : undefined),
@@ -312,7 +314,7 @@ export function createNetwork(options: NetworkOptions): Network {
     const isWithoutHello = link.peer === null && direction === 'outbound' && CLOSED_BY_PEER.has(reason);
     if (BAN_REASONS.has(reason) || PERMANENT_REASONS.has(reason)) {
       if (shouldLog(`${reason} ${key}`)) log.warn(fields, 'peer cut');
-    } else if (link.peer) log.info(fields, 'peer disconnected');
+    } else if (link.peer && shouldLogPeer(key)) log.info(fields, 'peer disconnected');
     if (link.peer) handlers.peerDown(link.peer, reason);
     if (!links.has(key))
       dialer.peerDown(key, PERMANENT_REASONS.has(reason) ? 'refused' : isWithoutHello ? 'no-hello' : 'lost');
@@ -385,8 +387,10 @@ export function createNetwork(options: NetworkOptions): Network {
       budgetOf,
       connected,
       stream,
-      readFailed: (error, node) =>
-        log.warn({ error, node }, 'closed a stream: this node failed to process data from the peer'),
+      readFailed(error, node) {
+        if (shouldLog(`read ${node}`))
+          log.warn({ error, node }, 'closed a stream: this node failed to process data from the peer');
+      },
       gossip: handleGossip,
       relayPeers,
     },

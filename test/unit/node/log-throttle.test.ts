@@ -13,3 +13,14 @@ it('allows each key once an hour, and a limited number of distinct keys in an ho
   expect(shouldLog('key 0')).toBe(true);
   expect(countLogged(3 * LOG_THROTTLE_KEYS_MAX)).toBe(LOG_THROTTLE_KEYS_MAX - 1);
 });
+
+it('can allow a key several times an hour', () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const shouldLog = createLogThrottle(2);
+  const everyQuarter = Array.from({ length: 8 }, () => {
+    vi.advanceTimersByTime(LOG_THROTTLE_MS / 4);
+    return shouldLog('key');
+  });
+  expect(everyQuarter).toEqual([true, true, false, false, true, true, false, false]);
+});
