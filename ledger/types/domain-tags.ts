@@ -41,6 +41,9 @@ export function tagPrefix(tag: Tag, chainId: ChainId): Bytes {
   return prefix;
 }
 
+/** Returns the tag of bytes that begin with a {@link tagPrefix}. */
+export const tagOf = (bytes: Bytes): string => String.fromCharCode(...bytes.subarray(1, 1 + bytes[0]!));
+
 /** Returns what follows the tag and the chain id; null if the bytes were made for another purpose or network. */
 export function taggedBody(tag: Tag, chainId: ChainId, bytes: Bytes): Bytes | null {
   const prefix = tagPrefix(tag, chainId);

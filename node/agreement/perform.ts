@@ -18,6 +18,7 @@ import type { PeerIntake } from '../intake/peer-intake.ts';
 import type { Verifier } from '../intake/verifier.ts';
 import { BODY_FETCHES_MAX, BODY_WAIT_MS, BODY_WAIT_MS_MAX, VERDICT_RETRY_MS } from '../limits.ts';
 import type { Log } from '../log.ts';
+import { createLogThrottle, PEER_LINES_MAX } from '../log-throttle.ts';
 import type { Network, Peer } from '../network/network.ts';
 import type { SyncClient } from '../network/sync-client.ts';
 import { runInSlices } from '../scheduler.ts';
@@ -89,6 +90,7 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
   const { envelopes, signer, chain, held, compacts, verifier, network, sync, log, post, intake } = ports;
   const builder = createBuilder(ports);
   const validating = new Set<BlockId>();
+  const shouldLog = createLogThrottle(PEER_LINES_MAX);
   const orphans = new Set<BlockId>();
   const trustsMembers = canTrustMembers(ports.module.spec.certificate);
 
@@ -114,7 +116,10 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
   type Send = Extract<HostEffect<M>, { readonly type: 'send' }>;
 
   function send(effect: Send): void {
-    signer?.sign(envelopes.signed(effect.message), signature => sendSigned(effect, signer.self, signature));
+    const { to, message } = effect;
+    // Anyone can make up keys that are no validator's.
+    const audience = to === 'all' ? to : to.filter(each => isValidator(chain.head, each)).join();
+    signer?.sign(envelopes.signed(message), signature => sendSigned(effect, signer.self, signature), audience);
   }
 
   function sendSigned({ to, message, isRepeated = false }: Send, self: NodeId, signature: Bytes): void {
@@ -149,7 +154,7 @@ export function createPerformer<M>(ports: PerformPorts<M>): Performer<M> {
 
   /** Answers a `validate` effect. `next` is null if the block is invalid, for the given `reason`. */
   function answer(id: BlockId, next: Config | null, reason?: object): void {
-    if (next === null) log.warn({ block: id, ...reason }, 'a proposed block is invalid');
+    if (next === null && shouldLog('invalid')) log.warn({ block: id, ...reason }, 'a proposed block is invalid');
     post({ type: 'validated', block: id, next });
   }
 

@@ -17,7 +17,7 @@ export interface Signer {
   readonly self: NodeId;
   /**
    * Calls `signed` with the signature: at once if the key is here. A signer may answer later, or never if it cannot be
-   * reached or a later vote supersedes this one: to the engine, the message is then lost on the way.
+   * reached or a later message supersedes this one: to the engine, it is then lost on the way.
    */
   readonly sign: Sign;
   /** The authorisation of this node for its hello; null until the signer has given it. */
@@ -153,8 +153,8 @@ function connectSigner(
   open();
   return {
     self,
-    sign(payload, signed) {
-      if (fault === null) enqueue(payload, signed);
+    sign(payload, signed, audience) {
+      if (fault === null) enqueue(payload, signed, audience);
     },
     get binding() {
       return binding;

@@ -4,13 +4,16 @@
  */
 import type { JudgeSigning } from '../../consensus/core.ts';
 import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
+import { tagOf } from '../../ledger/types/domain-tags.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
+import { VALIDATORS_MAX } from '../../ledger/types/validator.ts';
 
-export type Sign = (payload: Bytes, signed: (signature: Bytes) => void) => void;
+/** `audience` identifies the recipients, unless the message is for all. No peer may be able to pose as many audiences. */
+export type Sign = (payload: Bytes, signed: (signature: Bytes) => void, audience?: string) => void;
 
 export interface SigningQueuePorts {
   readonly chainId: ChainId;
-  /** Without it, every payload counts as a vote, and none supersedes another. */
+  /** Without it, every payload counts as a vote. */
   readonly judgeSigning: JudgeSigning | undefined;
   /** Each asks the signer, and calls back with null if that refuses. Information is what promises nothing. */
   readonly askVote: Ask;
@@ -21,70 +24,78 @@ export type Ask = (payload: Bytes, answered: (signature: Bytes | null) => void) 
 
 /** Those of one block, so that a distant signer needs no more round trips for them. */
 const VOTES_ASKED_MAX = 3;
-/** Peers can request any amount of information. A vote waits for no more of it than this. */
+/** Peers can keep requesting information. A vote waits for no more of it than this. */
 const INFORMATION_ASKED_MAX = 1;
-/** Payloads of a kind that wait, and callers for each. Further ones are lost like a message on the way. */
-export const WAITING_MAX = 100;
+/** Enough for each kind of information to each validator. Further requests are lost like a message on the way. */
+export const WAITING_MAX = 4 * VALIDATORS_MAX;
 /** More than an engine repeats at a time. */
 const SIGNATURES_KEPT = 16;
 const NO_PROMISES: readonly Bytes[] = [];
 
-/** Votes reach the signer in the order of the calls. One that still waits is dropped when a later one supersedes it. */
+/**
+ * Votes reach the signer in the order of the calls. One that still waits is dropped when a later one supersedes it. Any
+ * request takes the place of a waiting one with the same tag and audience, so that no peer can crowd out the others.
+ */
 export function createSigningQueue({ chainId, judgeSigning, askVote, askInformation }: SigningQueuePorts): Sign {
   const votes = createLane(askVote, VOTES_ASKED_MAX);
   const information = createLane(askInformation, INFORMATION_ASKED_MAX);
-  return (payload, signed) => {
+  return (payload, signed, audience = 'all') => {
     const promises = judgeSigning?.(chainId, NO_PROMISES, payload);
-    if (promises?.ok) {
-      if (promises.value === NO_PROMISES) return information.sign(payload, signed);
-      votes.drop(earlier => !judgeSigning!(chainId, promises.value, earlier).ok);
-    }
-    votes.sign(payload, signed);
+    const lane = promises?.ok && promises.value === NO_PROMISES ? information : votes;
+    if (promises?.ok && lane === votes) votes.drop(earlier => !judgeSigning!(chainId, promises.value, earlier).ok);
+    lane.add(`${tagOf(payload)} ${audience}`, { payload, hex: toHex(payload), signed });
   };
 }
 
 interface Request {
   readonly payload: Bytes;
-  readonly callers: Parameters<Sign>[1][];
+  readonly hex: string;
+  signed(signature: Bytes): void;
+}
+
+interface Lane {
+  add(place: string, request: Request): void;
+  drop(isObsolete: (payload: Bytes) => boolean): void;
 }
 
 /** Asks for up to `askedMax` signatures at a time, and only once for a payload that is repeated. */
-function createLane(ask: Ask, askedMax: number): { sign: Sign; drop(isObsolete: (payload: Bytes) => boolean): void } {
-  /** All three are by payload in hex, oldest first. */
+function createLane(ask: Ask, askedMax: number): Lane {
+  /** By place, in the order of their turns. */
   const waiting = new Map<string, Request>();
-  const asked = new Map<string, Request>();
+  /** Both by payload in hex. */
+  const asked = new Set<string>();
   const signatures = new Map<string, Bytes>();
 
-  function askNext(): void {
-    for (const [key, request] of waiting) {
-      if (asked.size === askedMax) return;
-      waiting.delete(key);
-      asked.set(key, request);
-      ask(request.payload, signature => {
-        asked.delete(key);
-        if (signature !== null) {
-          if (signatures.size === SIGNATURES_KEPT) signatures.delete(signatures.keys().next().value!);
-          signatures.set(key, signature);
-          for (const signed of request.callers) signed(signature);
-        }
-        askNext();
-      });
+  function advance(): void {
+    for (const [place, request] of waiting) {
+      const signature = signatures.get(request.hex);
+      if (signature === undefined && (asked.size === askedMax || asked.has(request.hex))) continue;
+      waiting.delete(place);
+      if (signature === undefined) send(request);
+      else request.signed(signature);
     }
   }
 
+  function send({ payload, hex, signed }: Request): void {
+    asked.add(hex);
+    ask(payload, signature => {
+      asked.delete(hex);
+      if (signature !== null) {
+        if (signatures.size === SIGNATURES_KEPT) signatures.delete(signatures.keys().next().value!);
+        signatures.set(hex, signature);
+        signed(signature);
+      }
+      advance();
+    });
+  }
+
   return {
-    sign(payload, signed) {
-      const key = toHex(payload);
-      const signature = signatures.get(key);
-      if (signature !== undefined) return signed(signature);
-      const same = asked.get(key) ?? waiting.get(key);
-      if ((same?.callers.length ?? waiting.size) === WAITING_MAX) return;
-      if (same !== undefined) same.callers.push(signed);
-      else waiting.set(key, { payload, callers: [signed] });
-      askNext();
+    add(place, request) {
+      if (waiting.size < WAITING_MAX || waiting.has(place)) waiting.set(place, request);
+      advance();
     },
     drop(isObsolete) {
-      for (const [key, { payload }] of waiting) if (isObsolete(payload)) waiting.delete(key);
+      for (const [place, { payload }] of waiting) if (isObsolete(payload)) waiting.delete(place);
     },
   };
 }

@@ -3,6 +3,7 @@ import { INFORMATION_TAGS } from '../../../../consensus/bft/messages.ts';
 import { judgeSigning } from '../../../../consensus/bft/signing.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { votePayload } from '../../../../ledger/types/certificate.ts';
+import { tagPrefix } from '../../../../ledger/types/domain-tags.ts';
 import type { BlockId } from '../../../../ledger/types/ids.ts';
 import { type Ask, createSigningQueue, WAITING_MAX } from '../../../../node/signer/signing-queue.ts';
 import { CHAIN, vote } from './fixtures.ts';
@@ -28,6 +29,7 @@ function setup() {
     sign(...payloads: Bytes[]) {
       for (const payload of payloads) queue(payload, signature => signed.push(signature));
     },
+    signFor: (audience: string, payload: Bytes) => queue(payload, signature => signed.push(signature), audience),
     answerAll({ isRefused = false } = {}) {
       while (answers.length > 0) answers.shift()!(isRefused);
     },
@@ -36,12 +38,12 @@ function setup() {
 
 it('asks once for a payload that is repeated before or after its answer, and gives every caller the signature', () => {
   const { asked, signed, sign, answerAll } = setup();
-  sign(...votesOf(1), ...votesOf(1), ...votesOf(2), ...votesOf(2));
+  sign(...votesOf(1), ...votesOf(1));
   answerAll();
-  expect(signed).toEqual([...votesOf(1), ...votesOf(2)].flatMap(each => [each, each]));
-  sign(...votesOf(2));
-  expect(signed.slice(12)).toEqual(votesOf(2));
-  expect(asked).toEqual([...votesOf(1), ...votesOf(2)]);
+  expect(signed).toEqual(votesOf(1).flatMap(each => [each, each]));
+  sign(...votesOf(1));
+  expect(signed.slice(6)).toEqual(votesOf(1));
+  expect(asked).toEqual(votesOf(1));
 });
 
 it.each([
@@ -55,15 +57,28 @@ it.each([
 });
 
 it('lets votes pass a flood of information, which is bounded and does not displace their signatures', () => {
-  const { asked, signed, sign, answerAll } = setup();
-  for (let height = 1; height <= 3 * WAITING_MAX; height++) sign(decision(0), decision(height));
+  const { asked, signed, sign, signFor, answerAll } = setup();
+  for (let i = 0; i < 2 * WAITING_MAX; i++) signFor(`peer ${i}`, decision(i));
   sign(...votesOf(1));
   expect(asked).toEqual([decision(0), ...votesOf(1)]);
   answerAll();
-  expect(signed).toHaveLength(2 * WAITING_MAX + 3);
+  expect(signed).toHaveLength(1 + WAITING_MAX + 3);
   asked.length = 0;
   sign(...votesOf(1), decision(0));
   expect(asked).toEqual([decision(0)]);
+});
+
+it('keeps one turn for each audience and kind of information, with the latest message', () => {
+  const { asked, signed, signFor, answerAll } = setup();
+  const status = tagPrefix(INFORMATION_TAGS.status, CHAIN);
+  for (let height = 0; height < 1_000; height++) signFor('flooder', decision(height));
+  signFor('honest', status);
+  signFor('honest', decision(7));
+  signFor('another', decision(7));
+  signFor('flooder', decision(1_000));
+  answerAll();
+  expect(asked).toEqual([decision(0), decision(1_000), status, decision(7)]);
+  expect(signed).toEqual([...asked, decision(7)]);
 });
 
 it('goes on after refusals, and does not remember them', () => {
