@@ -156,10 +156,11 @@ async function takeNow(
   options: LockOptions,
   operations: readonly Operation[] = [],
 ): Promise<Result<Lock, Fault>> {
-  const { signal } = options;
+  const { signal, ttlMs } = options;
   signal?.throwIfAborted();
-  // Not aborted by the signal: the transaction may still take the lock, which then has to be released.
-  const taking = putLease(rpc, key, options, ABSENT, operations);
+  // Not aborted by the signal: the transaction may still take the lock, which then has to be released. After `ttlMs`
+  // the lease would have expired, and the next transaction shows whether this one was recorded.
+  const taking = putLease(rpc, key, options, ABSENT, operations, { timeoutMs: () => ttlMs });
   const lease = await unlessAborted(taking, signal).catch(reason => {
     taking.then(taken => (taken.ok ? deleteLease(rpc, key, options, taken.value) : taken)).catch(() => {});
     throw reason;
@@ -197,6 +198,12 @@ interface Lease {
   readonly endsAt: number;
 }
 
+interface Patience {
+  /** Returns the time for the next step. It is divided among the nodes, so that a frozen one cannot take all of it. */
+  timeoutMs(): number;
+  readonly signal?: AbortSignal;
+}
+
 /** Writes the key with a time to live of `ttlMs` if `condition` holds, in one transaction with `more`. */
 async function putLease(
   rpc: Rpc,
@@ -204,12 +211,10 @@ async function putLease(
   options: LockOptions,
   condition: Condition,
   more: readonly Operation[],
-  signal?: AbortSignal,
+  patience: Patience,
 ): Promise<Result<Lease, Fault>> {
   const { value = EMPTY, ttlMs } = options;
-  // Give up after `ttlMs`: the lease would have expired by then, and the next transaction shows whether this one was
-  // recorded.
-  const sent = await send(rpc, options, [operationOf(put, { key, value, ttlMs, condition }), ...more], ttlMs, signal);
+  const sent = await send(rpc, options, [operationOf(put, { key, value, ttlMs, condition }), ...more], patience);
   if (!sent.ok) return sent;
   const { receipt, startedAt, aheadMs, driftMs } = sent.value;
   const { created, until } = receipt.events[0]!.attributes;
@@ -220,7 +225,9 @@ async function putLease(
 }
 
 const deleteLease = (rpc: Rpc, key: string, options: LockOptions, { revision }: Pick<Lease, 'revision'>) =>
-  send(rpc, options, [operationOf(remove, { key, condition: { type: 'created', revision } })], RELEASE_MS);
+  send(rpc, options, [operationOf(remove, { key, condition: { type: 'created', revision } })], {
+    timeoutMs: () => RELEASE_MS,
+  });
 
 interface Sent {
   readonly receipt: FinalReceipt;
@@ -243,17 +250,15 @@ async function send(
   rpc: Rpc,
   { holder, ttlMs }: LockOptions,
   operations: readonly Operation[],
-  timeoutMs: number,
-  signal?: AbortSignal,
+  { timeoutMs, ...waiting }: Patience,
 ): Promise<Result<Sent, Fault>> {
-  const waiting = signal === undefined ? {} : { signal };
-  const options = { ...waiting, timeoutMs };
   // A longer validity would make it an offline transaction, of which an account can have only a few.
   const validMs = Math.min(ttlMs, VALID_MS);
   const startedAt = performance.now();
-  const status = await rpc.call('chain_getStatus', {}, { ...waiting, totalTimeoutMs: timeoutMs });
+  const status = await rpc.call('chain_getStatus', {}, { ...waiting, totalTimeoutMs: timeoutMs() });
   if (!status.ok) return status;
-  const receipt = await submitUntilFinal(rpc, signOperations(status.value, holder, operations, validMs), options);
+  const transaction = signOperations(status.value, holder, operations, validMs);
+  const receipt = await submitUntilFinal(rpc, transaction, { ...waiting, timeoutMs: timeoutMs() });
   if (!receipt.ok) return receipt;
   const { now, driftMs } = status.value;
   return receipt.value.succeeded
@@ -275,15 +280,15 @@ function holdLease(
   const lose = () => lost.abort(lostFault(key));
   const loseAt = (time: number) => startTimer(lose, time - performance.now());
   let endsAt = firstEndsAt;
+  const leftMs = () => Math.max(0, endsAt - performance.now());
   let expiry = loseAt(endsAt);
   endSignal.addEventListener('abort', () => clearTimeout(expiry), { once: true });
 
   async function renew(): Promise<never> {
     for (;;) {
       // If a node has taken long to answer, less than a third of the time may be left.
-      const leftMs = Math.max(0, endsAt - performance.now());
-      await pause(Math.min(options.ttlMs / 3, leftMs / 2, TIMER_MS_MAX), endSignal);
-      const lease = await putLease(rpc, key, options, condition, [], endSignal);
+      await pause(Math.min(options.ttlMs / 3, leftMs() / 2, TIMER_MS_MAX), endSignal);
+      const lease = await putLease(rpc, key, options, condition, [], { timeoutMs: leftMs, signal: endSignal });
       endSignal.throwIfAborted();
       if (lease.ok) {
         clearTimeout(expiry);

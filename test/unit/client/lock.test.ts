@@ -12,14 +12,16 @@ import { failure, type StubAnswer, startStubServer } from './stub-server.ts';
 const key = { type: 'ed25519', secret: new Uint8Array(32).fill(7) } as const;
 const holder = { address: accountAddress(1, [publicKeyOf(key)]), key };
 
-it('renews a lock in time that a slow node has granted late', REAL_DEADLINES, async () => {
-  const [ttlMs, slowMs] = [5_000, 3_500];
+const ttlMs = 5_000;
+
+/** Starts a node that grants every lease. It awaits `delay` before it tells its status for the `count`th time. */
+async function startGrantingNode(driftMs: number, delay: (count: number) => Promise<void> | null = () => null) {
   let id = '';
   const node = await startStubServer(async (method, { tx }, count): Promise<StubAnswer> => {
     const now = Date.now();
     if (method === 'chain_getStatus') {
-      if (count === 1) await pause(slowMs);
-      return { result: { now: new Date().toISOString(), driftMs: 0 } };
+      await delay(count);
+      return { result: { now: new Date().toISOString(), driftMs } };
     }
     if (method === 'kv_get') return failure('NOT_FOUND', -32004);
     if (method === 'kv_list') return { result: { items: [], next: null } };
@@ -29,6 +31,21 @@ it('renews a lock in time that a slow node has granted late', REAL_DEADLINES, as
     return { result: method === 'tx_submit' ? id : { ...receipt, concerns: null, events } };
   });
   onTestFinished(() => node.close());
+  return node;
+}
+
+it('renews the shortest lock on a second node if the first one freezes', REAL_DEADLINES, async () => {
+  const frozen = await startGrantingNode(500, count => (count === 1 ? null : new Promise(() => {})));
+  const { url } = await startGrantingNode(500);
+  const lock = unwrap(await acquireLock('job', { urls: [frozen.url, url], holder, ttlMs }));
+  await pause(ttlMs);
+  expect(lock.lost.aborted).toBe(false);
+  await lock.release();
+});
+
+it('renews a lock in time that a slow node has granted late', REAL_DEADLINES, async () => {
+  const slowMs = 3_500;
+  const node = await startGrantingNode(0, count => (count === 1 ? pause(slowMs) : null));
   const lock = unwrap(await acquireLock('job', { urls: [node.url], holder, ttlMs }));
   await pause(ttlMs - slowMs + 500);
   expect(lock.lost.aborted).toBe(false);
