@@ -1,4 +1,5 @@
 /** The output of a command. Stdout gets text or one JSON document; stderr gets progress, notes and errors. */
+import { once } from 'node:events';
 import { Presets, SingleBar } from 'cli-progress';
 import type { Fault } from '../ledger/types/errors.ts';
 import { faultLine } from './fault.ts';
@@ -16,6 +17,8 @@ export interface Output {
    * file.
    */
   answerLine(value: unknown, text: () => string): void;
+  /** Resolves when stdout takes more. Await it between endless results, or a slow reader lets them fill the memory. */
+  drained(): Promise<void>;
   /**
    * Writes an error to stderr. With --json also writes `{"error": …}` as a line on stdout, unless `answer` has written
    * its document there.
@@ -52,6 +55,9 @@ export function outputTo(streams: { stdout: NodeJS.WriteStream; stderr: NodeJS.W
     },
     answerLine(value, text) {
       write(stdout, json ? JSON.stringify(value) : text());
+    },
+    async drained() {
+      if (stdout.writableNeedDrain) await once(stdout, 'drain');
     },
     fault(fault) {
       write(stderr, faultLine(fault));

@@ -29,7 +29,7 @@ export async function readAccount(
 export async function* followAccount(
   urls: readonly string[],
   address: string,
-  options: Pick<SubscribeOptions, 'retryTimeoutMs' | 'signal'> = {},
+  options: Pick<SubscribeOptions, 'retryTimeoutMs' | 'onRetry' | 'signal'> = {},
 ): AsyncGenerator<AccountState, void> {
   const rpc = rpcClient({ urls });
   const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));

@@ -5,13 +5,13 @@ import type { Height } from '../ledger/types/ids.ts';
 import type { Block, RecordedTransaction } from './api.ts';
 import { otherNetworkFault } from './node-faults.ts';
 import { readAhead } from './read-ahead.ts';
-import type { CallOptions, Rpc } from './rpc.ts';
+import { type CallOptions, pause, RETRY_INTERVAL_MS, type Rpc } from './rpc.ts';
 
 export interface FullBlock extends Block {
   readonly transactions: readonly RecordedTransaction[];
 }
 
-export interface BlockStreamOptions extends Pick<CallOptions, 'retryTimeoutMs' | 'signal'> {
+export interface BlockStreamOptions extends Pick<CallOptions, 'retryTimeoutMs' | 'onRetry' | 'signal'> {
   /**
    * The network that the first height belongs to, as `chain_getStatus` names it. Pass the stored id after a restart: in
    * another network the same height is another block. By default, the network of the first node that answers.
@@ -56,7 +56,8 @@ export async function* blocksFrom(
     for (let next = from; ; next++) yield next;
   }
 
-  function onRetry(): void {
+  function onRetry(fault: Fault): void {
+    options.onRetry?.(fault);
     oneByOneUntil = performance.now() + ONE_BY_ONE_MS;
   }
 
@@ -86,12 +87,15 @@ async function statusOf(rpc: Rpc, expectedId: string | undefined, options: CallO
 
 async function waitForBlock(rpc: Rpc, height: Height, genesisId: string, options: CallOptions): Promise<FullBlock> {
   for (;;) {
+    const askedAt = performance.now();
     const params = { height, full: true, timeoutMs: WAIT_MS };
     const whole = await rpc.call('chain_getBlock', params, { ...options, longPollMs: WAIT_MS });
     const isLarge = !whole.ok && whole.error.code === 'RESPONSE_TOO_LARGE';
     const block = isLarge ? await fetchByTransaction(rpc, height, options) : whole;
     if (block.ok) return block.value as FullBlock;
     if (block.error.code !== 'NOT_FOUND') throw new FaultError(block.error);
+    // A faulty node may not have waited.
+    if (performance.now() - askedAt < RETRY_INTERVAL_MS) await pause(RETRY_INTERVAL_MS, options.signal);
     // No new block for a while. The network may have been created again, or this node may be cut off from it.
     await statusOf(rpc, genesisId, { ...options, shouldSwitchNode: true });
   }

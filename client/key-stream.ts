@@ -1,6 +1,6 @@
 /** Follows the values of shared keys, such as the settings of a service. */
 import { changesOf, isKeyChange } from '../ledger/modules/kv/changes.ts';
-import { unwrap } from '../ledger/types/errors.ts';
+import { type Fault, FaultError, unwrap } from '../ledger/types/errors.ts';
 import type { KeyValue, KnownTransaction, Topics } from './api.ts';
 import { joinPages } from './pages.ts';
 import { readAhead } from './read-ahead.ts';
@@ -69,10 +69,16 @@ const CHANGES_AHEAD = 32;
 /** How many times to ask all nodes for a transaction that one of them has reported. */
 const ROUNDS = 40;
 
+const notFinalFault = (id: string): Fault => ({
+  code: 'NOT_FINAL_YET',
+  message: `a node has reported transaction ${id} as final, but those that answer are behind`,
+  hint: 'try again, or ask other nodes',
+});
+
 /**
  * Returns a function that finds the value which a transaction stored under the key of an event, as base64. A
  * transaction can change a hundred keys, so the last one is kept instead of being fetched for each key. One of `nodes`
- * has reported the transaction; the others may be behind or down. It waits at least `retryTimeoutMs` while all are down.
+ * has reported the transaction; the others may be behind or down. It waits at least `retryTimeoutMs` while any is down.
  */
 export function createValueReader(
   nodes: readonly Rpc[],
@@ -82,12 +88,17 @@ export function createValueReader(
 
   async function read(id: string, signal: AbortSignal): Promise<KnownTransaction> {
     const retriesEndAt = performance.now() + retryTimeoutMs;
-    for (let i = 1, misses = 0; ; i++) {
-      const known = await nodes[(i - 1) % nodes.length]!.call('tx_get', { id }, { signal });
-      if (known.ok && known.value.status === 'final') return known.value;
-      const isExcused = !known.ok && isTransient(known.error) && performance.now() < retriesEndAt;
-      if (!isExcused && ++misses >= ROUNDS * nodes.length) return unwrap(known);
-      if (i % nodes.length === 0) await pause(RETRY_INTERVAL_MS, signal);
+    for (let misses = 0; ; ) {
+      const faults: Fault[] = [];
+      for (const node of nodes) {
+        const known = await node.call('tx_get', { id }, { signal });
+        if (known.ok && known.value.status === 'final') return known.value;
+        faults.push(known.ok ? notFinalFault(id) : known.error);
+      }
+      const transient = faults.find(isTransient);
+      const isExcused = transient !== undefined && performance.now() < retriesEndAt;
+      if (!isExcused && ++misses === ROUNDS) throw new FaultError(transient ?? faults[0]!);
+      await pause(RETRY_INTERVAL_MS, signal);
     }
   }
 

@@ -25,6 +25,7 @@ import {
   singleCall,
 } from './rpc-messages.ts';
 import { createSemaphore } from './semaphore.ts';
+import { withTimeout } from './timer.ts';
 
 export interface RpcOptions {
   /**
@@ -48,7 +49,7 @@ export interface RpcOptions {
 export interface CallOptions {
   /** How long the call asks the node to wait before it answers, in ms. It is added to the timeout of the request. */
   readonly longPollMs?: number;
-  /** Overrides `retryTimeoutMs` of the client. */
+  /** Overrides `retryTimeoutMs` of the client. It also waits that long for a silent node if the others lack the data. */
   readonly retryTimeoutMs?: number;
   /**
    * Time limit for the whole call including retries, in ms. It is divided among the nodes, so that each of them is
@@ -71,7 +72,7 @@ export interface CallOptions {
   /** Called each time a node may have executed the call although its answer was lost or rejected. */
   readonly onResponseLost?: () => void;
   /** Called each time no node could serve the call, and it will be tried again. */
-  readonly onRetry?: () => void;
+  readonly onRetry?: (fault: Fault) => void;
 }
 
 export interface Rpc {
@@ -239,11 +240,13 @@ export function rpcClient(options: RpcOptions): Rpc {
   async function tryNodes<T>(call: Call<T>, lane: Lane | null): Promise<Result<T, Fault>> {
     const first = preferred + (call.shouldSwitchNode ? 1 : 0);
     const done = new AbortController();
+    call.hasTransientFault = false;
 
     async function tryFrom(i: number): Promise<Result<T, Fault>> {
       const index = (first + i) % nodes.length;
       const answer = send(nodes[index]!, call, lane, done.signal).then(result => {
         if (isAnswer(result) && !done.signal.aborted) preferred = index;
+        if (!result.ok && isTransient(result.error)) call.hasTransientFault = true;
         return result;
       });
       if (i === nodes.length - 1) return answer;
@@ -296,7 +299,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     let leftMs = callOptions.retryTimeoutMs ?? retryTimeoutMs;
     const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
     const minHeight = Math.max(highestSeen, callOptions.minHeight ?? 0);
-    const call: Call<T> = { ...callOptions, message, endsAt, minHeight, stale: new Map() };
+    const call: Call<T> = { ...callOptions, message, endsAt, minHeight, hasTransientFault: false, stale: new Map() };
     let answer: Result<T, Fault> = err(NOT_SENT);
     for (;;) {
       const attempt = await tryInTurn(call);
@@ -308,7 +311,8 @@ export function rpcClient(options: RpcOptions): Rpc {
       // A node that accepts connections and never answers uses up most of the time by itself. The time that it was
       // asked to wait does not count.
       leftMs -= Math.max(0, (attempt?.ms ?? 0) - (callOptions.longPollMs ?? 0)) + pauseMs;
-      if (!isTransient(answer.error) || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
+      const awaitsOther = call.hasTransientFault && call.retryTimeoutMs !== undefined && call.stale.size === 0;
+      if (!(isTransient(answer.error) || awaitsOther) || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
         const [newest] = [...call.stale.values()].sort((one, other) => other.received - one.received);
         if (newest === undefined) return answer;
         // No node that answers has reached the highest height seen. Either a node reported a wrong one, or the network
@@ -316,7 +320,7 @@ export function rpcClient(options: RpcOptions): Rpc {
         highestSeen = newest.answered;
         return newest.answer;
       }
-      callOptions.onRetry?.();
+      callOptions.onRetry?.(answer.error);
       await pause(pauseMs, callOptions.signal);
     }
   }
@@ -368,6 +372,8 @@ interface Call<T> extends CallOptions {
    * something that the caller already knows.
    */
   readonly minHeight: Height;
+  /** Whether a node has failed in the latest attempt that may serve the call later. */
+  hasTransientFault: boolean;
   /** Answers of nodes that are stale or not ready. */
   readonly stale: Map<Node, { readonly answer: Result<T, Fault> } & Pick<FinalHeights, 'received' | 'answered'>>;
 }
@@ -379,8 +385,13 @@ const NOT_SENT: Fault = {
   hint: 'make fewer calls at a time, or allow them more time',
 };
 
-/** Internal reasons to try another node. Callers never see them. */
-const STALE: Fault = { code: 'STALE', message: '', hint: '', data: { retryAfterMs: STALE_PAUSE_MS } };
+/** Internal reasons to try another node. No call returns them. */
+const STALE: Fault = {
+  code: 'STALE',
+  message: 'the nodes are behind',
+  hint: '',
+  data: { retryAfterMs: STALE_PAUSE_MS },
+};
 const NOT_READY: Fault = { code: 'NOT_READY', message: '', hint: '' };
 
 /**
@@ -422,25 +433,12 @@ async function firstAnswer<T>(
   return Promise.any(answers).catch(async () => moreTelling(await one, await other));
 }
 
-/** Resolves with `answer`, or with null if there is none after `ms`, which may be negative. */
-async function withTimeout<T>(answer: Promise<T>, ms: number): Promise<T | null> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const timeout = new Promise<null>(resolve => {
-    timer = setTimeout(resolve, Math.max(ms, 0), null);
-  });
-  try {
-    return await Promise.race([answer, timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
 /** Whether the same call may succeed on another node, or later. */
 export const isTransient = ({ code, data }: Fault): boolean =>
   TRANSIENT_CODES.includes(code) || typeof data?.retryAfterMs === 'number';
 
 /** How long to wait before a retry, in ms: what the node asked for, within bounds. */
-function retryDelayOf({ data }: Fault): number {
+export function retryDelayOf({ data }: Fault): number {
   const retryAfterMs = data?.retryAfterMs;
   return typeof retryAfterMs === 'number' && retryAfterMs >= 0
     ? Math.min(retryAfterMs, RETRY_AFTER_MS_MAX)

@@ -10,7 +10,7 @@ import {
   unreachableFault,
 } from './node-faults.ts';
 import { type NodeUrl, parseNodeUrls } from './node-url.ts';
-import { isNodeSpecific, isTransient, pause, RETRY_INTERVAL_MS, RETRY_TIMEOUT_MS } from './rpc.ts';
+import { isNodeSpecific, isTransient, pause, RETRY_INTERVAL_MS, RETRY_TIMEOUT_MS, retryDelayOf } from './rpc.ts';
 import { objectOf, tryParseJson } from './untrusted-json.ts';
 
 export interface SubscribeOptions {
@@ -36,6 +36,8 @@ export interface SubscribeOptions {
    * at least once, however long that takes.
    */
   readonly retryTimeoutMs?: number;
+  /** Called each time no node could serve the subscription, and it will be tried again. */
+  readonly onRetry?: (fault: Fault) => void;
   /**
    * Switches to the next node if this one has sent nothing for so long, in ms; 10,000 by default. A healthy node sends
    * something at least every three seconds.
@@ -105,8 +107,9 @@ export async function* subscribe<T extends keyof Topics>(
       nodeSpecificCount === nodes.length ||
       (failedAttempts >= nodes.length && performance.now() - lastServedAt > retryTimeoutMs);
     if (isLast || !(nodeSpecificCount > 0 || isTransient(fault))) throw new FaultError(lastFault);
+    if (failedAttempts % nodes.length === 0) options.onRetry?.(lastFault);
     attempt++;
-    if (attempt % nodes.length === 0) await pause(RETRY_INTERVAL_MS, signal);
+    if (attempt % nodes.length === 0) await pause(Math.max(RETRY_INTERVAL_MS, retryDelayOf(fault)), signal);
   }
 }
 

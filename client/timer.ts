@@ -3,3 +3,16 @@ export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** Like `setTimeout`, but with any delay: a negative one counts as 0, and a longer one as {@link TIMER_MS_MAX}. */
 export const startTimer = (run: () => void, ms: number) => setTimeout(run, Math.min(Math.max(ms, 0), TIMER_MS_MAX));
+
+/** Resolves with `answer`, or with null if there is none after `ms`, which may be negative. */
+export async function withTimeout<T>(answer: Promise<T>, ms: number): Promise<T | null> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const timeout = new Promise<null>(resolve => {
+    timer = setTimeout(resolve, Math.max(ms, 0), null);
+  });
+  try {
+    return await Promise.race([answer, timeout]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

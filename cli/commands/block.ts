@@ -6,6 +6,7 @@ import { contextOf } from '../context.ts';
 import { toDisplayValue, type UnitOf, unitsOfNode } from '../display-values.ts';
 import { usageError } from '../fault.ts';
 import { indentedText } from '../indented-text.ts';
+import { keepTrying } from '../keep-trying.ts';
 import { pairsText, printable } from '../layout.ts';
 import { integer } from '../parse.ts';
 
@@ -31,10 +32,10 @@ export function registerBlock(program: Command): void {
       const { rpc, output } = contextOf(command);
       const { finalHeight } = unwrap(await rpc.call('chain_getStatus', {}));
       const unitOf = unitsOfNode(rpc);
-      // Never give up once a node has answered: it may only be down for a while.
-      for await (const each of blocksFrom(rpc, from ?? finalHeight + 1, { retryTimeoutMs: Number.POSITIVE_INFINITY })) {
+      for await (const each of blocksFrom(rpc, from ?? finalHeight + 1, keepTrying(output))) {
         const lines = output.json ? [] : await linesOf(each, unitOf);
         if (output.json || lines.length > 0) output.answerLine(each, () => lines.join('\n'));
+        await output.drained();
       }
     });
 }

@@ -3,6 +3,7 @@ import { type FollowedValue, followKeys } from '../../client/key-stream.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
+import { keepTrying } from '../keep-trying.ts';
 import { valueText } from '../kv-values.ts';
 import { printable } from '../layout.ts';
 import { integer, parseKvKey } from '../parse.ts';
@@ -24,13 +25,15 @@ export function registerKvWatch(kv: Command): void {
       const { rpc, urls, output } = contextOf(command);
       const { finalHeight } = unwrap(await rpc.call('chain_getStatus', {}));
       const start = current ? {} : { from: `${from ?? finalHeight + 1}:0` };
-      const options = { ...start, retryTimeoutMs: Number.POSITIVE_INFINITY };
+      const options = { ...start, ...keepTrying(output) };
       const keys = followKeys(urls, prefix === undefined ? '' : parseKvKey(prefix), options);
-      for await (const { change, ...entry } of keys)
+      for await (const { change, ...entry } of keys) {
         output.answerLine(
           { ...entry, ...change },
           () => `${change === null ? '' : `${change.time}  `}${lineOf(entry)}`,
         );
+        await output.drained();
+      }
     });
 }
 

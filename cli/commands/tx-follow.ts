@@ -3,6 +3,7 @@ import type { Filter, Topics } from '../../client/api.ts';
 import { subscribe } from '../../client/subscribe.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { contextOf } from '../context.ts';
+import { keepTrying } from '../keep-trying.ts';
 import { printable } from '../layout.ts';
 import { integer, parseAddress } from '../parse.ts';
 
@@ -22,10 +23,11 @@ export function registerTxFollow(tx: Command): void {
     .action(async ({ from, ...filter }: FollowOptions, command: Command) => {
       const { rpc, urls, output } = contextOf(command);
       const { finalHeight } = unwrap(await rpc.call('chain_getStatus', {}));
-      const options = { filter, from: `${from ?? finalHeight + 1}:0`, retryTimeoutMs: Number.POSITIVE_INFINITY };
-      // Never give up once a node has answered: it may only be down for a while.
-      for await (const { item } of subscribe(urls, 'transactions', options))
+      const options = { filter, from: `${from ?? finalHeight + 1}:0`, ...keepTrying(output) };
+      for await (const { item } of subscribe(urls, 'transactions', options)) {
         output.answerLine(item, () => printable(lineOf(item)));
+        await output.drained();
+      }
     });
 }
 

@@ -85,7 +85,7 @@ function follow(
   async function call(method: string, { height }: { readonly height: number }, { signal, onRetry }: CallOptions) {
     if (method === 'chain_getStatus') return ok({ genesisId: 'a1', finalHeight: finalHeight() });
     signals.push(signal!);
-    if (height > limitedAbove) onRetry!();
+    if (height > limitedAbove) onRetry!({ code: 'BUSY', message: '', hint: '' });
     return ok({ header: { height }, transactions: { length: transactionsAt(height) } });
   }
   const blocks = blocksFrom({ call } as unknown as Rpc, 1);

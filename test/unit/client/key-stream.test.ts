@@ -43,6 +43,21 @@ test.each([
   expect(await outcome).toBe(expected);
 });
 
+test.each([
+  ['UNREACHABLE', 'v'],
+  ['NOT_FOUND', 'NOT_FINAL_YET'],
+])('five minutes of %s, beside a node that has the transaction as pending, result in %s', async (code, expected) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const behind = { call: async () => ok({ ...known, status: 'pending', receipt: null }) };
+  const call = vi.fn().mockResolvedValue(err({ code }));
+  setTimeout(() => call.mockResolvedValue(ok({ ...known, receipt: { events: [event] } })), 300_000);
+  const valueIn = createValueReader([behind, { call }] as unknown as Rpc[], Number.POSITIVE_INFINITY);
+  const outcome = valueIn(event as unknown as Topics['events'], new AbortController().signal).catch(({ code }) => code);
+  await vi.runAllTimersAsync();
+  expect(await outcome).toBe(expected);
+});
+
 test('fetches a transaction again after a failure', async () => {
   const call = vi.fn().mockRejectedValueOnce(new Error('failed'));
   call.mockResolvedValue(ok({ ...known, receipt: { events: [event] } }));

@@ -225,6 +225,15 @@ describe('a call', () => {
     expect(failing.calls.length).toBe(2);
   });
 
+  it('waits for a silent node if the other lacks the data and the call has a retryTimeoutMs', async () => {
+    const pruned = await startNode(() => failure('PRUNED', -32009));
+    const archive = await startNode((_method, _params, count) => (count <= 2 ? 'drop' : { result: { decimals: 2 } }));
+    const patient = { retryTimeoutMs: Number.POSITIVE_INFINITY };
+    const call = (...urls: string[]) => rpcClient({ urls }).call('token_get', token, patient);
+    expect(await call(pruned.url, archive.url)).toMatchObject({ ok: true });
+    expect(await call(pruned.url)).toMatchObject({ error: { code: 'PRUNED' } });
+  });
+
   it('rejects when its signal is aborted', async () => {
     const { url } = await startNode(() => 'hang');
     const signal = AbortSignal.timeout(50);
