@@ -6,6 +6,7 @@ import type { FinalReceipt } from './api.ts';
 import { faultOf } from './node-faults.ts';
 import type { Rpc } from './rpc.ts';
 import { duplicateReceipt, LONG_POLL_MS, submitUntilFinal } from './submit.ts';
+import { withTimeout } from './timer.ts';
 import { toBase64 } from './transaction-file.ts';
 
 export interface SubmitManyOptions {
@@ -34,13 +35,15 @@ export interface SubmitManyResult {
 
 const BATCH_SIZE = 250;
 const CONCURRENCY = 4;
+/** How long a batch waits to be filled. Otherwise the transactions of a slow source would expire in it. */
+const LINGER_MS = 100;
 /** Bound on the transactions of one batch. A node accepts up to 2 MiB; the rest is a safety margin. */
 const BATCH_BYTES_MAX = 1024 * 1024;
 
 /**
  * Submits every transaction of `transactions` and waits until each is final or has failed. The iterable is read no
- * faster than transactions are sent, so it can be arbitrarily long. Returns how many had which outcome; `onOutcome`
- * reports each one.
+ * faster than transactions are sent, so it can be arbitrarily long, or slow. Returns how many had which outcome;
+ * `onOutcome` reports each one.
  *
  * Batches go to `nodes` in turn; there must be at least one. Each of them is a client that should have several nodes of
  * the network to fail over to. Transactions whose batch did not settle them are submitted again one by one.
@@ -117,21 +120,36 @@ async function* batchesOf(
   nextSize: () => number,
   signal: AbortSignal,
 ): AsyncGenerator<readonly IdentifiedTransaction[]> {
-  let batch: IdentifiedTransaction[] = [];
-  let bytes = 0;
-  let size = nextSize();
-  for await (const each of transactions) {
-    if (batch.length === size || (batch.length > 0 && bytes + each.size > BATCH_BYTES_MAX)) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-      size = nextSize();
+  const source = (async function* () {
+    yield* transactions;
+  })();
+  /** A read that the last batch could not wait for, or had no room for. */
+  let next: ReturnType<typeof source.next> | null = null;
+
+  async function batchFrom(first: IdentifiedTransaction): Promise<IdentifiedTransaction[]> {
+    const batch = [first];
+    const size = nextSize();
+    const dueAt = performance.now() + LINGER_MS;
+    for (let bytes = first.size; batch.length < size && !signal.aborted; next = null) {
+      next = source.next();
+      const read = await withTimeout(next, dueAt - performance.now());
+      if (read === null || read.done || bytes + read.value.size > BATCH_BYTES_MAX) break;
+      batch.push(read.value);
+      bytes += read.value.size;
     }
-    if (signal.aborted) return;
-    batch.push(each);
-    bytes += each.size;
+    return batch;
   }
-  if (batch.length > 0) yield batch;
+
+  try {
+    while (!signal.aborted) {
+      const read = await (next ?? source.next());
+      next = null;
+      if (read.done) return;
+      yield await batchFrom(read.value);
+    }
+  } finally {
+    await source.return();
+  }
 }
 
 type Report = (transaction: IdentifiedTransaction, outcome: Result<FinalReceipt, Fault>) => void;

@@ -438,6 +438,21 @@ describe('submitMany', () => {
     expect(most).toBeLessThanOrEqual(3 * 5 + 1);
   });
 
+  it.each([1, 250])('submits what it has while the source waits, with batches of %d', async batchSize => {
+    let ended = 0;
+    async function* source() {
+      for (let made = 1; made <= 3; made++) {
+        yield payment();
+        await waitUntil(() => ended === made);
+      }
+    }
+    const result = await submitMany([await clientOf(recording)], source(), {
+      batchSize,
+      onOutcome: () => void ended++,
+    });
+    expect(result.succeeded).toBe(3);
+  });
+
   it('closes the source and submits no more if a callback throws', async () => {
     let isClosed = false;
     function* source() {
