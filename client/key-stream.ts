@@ -40,7 +40,7 @@ export async function* followKeys(
     }
   }
   const singleNodes = urls.map(url => rpcClient({ urls: [url], retryTimeoutMs: 0 }));
-  const valueIn = createValueReader([rpc, ...singleNodes], options.retryTimeoutMs);
+  const valueIn = createValueReader([rpc, ...singleNodes], options.retryTimeoutMs, options.onRetry);
 
   async function* changes(signal: AbortSignal): AsyncGenerator<Topics['events'], void> {
     for await (const { item } of subscribe(urls, 'events', { ...start, filter, signal })) {
@@ -83,6 +83,7 @@ const notFinalFault = (id: string): Fault => ({
 export function createValueReader(
   nodes: readonly Rpc[],
   retryTimeoutMs = 0,
+  onRetry?: SubscribeOptions['onRetry'],
 ): (event: Topics['events'], signal: AbortSignal) => Promise<string> {
   let last: { readonly id: string; readonly known: Promise<KnownTransaction> } | null = null;
 
@@ -96,8 +97,8 @@ export function createValueReader(
         faults.push(known.ok ? notFinalFault(id) : known.error);
       }
       const transient = faults.find(isTransient);
-      const isExcused = transient !== undefined && performance.now() < retriesEndAt;
-      if (!isExcused && ++misses === ROUNDS) throw new FaultError(transient ?? faults[0]!);
+      if (transient !== undefined && performance.now() < retriesEndAt) onRetry?.(transient);
+      else if (++misses === ROUNDS) throw new FaultError(transient ?? faults[0]!);
       await pause(RETRY_INTERVAL_MS, signal);
     }
   }

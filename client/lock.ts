@@ -16,7 +16,7 @@ import type { FinalReceipt, KeyValue } from './api.ts';
 import { createWaiter, isUncontended, type Waiter } from './lock-queue.ts';
 import { refusalFault } from './refusals.ts';
 import { isTransient, pause, type Rpc, rpcClient } from './rpc.ts';
-import { submitUntilFinal } from './submit.ts';
+import { LEFT_MS_MIN, submitUntilFinal } from './submit.ts';
 import { startTimer, TIMER_MS_MAX } from './timer.ts';
 import { operationOf, signOperations, VALID_MS } from './transaction.ts';
 
@@ -281,6 +281,7 @@ function holdLease(
   const loseAt = (time: number) => startTimer(lose, time - performance.now());
   let endsAt = firstEndsAt;
   const leftMs = () => Math.max(0, endsAt - performance.now());
+  const untilEnd: Patience = { timeoutMs: () => leftMs() + LEFT_MS_MIN, signal: endSignal };
   let expiry = loseAt(endsAt);
   endSignal.addEventListener('abort', () => clearTimeout(expiry), { once: true });
 
@@ -288,7 +289,7 @@ function holdLease(
     for (;;) {
       // If a node has taken long to answer, less than a third of the time may be left.
       await pause(Math.min(options.ttlMs / 3, leftMs() / 2, TIMER_MS_MAX), endSignal);
-      const lease = await putLease(rpc, key, options, condition, [], { timeoutMs: leftMs, signal: endSignal });
+      const lease = await putLease(rpc, key, options, condition, [], untilEnd);
       endSignal.throwIfAborted();
       if (lease.ok) {
         clearTimeout(expiry);

@@ -240,13 +240,13 @@ export function rpcClient(options: RpcOptions): Rpc {
   async function tryNodes<T>(call: Call<T>, lane: Lane | null): Promise<Result<T, Fault>> {
     const first = preferred + (call.shouldSwitchNode ? 1 : 0);
     const done = new AbortController();
-    call.hasTransientFault = false;
+    call.transient = null;
 
     async function tryFrom(i: number): Promise<Result<T, Fault>> {
       const index = (first + i) % nodes.length;
       const answer = send(nodes[index]!, call, lane, done.signal).then(result => {
         if (isAnswer(result) && !done.signal.aborted) preferred = index;
-        if (!result.ok && isTransient(result.error)) call.hasTransientFault = true;
+        if (!result.ok && isTransient(result.error)) call.transient = result.error;
         return result;
       });
       if (i === nodes.length - 1) return answer;
@@ -299,7 +299,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     let leftMs = callOptions.retryTimeoutMs ?? retryTimeoutMs;
     const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
     const minHeight = Math.max(highestSeen, callOptions.minHeight ?? 0);
-    const call: Call<T> = { ...callOptions, message, endsAt, minHeight, hasTransientFault: false, stale: new Map() };
+    const call: Call<T> = { ...callOptions, message, endsAt, minHeight, transient: null, stale: new Map() };
     let answer: Result<T, Fault> = err(NOT_SENT);
     for (;;) {
       const attempt = await tryInTurn(call);
@@ -311,8 +311,9 @@ export function rpcClient(options: RpcOptions): Rpc {
       // A node that accepts connections and never answers uses up most of the time by itself. The time that it was
       // asked to wait does not count.
       leftMs -= Math.max(0, (attempt?.ms ?? 0) - (callOptions.longPollMs ?? 0)) + pauseMs;
-      const awaitsOther = call.hasTransientFault && call.retryTimeoutMs !== undefined && call.stale.size === 0;
-      if (!(isTransient(answer.error) || awaitsOther) || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
+      const awaitsAll = call.retryTimeoutMs !== undefined && call.stale.size === 0;
+      const reason = isTransient(answer.error) ? answer.error : awaitsAll ? call.transient : null;
+      if (reason === null || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
         const [newest] = [...call.stale.values()].sort((one, other) => other.received - one.received);
         if (newest === undefined) return answer;
         // No node that answers has reached the highest height seen. Either a node reported a wrong one, or the network
@@ -320,7 +321,7 @@ export function rpcClient(options: RpcOptions): Rpc {
         highestSeen = newest.answered;
         return newest.answer;
       }
-      callOptions.onRetry?.(answer.error);
+      callOptions.onRetry?.(reason);
       await pause(pauseMs, callOptions.signal);
     }
   }
@@ -372,8 +373,8 @@ interface Call<T> extends CallOptions {
    * something that the caller already knows.
    */
   readonly minHeight: Height;
-  /** Whether a node has failed in the latest attempt that may serve the call later. */
-  hasTransientFault: boolean;
+  /** From the latest attempt, the fault of a node that may serve the call later. */
+  transient: Fault | null;
   /** Answers of nodes that are stale or not ready. */
   readonly stale: Map<Node, { readonly answer: Result<T, Fault> } & Pick<FinalHeights, 'received' | 'answered'>>;
 }

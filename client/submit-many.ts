@@ -35,15 +35,19 @@ export interface SubmitManyResult {
 
 const BATCH_SIZE = 250;
 const CONCURRENCY = 4;
-/** How long a batch waits to be filled. Otherwise the transactions of a slow source would expire in it. */
-const LINGER_MS = 100;
+/**
+ * A batch waits to be filled for as long as the last one took, within these bounds. If it waited until it is full, the
+ * transactions of a slow source would expire in it. If it left sooner, a few small ones would use up the concurrency.
+ */
+const LINGER_MS_MIN = 100;
+const LINGER_MS_MAX = 30_000;
 /** Bound on the transactions of one batch. A node accepts up to 2 MiB; the rest is a safety margin. */
 const BATCH_BYTES_MAX = 1024 * 1024;
 
 /**
  * Submits every transaction of `transactions` and waits until each is final or has failed. The iterable is read no
- * faster than transactions are sent, so it can be arbitrarily long, or slow. Returns how many had which outcome;
- * `onOutcome` reports each one.
+ * faster than transactions are sent, so it can be arbitrarily long. An asynchronous one may also be slow. Returns how
+ * many had which outcome; `onOutcome` reports each one.
  *
  * Batches go to `nodes` in turn; there must be at least one. Each of them is a client that should have several nodes of
  * the network to fail over to. Transactions whose batch did not settle them are submitted again one by one.
@@ -65,9 +69,11 @@ export async function submitMany(
   const abandoned = Promise.withResolvers<never>();
   /** One for each batch: in older versions of Node, a signal grows with every call that uses it. */
   const inFlight = new Set<AbortController>();
+  let lastBatchMs = 0;
   const batches = batchesOf(
     transactions,
     typeof batchSize === 'number' ? () => batchSize : batchSize,
+    () => Math.min(Math.max(lastBatchMs, LINGER_MS_MIN), LINGER_MS_MAX),
     submission.signal,
   );
   let nodeIndex = 0;
@@ -92,7 +98,9 @@ export async function submitMany(
     for (let next = await batches.next(); !next.done && !submission.signal.aborted; next = await batches.next()) {
       const controller = new AbortController();
       inFlight.add(controller);
+      const sentAt = performance.now();
       await submitBatch(nodes[nodeIndex++ % nodes.length]!, next.value, controller.signal, report).catch(abandon);
+      lastBatchMs = performance.now() - sentAt;
       inFlight.delete(controller);
     }
   }
@@ -118,6 +126,7 @@ export async function submitMany(
 async function* batchesOf(
   transactions: Iterable<IdentifiedTransaction> | AsyncIterable<IdentifiedTransaction>,
   nextSize: () => number,
+  lingerMs: () => number,
   signal: AbortSignal,
 ): AsyncGenerator<readonly IdentifiedTransaction[]> {
   const source = (async function* () {
@@ -129,7 +138,7 @@ async function* batchesOf(
   async function batchFrom(first: IdentifiedTransaction): Promise<IdentifiedTransaction[]> {
     const batch = [first];
     const size = nextSize();
-    const dueAt = performance.now() + LINGER_MS;
+    const dueAt = performance.now() + lingerMs();
     for (let bytes = first.size; batch.length < size && !signal.aborted; next = null) {
       next = source.next();
       const read = await withTimeout(next, dueAt - performance.now());

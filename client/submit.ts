@@ -51,7 +51,7 @@ const PAUSE_MS = 500;
 /** How long to wait for an outcome after `validUntil` has passed by the local clock. */
 export const OUTCOME_GRACE_MS = 60_000;
 /** If less time than this is left, no further call is made. */
-const LEFT_MS_MIN = 100;
+export const LEFT_MS_MIN = 100;
 
 /**
  * Submits a transaction and returns its final receipt. Check `succeeded`: a final transaction can have failed, and then

@@ -83,7 +83,7 @@ export async function* subscribe<T extends keyof Topics>(
 ): AsyncGenerator<SubscriptionItem<T>, never> {
   const { retryTimeoutMs = RETRY_TIMEOUT_MS, signal } = options;
   const nodes = parseNodeUrls(urls);
-  const state: Progress = { genesisId: options.genesisId, next: options.from, isServed: false };
+  const state: Progress = { genesisId: options.genesisId, next: options.from, isServed: false, faults: [] };
   let lastFault: Fault | null = null;
   /** Consecutive nodes that could not serve the subscription although others may. */
   let nodeSpecificCount = 0;
@@ -107,9 +107,13 @@ export async function* subscribe<T extends keyof Topics>(
       nodeSpecificCount === nodes.length ||
       (failedAttempts >= nodes.length && performance.now() - lastServedAt > retryTimeoutMs);
     if (isLast || !(nodeSpecificCount > 0 || isTransient(fault))) throw new FaultError(lastFault);
-    if (failedAttempts % nodes.length === 0) options.onRetry?.(lastFault);
     attempt++;
-    if (attempt % nodes.length === 0) await pause(Math.max(RETRY_INTERVAL_MS, retryDelayOf(fault)), signal);
+    if (state.faults.push(fault) === nodes.length) {
+      const round = state.faults.splice(0);
+      options.onRetry?.(round.find(isTransient) ?? fault);
+      const leftMs = lastServedAt + retryTimeoutMs - performance.now();
+      await pause(Math.max(RETRY_INTERVAL_MS, Math.min(leftMs, ...round.map(retryDelayOf))), signal);
+    } else if (attempt % nodes.length === 0) await pause(RETRY_INTERVAL_MS, signal);
   }
 }
 
@@ -122,6 +126,8 @@ interface Progress {
    * may do that and then fail.
    */
   isServed: boolean;
+  /** Why the latest nodes have failed, without anything in between from one that is in touch with its network. */
+  faults: Fault[];
 }
 
 /**
@@ -204,8 +210,10 @@ async function* listen<T extends keyof Topics>(
       if (typeof next !== 'string') return badAnswerFault(url);
       progress.next = next;
       if (params !== undefined) progress.isServed = true;
+      if (item === undefined && objectOf(params).ready === false)
+        return unreachableFault(url, 'it is cut off from its network');
+      if (params !== undefined) progress.faults.length = 0;
       if (item !== undefined) yield { item: item as Topics[T], next };
-      else if (objectOf(params).ready === false) return unreachableFault(url, 'it is cut off from its network');
       else if (params !== undefined) onCursor?.(next);
     }
   } finally {

@@ -52,10 +52,12 @@ test.each([
   const behind = { call: async () => ok({ ...known, status: 'pending', receipt: null }) };
   const call = vi.fn().mockResolvedValue(err({ code }));
   setTimeout(() => call.mockResolvedValue(ok({ ...known, receipt: { events: [event] } })), 300_000);
-  const valueIn = createValueReader([behind, { call }] as unknown as Rpc[], Number.POSITIVE_INFINITY);
+  const onRetry = vi.fn();
+  const valueIn = createValueReader([behind, { call }] as unknown as Rpc[], Number.POSITIVE_INFINITY, onRetry);
   const outcome = valueIn(event as unknown as Topics['events'], new AbortController().signal).catch(({ code }) => code);
   await vi.runAllTimersAsync();
   expect(await outcome).toBe(expected);
+  expect(onRetry.mock.calls.length > 0).toBe(code === 'UNREACHABLE');
 });
 
 test('fetches a transaction again after a failure', async () => {

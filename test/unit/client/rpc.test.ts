@@ -228,9 +228,10 @@ describe('a call', () => {
   it('waits for a silent node if the other lacks the data and the call has a retryTimeoutMs', async () => {
     const pruned = await startNode(() => failure('PRUNED', -32009));
     const archive = await startNode((_method, _params, count) => (count <= 2 ? 'drop' : { result: { decimals: 2 } }));
-    const patient = { retryTimeoutMs: Number.POSITIVE_INFINITY };
+    const patient = { retryTimeoutMs: Number.POSITIVE_INFINITY, onRetry: vi.fn() };
     const call = (...urls: string[]) => rpcClient({ urls }).call('token_get', token, patient);
     expect(await call(pruned.url, archive.url)).toMatchObject({ ok: true });
+    expect(patient.onRetry.mock.lastCall).toMatchObject([{ code: 'UNREACHABLE' }]);
     expect(await call(pruned.url)).toMatchObject({ error: { code: 'PRUNED' } });
   });
 

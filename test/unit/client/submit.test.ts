@@ -1,13 +1,14 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import type { FinalReceipt } from '../../../client/api.ts';
-import { type Rpc, rpcClient } from '../../../client/rpc.ts';
+import { pause, type Rpc, rpcClient } from '../../../client/rpc.ts';
 import { submitUntilFinal, waitUntilFinal } from '../../../client/submit.ts';
 import { submitMany } from '../../../client/submit-many.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../client/transaction.ts';
 import { parseTransactionFile } from '../../../client/transaction-file.ts';
 import { accountAddress } from '../../../ledger/crypto/keys.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { ok } from '../../../ledger/types/errors.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { REAL_DEADLINES } from '../../active-time.ts';
@@ -451,6 +452,23 @@ describe('submitMany', () => {
       onOutcome: () => void ended++,
     });
     expect(result.succeeded).toBe(3);
+  });
+
+  it('does not slow down a steady source if batches take long', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const rpc = {
+      call: async (_method: string, { txs }: { txs: string[] }) => ok(txs.map(tx => ({ id: idIn({ tx }) }))),
+      callMany: (_method: string, waits: { id: string }[]) =>
+        pause(2_000).then(() => waits.map(({ id }) => ok(receiptOf(id)))),
+    };
+    async function* source() {
+      for (let i = 0; i < 100; i++) yield pause(50).then(() => payment());
+    }
+    const onOutcome = vi.fn();
+    void submitMany([rpc as unknown as Rpc], source(), { onOutcome });
+    await vi.advanceTimersByTimeAsync(10_000);
+    expect(onOutcome).toHaveBeenCalledTimes(100);
   });
 
   it('closes the source and submits no more if a callback throws', async () => {

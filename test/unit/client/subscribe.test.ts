@@ -155,6 +155,14 @@ test('switches to another node if one reports that it is cut off from its networ
   expect(items!.item.header.height).toBe(height);
 });
 
+test('tells onRetry if all nodes are cut off from their network', async () => {
+  const isolated = await rpcServer();
+  isolated.ledger.condition.unready = 'no peers';
+  const stop = new AbortController();
+  const options: SubscribeOptions = { signal: stop.signal, onRetry: ({ message }) => stop.abort(message) };
+  await expect(first(1, [isolated.url, isolated.url], 'blocks', options)).rejects.toContain('cut off');
+});
+
 test('switches to a node that still has the blocks, and throws PRUNED if none does', async () => {
   const late = await rpcServer();
   onTestFinished(() => late.server.close());
