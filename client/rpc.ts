@@ -89,7 +89,7 @@ export interface Rpc {
   /**
    * Sends calls of one method in batches of up to {@link BATCH_CALLS_MAX}. Returns their results in the order of
    * `params`. If the request of a batch fails as a whole, each of its results is that fault. `options` apply to each
-   * batch, and to each call that is repeated singly because another node may have the data.
+   * batch. Except for long polls, a call that the node could not serve is repeated singly, within the time of its batch.
    */
   callMany<M extends MethodName>(
     method: M,
@@ -338,16 +338,41 @@ export function rpcClient(options: RpcOptions): Rpc {
       const results: Result<Methods[M]['result'], Fault>[] = [];
       for (let from = 0; from < params.length; from += BATCH_CALLS_MAX) {
         const batch = params.slice(from, from + BATCH_CALLS_MAX);
+        const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
         const answers = await callWithRetries(batchCall(method, batch), callOptions);
-        const failOver = (answer: (typeof results)[number], i: number) =>
-          !answer.ok && isNodeSpecific(answer.error) && nodes.length > 1
-            ? callWithRetries(singleCall(method, batch[i]), callOptions)
-            : answer;
-        results.push(...(answers.ok ? await Promise.all(answers.value.map(failOver)) : batch.map(() => answers)));
+        if (answers.ok && callOptions.longPollMs === undefined)
+          await repeatUnserved(answers.value, nodes.length > 1, i =>
+            callWithRetries(singleCall(method, batch[i]), {
+              ...callOptions,
+              totalTimeoutMs: endsAt - performance.now(),
+            }),
+          );
+        results.push(...(answers.ok ? answers.value : batch.map(() => answers)));
       }
       return results;
     },
   };
+}
+
+/** Many more would keep each other from a node that limits the rate. */
+const REPEATED_CALLS_MAX = 4;
+
+/** Replaces answers that a later call can improve on. Stops once one has run out of time, as the others would too. */
+async function repeatUnserved<R extends Result<unknown, Fault>>(
+  answers: R[],
+  hasOtherNodes: boolean,
+  repeat: (index: number) => Promise<R>,
+): Promise<void> {
+  const isUnserved = (fault: Fault) => isTransient(fault) || (hasOtherNodes && isNodeSpecific(fault));
+  const unserved = answers.flatMap((each, i) => (!each.ok && isUnserved(each.error) ? [i] : []));
+  async function work(): Promise<void> {
+    for (let i = unserved.shift(); i !== undefined; i = unserved.shift()) {
+      const answer = await repeat(i);
+      if (!answer.ok && isTransient(answer.error)) unserved.length = 0;
+      else answers[i] = answer;
+    }
+  }
+  await Promise.all(Array.from({ length: REPEATED_CALLS_MAX }, work));
 }
 
 /** Returns a client whose calls end when `leftMs` returns 0 or `signal` is aborted, if not before. */

@@ -8,6 +8,8 @@ import { recallLine } from './format.ts';
 
 /** Things and destinations that are checked for each document. */
 const CHECKED_MAX = 20;
+/** A lookup of recalls counts as many calls. A node that limits their rate must not hold up the next documents for long. */
+const LOOKUP_MS_MAX = 10_000;
 const WARNED_OF: readonly Recall['concern'][] = ['madeFrom', 'contains', 'wasIn'];
 
 type Lookup = 'supply_getItem' | 'supply_getRecalls';
@@ -40,17 +42,8 @@ export async function shipmentWarnings(
 /** Returns the answers about things, without those that the node does not give. */
 async function lookUp<M extends Lookup>(rpc: Rpc, method: M, epcs: readonly string[]): Promise<Answers<M>> {
   const params = [...new Set(epcs)].map(epc => ({ epc }));
-  const answers = await rpc.callMany(method, params);
-  const found = new Map<string, Methods[M]['result']>();
-  await Promise.all(
-    params.map(async (each, i) => {
-      let answer = answers[i]!;
-      // A lookup of recalls counts as many calls, so a node may admit only the first ones of a batch.
-      if (!answer.ok && answer.error.code === 'RATE_LIMITED') answer = await rpc.call(method, each);
-      if (answer.ok) found.set(each.epc, answer.value);
-    }),
-  );
-  return found;
+  const answers = await rpc.callMany(method, params, { totalTimeoutMs: LOOKUP_MS_MAX });
+  return new Map(answers.flatMap((each, i) => (each.ok ? [[params[i]!.epc, each.value]] : [])));
 }
 
 /** Returns the destinations, each with one of the things that were shipped there. */

@@ -37,7 +37,8 @@ import { walletFromSecret } from '../../../client/wallet/wallet.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import type { SplitDocument } from '../../../ledger/modules/supply/epcis/document.ts';
 import { type Bytes, fromUtf8, toHex, utf8 } from '../../../ledger/types/bytes.ts';
-import { err, FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { errorObject, fault } from '../../../node/rpc/errors.ts';
 import { BUCKET } from '../../../node/storage/database-keys.ts';
 import { type LevelBatch, openLevel } from '../../../node/storage/level.ts';
 import { verifyStore } from '../../../node/store-verification.ts';
@@ -784,13 +785,15 @@ describe('capture', () => {
       return parse(documentOf(event({ ...shipped, eventTime: '2026-01-06T08:00:00Z', ...more })));
     };
     await capture(documentOf({ ...commissioned, epcList: items, quantityList: undefined }));
-    const limited: Rpc = {
-      ...rpc,
-      callMany: async (method, params, options) =>
-        method === 'supply_getRecalls'
-          ? params.map(() => err({ code: 'RATE_LIMITED', message: '', hint: '' }))
-          : rpc.callMany(method, params, options),
-    };
+    const limited = rpcClient({
+      urls: [url],
+      async fetch(input, init) {
+        const calls: { id: number; method: string }[] = JSON.parse(String(init!.body));
+        if (calls[0]?.method !== 'supply_getRecalls') return fetch(input, init);
+        const error = errorObject(fault('RATE_LIMITED', 'too many calls'));
+        return Response.json(calls.map(({ id }) => ({ jsonrpc: '2.0', id, error })));
+      },
+    });
     const destinationList = [{ type: 'possessing_party', destination: 'urn:epc:id:pgln:9521999.00000' }];
     const documents = await Promise.all([ship(items[0], {}), ship(items[1], { destinationList })]);
     const captured = await captureAll(documents, key, {}, limited);

@@ -431,6 +431,19 @@ describe('callMany', () => {
     expect(answers.map(each => each.ok && each.value)).toEqual([1, 2]);
   });
 
+  it('repeats the calls that exceed a rate limit, but not all of them if that does not help', async () => {
+    const limited = failure('RATE_LIMITED', -32005, { retryAfterMs: 1 });
+    const tokens = Array.from({ length: 50 }, (_, i) => ({ token: `T${i}` }));
+    const { url } = await startNode((_method, { token }, count) =>
+      count > 10 && count < 60 ? limited : { result: token },
+    );
+    const answers = await rpcClient({ urls: [url] }).callMany('token_get', tokens);
+    expect(answers.map(each => each.ok && { token: each.value })).toEqual(tokens);
+    const closed = await startNode(() => limited);
+    await rpcClient({ urls: [closed.url], retryTimeoutMs: 0 }).callMany('token_get', tokens);
+    expect(closed.calls.length).toBeLessThan(tokens.length + 10);
+  });
+
   it('returns the fault of the request for every call', async () => {
     const raw = JSON.stringify({
       jsonrpc: '2.0',
