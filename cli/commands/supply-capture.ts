@@ -99,6 +99,7 @@ async function captureAll(
   const onUnreadable = (source: string, { code, message, hint }: Fault) => {
     total.refused++;
     output.answerLine({ source, error: { code, message, hint } }, () => `${source}: ${code}: ${message}`);
+    return output.drained();
   };
   for await (let group of documentsIn(files, onUnreadable))
     while (group.length > 0) {
@@ -121,6 +122,7 @@ async function captureAll(
         output.note(`${group[results.length - 1]!.source}: ${countsText(total)}`);
       }
       group = group.slice(results.length);
+      await output.drained();
     }
   output.answerLine({ counts: total }, () => countsText(total));
   return total;

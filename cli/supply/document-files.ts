@@ -3,7 +3,6 @@
  * event in each line.
  */
 import { createReadStream } from 'node:fs';
-import { createInterface } from 'node:readline';
 import { parseDocument } from '../../client/epcis.ts';
 import type { SplitDocument } from '../../ledger/modules/supply/epcis/document.ts';
 import { normaliseUtf8 } from '../../ledger/types/byte-order-mark.ts';
@@ -24,14 +23,14 @@ export const hasLines = (path: string): boolean => /\.(jsonl|ndjson)$/i.test(pat
 /** Reads the documents that can be captured together, group by group. Leaves out those that cannot be read. */
 export async function* documentsIn(
   paths: readonly string[],
-  onUnreadable: (source: string, fault: Fault) => void,
+  onUnreadable: (source: string, fault: Fault) => Promise<void>,
 ): AsyncGenerator<readonly FileDocument[]> {
   let group: FileDocument[] = [];
   let bytes = 0;
   for await (const [source, text] of textsIn(paths)) {
     const parsed = parseDocument(text);
     if (!parsed.ok) {
-      onUnreadable(source, parsed.error);
+      await onUnreadable(source, parsed.error);
       continue;
     }
     if (group.length === TOGETHER_MAX || (group.length > 0 && bytes + text.length > TOGETHER_BYTES_MAX)) {
@@ -45,15 +44,24 @@ export async function* documentsIn(
   if (group.length > 0) yield group;
 }
 
+/** Node's `readline` would read a thousand lines ahead, however long they are. */
+async function* linesOf(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+  let unfinished = '';
+  for await (const chunk of chunks) {
+    const lines = chunk.split('\n');
+    lines[0] = unfinished + lines[0];
+    unfinished = lines.pop()!;
+    yield* lines;
+  }
+  yield unfinished;
+}
+
 async function* textsIn(paths: readonly string[]): AsyncGenerator<readonly [source: string, text: Bytes]> {
   for (const path of paths) {
     if (!hasLines(path)) yield [path, readTextBytes(path)];
     else {
       let line = 0;
-      for await (const text of createInterface({
-        input: createReadStream(path),
-        crlfDelay: Number.POSITIVE_INFINITY,
-      })) {
+      for await (const text of linesOf(createReadStream(path, 'utf8'))) {
         line++;
         if (text.trim() !== '') yield [`${path}:${line}`, normaliseUtf8(utf8(text))];
       }
