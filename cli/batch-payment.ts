@@ -11,7 +11,7 @@ import { wordsOf } from '../client/enum-words.ts';
 import { findCompleted, idempotencyKeysIn } from '../client/idempotency.ts';
 import type { Rpc } from '../client/rpc.ts';
 import { submitMany } from '../client/submit-many.ts';
-import { TIMER_MS_MAX } from '../client/timer.ts';
+import { startTimer } from '../client/timer.ts';
 import type { Wallet } from '../client/wallet/wallet.ts';
 import type { Address } from '../ledger/types/address.ts';
 import { type Fault, FaultError, type Result, unwrap } from '../ledger/types/errors.ts';
@@ -148,13 +148,16 @@ async function pay(
     }
   }
   const outcomes = new Map<string, Result<FinalReceipt, Fault>>();
-  const signal = AbortSignal.timeout(Math.min(options.timeout, TIMER_MS_MAX));
+  const stalled = new AbortController();
+  const { signal } = stalled;
+  const timer = startTimer(() => stalled.abort(), options.timeout);
   const showProgress = output.progress('Payments', due.length);
   const release = onTerminationSignal(() => output.fault(outcomeUnknown('interrupted while payments were being sent')));
   try {
     await submitMany(roundRobinClients(urls), signed(), {
       signal,
       onOutcome({ id }, outcome) {
+        timer.refresh();
         outcomes.set(id, outcome);
         showProgress(outcomes.size);
       },
@@ -162,6 +165,7 @@ async function pay(
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
+    clearTimeout(timer);
     release();
   }
   const unitOf = unitsOfNode(rpc);
@@ -189,10 +193,11 @@ async function outcomeOf(
     outcome.value.code === 'CONDITION_FAILED' ? await findCompleted(rpc, idempotencyKeysIn(operations)) : [];
   if (completed?.ok && completed.value !== null)
     return { outcome: 'paidBefore', transaction: completed.value.transaction };
-  return {
-    outcome: 'refused',
-    error: completed?.ok === false ? completed.error : await refusalOf(outcome.value, operations, rpc, unitOf),
-  };
+  if (completed?.ok === false)
+    return completed.error.code === 'NAME_TAKEN'
+      ? { outcome: 'refused', error: completed.error }
+      : { outcome: 'unknown' };
+  return { outcome: 'refused', error: await refusalOf(outcome.value, operations, rpc, unitOf) };
 }
 
 /** Each payment takes two operations: its idempotency key, and the transfer. */

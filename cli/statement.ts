@@ -4,8 +4,10 @@ import type { HistoryItem, ReceiptEvent } from '../client/api.ts';
 import { balanceDirection, withIdempotencyNames } from '../client/balance-change.ts';
 import { firstItems, joinPages } from '../client/pages.ts';
 import { isTransient, type Rpc } from '../client/rpc.ts';
+import { fetchEntry } from '../client/state-reader.ts';
 import { fromBase64 } from '../client/transaction-file.ts';
 import { publicKeyText } from '../ledger/crypto/keys.ts';
+import { stakingParams } from '../ledger/modules/staking/params.ts';
 import { holdingOf, holdings } from '../ledger/modules/tokens/token.ts';
 import { checkRulesKnown } from '../ledger/modules/validators/rules.ts';
 import { RULES_VERSION_MAX } from '../ledger/rules-version.ts';
@@ -82,8 +84,8 @@ export async function statementOf(
   if (from > Date.parse(now))
     throw usageError(`${new Date(from).toISOString()} is in the future`, `the time is now ${now}`);
   const unitOf = unitsOfNode(rpc);
-  const stakingUnit = await unitOf(null);
-  const tokenOf = ({ attributes }: ReceiptEvent): string => attributes.token ?? stakingUnit?.symbol ?? '';
+  const staking = await fetchEntry(rpc, stakingParams);
+  const tokenOf = ({ attributes }: ReceiptEvent): string => attributes.token ?? staking?.token ?? '';
   // Fetch the balances before the height: tokens that the account receives after this call appear in events.
   const { balances } = unwrap(await readAccount(rpc, address));
   /** By token, what all events after the period have changed. */

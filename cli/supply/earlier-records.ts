@@ -9,6 +9,7 @@ import type { EpcisEvent } from '../../ledger/modules/supply/epcis/event.ts';
 import { hashUri } from '../../ledger/modules/supply/epcis/event-hash.ts';
 import { eventRecords } from '../../ledger/modules/supply/record.ts';
 import type { Address } from '../../ledger/types/address.ts';
+import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 
 interface RepeatedEvent {
@@ -37,7 +38,17 @@ interface EarlierRecord {
   readonly conflictingId: string | null;
 }
 
-/** Fetches the records of events, and leaves out those that the node does not return. */
+const uncomparedFault = ({ message }: Fault): FaultError =>
+  new FaultError({
+    code: 'OUTCOME_UNKNOWN',
+    message: `an event with the same content is recorded, but no node tells whether it is this one (${message})`,
+    hint: 'capture the document again: no event is recorded twice',
+  });
+
+/**
+ * Fetches the records of events, and leaves out those that the node does not return. Throws OUTCOME_UNKNOWN instead if
+ * the event is known to be recorded.
+ */
 export async function* fetchEarlierRecords<T extends RepeatedEvent>(
   rpc: Rpc,
   sender: Address,
@@ -54,6 +65,7 @@ export async function* fetchEarlierRecords<T extends RepeatedEvent>(
     // The node was busy, or has not reached that block yet.
     if (each.recordedAt !== null && (!answer.ok || answer.value.value === null))
       answer = await rpc.call('state_get', { ...keys[i]!, height: each.recordedAt });
+    for (const read of [account, answer]) if (each.recordedAt !== null && !read.ok) throw uncomparedFault(read.error);
     const value = answer.ok ? answer.value.value : null;
     const { hash } = each.event;
     const record = decodeEntry(eventRecords, value, hash);

@@ -322,6 +322,21 @@ it('pays the amounts of a file from a country with a decimal comma, and none tha
   expect([code, stderr]).toEqual([1, expect.stringMatching(/^line 3: AMOUNT_INVALID: .*; write 1250 or 1\.25$/m)]);
 });
 
+it('does not call a payment of a file refused if the node cannot tell whether another run has made it', async () => {
+  const file = join(home, 'raced.csv');
+  writeFileSync(file, `name,amount,token,to\nrent,1,QRT,${address}`);
+  const entries = [failure('NOT_FOUND', -32004), failure('STORE_FAILED', -32603)];
+  overrides = {
+    account_get: () => ({ result: { roles: ['submit'], balances: [{ token: 'QRT', amount: '100' }] } }),
+    kv_get: () => entries.shift()!,
+    tx_wait: ({ id }) => receiptOf(id, { succeeded: false, code: 'CONDITION_FAILED' }),
+  };
+  const { code, stdout } = await runCli(['wallet', 'send', 'alice', '--file', file, '--json', '--rpc', node.url], {
+    env,
+  });
+  expect([code, entries, JSON.parse(stdout).payments]).toMatchObject([3, [], [{ outcome: 'unknown' }]]);
+});
+
 it('says how many of the files that others have to sign the ledger accepts before they expire', async () => {
   const few = { ...limits, operationsMax: 2, offlineTransactionsMax: 1, windowMs: 600_000 };
   overrides = {

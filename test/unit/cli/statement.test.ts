@@ -7,6 +7,7 @@ import { toBase64 } from '../../../client/transaction-file.ts';
 import { holdings } from '../../../ledger/modules/tokens/token.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import type { Address } from '../../../ledger/types/address.ts';
+import { err } from '../../../ledger/types/errors.ts';
 import { failure, type StubAnswer, type StubServer, startStubServer } from '../client/stub-server.ts';
 import { addressOf } from '../node/rpc/ledger.ts';
 import { runCli } from './run.ts';
@@ -174,6 +175,14 @@ it('lists payments of deals under the name of the offer, and what is set aside a
   opening = failure('BUSY');
   expect((await statement('--until', at(5))).stderr).toMatch(/^error: BUSY: /);
   deals = {};
+});
+
+it('fails rather than leave out stakes if the node does not tell their token', async () => {
+  const rpc = rpcClient({ urls: [node.url] });
+  const busy = { code: 'BUSY', message: '', hint: '' };
+  const call: Rpc['call'] = async (method, params) =>
+    method === 'state_get' && JSON.stringify(params).includes('staking') ? err(busy) : rpc.call(method, params);
+  await expect(statementOf({ ...rpc, call }, me as Address, {})).rejects.toMatchObject({ code: 'BUSY' });
 });
 
 it('is empty for a time before the ledger, and refused for the future', async () => {
