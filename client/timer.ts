@@ -8,7 +8,7 @@ export const startTimer = (run: () => void, ms: number) => setTimeout(run, Math.
 export async function withTimeout<T>(answer: Promise<T>, ms: number): Promise<T | null> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const timeout = new Promise<null>(resolve => {
-    timer = setTimeout(resolve, Math.max(ms, 0), null);
+    timer = startTimer(() => resolve(null), ms);
   });
   try {
     return await Promise.race([answer, timeout]);

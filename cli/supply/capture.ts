@@ -26,7 +26,7 @@ import type { ChainInfo } from '../chain-info.ts';
 import { refusalHint } from '../refusal.ts';
 import { adaptiveBatchSize } from './batch-size.ts';
 import { createCorrectionLookup, type DeclaredError, declaredErrorIn } from './corrections.ts';
-import { fetchEarlierRecords } from './earlier-records.ts';
+import { CAPTURE_AGAIN, fetchEarlierRecords } from './earlier-records.ts';
 import { chunkEvent } from './event-chunks.ts';
 import { shipmentWarnings } from './shipment-warnings.ts';
 
@@ -209,8 +209,6 @@ function countsOf(events: readonly EventResult[]): CaptureResult['counts'] {
 
 /** How many events are looked up at first to see whether they are recorded, before anything is sent. */
 const LOOKUP_COUNT = 16;
-
-const CAPTURE_AGAIN = 'capture the document again: no event is recorded twice';
 
 /** Hints for results that are not refusals by the ledger. */
 const HINTS: Readonly<Record<string, string>> = {

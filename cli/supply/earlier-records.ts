@@ -38,11 +38,13 @@ interface EarlierRecord {
   readonly conflictingId: string | null;
 }
 
+export const CAPTURE_AGAIN = 'capture the document again: no event is recorded twice';
+
 const uncomparedFault = ({ message }: Fault): FaultError =>
   new FaultError({
     code: 'OUTCOME_UNKNOWN',
     message: `an event with the same content is recorded, but no node tells whether it is this one (${message})`,
-    hint: 'capture the document again: no event is recorded twice',
+    hint: CAPTURE_AGAIN,
   });
 
 /**
