@@ -2,8 +2,9 @@
 import { readAccount } from '../client/account-stream.ts';
 import type { HistoryItem, ReceiptEvent } from '../client/api.ts';
 import { balanceDirection, withIdempotencyNames } from '../client/balance-change.ts';
+import { isTransient } from '../client/node-faults.ts';
 import { firstItems, joinPages } from '../client/pages.ts';
-import { isTransient, type Rpc } from '../client/rpc.ts';
+import type { Rpc } from '../client/rpc.ts';
 import { fetchEntry } from '../client/state-reader.ts';
 import { fromBase64 } from '../client/transaction-file.ts';
 import { publicKeyText } from '../ledger/crypto/keys.ts';

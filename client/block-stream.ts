@@ -5,7 +5,8 @@ import type { Height } from '../ledger/types/ids.ts';
 import type { Block, RecordedTransaction } from './api.ts';
 import { otherNetworkFault } from './node-faults.ts';
 import { readAhead } from './read-ahead.ts';
-import { type CallOptions, pause, RETRY_INTERVAL_MS, type Rpc } from './rpc.ts';
+import { type CallOptions, RETRY_INTERVAL_MS, type Rpc } from './rpc.ts';
+import { pause } from './timer.ts';
 
 export interface FullBlock extends Block {
   readonly transactions: readonly RecordedTransaction[];

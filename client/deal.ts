@@ -18,8 +18,9 @@ import { fetchDealView, ledgerFault } from './deal-status.ts';
 import { checkMutualTrust, openingProof, stateProof } from './deal-terms.ts';
 import { wordsOf } from './enum-words.ts';
 import { refusalText } from './refusals.ts';
-import { pause, RETRY_INTERVAL_MS, type Rpc, withTimeLimit } from './rpc.ts';
+import { RETRY_INTERVAL_MS, type Rpc, withTimeLimit } from './rpc.ts';
 import { CLOCK_SKEW_MS, submitUntilFinal } from './submit.ts';
+import { pause } from './timer.ts';
 import { operationOf, signOperations } from './transaction.ts';
 
 export interface DealLedgers {

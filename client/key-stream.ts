@@ -2,10 +2,12 @@
 import { changesOf, isKeyChange } from '../ledger/modules/kv/changes.ts';
 import { type Fault, FaultError, unwrap } from '../ledger/types/errors.ts';
 import type { KeyValue, KnownTransaction, Topics } from './api.ts';
+import { isTransient } from './node-faults.ts';
 import { joinPages } from './pages.ts';
 import { readAhead } from './read-ahead.ts';
-import { isTransient, pause, RETRY_INTERVAL_MS, type Rpc, rpcClient } from './rpc.ts';
+import { RETRY_INTERVAL_MS, type Rpc, rpcClient } from './rpc.ts';
 import { type SubscribeOptions, subscribe } from './subscribe.ts';
+import { pause } from './timer.ts';
 
 /** A value that a key had when {@link followKeys} began, or a change since then. */
 export interface FollowedValue extends Omit<KeyValue, 'member' | 'value'> {

@@ -18,10 +18,10 @@ import type { Operation } from '../ledger/types/transaction.ts';
 import type { KeyValue } from './api.ts';
 import { newTicket, type Place, placeIn, type Queue, TICKETS_MAX, ticketPrefix } from './lock-place.ts';
 import { firstItems } from './pages.ts';
-import { pause, type Rpc } from './rpc.ts';
+import type { Rpc } from './rpc.ts';
 import { sendOperations } from './send.ts';
 import { subscribe } from './subscribe.ts';
-import { startTimer } from './timer.ts';
+import { pause, startTimer } from './timer.ts';
 import { operationOf } from './transaction.ts';
 
 export interface WaiterOptions {

@@ -14,10 +14,11 @@ import type { Height } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { FinalReceipt, KeyValue } from './api.ts';
 import { createWaiter, isUncontended, type Waiter } from './lock-queue.ts';
+import { isTransient } from './node-faults.ts';
 import { refusalFault } from './refusals.ts';
-import { isTransient, pause, type Rpc, rpcClient } from './rpc.ts';
+import { type Rpc, rpcClient } from './rpc.ts';
 import { LEFT_MS_MIN, submitUntilFinal } from './submit.ts';
-import { startTimer, TIMER_MS_MAX } from './timer.ts';
+import { pause, startTimer, TIMER_MS_MAX } from './timer.ts';
 import { operationOf, signOperations, VALID_MS } from './transaction.ts';
 
 export interface LockOptions {

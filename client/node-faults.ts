@@ -82,3 +82,17 @@ export function accessFault(url: string, status: number): Fault | null {
     data: { url },
   };
 }
+
+/** Errors that concern only this node or this moment: the same call may succeed on another node, or later. */
+const TRANSIENT_CODES: readonly string[] = ['BUSY', 'SYNCING', 'RATE_LIMITED', 'UNREACHABLE', 'BAD_ANSWER'];
+
+/** Whether the same call may succeed on another node, or later. */
+export const isTransient = ({ code, data }: Fault): boolean =>
+  TRANSIENT_CODES.includes(code) || typeof data?.retryAfterMs === 'number';
+
+/**
+ * Whether another node may answer although this one cannot: it no longer has the data or cannot read it, is not ready,
+ * or its proxy denies access.
+ */
+export const isNodeSpecific = ({ code }: Fault): boolean =>
+  ['PRUNED', 'STORE_DAMAGED', 'STORE_FAILED', 'SIGN_IN_NEEDED', 'ACCESS_REFUSED', 'NOT_READY'].includes(code);

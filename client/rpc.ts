@@ -8,11 +8,10 @@
 
 import { err, type Fault, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
-import { onAbort } from '../ledger/types/on-abort.ts';
 import type { MethodName, Methods } from './api.ts';
 import { createDeadline } from './deadline.ts';
 import { type FinalHeights, parseFinalHeight } from './final-height.ts';
-import { accessFault, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
+import { accessFault, isNodeSpecific, isTransient, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { parseNodeUrls } from './node-url.ts';
 import {
   BRIEF_POLL_MS,
@@ -25,7 +24,7 @@ import {
   singleCall,
 } from './rpc-messages.ts';
 import { createSemaphore } from './semaphore.ts';
-import { withTimeout } from './timer.ts';
+import { pause, withTimeout } from './timer.ts';
 
 export interface RpcOptions {
   /**
@@ -137,9 +136,6 @@ const RETRY_AFTER_MS_MAX = 10_000;
 const STALE_PAUSE_MS = 100;
 /** How long to look for a current answer once a node has given a stale one. */
 const STALE_RETRY_MS_MAX = 2_000;
-
-/** Errors that concern only this node or this moment: the same call may succeed on another node, or later. */
-const TRANSIENT_CODES: readonly string[] = ['BUSY', 'SYNCING', 'RATE_LIMITED', 'UNREACHABLE', 'BAD_ANSWER'];
 
 /** Whether a node may have executed the call, and then failed or found no room for the result. */
 const mayHaveExecuted = ({ code, data }: Fault): boolean =>
@@ -420,13 +416,6 @@ const STALE: Fault = {
 };
 const NOT_READY: Fault = { code: 'NOT_READY', message: '', hint: '' };
 
-/**
- * Whether another node may answer although this one cannot: it no longer has the data or cannot read it, is not ready,
- * or its proxy denies access.
- */
-export const isNodeSpecific = ({ code }: Fault): boolean =>
-  ['PRUNED', 'STORE_DAMAGED', 'STORE_FAILED', 'SIGN_IN_NEEDED', 'ACCESS_REFUSED', 'NOT_READY'].includes(code);
-
 /** Whether later blocks cannot change an answer: it is what a long poll waited for, or the receipt of a transaction. */
 const isPermanent = <T>(answer: Result<T, Fault>, { longPollMs }: CallOptions): boolean =>
   answer.ok ? longPollMs !== undefined : answer.error.code === 'DUPLICATE';
@@ -459,32 +448,12 @@ async function firstAnswer<T>(
   return Promise.any(answers).catch(async () => moreTelling(await one, await other));
 }
 
-/** Whether the same call may succeed on another node, or later. */
-export const isTransient = ({ code, data }: Fault): boolean =>
-  TRANSIENT_CODES.includes(code) || typeof data?.retryAfterMs === 'number';
-
 /** How long to wait before a retry, in ms: what the node asked for, within bounds. */
 export function retryDelayOf({ data }: Fault): number {
   const retryAfterMs = data?.retryAfterMs;
   return typeof retryAfterMs === 'number' && retryAfterMs >= 0
     ? Math.min(retryAfterMs, RETRY_AFTER_MS_MAX)
     : RETRY_INTERVAL_MS;
-}
-
-/** Resolves after `ms`, or rejects with the reason of `signal` as soon as that is aborted. */
-export function pause(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    signal?.throwIfAborted();
-    const stop = () => {
-      clearTimeout(timer);
-      reject(signal!.reason);
-    };
-    const timer = setTimeout(() => {
-      stopListening?.();
-      resolve();
-    }, ms);
-    const stopListening = signal && onAbort(signal, stop);
-  });
 }
 
 /**

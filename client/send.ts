@@ -6,8 +6,9 @@ import type { ChainId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { FinalReceipt } from './api.ts';
 import { findCompletedIn, once } from './idempotency.ts';
+import { isNodeSpecific, isTransient } from './node-faults.ts';
 import { refusalFault } from './refusals.ts';
-import { isNodeSpecific, isTransient, type Rpc, withTimeLimit } from './rpc.ts';
+import { type Rpc, withTimeLimit } from './rpc.ts';
 import { OUTCOME_GRACE_MS, type SubmitOptions, submitUntilFinal, waitUntilFinal } from './submit.ts';
 import { signOperations, VALID_MS } from './transaction.ts';
 

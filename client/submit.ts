@@ -7,9 +7,11 @@ import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { Millis } from '../ledger/types/ids.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../ledger/types/transaction.ts';
 import type { FinalReceipt, Inclusion } from './api.ts';
+import { isTransient } from './node-faults.ts';
 import { isResultOf } from './result-check.ts';
-import { isTransient, pause, type Rpc } from './rpc.ts';
+import type { Rpc } from './rpc.ts';
 import { BRIEF_POLL_MS } from './rpc-messages.ts';
+import { pause } from './timer.ts';
 import { toBase64 } from './transaction-file.ts';
 
 export interface SubmitOptions {

@@ -5,12 +5,15 @@ import {
   accessFault,
   badAnswerFault,
   faultOf,
+  isNodeSpecific,
+  isTransient,
   ORIGIN_HINT,
   otherNetworkFault,
   unreachableFault,
 } from './node-faults.ts';
 import { type NodeUrl, parseNodeUrls } from './node-url.ts';
-import { isNodeSpecific, isTransient, pause, RETRY_INTERVAL_MS, RETRY_TIMEOUT_MS, retryDelayOf } from './rpc.ts';
+import { RETRY_INTERVAL_MS, RETRY_TIMEOUT_MS, retryDelayOf } from './rpc.ts';
+import { pause } from './timer.ts';
 import { objectOf, tryParseJson } from './untrusted-json.ts';
 
 export interface SubscribeOptions {

@@ -1,3 +1,5 @@
+import { onAbort } from '../ledger/types/on-abort.ts';
+
 /** The longest delay of `setTimeout`. With a longer one it fires immediately. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
 
@@ -15,4 +17,20 @@ export async function withTimeout<T>(answer: Promise<T>, ms: number): Promise<T 
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** Resolves after `ms`, or rejects with the reason of `signal` as soon as that is aborted. */
+export function pause(ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    const stop = () => {
+      clearTimeout(timer);
+      reject(signal!.reason);
+    };
+    const timer = setTimeout(() => {
+      stopListening?.();
+      resolve();
+    }, ms);
+    const stopListening = signal && onAbort(signal, stop);
+  });
 }

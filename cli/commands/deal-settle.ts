@@ -3,7 +3,7 @@ import { type DealStep, nextPayment, settleDeal } from '../../client/deal.ts';
 import type { DealPayment } from '../../client/deal-api.ts';
 import { canSettle, type DealStatus, dealStatus, dealStatusText } from '../../client/deal-status.ts';
 import { readDeal } from '../../client/deal-terms.ts';
-import { isTransient } from '../../client/rpc.ts';
+import { isTransient } from '../../client/node-faults.ts';
 import type { Wallet } from '../../client/wallet/wallet.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';

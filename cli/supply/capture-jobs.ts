@@ -8,7 +8,7 @@
  * kept, and captured again when somebody has recorded something about the same things.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import type { SplitDocument } from '../../ledger/modules/supply/epcis/document.ts';
 import type { RefusalCode } from '../../ledger/modules/supply/refusals.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';

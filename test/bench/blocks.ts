@@ -1,5 +1,6 @@
 /** Reads the final blocks of a node, either afterwards or as they appear. */
-import { pause, rpcClient } from '../../client/rpc.ts';
+import { rpcClient } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import type { BenchNode } from './bench-network.ts';
 
 export interface FinalBlock {

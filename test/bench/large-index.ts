@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { submitUntilFinal, unwrap } from '../../client/index.ts';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import { hexDigests } from '../../ledger/crypto/native.ts';
 import { HASH_LENGTH } from '../../ledger/types/ids.ts';
 import { BUCKET, idKey } from '../../node/storage/database-keys.ts';

@@ -1,5 +1,5 @@
-import { pause } from '../../client/rpc.ts';
 import { submitUntilFinal } from '../../client/submit.ts';
+import { pause } from '../../client/timer.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { type BenchNetwork, type BenchNetworkOptions, type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { finalHeight } from './blocks.ts';

@@ -1,5 +1,5 @@
 /** Signs transfers in bulk, submits them as fast as the nodes accept them, and waits until they are final. */
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import { createTransactionBody, signTransaction } from '../../client/transaction.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';

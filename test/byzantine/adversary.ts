@@ -4,7 +4,7 @@
  * refer to the current state.
  */
 import { publicKeyOf } from '#crypto';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import type { Message } from '../../consensus/bft/messages.ts';
 import { pbft } from '../../consensus/pbft/core.ts';
 import { leaderOf } from '../../consensus/pbft/leader.ts';

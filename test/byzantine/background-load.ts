@@ -1,6 +1,7 @@
 /** A constant load of transactions on honest nodes. Measures how many become final, and how quickly. */
-import { pause } from '../../client/rpc.ts';
+
 import { submitUntilFinal } from '../../client/submit.ts';
+import { pause } from '../../client/timer.ts';
 import { createTransactionBody, operationOf, signTransaction, validUntilOf } from '../../client/transaction.ts';
 import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import type { Millis } from '../../ledger/types/ids.ts';

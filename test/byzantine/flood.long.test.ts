@@ -1,7 +1,7 @@
 /** A member that floods the network with valid-looking messages, or sends them to selected nodes. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { randomBytes } from '../../client/entropy.ts';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';

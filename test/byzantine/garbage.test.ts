@@ -5,7 +5,7 @@
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { randomBytes } from '../../client/entropy.ts';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import { concatBytes, EMPTY } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { compactBlock } from '../../ledger/types/compact-block.ts';

@@ -1,7 +1,7 @@
 /** A validator that tries to stop the others: with useless signatures to verify, or with a block that it withholds. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { publicKeyOf, sign } from '#crypto';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import { type Message, TAGS } from '../../consensus/bft/messages.ts';
 import { roundChangePayload } from '../../consensus/bft/statement.ts';
 import { sortSigners } from '../../consensus/certificate.ts';

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { verify } from '#crypto';
 import { randomBytes } from '../../client/entropy.ts';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import { fromBase64 } from '../../client/transaction-file.ts';
 import { TAGS } from '../../consensus/bft/messages.ts';
 import { leaderOf } from '../../consensus/pbft/leader.ts';

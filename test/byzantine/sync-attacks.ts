@@ -1,7 +1,7 @@
 /** Attacks of a Byzantine peer in block sync. Many of them start with valid blocks, so that the node keeps reading. */
 import { sign } from '#crypto';
 import { randomBytes } from '../../client/entropy.ts';
-import { pause } from '../../client/rpc.ts';
+import { pause } from '../../client/timer.ts';
 import { blockId } from '../../ledger/crypto/ids.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Certificate, votePayload } from '../../ledger/types/certificate.ts';

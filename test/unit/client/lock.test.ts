@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { acquireLock } from '../../../client/lock.ts';
-import { pause } from '../../../client/rpc.ts';
+import { pause } from '../../../client/timer.ts';
 import { parseTransactionFile } from '../../../client/transaction-file.ts';
 import { accountAddress } from '../../../ledger/crypto/keys.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';

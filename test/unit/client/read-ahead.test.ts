@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { readAhead } from '../../../client/read-ahead.ts';
-import { pause } from '../../../client/rpc.ts';
+import { pause } from '../../../client/timer.ts';
 
 /** A stream of the numbers below `count`, which then waits for ever. The test settles each read. */
 function numbers(count: number, signal?: AbortSignal) {

@@ -1,9 +1,10 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import type { FinalReceipt } from '../../../client/api.ts';
-import { pause, type Rpc, rpcClient } from '../../../client/rpc.ts';
+import { type Rpc, rpcClient } from '../../../client/rpc.ts';
 import { submitUntilFinal, waitUntilFinal } from '../../../client/submit.ts';
 import { submitMany } from '../../../client/submit-many.ts';
+import { pause } from '../../../client/timer.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../client/transaction.ts';
 import { parseTransactionFile } from '../../../client/transaction-file.ts';
 import { accountAddress } from '../../../ledger/crypto/keys.ts';
