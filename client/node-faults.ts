@@ -96,3 +96,10 @@ export const isTransient = ({ code, data }: Fault): boolean =>
  */
 export const isNodeSpecific = ({ code }: Fault): boolean =>
   ['PRUNED', 'STORE_DAMAGED', 'STORE_FAILED', 'SIGN_IN_NEEDED', 'ACCESS_REFUSED', 'NOT_READY'].includes(code);
+
+/**
+ * Whether a node has failed to look something up, as it is busy, broken or out of reach. Unlike NOT_FOUND or PRUNED,
+ * such a fault says nothing about what the node has, and must never be taken for "there is none".
+ */
+export const isUnanswered = (fault: Fault): boolean =>
+  isTransient(fault) || fault.code === 'INTERNAL_ERROR' || (isNodeSpecific(fault) && fault.code !== 'PRUNED');

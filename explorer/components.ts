@@ -114,8 +114,13 @@ export const earlier = (
   entries = 'history',
 ): Part => {
   if (next !== null) return pagination([['Earlier', urlOf(next)]]);
-  return oldestHeight > 1 ? paragraph(`This node has no ${entries} from before block ${oldestHeight}.`) : null;
+  const remark = prunedRemark(entries, oldestHeight);
+  return remark && paragraph(remark);
 };
+
+/** Says that a node lacks the `entries` of old blocks; null if it has all. */
+export const prunedRemark = (entries: string, oldestHeight: number): string | null =>
+  oldestHeight > 1 ? `This node has no ${entries} from before block ${oldestHeight}.` : null;
 
 export const paragraph = (text: string): Html => html`<p>${text}</p>`;
 

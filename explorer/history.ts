@@ -1,4 +1,6 @@
 /** Finds what is recorded of a thing, of everything that it was made from, and of everything that was made from it. */
+
+import { isUnanswered } from '../client/node-faults.ts';
 import type { SupplyEvent } from '../client/supply-api.ts';
 import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { Hash } from '../ledger/types/ids.ts';
@@ -48,6 +50,7 @@ async function* entriesOf(call: RpcCall, fetchEvents: FetchEvents, id: string): 
   const first = await withinRateLimit(fetchPage);
   const pages = () => everyPage(async cursor => (cursor === undefined ? first : fetchPage(cursor)));
   const found = await withinRateLimit(() => call('supply_getItem', { epc: id }));
+  if (!found.ok && isUnanswered(found.error)) return yield found;
   const state = found.ok ? found.value : null;
   // Read all events first, because the newest come first and there can be too many to keep.
   let madeBy: SupplyEvent | null = null;
@@ -98,17 +101,18 @@ function createEventReader(call: RpcCall): FetchEvents {
 
 /**
  * Fetches events as they were sent: only they say where something happened. `fault` is set if one is missing for another
- * reason than that the node lacks it.
+ * reason than that the node lacks it. Waits for a busy node until `isDue` returns true.
  */
 export async function fetchSent(
   call: RpcCall,
   events: readonly SupplyEvent[],
+  isDue?: () => boolean,
 ): Promise<{ readonly sent: ReadonlyMap<Hash, EventSummary>; readonly fault: Fault | null }> {
   const sent = new Map<Hash, EventSummary>();
   const byTransaction = [...Map.groupBy(events, each => each.transaction)];
   const faults = await Promise.all(
     byTransaction.map(async ([id, recorded]) => {
-      const known = await withinRateLimit(() => call('tx_get', { id }));
+      const known = await withinRateLimit(() => call('tx_get', { id }), isDue);
       if (!known.ok) return known.error.code === 'NOT_FOUND' ? null : known.error;
       for (const { hash } of recorded) {
         const event = eventIn(known.value, hash);

@@ -2,13 +2,13 @@
 import type { Methods, Page } from '../client/api.ts';
 import { isConclusive, PERHAPS_WORDS, RECALL_WORDS, type RecallStatus, recallText } from '../client/recalls.ts';
 import type { Recall, StockLine, TraceStep } from '../client/supply-api.ts';
-import { canonicalUri } from '../ledger/modules/supply/epcis/epc-id.ts';
 import { type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import { capitalize } from './event.ts';
 import { type Html, html, type Part } from './html.ts';
 import { detailsLink, itemLink, memberLinks, pageUrl, timeElement } from './links.ts';
+import { fetchNamedThings, type SomeThings } from './named-things.ts';
 import type { Names } from './names.ts';
-import { itemsOf, type RpcCall, withinRateLimit } from './page-handler.ts';
+import { itemsOf, type RpcCall, valuesOf, withinRateLimit } from './page-handler.ts';
 
 /**
  * Says whether the thing or items of it are recalled, that no recall is recorded, or that this is not known.
@@ -91,16 +91,17 @@ export async function recalledAmong(
   call: RpcCall,
   steps: readonly TraceStep[],
   { items }: RecallStatus,
-): Promise<ReadonlySet<string>> {
+): Promise<SomeThings> {
   const known = new Set(items.map(({ id }) => id));
-  const found = await call('supply_findEvents', { disposition: 'recalled', limit: EVENTS_MAX });
-  const named = new Set(itemsOf(found).flatMap(({ things }) => things.map(({ id }) => id)));
-  const ids = new Set([...named].map(canonicalUri));
+  const { ids, isAll } = await fetchNamedThings(call, { disposition: 'recalled', limit: EVENTS_MAX });
   const candidates = new Set(steps.map(({ id }) => id).filter(id => ids.has(id) && !known.has(id)));
   // The recall may have ended since.
   const lookups = await Promise.all(
     [...candidates].slice(0, LOOKUPS_MAX).map(epc => call('supply_getRecalls', { epc, limit: 1 })),
   );
   const own = lookups.flatMap(itemsOf).filter(({ concern }) => concern === 'itself');
-  return new Set([...known, ...own.map(({ id }) => id)]);
+  return {
+    ids: new Set([...known, ...own.map(({ id }) => id)]),
+    isAll: isAll && valuesOf(lookups).length === candidates.size,
+  };
 }

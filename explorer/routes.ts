@@ -23,8 +23,9 @@ import { token, tokens } from './pages/tokens.ts';
 import { trace } from './pages/trace.ts';
 import { proof, transaction } from './pages/transaction.ts';
 import { digitalLinks, search } from './search.ts';
+import { warnIfIncomplete } from './unanswered-calls.ts';
 
-export const routes = (readiness: () => Readiness): Readonly<Record<string, PageHandler>> => ({
+const handlers = (readiness: () => Readiness): Readonly<Record<string, PageHandler>> => ({
   '/': front(readiness),
   '/search': search,
   '/blocks': blocks,
@@ -50,6 +51,9 @@ export const routes = (readiness: () => Readiness): Readonly<Record<string, Page
   '/recall/sheet': recallSheet,
   ...digitalLinks,
 });
+
+export const routes: typeof handlers = readiness =>
+  Object.fromEntries(Object.entries(handlers(readiness)).map(([path, handle]) => [path, warnIfIncomplete(handle)]));
 
 /** The page that is shown if a page does not exist or the node cannot answer. */
 export const faultPage = ({ code, message, hint }: Fault): HtmlPage => {

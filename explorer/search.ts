@@ -20,27 +20,23 @@ import {
   type Searcher,
   type SearchMatch,
 } from './searchers.ts';
+import { watchCalls } from './unanswered-calls.ts';
 
 type Found = Result<PageResponse, Fault>;
 
 const to = (address: string): Found => ok({ type: 'redirect', to: address });
 
-export const search: PageHandler = async (call, { q = '' }): Promise<Found> => {
+export const search: PageHandler = async (given, { q = '' }): Promise<Found> => {
   const text = stripSymbology(q).replaceAll(/\s+/g, ' ');
   if (text === '') return to('/');
-  let limited: Fault | null = null;
-  const callNotingLimit: RpcCall = async (method, params) => {
-    const answer = await call(method, params);
-    if (!answer.ok && answer.error.code === 'RATE_LIMITED') limited = answer.error;
-    return answer;
-  };
+  const { call, unanswered } = watchCalls(given);
   const answers = new Map<string, Promise<unknown>>();
   /** Caches answers, because several searches need the same data, such as all accounts. */
   const cachedCall: RpcCall = (method, params) => {
     const request = JSON.stringify([method, params]);
-    const answer = answers.get(request) ?? callNotingLimit(method, params);
+    const answer = answers.get(request) ?? call(method, params);
     answers.set(request, answer);
-    return answer as ReturnType<typeof callNotingLimit<typeof method>>;
+    return answer as ReturnType<typeof call<typeof method>>;
   };
   // A part of a GS1 key could find another thing.
   const isGs1Key = digitsOf(epcOf(text) ?? '') !== null;
@@ -49,9 +45,11 @@ export const search: PageHandler = async (call, { q = '' }): Promise<Found> => {
   const found =
     (await find(cachedCall, text, SEARCHERS, onGivenUp)) ??
     (isGs1Key ? null : await findLastWord(cachedCall, text, onGivenUp));
-  if (found !== null) return found;
-  // An empty result must be reliable, for example for the recall of a lot. So report the rate limit instead.
-  return limited === null ? noResult(cachedCall, text, [...givenUp]) : err(limited);
+  if (typeof found === 'string') return to(found);
+  if (found !== null) return showMatches(found, unanswered() === null);
+  // An empty result must be reliable, for example for the recall of a lot.
+  const fault = unanswered();
+  return fault === null ? noResult(cachedCall, text, [...givenUp]) : err(fault);
 };
 
 /** A Digital Link has a key and up to three qualifiers, each with its value. */
@@ -69,26 +67,32 @@ export const digitalLinks: Readonly<Record<string, PageHandler>> = Object.fromEn
   }),
 );
 
-/** Searches for a text; null if nothing matches. */
+interface Matches {
+  /** What was searched for. */
+  readonly text: string;
+  readonly found: readonly SearchMatch[];
+}
+
+/** Searches for a text. Returns an address if the text can only mean one thing, and null if nothing matches. */
 async function find(
   call: RpcCall,
   text: string,
   kinds: readonly Searcher[],
   onGivenUp: OnGivenUp,
-): Promise<Found | null> {
+): Promise<Matches | string | null> {
   const known = await addressByForm(call, text);
-  if (known !== null) return to(known);
+  if (known !== null) return known;
   const exact = await Promise.all(kinds.map(each => each.exact(call, text, onGivenUp)));
-  if (exact.flat().length > 0) return showMatches(text, exact.flat());
+  if (exact.flat().length > 0) return { text, found: exact.flat() };
   const similar = await Promise.all(kinds.map(each => each.similar?.(call, text, onGivenUp) ?? []));
-  return similar.flat().length > 0 ? showMatches(text, similar.flat()) : null;
+  return similar.flat().length > 0 ? { text, found: similar.flat() } : null;
 }
 
 /**
  * Searches for the last word alone, because the words before it may only name the kind of thing: `Lot A-0901`, as pages
  * write it, or `jar 1101`. Null if nothing matches, or if the text is a single word.
  */
-async function findLastWord(call: RpcCall, text: string, onGivenUp: OnGivenUp): Promise<Found | null> {
+async function findLastWord(call: RpcCall, text: string, onGivenUp: OnGivenUp): Promise<Matches | string | null> {
   const [, before, last] = /^(.*?)[ :#]+([^ :#]+)$/.exec(text) ?? [];
   if (before === undefined || last === undefined) return null;
   const kinds = SEARCHERS.filter(({ words }) => words.test(before.toLowerCase()));
@@ -96,10 +100,11 @@ async function findLastWord(call: RpcCall, text: string, onGivenUp: OnGivenUp): 
   return find(call, last, kinds.length > 0 ? kinds : SEARCHERS.filter(({ words }) => !words.test('block')), onGivenUp);
 }
 
-function showMatches(text: string, found: readonly SearchMatch[]): Found {
+/** Unless all calls were answered, a single match may be another thing with the same number. */
+function showMatches({ text, found }: Matches, isAllAnswered: boolean): Found {
   const matches = [...new Map(found.map(each => [each.to, each])).values()];
   const [only, ...others] = matches;
-  if (others.length === 0 && !only!.isPartial) return to(only!.to);
+  if (isAllAnswered && others.length === 0 && !only!.isPartial) return to(only!.to);
   const list = rows(
     matches.map(({ to, name, about }) => ({
       what: html`<a href="${to}">${name}</a>`,

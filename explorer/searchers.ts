@@ -13,6 +13,7 @@ import { capitalize } from './event.ts';
 import type { Part } from './html.ts';
 import { cbvText, documentText, itemLabelHtml } from './labels.ts';
 import { blockUrl, type EventFilter, eventsUrl, folderUrl, itemUrl, keyUrl, memberUrl, tokenUrl } from './links.ts';
+import { fetchNamedThings, type SomeThings } from './named-things.ts';
 import { fetchNames } from './names.ts';
 import { itemsOf, parseNumber, type RpcCall, valuesOf } from './page-handler.ts';
 
@@ -43,22 +44,6 @@ export interface Searcher {
 const EVENTS_MAX = 200;
 const PRODUCTS_MAX = 50;
 
-interface Products {
-  /** The Digital Links of their GTINs. */
-  readonly classes: readonly string[];
-  readonly isAll: boolean;
-}
-
-/** The products in the newest events that match a filter. */
-async function productsIn(call: RpcCall, filter: EventFilter): Promise<Products> {
-  const events = await call('supply_findEvents', { ...filter, limit: EVENTS_MAX });
-  if (!events.ok) return { classes: [], isAll: true };
-  const { items, next } = events.value;
-  const all = new Set(items.flatMap(({ things }) => things.map(({ id }) => classUriOf(canonicalUri(id)))));
-  const classes = [...all].filter(each => /\/01\/\d+$/.test(each));
-  return { classes: classes.slice(0, PRODUCTS_MAX), isAll: next === null && classes.length <= PRODUCTS_MAX };
-}
-
 /** `isAll`: whether all products were searched for the number. */
 const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
   to: itemUrl(id),
@@ -71,11 +56,23 @@ const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
 export const isRecorded = async (call: RpcCall, epc: string): Promise<boolean> =>
   (await call('supply_listItems', { container: epc, limit: 1 })).ok;
 
-const lots: Search = async (call, number) => {
-  const { classes, isAll } = await productsIn(call, { lot: number });
-  const ids = classes.map(each => canonicalUri(`${each}/10/${encodeURIComponent(number.toWellFormed())}`));
+/** Finds the lots with a number by the products in their events, which is quick among any number of lots. */
+async function lotsInEvents(call: RpcCall, number: string): Promise<SomeThings> {
+  const named = await fetchNamedThings(call, { lot: number, limit: EVENTS_MAX });
+  const products = [...new Set([...named.ids].map(classUriOf))].filter(each => /\/01\/\d+$/.test(each));
+  const ids = products
+    .slice(0, PRODUCTS_MAX)
+    .map(each => canonicalUri(`${each}/10/${encodeURIComponent(number.toWellFormed())}`));
   const known = await Promise.all(ids.map(id => isRecorded(call, id)));
-  const found = ids.filter((_, i) => known[i]).map(id => numberMatch(id, isAll));
+  return { ids: new Set(ids.filter((_, i) => known[i])), isAll: named.isAll && products.length <= PRODUCTS_MAX };
+}
+
+const lots: Search = async (call, number, onGivenUp) => {
+  const { ids, isAll } = await lotsInEvents(call, number);
+  const { items, next } = isAll ? { items: [], next: null } : await scan(call, 'supply_findLots', number);
+  if (next !== null) onGivenUp('lots');
+  const all = new Set([...ids, ...items.filter(id => lotNumberOf(id) === number)]);
+  const found = [...all].map(id => numberMatch(id, next === null));
   return found.length > 0 ? found : eventsOn(call, { lot: number }, `Lot ${number}`);
 };
 

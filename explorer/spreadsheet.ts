@@ -14,7 +14,7 @@ export interface SheetColumn<T> {
   readonly cell: (row: T) => string | null;
 }
 
-/** The most rows that spreadsheet programs can open. */
+/** The most rows that spreadsheet programs can open. The last one is kept for a remark. */
 const ROWS_MAX = 1_048_576;
 
 export interface Spreadsheet<T, Row> {
@@ -24,6 +24,8 @@ export interface Spreadsheet<T, Row> {
   /** A fault ends them. */
   readonly pages: AsyncGenerator<Result<readonly T[], Fault>, void>;
   readonly rowsOf: (item: T) => readonly Row[];
+  /** Called after the last page. Returns the text of a last row that says what is missing; null if nothing is. */
+  readonly missing?: () => string | null;
 }
 
 /**
@@ -78,7 +80,7 @@ const SHEET = 'xl/sheet.xml';
 async function* workbook<T, Row>(
   asOf: string,
   first: readonly T[],
-  { columns, pages, rowsOf }: Spreadsheet<T, Row>,
+  { columns, pages, rowsOf, missing }: Spreadsheet<T, Row>,
 ): AsyncGenerator<Result<FilePart, Fault>, void> {
   const part = (name: string, { markup }: Html) => ok({ name, text: markup });
   const firstPart = (name: string, { markup }: Html) => ok({ name, text: DECLARATION + markup });
@@ -109,7 +111,7 @@ async function* workbook<T, Row>(
     for (const item of items) {
       const rows = rowsOf(item);
       rowCount += rows.length;
-      if (rowCount > ROWS_MAX) return yield err(tooLong());
+      if (rowCount >= ROWS_MAX) return yield err(tooLong());
       // Other work runs between parts. One event can have a thousand rows, and each a thousand orders.
       for (const row of rows) yield part(SHEET, rowHtml(columns, row));
     }
@@ -118,6 +120,8 @@ async function* workbook<T, Row>(
     if (!page.ok) return yield page;
     items = page.value;
   }
+  const remark = missing?.();
+  if (remark) yield part(SHEET, html`<row>${textCell(remark)}</row>`);
   yield part(
     SHEET,
     html`</sheetData>

@@ -44,6 +44,7 @@ main > button { float: right; margin-top: var(--xxl); padding: var(--xs) var(--m
 
 main { padding-top: var(--xxl); padding-bottom: var(--xl); }
 h1 { margin: 0; font-size: var(--large); line-height: 1.35; letter-spacing: -0.01em; }
+:is(.state, .live:not(:empty)) + h1 { margin-top: var(--xl); }
 h1 small { font-size: 1rem; }
 h2 { margin: var(--xxl) 0 var(--m); font-size: 1rem; }
 h1 a, h2 a, .rows p a { color: inherit; }
@@ -171,10 +172,12 @@ const showPause = () => { pause.textContent = isPaused ? 'Continue updates' : 'P
 pause.onclick = () => { isPaused = !isPaused; showPause(); };
 showPause();
 document.querySelector('.figures').after(pause);
+let isLoading = false;
 setInterval(async () => {
-  if (isPaused || document.hidden) return;
+  if (isPaused || isLoading || document.hidden) return;
+  isLoading = true;
   try {
-    const answer = await fetch('', { signal: AbortSignal.timeout(2500) });
+    const answer = await fetch('', { signal: AbortSignal.timeout(10000) });
     if (!answer.ok) throw answer;
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html');
     inOwnZone(page);
@@ -183,8 +186,9 @@ setInterval(async () => {
     });
     document.title = page.title;
   } catch {
-    document.querySelector('.state').innerHTML =
+    document.querySelector('.live.state').innerHTML =
       '<strong class="fault">The node does not respond.</strong> This page shows its last known state.';
   }
+  isLoading = false;
 }, 3000);
 `;

@@ -127,7 +127,7 @@ function frontPage(view: FrontView): PageAnswer {
   const organisations = names.members.size === 1 ? 'one organisation' : `${names.members.size} organisations`;
   const viewpoint = self && html`, seen by ${self.name} of ${memberLink(names, self.member)}`;
   const connectionOf = connections(view);
-  const body = html`<h1 class="live">Ledger of ${organisations}${viewpoint}</h1>
+  const body = html`<h1 class="live">Ledger${names.members.size === 0 ? null : ` of ${organisations}`}${viewpoint}</h1>
 <p class="live state" role="status">${stateOf(view)}</p>
 ${facts(
   [

@@ -26,6 +26,7 @@ import { fetchSent } from '../history.ts';
 import { type Html, html, joined, type Part } from '../html.ts';
 import { itemLabelHtml, itemLabelText, quantityText } from '../labels.ts';
 import { eventsUrl, itemLink, pageUrl, timeElement } from '../links.ts';
+import type { SomeThings } from '../named-things.ts';
 import { fetchIssuers, fetchNames, type Issuers, type Names } from '../names.ts';
 import { itemsOf, type PageAnswer, type PageHandler, page } from '../page-handler.ts';
 import { isProvable, proofFile, proofName, proofPart } from '../proof.ts';
@@ -47,7 +48,7 @@ interface ItemView {
   readonly upstream: Result<Listed<TraceStep>, Fault>;
   readonly downstream: Result<Listed<TraceStep>, Fault>;
   /** The recalled things in these two traces. */
-  readonly recalled: ReadonlySet<string>;
+  readonly recalled: SomeThings;
   readonly isProvable: boolean;
   readonly names: Names;
   /** The members that issued the ids of places. */
@@ -56,6 +57,8 @@ interface ItemView {
 
 /** Things shown on each side of the graph. */
 const STEPS = 40;
+/** How long the page waits for a busy node to tell where its events happened. */
+const DETAILS_MS_MAX = 3_000;
 
 /** `events` and `contents` are the cursors of these lists. */
 export const item: PageHandler = async (call, query) => {
@@ -70,8 +73,9 @@ export const item: PageHandler = async (call, query) => {
   });
   if (!events.ok) return events;
   const known = state.ok ? state.value : null;
-  const [recalls, alerts, contents, upstream, downstream] = await Promise.all([
-    fetchRecallStatus(call, epc),
+  // Before the traces, which may use up the rate limit.
+  const recalls = await fetchRecallStatus(call, epc);
+  const [alerts, contents, upstream, downstream] = await Promise.all([
     fetchAlertRecords(call, known?.alerts ?? []),
     call('supply_listItems', { container: epc, includeRecalls: true, cursor: query.contents }),
     call('supply_trace', { epc, direction: 'upstream', limit: STEPS }),
@@ -80,14 +84,14 @@ export const item: PageHandler = async (call, query) => {
   // A lot that only its items name may have neither state nor events, but it still leads to them.
   if (!state.ok && events.value.items.length === 0 && !downstream.ok) return state;
   const status = await call('chain_getStatus', {});
-  if (!status.ok) return status;
   const steps = [upstream, downstream].flatMap(itemsOf);
   const names = await fetchNames(call, []);
   // Missing details must not hide the page, which may warn of a recall.
+  const endsAt = performance.now() + DETAILS_MS_MAX;
   const [issuers, { sent }, recalled] = await Promise.all([
     fetchIssuers(call, names),
-    fetchSent(call, events.value.items),
-    steps.length > 2 ? recalledAmong(call, steps, recalls) : new Set<string>(),
+    fetchSent(call, events.value.items, () => performance.now() > endsAt),
+    steps.length > 2 ? recalledAmong(call, steps, recalls) : { ids: new Set<string>(), isAll: true },
   ]);
   return itemPage({
     recalls,
@@ -99,7 +103,7 @@ export const item: PageHandler = async (call, query) => {
     upstream,
     downstream,
     recalled,
-    isProvable: isProvable(status.value),
+    isProvable: status.ok && isProvable(status.value),
     ...{ names, issuers, sent },
   });
 };
@@ -210,7 +214,8 @@ function provenance({ id, recalls, upstream, downstream, recalled, names }: Item
   return section(isContainer ? 'Contents so far' : 'Made from, and made into', [
     isAlone
       ? paragraph(isComplete ? 'Nothing is recorded.' : 'Nothing found so far, but there is more to search.')
-      : html`<div class="picture">${traceGraph(before.items, after.items, names, recalled)}</div>`,
+      : html`<div class="picture">${traceGraph(before.items, after.items, names, recalled.ids)}</div>`,
+    recalled.isAll ? null : paragraph('Things that are not marked may be recalled, too: their own pages tell.'),
     isAlone || isComplete ? null : paragraph('The graph shows only a part; the lists are complete.'),
     isAlone && !isComplete
       ? pagination([

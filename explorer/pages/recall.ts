@@ -73,6 +73,9 @@ interface Overview {
 }
 
 async function overviewOf(call: RpcCall, epc: string, first: Steps, isDue: () => boolean): Promise<Overview> {
+  // Before the sum, which may use up the rate limit.
+  const recalls = await fetchRecallStatus(call, epc);
+  const documents = await fetchRecallDocuments(call, recalls);
   const sum = createRecallSum();
   let things = 0;
   let cursor: string | null = null;
@@ -85,8 +88,6 @@ async function overviewOf(call: RpcCall, epc: string, first: Steps, isDue: () =>
     if (next === null || pages === PAGES_SUMMED || isDue()) break;
     steps = await withinRateLimit(() => call('supply_recall', { epc, limit: STEPS, cursor: next }), isDue);
   }
-  const recalls = await fetchRecallStatus(call, epc);
-  const documents = await fetchRecallDocuments(call, recalls);
   return { recalls, documents, sum: sum.summary(), countedThings: cursor === null ? null : things };
 }
 

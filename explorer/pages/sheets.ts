@@ -6,6 +6,7 @@ import type { FoundEvent, NamedThing, RecallStep, Stock, SupplyEvent, Whereabout
 import { canonicalUri, lotNumberOf } from '../../ledger/modules/supply/epcis/epc-id.ts';
 import { lastPart } from '../../ledger/modules/supply/queries/search-terms.ts';
 import { segment } from '../../ledger/modules/supply/state-keys.ts';
+import { prunedRemark } from '../components.ts';
 import { type EventSummary, eventTitle } from '../event.ts';
 import { type HistoryEntry, historyOf } from '../history.ts';
 import { cbvText, documentText, itemLabelOf, itemLabelText, quantityText, unitText } from '../labels.ts';
@@ -148,13 +149,20 @@ const eventColumns = <Row extends EventRow>(
   { name: 'Transaction', cell: ({ event }) => event.transaction },
 ];
 
-export const eventsSheet: PageHandler = async (call, query) =>
-  spreadsheet(call, {
+export const eventsSheet: PageHandler = async (call, query) => {
+  let oldestHeight = 1;
+  return spreadsheet(call, {
     name: 'events',
     columns: eventColumns(await fetchNames(call, [])),
-    pages: everyPage(cursor => findEvents(call, { ...query, cursor }, ITEMS)),
+    pages: everyPage(async cursor => {
+      const page = await findEvents(call, { ...query, cursor }, ITEMS);
+      if (page.ok) ({ oldestHeight } = page.value);
+      return page;
+    }),
     rowsOf: eventRows,
+    missing: () => prunedRemark('events', oldestHeight),
   });
+};
 
 interface HistoryRow extends EventRow {
   readonly entry: HistoryEntry;

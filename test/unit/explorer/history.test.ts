@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { routes } from '../../../explorer/routes.ts';
-import { err, ok, unwrap } from '../../../ledger/types/errors.ts';
+import { ok, unwrap } from '../../../ledger/types/errors.ts';
 import { LOT, SERIAL } from '../ledger/modules/supply/ids.ts';
-import { createTestLedger } from './test-ledger.ts';
+import { createTestLedger, failing } from './test-ledger.ts';
 
 const { call } = createTestLedger();
 const { '/item': item } = routes(() => ({ ready: true, reasons: [] }));
@@ -31,8 +31,7 @@ test('a history shows where each event happened, also if its transaction records
 });
 
 test('the page of an item is shown even if the node is too busy for the details of its events', async () => {
-  const busy: RpcCall = async (method, params) =>
-    method === 'tx_get' ? err({ code: 'BUSY', message: '', hint: '' }) : call(method, params);
+  const busy = failing(call, 'tx_get', 'BUSY', { retryAfterMs: 100 });
   expect(await item!(busy, { id: SERIAL(3) })).toMatchObject({ value: { type: 'page' } });
 });
 

@@ -17,7 +17,7 @@ async function reportFrom(
   { onTestFinished }: TestContext,
   lists: readonly [string, string],
   watch: string,
-  zone = 'UTC',
+  { zone = 'UTC', refreshMs = 0 } = {},
 ): Promise<string> {
   let answers = 0;
   const reported = Promise.withResolvers<string>();
@@ -32,7 +32,7 @@ async function reportFrom(
       .map(each => `<script>${each}</script>`)
       .join('');
     const page = `<title></title><p class="state"></p><dl class="figures"></dl><ol class="live">${list}</ol>${scripts}`;
-    response.setHeader('content-type', 'text/html').end(page);
+    setTimeout(() => response.setHeader('content-type', 'text/html').end(page), answers > 1 ? refreshMs : 0);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const profile = mkdtempSync(join(tmpdir(), 'quorate-browser-'));
@@ -95,7 +95,7 @@ const timer = setInterval(() => {
   clearInterval(timer);
   report(before + '\\n' + shown());
 }, 50);`;
-  expect(await reportFrom(context, [first!, second!], watch, 'Asia/Kolkata')).toMatch(
+  expect(await reportFrom(context, [first!, second!], watch, { zone: 'Asia/Kolkata' })).toMatch(
     /^2026-01-02 08:34:05 \S+ \| 2026-01-02 03:04:05 UTC\n2026-01-02 08:34:08 \S+ \| 2026-01-02 03:04:08 UTC$/,
   );
 });
@@ -131,4 +131,14 @@ setTimeout(() => {
   }, 50);
 }, 4000);`;
   expect(await reportFrom(context, ['<li>old</li>', '<li>new</li>'], watch)).toBe('old, new');
+});
+
+inBrowser('a page waits for a slow node instead of asking it again', async context => {
+  const watch = `
+const send = fetch;
+let requests = 0;
+window.fetch = (...args) => { requests++; return send(...args); };
+new MutationObserver(([{ target }]) => report(target.textContent + ' after ' + requests))
+  .observe(document.querySelector('ol'), { childList: true });`;
+  expect(await reportFrom(context, ['<li>old</li>', '<li>new</li>'], watch, { refreshMs: 3_500 })).toBe('new after 1');
 });

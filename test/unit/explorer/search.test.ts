@@ -1,16 +1,19 @@
 import { expect, test } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import type { Methods } from '../../../client/api.ts';
+import { itemUrl } from '../../../explorer/links.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { search } from '../../../explorer/search.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { idempotencyKey } from '../../../ledger/modules/kv/idempotency.ts';
 import { canonicalUri } from '../../../ledger/modules/supply/epcis/epc-id.ts';
-import { err, ok } from '../../../ledger/types/errors.ts';
-import { FOREIGN_LOT, GAMMA, LOT, PALLET } from '../ledger/modules/supply/ids.ts';
+import { ok } from '../../../ledger/types/errors.ts';
+import { commission } from '../ledger/modules/supply/event-builders.ts';
+import { captureAll, createSupplyLedger } from '../ledger/modules/supply/harness.ts';
+import { amount, FOREIGN_LOT, GAMMA, LOT, PALLET, PREFIXES } from '../ledger/modules/supply/ids.ts';
 import { addressOf, DEAL_IDS, GENESIS_ID, keyOf, transferOf, validators } from '../node/rpc/ledger.ts';
-import { changing, createTestLedger } from './test-ledger.ts';
+import { changing, createTestLedger, failing } from './test-ledger.ts';
 
 const { ledger, call } = createTestLedger();
 const PAYMENT = transferOf('alice', 'bob', 5n).id;
@@ -162,13 +165,33 @@ test.each([
   expect(pages).toBe(5);
 });
 
-test('reports the rate limit instead of an empty result', async () => {
-  const limited: RpcCall = async (method, params) =>
-    method === 'supply_findEvents'
-      ? err({ code: 'RATE_LIMITED', message: 'more than', hint: 'wait' })
-      : call(method, params);
-  expect(await search(limited, { q: 'A-0901' })).toMatchObject({ ok: false, error: { code: 'RATE_LIMITED' } });
+test.each(['RATE_LIMITED', 'BUSY', 'STORE_FAILED'])('reports %s instead of an empty result', async code => {
+  expect(await search(failing(call, 'supply_findEvents', code), { q: 'A-0901' })).toMatchObject({
+    ok: false,
+    error: { code },
+  });
 });
+
+test('does not open a block if the node was too busy to look for an item with that number', async () => {
+  expect(await resultsOf(failing(call, 'supply_findItems'), '1')).toEqual([['/block/1', 'Block 1']]);
+});
+
+test.each([
+  ['deleted', { oldestHeight: 900, thingsCount: 1 }],
+  ['too long to list it', { oldestHeight: 1, thingsCount: 11 }],
+])(
+  'finds a lot whose events are %s, and does not open that of another product',
+  async (_, { oldestHeight, thingsCount }) => {
+    const goods = createSupplyLedger(PREFIXES);
+    const lots = [LOT('A7'), 'urn:epc:class:lgtin:4012345.033333.A7'];
+    captureAll(goods, [['acme', commission(1, [], { quantityList: [...lots, LOT('A77')].map(id => amount(id, 5)) })]]);
+    const { call } = createTestLedger({ supply: { ...ledger.supply, newest: () => goods.reader } });
+    const partial = changing(call, 'supply_findEvents', (_, { lot }) =>
+      lot ? { items: [{ things: [{ id: lots[0] }], thingsCount }], oldestHeight } : {},
+    );
+    expect((await resultsOf(partial, 'A7')).map(([to]) => to)).toEqual(lots.map(id => itemUrl(id)));
+  },
+);
 
 test('lists members with the same name together with their ids', async () => {
   const withDouble = changing(call, 'member_list', ({ items }) => {

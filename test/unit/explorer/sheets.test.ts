@@ -13,7 +13,7 @@ import { zip } from '../../../node/rpc/zip.ts';
 import { pack, receive, ship, transform, unpack } from '../ledger/modules/supply/event-builders.ts';
 import { captureAll, createSupplyLedger, event, hashOf } from '../ledger/modules/supply/harness.ts';
 import { ACME, amount, BETA, DOCK, from, LOT, PALLET, PREFIXES, SERIAL, to } from '../ledger/modules/supply/ids.ts';
-import { changing, createTestLedger } from './test-ledger.ts';
+import { changing, createTestLedger, failing } from './test-ledger.ts';
 
 const { call } = createTestLedger();
 const pages = routes(() => ({ ready: true, reasons: [] }));
@@ -86,6 +86,7 @@ test('the spreadsheet of a search has the things of each event, and the number o
     expect.objectContaining({ ...event, Thing: 'SSCC 040123450000000016' }),
     expect.objectContaining({ ...event, Thing: 'Item 1' }),
     expect.objectContaining({ ...event, Remark: '10 more things: see the transaction' }),
+    { 'Happened (UTC)': 'This node has no events from before block 5.' },
   ]);
 });
 
@@ -161,9 +162,8 @@ test('the spreadsheet of a lot follows it from the field through containers to i
   expect(incomplete.map(({ Remark }) => Remark)).toEqual(
     rows.map(() => 'this node does not have the details: ask another'),
   );
-  const busy = err({ code: 'BUSY', message: '', hint: '' });
-  const refusing: RpcCall = async (method, params) => (method === 'tx_get' ? busy : ledger.call(method, params));
-  await expect(rowsAt('/item/sheet', { id: packed }, refusing)).rejects.toThrow('BUSY');
+  for (const method of ['tx_get', 'supply_getItem'] as const)
+    await expect(rowsAt('/item/sheet', { id: packed }, failing(ledger.call, method))).rejects.toThrow('BUSY');
 });
 
 /** A spreadsheet of a list whose pages, after the first, are given by their cursors. */

@@ -1,7 +1,7 @@
 import type { KeyChange, MethodName, Methods } from '../../../client/api.ts';
 import type { FoundEvent } from '../../../client/supply-api.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
-import { ok } from '../../../ledger/types/errors.ts';
+import { err, ok } from '../../../ledger/types/errors.ts';
 import { inProcessClient } from '../../../node/rpc/in-process-client.ts';
 import { methods } from '../../../node/rpc/methods.ts';
 import type { SupplyReader } from '../../../node/rpc/ports.ts';
@@ -76,6 +76,12 @@ export const changing =
     const result = answer.value as Methods[M]['result'];
     return ok(Object.assign({}, result, change(result, params as Methods[M]['params']))) as never;
   };
+
+/** Makes calls with `call`, except for those of one method, which fail. */
+export const failing =
+  (call: RpcCall, failed: MethodName, code = 'BUSY', data = {}): RpcCall =>
+  async (method, params) =>
+    method === failed ? err({ code, message: code, hint: '', data }) : call(method, params);
 
 /** The ledger of the API's tests, called in the same way as the pages of a node call it. */
 export function createTestLedger({ supply }: { readonly supply?: SupplyReader } = {}) {
