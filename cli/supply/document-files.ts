@@ -4,9 +4,9 @@
  */
 import { createReadStream } from 'node:fs';
 import { parseDocument } from '../../client/epcis.ts';
-import type { SplitDocument } from '../../ledger/modules/supply/epcis/document.ts';
+import { DOCUMENT_BYTES_MAX, type SplitDocument } from '../../ledger/modules/supply/epcis/document.ts';
 import { normaliseUtf8 } from '../../ledger/types/byte-order-mark.ts';
-import { type Bytes, utf8 } from '../../ledger/types/bytes.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { readTextBytes } from '../input-files.ts';
 import { TOGETHER_BYTES_MAX, TOGETHER_MAX } from './capture.ts';
@@ -44,16 +44,25 @@ export async function* documentsIn(
   if (group.length > 0) yield group;
 }
 
-/** Node's `readline` would read a thousand lines ahead, however long they are. */
-async function* linesOf(chunks: AsyncIterable<string>): AsyncGenerator<string> {
-  let unfinished = '';
-  for await (const chunk of chunks) {
-    const lines = chunk.split('\n');
-    lines[0] = unfinished + lines[0];
-    unfinished = lines.pop()!;
-    yield* lines;
+const LINE_FEED = 0x0a;
+const isBlank = (line: Bytes): boolean => line.every(byte => byte === 0x20 || byte === 0x09 || byte === 0x0d);
+
+/**
+ * Cuts a line off once it is too long for a document. Node's `readline` would read a thousand lines ahead, however long
+ * they are, and silently replace bytes that are not UTF-8.
+ */
+async function* linesOf(chunks: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
+  let parts: Bytes[] = [];
+  let length = 0;
+  for await (let chunk of chunks) {
+    for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED)) {
+      yield Buffer.concat([...parts, chunk.subarray(0, end)]);
+      [parts, length, chunk] = [[], 0, chunk.subarray(end + 1)];
+    }
+    if (length <= DOCUMENT_BYTES_MAX) parts.push(chunk);
+    length += chunk.length;
   }
-  yield unfinished;
+  yield Buffer.concat(parts);
 }
 
 async function* textsIn(paths: readonly string[]): AsyncGenerator<readonly [source: string, text: Bytes]> {
@@ -61,9 +70,12 @@ async function* textsIn(paths: readonly string[]): AsyncGenerator<readonly [sour
     if (!hasLines(path)) yield [path, readTextBytes(path)];
     else {
       let line = 0;
-      for await (const text of linesOf(createReadStream(path, 'utf8'))) {
+      for await (const bytes of linesOf(createReadStream(path))) {
         line++;
-        if (text.trim() !== '') yield [`${path}:${line}`, normaliseUtf8(utf8(text))];
+        // A line that was cut off has to be refused, so it must not become shorter, or count as blank.
+        const isTooLong = bytes.length > DOCUMENT_BYTES_MAX;
+        const text = isTooLong ? bytes : normaliseUtf8(bytes);
+        if (isTooLong || !isBlank(text)) yield [`${path}:${line}`, text];
       }
     }
   }

@@ -16,7 +16,7 @@ import {
 import { isEventType } from './fields.ts';
 
 /** Maximum size of a file, because a document is read as a whole. */
-const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
+export const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
 /** What all events together may inherit from their document. Each gets a copy, so a megabyte could become gigabytes. */
 const INHERITED_BYTES_MAX = 128 * 1024 * 1024;
 
