@@ -28,5 +28,6 @@ export function createRequestFaults(log: Log): RequestFaults {
 /** The code of a fault, or the place of a bug. Not the message, which can vary with the request. */
 function kindOf(error: unknown): string | undefined {
   if (error instanceof FaultError) return error.code;
-  return error instanceof Error ? error.stack?.match(/^ +at .*/m)?.[0] : undefined;
+  // The first frame is the same for all assertions.
+  return error instanceof Error ? error.stack?.match(/^ +at .*(\n +at .*)?/m)?.[0] : undefined;
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { assert } from '../../../ledger/types/assert.ts';
 import { createLog } from '../../../node/log.ts';
 import { createRequestFaults } from '../../../node/request-faults.ts';
 import { storeDamaged } from '../../../node/storage/fault.ts';
@@ -19,4 +20,16 @@ test('logs each fault of a kind of request once, however often it is repeated, a
     { error: { message: 'another bug at 0' } },
   ]);
   expect(faults.damageFound()).toBe(200);
+});
+
+test('tells failed assertions apart', () => {
+  const lines: string[] = [];
+  const faults = createRequestFaults(createLog({ level: 'error', destination: { write: line => lines.push(line) } }));
+  for (const fail of [() => assert(false, 'one'), () => assert(false, 'another')])
+    try {
+      fail();
+    } catch (error) {
+      faults.record('tx_get', error);
+    }
+  expect(lines).toHaveLength(2);
 });
