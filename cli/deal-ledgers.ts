@@ -72,7 +72,7 @@ export async function connectLedgers(nodes: readonly Nodes[]): Promise<Answers<Q
 }
 
 /** The state of a deal on one ledger, with the units of that ledger's tokens. */
-export type QueriedDeal = DealView & Pick<QueriedLedger, 'unitOf'>;
+export type QueriedDeal = DealView & Pick<QueriedLedger, 'rpc' | 'unitOf'>;
 
 /** Fetches the state of a deal from the ledger of each of `nodes`. */
 export const fetchDealViews = (
@@ -80,7 +80,7 @@ export const fetchDealViews = (
   nodes: readonly Nodes[],
   options?: CallOptions,
 ): Promise<Answers<QueriedDeal>> =>
-  queryAll(nodes, async ({ rpc }) => ({ ...(await fetchDealView(rpc, deal, options)), unitOf: unitsOfNode(rpc) }));
+  queryAll(nodes, async ({ rpc }) => ({ ...(await fetchDealView(rpc, deal, options)), rpc, unitOf: unitsOfNode(rpc) }));
 
 /** Formats an amount with the decimals of its token, or in base units if the token's ledger was not queried. */
 export async function paymentAmountText(

@@ -1,5 +1,6 @@
 /** Finds the deals of an account on several ledgers. */
 import { type DealStatus, dealStatus, fetchDealView } from '../client/deal-status.ts';
+import { valueIfAny } from '../client/node-faults.ts';
 import { everyItem } from '../client/pages.ts';
 import type { Address } from '../ledger/types/address.ts';
 import { compareText } from '../ledger/types/bytes.ts';
@@ -31,7 +32,7 @@ export async function dealsOf(account: Address, ledgers: readonly QueriedLedger[
       const history = await rpc.call('account_getHistory', { address: account, limit: TRANSACTIONS_SEARCHED });
       // Nodes do not have to keep this history.
       // Ignore deals that the account only settled for others: their events do not name it.
-      for (const { time, events } of history.ok ? history.value.items : [])
+      for (const { time, events } of valueIfAny(history)?.items ?? [])
         for (const { attributes } of events)
           if (attributes.deal && Object.values(attributes).includes(account))
             add(attributes.deal as TransactionId, time);

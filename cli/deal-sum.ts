@@ -1,6 +1,7 @@
 /** The amounts of a deal as users type them, and whether the deal says the same. */
 import { parseAmount } from '../client/amount.ts';
 import type { DealPayment } from '../client/deal-api.ts';
+import { valueIfAny } from '../client/node-faults.ts';
 import { unwrap } from '../ledger/types/errors.ts';
 import type { ChainId } from '../ledger/types/ids.ts';
 import type { QueriedDeal } from './deal-ledgers.ts';
@@ -54,8 +55,10 @@ async function baseUnitsText(
   ledgers: readonly QueriedDeal[],
 ): Promise<string | null> {
   const asked = ledgers.filter(({ ledger }) => wanted === null || wanted === ledger);
-  const units = await Promise.all(asked.map(({ unitOf }) => unitOf(token)));
-  const [found, another] = asked.flatMap(({ ledger }, i) => (units[i] ? [{ ledger, ...units[i] }] : []));
+  const units = await Promise.all(asked.map(async ({ rpc }) => valueIfAny(await rpc.call('token_get', { token }))));
+  const [found, another] = asked.flatMap(({ ledger }, i) =>
+    units[i] ? [{ ledger, decimals: units[i].decimals }] : [],
+  );
   if (another !== undefined) {
     const sumOn = ({ ledger }: Pick<QueriedDeal, 'ledger'>) => `"${amount} ${token} on ${ledger}"`;
     throw usageError(

@@ -15,7 +15,7 @@ export function keepTrying(output: Output): Required<Pick<CallOptions, 'retryTim
     onRetry({ message }) {
       if (performance.now() < quietUntil) return;
       quietUntil = performance.now() + NOTE_INTERVAL_MS;
-      output.note(`Trying again: ${printable(message)}`);
+      output.warn(`Trying again: ${printable(message)}`);
     },
   };
 }

@@ -1,5 +1,8 @@
 /** Finds changes of members and accounts that are probably mistakes, although the ledger accepts them. */
+
+import { readAccount } from '../client/account-stream.ts';
 import { formatAmount } from '../client/amount.ts';
+import { valueIfAny } from '../client/node-faults.ts';
 import { everyItem } from '../client/pages.ts';
 import type { Rpc } from '../client/rpc.ts';
 import type { Address } from '../ledger/types/address.ts';
@@ -39,10 +42,12 @@ const ACCOUNTS_ASKED_MAX = 100;
 
 /** Notes what the accounts of a member have, which they can neither pay nor withdraw without the role `submit`. */
 export async function noteLockedTokens(rpc: Rpc, output: Output, member: MemberId): Promise<void> {
-  const accounts = await rpc.call('member_listAccounts', { member, limit: ACCOUNTS_ASKED_MAX });
-  if (!accounts.ok) return;
-  for (const { address } of accounts.value.items) {
-    const { balances } = unwrap(await rpc.call('account_get', { address }));
+  const accounts = valueIfAny(await rpc.call('member_listAccounts', { member, limit: ACCOUNTS_ASKED_MAX }));
+  if (accounts === null) return;
+  if (accounts.next !== null)
+    output.note(`note: only ${accounts.items.length} accounts of ${member} are checked for tokens that this locks`);
+  for (const { address } of accounts.items) {
+    const { balances } = unwrap(await readAccount(rpc, address));
     const locked = balances.flatMap(({ token, decimals, amount, staked }) => {
       const text = (units: string) => `${formatAmount(BigInt(units), decimals)} ${token}`;
       return [...(amount === '0' ? [] : [text(amount)]), ...(staked === '0' ? [] : [`${text(staked)} staked`])];

@@ -53,3 +53,13 @@ async function lagOf(rpc: Rpc): Promise<Result<string | null, Fault>> {
   if (!peers.ok) return peers;
   return ok(peers.value.items.length > 0 ? null : 'no blocks yet, and not connected to any node');
 }
+
+/** Returns a client whose single calls wait for a node that is busy, but not for one that is down. */
+export const unlessDown = (rpc: Rpc): Rpc => ({
+  ...rpc,
+  async call(method, params, options) {
+    const answer = await rpc.call(method, params, { ...options, retryTimeoutMs: 0 });
+    const isBusy = !answer.ok && ['BUSY', 'RATE_LIMITED'].includes(answer.error.code);
+    return isBusy ? rpc.call(method, params, options) : answer;
+  },
+});

@@ -26,6 +26,8 @@ export interface Output {
   fault(fault: Fault): void;
   /** Writes a line to stderr while the command runs; does nothing with --json. */
   note(text: string): void;
+  /** Writes a line to stderr, with --json too. For trouble that the results do not show. */
+  warn(text: string): void;
   /**
    * Shows a progress bar on a terminal until something else is written; does nothing elsewhere. Returns a function that
    * sets how much is done.
@@ -67,6 +69,7 @@ export function outputTo(streams: { stdout: NodeJS.WriteStream; stderr: NodeJS.W
     note(text) {
       if (!json) write(stderr, text);
     },
+    warn: text => write(stderr, text),
     progress(what, total) {
       if (json || stderr.isTTY !== true || total === 0) return () => {};
       stopBar();

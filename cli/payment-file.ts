@@ -1,5 +1,6 @@
 /** Reads files of payments. All lines are checked before anything is paid, and all errors are reported at once. */
 import { findCompleted, idempotencyKeysIn, once } from '../client/idempotency.ts';
+import { isUnanswered } from '../client/node-faults.ts';
 import type { Rpc } from '../client/rpc.ts';
 import { operationOf } from '../client/transaction.ts';
 import { transfer } from '../ledger/modules/tokens/transfer.ts';
@@ -49,7 +50,7 @@ const recordErrors =
     try {
       return await read();
     } catch (error) {
-      if (!(error instanceof FaultError) || error.code === 'UNREACHABLE') throw error;
+      if (!(error instanceof FaultError) || isUnanswered(error)) throw error;
       const { code, message, hint } = error;
       errors.push({ line, code, message, hint });
       return null;

@@ -240,12 +240,13 @@ async function printEarlierReceipt(
   if (done.length === 0) return false;
   const ids = [...new Set(done.map(each => each.transaction))];
   const known = ids.filter(each => each !== null);
-  const receipt = ids.length === 1 && known.length === 1 ? await waitUntilFinal(rpc, known[0]!) : null;
+  const id = ids.length === 1 ? ids[0]! : null;
+  const receipt = id === null ? null : await waitUntilFinal(rpc, id);
   const which =
-    known.length === 0 ? 'a transaction that this node no longer has' : `transaction ${known.join(' and ')}`;
+    known.length === 0 ? 'a transaction that this node cannot look up' : `transaction ${known.join(' and ')}`;
   const text = `this was already done by ${which}; nothing was done again`;
   if (!receipt?.ok) {
-    output.answer({ id: null, status: 'final', finalityDepth, succeeded: true }, () => text);
+    output.answer({ id, status: 'final', finalityDepth, succeeded: true }, () => text);
     return true;
   }
   output.note(text);

@@ -2,7 +2,7 @@
 import { readAccount } from '../client/account-stream.ts';
 import type { HistoryItem, ReceiptEvent } from '../client/api.ts';
 import { balanceDirection, withIdempotencyNames } from '../client/balance-change.ts';
-import { isTransient } from '../client/node-faults.ts';
+import { valueIfAny } from '../client/node-faults.ts';
 import { firstItems, joinPages } from '../client/pages.ts';
 import type { Rpc } from '../client/rpc.ts';
 import { fetchEntry } from '../client/state-reader.ts';
@@ -208,9 +208,7 @@ async function namesOfDeals(ledgers: readonly Rpc[], deals: readonly string[]): 
       ids.map(id => ({ id })),
     );
     for (const [i, each] of openings.entries()) {
-      // Otherwise the same statement would sometimes have the name, and sometimes not.
-      if (!each.ok && isTransient(each.error)) throw new FaultError(each.error);
-      const events = each.ok ? (each.value.receipt?.events ?? []) : [];
+      const events = valueIfAny(each)?.receipt?.events ?? [];
       const name = withIdempotencyNames(events).find(([{ kind }]) => kind === 'deals.opened')?.[1];
       if (name) names.set(ids[i]!, name);
     }

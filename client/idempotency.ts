@@ -61,7 +61,7 @@ export const idempotencyKeysIn = (operations: readonly Operation[]): Idempotency
     return name !== null && ttlMs === TTL_MS_MAX && condition?.type === 'absent' ? [{ name, key, value }] : [];
   });
 
-/** `transaction` completed the operation; null if the node no longer knows which one did. */
+/** `transaction` completed the operation; null if the node no longer knows which one did, or is too busy. */
 export interface CompletedOnce extends IdempotencyKey {
   readonly transaction: string | null;
 }

@@ -1,5 +1,5 @@
 /** Faults for what a node answers, or fails to answer. */
-import type { Fault } from '../ledger/types/errors.ts';
+import { type Fault, FaultError, type Result } from '../ledger/types/errors.ts';
 import type { ErrorObject } from './api.ts';
 import { objectOf } from './untrusted-json.ts';
 
@@ -103,3 +103,9 @@ export const isNodeSpecific = ({ code }: Fault): boolean =>
  */
 export const isUnanswered = (fault: Fault): boolean =>
   isTransient(fault) || fault.code === 'INTERNAL_ERROR' || (isNodeSpecific(fault) && fault.code !== 'PRUNED');
+
+/** Returns null if the node says that it has no such thing. Throws the fault of a call that {@link isUnanswered}. */
+export function valueIfAny<T>(answer: Result<T, Fault>): T | null {
+  if (!answer.ok && isUnanswered(answer.error)) throw new FaultError(answer.error);
+  return answer.ok ? answer.value : null;
+}

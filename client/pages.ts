@@ -52,6 +52,7 @@ export async function joinPages<P extends { readonly items: readonly unknown[]; 
   itemsMax: number = Number.POSITIVE_INFINITY,
 ): Promise<Result<P, Fault>> {
   const items: P['items'][number][] = [];
+  const isRepeated = createCycleCheck();
   let cursor: string | null = null;
   for (let i = 0; i < PAGES_MAX; i++) {
     const limit = Math.min(PAGE_ITEMS, itemsMax - items.length);
@@ -60,6 +61,7 @@ export async function joinPages<P extends { readonly items: readonly unknown[]; 
     items.push(...page.value.items);
     cursor = page.value.next;
     if (cursor === null || items.length >= itemsMax) return ok({ ...page.value, items });
+    if (isRepeated(cursor)) return err(PAGES_REPEAT);
   }
   return err({ code: 'BAD_ANSWER', message: 'the pages of a list do not end', hint: 'ask another node' });
 }
@@ -74,15 +76,27 @@ export async function* eachPage<M extends PagedMethod>(
   params: Omit<Methods[M]['params'], keyof PageRequest>,
 ): AsyncGenerator<readonly Item<M>[], void> {
   let request: PageRequest = { limit: PAGE_ITEMS };
-  // Cursors are opaque. Keeping that of page 1, 2, 4, 8… finds a cycle of any length (Brent's algorithm).
-  let earlier: string | undefined;
-  for (let count = 1; ; count++) {
+  const isRepeated = createCycleCheck();
+  for (;;) {
     const { items, next } = unwrap(await rpc.call(method, { ...params, ...request } as Methods[M]['params']));
-    if (next === request.cursor || next === earlier)
-      throw new FaultError({ code: 'BAD_ANSWER', message: 'the pages of a list repeat', hint: 'ask another node' });
+    if (next !== null && isRepeated(next)) throw new FaultError(PAGES_REPEAT);
     yield items;
     if (next === null) return;
-    if (Number.isInteger(Math.log2(count))) earlier = next;
     request = { ...request, cursor: next };
   }
+}
+
+const PAGES_REPEAT: Fault = { code: 'BAD_ANSWER', message: 'the pages of a list repeat', hint: 'ask another node' };
+
+/** Cursors are opaque. Keeping that of page 1, 2, 4, 8… finds a cycle of any length (Brent's algorithm). */
+function createCycleCheck(): (cursor: string) => boolean {
+  let count = 0;
+  let last: string | undefined;
+  let earlier: string | undefined;
+  return cursor => {
+    if (cursor === last || cursor === earlier) return true;
+    last = cursor;
+    if (Number.isInteger(Math.log2(++count))) earlier = cursor;
+    return false;
+  };
 }

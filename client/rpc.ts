@@ -360,12 +360,14 @@ async function repeatUnserved<R extends Result<unknown, Fault>>(
   repeat: (index: number) => Promise<R>,
 ): Promise<void> {
   const isUnserved = (fault: Fault) => isTransient(fault) || (hasOtherNodes && isNodeSpecific(fault));
+  const mayPass = (answer: R) => !answer.ok && isTransient(answer.error);
   const unserved = answers.flatMap((each, i) => (!each.ok && isUnserved(each.error) ? [i] : []));
   async function work(): Promise<void> {
     for (let i = unserved.shift(); i !== undefined; i = unserved.shift()) {
       const answer = await repeat(i);
-      if (!answer.ok && isTransient(answer.error)) unserved.length = 0;
-      else answers[i] = answer;
+      if (!mayPass(answer)) answers[i] = answer;
+      // The busy node may have what the first one lacks, so that fault must not look final.
+      else for (const each of [i, ...unserved.splice(0)]) if (!mayPass(answers[each]!)) answers[each] = answer;
     }
   }
   await Promise.all(Array.from({ length: REPEATED_CALLS_MAX }, work));

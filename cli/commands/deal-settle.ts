@@ -24,7 +24,7 @@ import {
 import { dealsOf } from '../deal-list.ts';
 import { areAgreed, parseSumOnLedger, type SumOnLedger } from '../deal-sum.ts';
 import { faultLine, usageError } from '../fault.ts';
-import { type Nodes, selectSynced } from '../nodes.ts';
+import { type Nodes, selectSynced, unlessDown } from '../nodes.ts';
 import { parseHash, repeatable } from '../parse.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../passphrase.ts';
 import { OFFLINE_OPTION, send, timeoutOption, validForOption } from '../send.ts';
@@ -103,7 +103,7 @@ interface DealSession extends DealRequest {
 
 /** Puts the nodes first whose ledger decides the deal, as far as that is known. Users may name them in any order. */
 async function deciderFirst(deal: TransactionId, given: DealRequest['givenNodes']): Promise<DealRequest['givenNodes']> {
-  const answers = await Promise.all(given.map(({ rpc }) => rpc.call('deal_get', { deal }, { retryTimeoutMs: 0 })));
+  const answers = await Promise.all(given.map(({ rpc }) => unlessDown(rpc).call('deal_get', { deal })));
   const decider = given.find((_, i) => {
     const answer = answers[i]!;
     return answer.ok && (answer.value.open ?? answer.value.ended?.terms);

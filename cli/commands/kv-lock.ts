@@ -17,7 +17,7 @@ import { utf8 } from '../../ledger/types/bytes.ts';
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { contextOf } from '../context.ts';
-import { EXIT_FAILED, faultLine, usageError } from '../fault.ts';
+import { EXIT_FAILED, faultLine, faultOf, usageError } from '../fault.ts';
 import { checkValueSize, parseTtl } from '../kv-values.ts';
 import { printable } from '../layout.ts';
 import { selectSynced } from '../nodes.ts';
@@ -89,7 +89,10 @@ export function registerKvLock(kv: Command): void {
         process.exitCode = await run(file!, args, lock);
         // Ignore signals from here on: the success has to be recorded, and the lock released.
         for (const each of TERMINATION_SIGNALS) process.on(each, ignore);
-        if (doneKey !== null && process.exitCode === 0) await record(once(key, options.once!));
+        if (doneKey !== null && process.exitCode === 0)
+          await record(once(key, options.once!)).catch(error => {
+            throw unrecordedSuccess(doneKey, faultOf(error));
+          });
       } finally {
         await lock.release();
         for (const each of TERMINATION_SIGNALS) process.off(each, ignore);
@@ -97,18 +100,25 @@ export function registerKvLock(kv: Command): void {
     });
 }
 
+const unrecordedSuccess = (doneKey: string, { code, message }: Fault): FaultError =>
+  new FaultError({
+    code: 'OUTCOME_UNKNOWN',
+    message: `the command succeeded, but that may not be recorded (${code}: ${message})`,
+    hint: `unless quorate kv get ${doneKey} finds it, the next holder runs it again; to prevent that, repeat this with a command that does nothing`,
+  });
+
 /**
- * Records an operation on the ledger, provided that the lock is still held. Returns false if the condition of the
+ * Records an operation on the ledger, and tries for as long as the lock is held. Returns false if the condition of the
  * operation does not hold.
  */
 async function recordWith({ guard, lost }: Lock, rpc: Rpc, holder: Wallet, operation: Operation): Promise<boolean> {
-  const status = unwrap(await rpc.call('chain_getStatus', {}));
   const operations = [guard, operation];
-  const signed = signOperations(status, holder, operations);
-  const sent = submitUntilFinal(rpc, signed, { signal: lost }).catch(error => {
-    throw lost.aborted ? new FaultError(lost.reason as Fault) : error;
-  });
-  const receipt = unwrap(await sent);
+  const receipt = await rpc
+    .call('chain_getStatus', {}, { retryTimeoutMs: Number.POSITIVE_INFINITY, signal: lost })
+    .then(status => submitUntilFinal(rpc, signOperations(unwrap(status), holder, operations), { signal: lost }))
+    .then(unwrap, error => {
+      throw lost.aborted ? new FaultError(lost.reason as Fault) : error;
+    });
   if (receipt.succeeded) return true;
   if (receipt.operation === 1 && receipt.code === 'CONDITION_FAILED') return false;
   throw await refusalOf(receipt, operations, rpc);

@@ -4,6 +4,7 @@ import { wordsOf } from '../../client/enum-words.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import { chainInfoFromNode } from '../chain-info.ts';
 import { type Context, contextOf } from '../context.ts';
+import { exitCodeOf } from '../fault.ts';
 import { readTextBytes } from '../input-files.ts';
 import { roundRobinClients, selectSynced } from '../nodes.ts';
 import type { Output } from '../output.ts';
@@ -57,6 +58,13 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
     timeoutMs: options.timeout,
   };
   const release = onTerminationSignal(() => output.fault(outcomeUnknown('interrupted while events were being sent')));
+  // Other commands end with success once their reader has seen enough. This one still has work to do.
+  const onOutputLost = () => {
+    const fault = outcomeUnknown('the output was closed while events were being sent');
+    output.fault(fault);
+    process.exit(exitCodeOf(fault));
+  };
+  process.stdout.prependListener('error', onOutputLost);
   const [file] = files;
   try {
     const counts =
@@ -75,6 +83,7 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
       });
   } finally {
     release();
+    process.stdout.off('error', onOutputLost);
   }
 }
 

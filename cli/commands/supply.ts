@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { Methods } from '../../client/api.ts';
+import { valueIfAny } from '../../client/node-faults.ts';
 import { everyItem } from '../../client/pages.ts';
 import { summarizeRecall } from '../../client/recall-summary.ts';
 import { fetchRecallDocuments, fetchRecallStatus } from '../../client/recalls.ts';
@@ -72,19 +73,20 @@ export function registerSupply(program: Command): void {
     )
     .action(async (epc: string, { csv }: { csv?: true }, command: Command) => {
       const { rpc, output } = contextOf(command);
-      const steps = unwrap(await everyItem(rpc, 'supply_recall', { epc }));
+      const item = valueIfAny(await rpc.call('supply_getItem', { epc }));
       const recalls = await fetchRecallStatus(rpc.call, epc);
       const documents = await fetchRecallDocuments(rpc.call, recalls);
+      // Last, as it may use up the rate limit.
+      const steps = unwrap(await everyItem(rpc, 'supply_recall', { epc }));
       const summary = summarizeRecall(steps);
       output.answer({ recalls, documents, summary, steps }, () => {
         if (csv) return csvOf(recallRows(steps));
         const why = documents.map(({ id }) => `\nwhy: ${printable(id)}`).join('');
         return [recallLines(recalls) + why, recallSummary(summary), recallTree(steps)].join('\n\n');
       });
-      const item = await rpc.call('supply_getItem', { epc });
-      if (item.ok && item.value.type === 'item' && item.value.lot !== null)
+      if (item?.type === 'item' && item.lot !== null)
         output.note(
-          `note: this recalls one item, not its lot; to recall the lot, run quorate supply recall '${item.value.lot}'`,
+          `note: this recalls one item, not its lot; to recall the lot, run quorate supply recall '${item.lot}'`,
         );
     });
   supply

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { readDeal } from '../../client/deal-terms.ts';
 import { fetchTransaction } from '../../client/recorded-transaction.ts';
-import { type Rpc, rpcClient } from '../../client/rpc.ts';
+import type { Rpc } from '../../client/rpc.ts';
 import { waitUntilFinal } from '../../client/submit.ts';
 import { formatTimestamp } from '../../client/timestamp.ts';
 import { addSignature } from '../../client/transaction.ts';
@@ -21,7 +21,7 @@ import { type Fields, fieldsOf, toDisplayValue, type UnitOf, unitsOfGenesis, uni
 import { usageError } from '../fault.ts';
 import { indentedText } from '../indented-text.ts';
 import { readText } from '../input-files.ts';
-import { selectSynced } from '../nodes.ts';
+import { selectSynced, unlessDown } from '../nodes.ts';
 import { parseDuration, parseHash } from '../parse.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../passphrase.ts';
 import { writeProof } from '../proof.ts';
@@ -156,12 +156,8 @@ const contentOf = ({ id, body, signatures }: IdentifiedTransaction) => ({
   signedBy: signatures.map(({ key }) => publicKeyText(key)),
 });
 
-async function contentText(
-  { urls }: Context,
-  signed: IdentifiedTransaction,
-  { genesis }: ReadOptions,
-): Promise<string> {
-  const rpc = rpcClient({ urls, retryTimeoutMs: 0 });
+async function contentText(context: Context, signed: IdentifiedTransaction, { genesis }: ReadOptions): Promise<string> {
+  const rpc = unlessDown(context.rpc);
   const unitOf = genesis === undefined ? unitsOfNode(rpc) : unitsOfGenesis(readGenesis(genesis));
   // The node or the genesis may be of another ledger, whose token of the same name has other decimals.
   const ownUnitOf: UnitOf = (token, ledger = signed.body.chainId) => unitOf(token, ledger);
@@ -181,12 +177,15 @@ async function withReferredTerms(fields: Fields, rpc: Rpc): Promise<Fields> {
   const { kind } = fields;
   if (kind === vote.kind || kind === withdraw.kind) {
     const proposal = await fetchTransaction(rpc, fields.proposal as TransactionId);
-    const proposing = proposal.ok && proposal.value.body.operations.find(each => each.kind === propose.kind);
+    if (!proposal.ok) return { kind, change: `not known: ${proposal.error.message}`, ...fields };
+    const proposing = proposal.value.body.operations.find(each => each.kind === propose.kind);
     return proposing ? { kind, change: fieldsOf(proposing).change, ...fields } : fields;
   }
   const { deal = null } = (kind === setAside.kind ? fields.which : {}) as { readonly deal?: TransactionId };
-  const known = deal === null ? null : await readDeal(rpc, deal);
-  if (!known?.ok || known.value.open === null) return fields;
+  if (deal === null) return fields;
+  const known = await readDeal(rpc, deal);
+  if (!known.ok) return { kind, payments: `not known: ${known.error.message}`, ...fields };
+  if (known.value.open === null) return fields;
   const { until, payments } = known.value.open;
   return { kind, until, payments, ...fields };
 }

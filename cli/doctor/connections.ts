@@ -19,12 +19,13 @@ import { faultOf } from '../fault.ts';
 import { ownRpcUrl } from '../network/directory.ts';
 import { runningPid } from '../network/process.ts';
 import { type Readiness, readiness } from '../network/readiness.ts';
+import { unlessDown } from '../nodes.ts';
 import { atFault, type Finding, fine, runCheck, warning } from './finding.ts';
 import { examineStoppedKeys, examineValidators, type Keys } from './validators.ts';
 
 const ANSWER_TIMEOUT_MS = 3_000;
 
-const clientFor = (url: string) => rpcClient({ urls: [url], timeoutMs: ANSWER_TIMEOUT_MS, retryTimeoutMs: 0 });
+const clientFor = (url: string) => unlessDown(rpcClient({ urls: [url], timeoutMs: ANSWER_TIMEOUT_MS }));
 
 /** Checks the health of a running node. If the node is stopped, checks whether its ports are free. */
 export async function examineNode(

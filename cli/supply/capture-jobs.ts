@@ -362,7 +362,7 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
         const hasChanged = states !== null && !isDeepStrictEqual(states, each.states);
         const pauseMs = hasChanged ? RETRY_PAUSE_RATIO * (each.lastTriedAt - each.firstTriedAt) : RETRY_ANYWAY_MS;
         const isOver = Date.now() >= Date.parse(each.job.retriedUntil!);
-        if (Date.now() >= each.lastTriedAt + pauseMs || (isOver && hasChanged)) {
+        if (Date.now() >= each.lastTriedAt + pauseMs || (isOver && (hasChanged || states === null))) {
           refused.delete(each);
           enqueue({ ...each, events: [], states });
         } else if (isOver) giveUp(each);

@@ -8,7 +8,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { FinalReceipt } from '../../client/api.ts';
 import { parseDocument } from '../../client/epcis.ts';
-import type { Rpc } from '../../client/rpc.ts';
+import type { CallOptions, Rpc } from '../../client/rpc.ts';
 import { submitMany } from '../../client/submit-many.ts';
 import { TIMER_MS_MAX } from '../../client/timer.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
@@ -19,14 +19,14 @@ import type { SplitDocument, SplitEvent } from '../../ledger/modules/supply/epci
 import { type EpcisEvent, readEvent } from '../../ledger/modules/supply/epcis/event.ts';
 import { hashUri } from '../../ledger/modules/supply/epcis/event-hash.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { type Fault, type Result, unwrap } from '../../ledger/types/errors.ts';
+import { type Fault, FaultError, type Result, unwrap } from '../../ledger/types/errors.ts';
 import type { Hash, TransactionId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { ChainInfo } from '../chain-info.ts';
 import { refusalHint } from '../refusal.ts';
 import { adaptiveBatchSize } from './batch-size.ts';
 import { createCorrectionLookup, type DeclaredError, declaredErrorIn } from './corrections.ts';
-import { CAPTURE_AGAIN, fetchEarlierRecords } from './earlier-records.ts';
+import { fetchEarlierRecords } from './earlier-records.ts';
 import { chunkEvent } from './event-chunks.ts';
 import { shipmentWarnings } from './shipment-warnings.ts';
 
@@ -147,10 +147,10 @@ export async function captureDocuments(
   const declarations = byTime.filter(each => each.event.declaration !== null).reverse();
   const declaredHere: ReadonlySet<Hash> = new Set(declared.map(each => each.event.hash));
   /** Sets the result of events that the member has recorded before. Returns how many there are. */
-  async function finishRepeated(events: readonly Readable[]): Promise<number> {
+  async function finishRepeated(events: readonly Readable[], options?: CallOptions): Promise<number> {
     let count = 0;
     const repeated = events.map(each => ({ ...each, recordedAt: results.get(each.index)?.height ?? null }));
-    for await (const [each, earlier] of fetchEarlierRecords(ports.nodes[0]!, ports.wallet.address, repeated)) {
+    for await (const [each, earlier] of fetchEarlierRecords(ports.nodes[0]!, ports.wallet.address, repeated, options)) {
       const { isOwn, height, transaction, isVoid, conflictingId } = earlier;
       // The ledger decides what it means that another member has recorded it.
       if (!isOwn && each.recordedAt === null) continue;
@@ -160,6 +160,18 @@ export async function captureDocuments(
       else finish(each, accepted(each, 'alreadyRecorded', height, transaction));
     }
     return count;
+  }
+
+  /** A fault must not end the capture here: no later attempt would tell the alerts of the other events. */
+  async function compareRecorded(events: readonly Readable[]): Promise<void> {
+    const { timeoutMs = COMPARING_MS_MAX, signal } = ports;
+    try {
+      await finishRepeated(events, { retryTimeoutMs: timeoutMs, ...(signal && { signal }) });
+    } catch (error) {
+      if (!(error instanceof FaultError)) throw error;
+      const reason = `an event with the same content is recorded, but no node tells whether it is this one (${error.message})`;
+      for (const each of events) finish(each, failed(each, 'OUTCOME_UNKNOWN', reason));
+    }
   }
 
   const stuckDeclaration = await submitInOrder(declarations, declaredHere, ports, finish);
@@ -180,7 +192,7 @@ export async function captureDocuments(
   const stuckEvent = await submitInOrder(unsent, declaredHere, ports, finish);
   for (const each of readable)
     if (!results.has(each.index)) results.set(each.index, failed(each, 'OUTCOME_UNKNOWN', ''));
-  await finishRepeated(unsent.filter(each => outcomeOf(each) === 'alreadyRecorded'));
+  await compareRecorded(unsent.filter(each => outcomeOf(each) === 'alreadyRecorded'));
   const stuck = [stuckDeclaration, stuckEvent].filter(part => part !== null);
   const isRecorded = (each: Part): boolean => ['recorded', 'alreadyRecorded'].includes(outcomeOf(each));
   const tried = together.slice(0, stuck[0] && stuck[0].document + 1);
@@ -209,6 +221,11 @@ function countsOf(events: readonly EventResult[]): CaptureResult['counts'] {
 
 /** How many events are looked up at first to see whether they are recorded, before anything is sent. */
 const LOOKUP_COUNT = 16;
+
+/** How long to wait for a node that compares an event with its earlier record, unless there is a timeout. */
+const COMPARING_MS_MAX = 300_000;
+
+const CAPTURE_AGAIN = 'capture the document again: no event is recorded twice';
 
 /** Hints for results that are not refusals by the ledger. */
 const HINTS: Readonly<Record<string, string>> = {

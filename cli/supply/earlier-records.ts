@@ -3,13 +3,13 @@
  * event that was declared an error counts as recorded, and so does a second event with the same content. If the two have
  * different ids of their own in `eventID`, the same thing happened twice and must not be counted only once.
  */
-import type { Rpc } from '../../client/rpc.ts';
+import type { CallOptions, Rpc } from '../../client/rpc.ts';
 import { decodeEntry } from '../../client/state-reader.ts';
 import type { EpcisEvent } from '../../ledger/modules/supply/epcis/event.ts';
 import { hashUri } from '../../ledger/modules/supply/epcis/event-hash.ts';
 import { eventRecords } from '../../ledger/modules/supply/record.ts';
 import type { Address } from '../../ledger/types/address.ts';
-import { type Fault, FaultError } from '../../ledger/types/errors.ts';
+import { ok, unwrap } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 
 interface RepeatedEvent {
@@ -38,36 +38,30 @@ interface EarlierRecord {
   readonly conflictingId: string | null;
 }
 
-export const CAPTURE_AGAIN = 'capture the document again: no event is recorded twice';
-
-const uncomparedFault = ({ message }: Fault): FaultError =>
-  new FaultError({
-    code: 'OUTCOME_UNKNOWN',
-    message: `an event with the same content is recorded, but no node tells whether it is this one (${message})`,
-    hint: CAPTURE_AGAIN,
-  });
-
 /**
- * Fetches the records of events, and leaves out those that the node does not return. Throws OUTCOME_UNKNOWN instead if
- * the event is known to be recorded.
+ * Fetches the records of events, and leaves out those that the node does not return. Throws its fault instead if the
+ * event is known to be recorded.
  */
 export async function* fetchEarlierRecords<T extends RepeatedEvent>(
   rpc: Rpc,
   sender: Address,
   repeated: readonly T[],
+  options?: CallOptions,
 ): AsyncGenerator<readonly [T, EarlierRecord]> {
   if (repeated.length === 0) return;
   const keys = repeated.map(({ event }) => ({ key: eventRecords.path(event.hash) }));
   const [account, answers] = await Promise.all([
-    rpc.call('account_get', { address: sender, limit: 1 }),
-    rpc.callMany('state_get', keys),
+    rpc.call('account_get', { address: sender, limit: 1 }, options),
+    rpc.callMany('state_get', keys, options),
   ]);
   for (const [i, each] of repeated.entries()) {
     let answer = answers[i]!;
-    // The node was busy, or has not reached that block yet.
-    if (each.recordedAt !== null && (!answer.ok || answer.value.value === null))
-      answer = await rpc.call('state_get', { ...keys[i]!, height: each.recordedAt });
-    for (const read of [account, answer]) if (each.recordedAt !== null && !read.ok) throw uncomparedFault(read.error);
+    if (each.recordedAt !== null) {
+      unwrap(account);
+      // The node has not reached that block yet.
+      if (unwrap(answer).value === null)
+        answer = ok(unwrap(await rpc.call('state_get', { ...keys[i]!, height: each.recordedAt }, options)));
+    }
     const value = answer.ok ? answer.value.value : null;
     const { hash } = each.event;
     const record = decodeEntry(eventRecords, value, hash);

@@ -1,5 +1,6 @@
 /** Warns of shipments that the ledger records as they are, but that may be mistakes. */
 import type { Methods } from '../../client/api.ts';
+import { isUnanswered } from '../../client/node-faults.ts';
 import type { Rpc } from '../../client/rpc.ts';
 import type { Recall } from '../../client/supply-api.ts';
 import type { EpcisEvent } from '../../ledger/modules/supply/epcis/event.ts';
@@ -13,7 +14,8 @@ const LOOKUP_MS_MAX = 10_000;
 const WARNED_OF: readonly Recall['concern'][] = ['madeFrom', 'contains', 'wasIn'];
 
 type Lookup = 'supply_getItem' | 'supply_getRecalls';
-type Answers<M extends Lookup> = ReadonlyMap<string, Methods[M]['result']>;
+/** Null for a thing that is not recorded. */
+type Answers<M extends Lookup> = ReadonlyMap<string, Methods[M]['result'] | null>;
 
 /**
  * Returns the warnings for each document, of which `documents` has the recorded events. They share their requests, which
@@ -43,7 +45,11 @@ export async function shipmentWarnings(
 async function lookUp<M extends Lookup>(rpc: Rpc, method: M, epcs: readonly string[]): Promise<Answers<M>> {
   const params = [...new Set(epcs)].map(epc => ({ epc }));
   const answers = await rpc.callMany(method, params, { totalTimeoutMs: LOOKUP_MS_MAX });
-  return new Map(answers.flatMap((each, i) => (each.ok ? [[params[i]!.epc, each.value]] : [])));
+  return new Map(
+    answers.flatMap((each, i) =>
+      !each.ok && isUnanswered(each.error) ? [] : [[params[i]!.epc, each.ok ? each.value : null]],
+    ),
+  );
 }
 
 /** Returns the destinations, each with one of the things that were shipped there. */
@@ -61,15 +67,20 @@ function departuresOf(shipments: readonly EpcisEvent[]): readonly (readonly [par
 function departureWarnings(shipments: readonly EpcisEvent[], found: Answers<'supply_getItem'>): readonly string[] {
   const hasLeft = ([party, epc]: readonly [string, string]): boolean => {
     const thing = found.get(epc);
-    const places = thing === undefined ? [] : thing.type === 'item' ? [thing.where] : thing.stock;
+    const places = !thing ? [] : thing.type === 'item' ? [thing.where] : thing.stock;
     return places.some(({ status, to }) => status === 'leftNetwork' && to === party);
   };
-  return departuresOf(shipments)
+  const departures = departuresOf(shipments);
+  const unchecked = departures
+    .filter(([, epc]) => !found.has(epc))
+    .map(([party]) => `no node tells whether the goods for ${party} have left the network: see quorate supply item`);
+  return departures
     .filter(hasLeft)
     .map(
       ([party]) =>
         `the goods for ${party} have left the network, because no member has its GS1 prefix. If it is misspelt, take the shipment back with the step void_shipping`,
-    );
+    )
+    .concat(unchecked);
 }
 
 const shippedIn = (shipments: readonly EpcisEvent[]): readonly string[] => [
@@ -85,11 +96,12 @@ const shippedIn = (shipments: readonly EpcisEvent[]): readonly string[] => [
  */
 function recallWarnings(shipments: readonly EpcisEvent[], found: Answers<'supply_getRecalls'>): readonly string[] {
   const ids = shippedIn(shipments);
+  const recallOf = (id: string) => found.get(id)?.items.find(({ concern }) => WARNED_OF.includes(concern));
   const warnings = ids.flatMap(id => {
-    const recall = found.get(id)?.items.find(({ concern }) => WARNED_OF.includes(concern));
+    const recall = recallOf(id);
     return recall === undefined ? [] : [`${id} was shipped, and a recall concerns it. ${recallLine(recall)}`];
   });
-  const unchecked = ids.filter(id => !found.has(id)).length;
+  const unchecked = ids.filter(id => found.get(id)?.next !== null && recallOf(id) === undefined).length;
   if (unchecked === 0) return warnings;
   return [
     ...warnings,

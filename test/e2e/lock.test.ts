@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { acquireLock, type LockOptions, tryAcquireLock } from '../../client/lock.ts';
@@ -11,7 +12,7 @@ import { createTransactionBody, operationOf, signTransaction } from '../../clien
 import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { type Sender, TOKEN } from '../funded-network.ts';
-import { openTerminal, PROGRAM } from '../unit/cli/run.ts';
+import { openTerminal, PROGRAM, spawnCli } from '../unit/cli/run.ts';
 import { failure, startStubServer } from '../unit/client/stub-server.ts';
 import { eventually } from '../wait-until.ts';
 import { runCommand, startUserNetwork, type UserNetwork } from './command-line.ts';
@@ -219,6 +220,24 @@ it('kv watch --current prints the present values, then every change', async () =
   earlier.press('\u0003');
   await earlier.ended;
   expect(earlier.shown()).toContain('  1  org0/a  old');
+});
+
+it('kv lock --once records the success of its command even if the node is busy for a while', async () => {
+  const done = join(network.scratch, 'done while busy');
+  const rpc = rpcClient(network);
+  // It asks for a longer pause than a client usually waits.
+  const refusals = [failure('BUSY', -32006, { retryAfterMs: RETRY_TIMEOUT_MS + 1 })];
+  const proxy = await startStubServer(async (method, params) => {
+    if (existsSync(done) && refusals.length > 0) return refusals.pop()!;
+    const answer = await rpc.call(method as 'kv_get', params as never);
+    return answer.ok ? { result: answer.value } : failure(answer.error.code, -32000, answer.error.data);
+  });
+  onTestFinished(() => proxy.close());
+  const wallet = ['--home', network.directory, '--wallet', 'org0', '--passphrase-file', network.passphraseFile];
+  const lock = ['kv', 'lock', 'org0/job', '--once', 'today', '--ttl', '5m', '--rpc', proxy.url];
+  expect(await spawnCli([...lock, ...wallet, '--', 'touch', done])).toMatchObject({ code: 0 });
+  expect(refusals).toEqual([]);
+  expect(await rpc.call('kv_get', { key: 'org0/job/once/today' })).toMatchObject({ ok: true });
 });
 
 it('kv lock runs one command at a time, and the next one after it has ended or its machine failed', async () => {

@@ -1,6 +1,7 @@
 /** Deals on the command line, with nodes of two ledgers in memory. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Rpc } from '../../../client/rpc.ts';
 import { parsePublicKey } from '../../../ledger/crypto/keys.ts';
 import { trust } from '../../../ledger/modules/deals/trust.ts';
@@ -13,7 +14,7 @@ import { unfreeze } from '../../../ledger/modules/tokens/unfreeze.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
 import { createLedgerNode } from '../client/ledger-node.ts';
-import { type StubAnswer, type StubServer, startStubServer } from '../client/stub-server.ts';
+import { failure, type StubAnswer, type StubServer, startStubServer } from '../client/stub-server.ts';
 import { alice as administrator, member, op } from '../ledger/fixtures.ts';
 import { type ProvingLedger, provingLedger } from '../ledger/proving-ledger.ts';
 import { runCli } from './run.ts';
@@ -259,4 +260,68 @@ it('accept and token show work with a node whose release does not know the terms
   forged = () => null;
   expect(shown.stdout).toMatch(/^creator +-\nterms +none$/m);
   expect(accepted.json()).toMatchObject({ outcome: 'made' });
+});
+
+describe('with a busy node', () => {
+  const runHere = (...args: string[]) => runCli([...args, '--rpc', servers[0]!.url], { env });
+  /** It asks for a longer pause than a client waits. */
+  const refuse = (refused: string) => {
+    forged = method => (method === refused ? failure('BUSY', -32006, { retryAfterMs: 10_000 }) : null);
+  };
+  const refuseOnce = (refused: string) => {
+    const refusals = [failure('BUSY')];
+    forged = method => (method === refused && refusals.pop()) || null;
+  };
+  const BUSY = { code: 1, stderr: expect.stringMatching(/^error: BUSY/m) };
+  afterEach(() => {
+    forged = () => null;
+  });
+
+  it('accept does not take a token for the only one of its name', async () => {
+    const payments = ['0.01 QRT on there from alice to bob', '0.02 QRT on here from bob to alice'];
+    const opened = await run('deal', 'open', ...payments.flatMap(each => ['--pay', each]), '--wallet', 'alice');
+    refuse('token_get');
+    expect(await run('deal', 'accept', idIn(opened.stdout), '--for', '0.01 QRT', '--wallet', 'bob')).toMatchObject(
+      BUSY,
+    );
+  });
+
+  it('accept finds the ledger that decides', async () => {
+    const id = await offer('0.01 QRT', '0.02 QRT');
+    refuseOnce('deal_get');
+    const reversed = ['--rpc', servers[1]!.url, '--other', servers[0]!.url];
+    const accepted = await runCli(['deal', 'accept', id, '--wallet', 'bob', '--json', ...reversed], { env });
+    expect(accepted.json()).toMatchObject({ outcome: 'made' });
+  });
+
+  it('tx show has the payments of a deal, or says that they are not known', async () => {
+    const offered = await runHere(
+      'deal',
+      'offer',
+      'bob',
+      '--give',
+      '0.01 QRT',
+      '--for',
+      '0.02 QRT',
+      '--wallet',
+      'alice',
+    );
+    const file = join(env.QUORATE_HOME, 'busy.json');
+    await runHere('deal', 'accept', idIn(offered.stdout), '--wallet', 'bob', '--offline', file);
+    refuseOnce('deal_get');
+    expect((await runHere('tx', 'show', file)).stdout).toContain('0.02 QRT');
+    refuse('deal_get');
+    expect((await runHere('tx', 'show', file)).stdout).toMatch(/payments.+not known: refused: BUSY/);
+  });
+
+  it.each([
+    ['deal list --account carol', 'account_getHistory'],
+    ['members update org0 --name Org --roles none --wallet alice --offline', 'member_listAccounts'],
+    ['wallet send alice --file FILE', 'kv_get'],
+  ])('%s fails without an answer to %s', async (command, method) => {
+    const file = join(env.QUORATE_HOME, 'rent.csv');
+    writeFileSync(file, 'name,amount,token,to\nrent,0.01,QRT,bob');
+    refuse(method);
+    expect(await runHere(...command.split(' ').map(word => word.replace('FILE', file)))).toMatchObject(BUSY);
+  });
 });

@@ -15,5 +15,5 @@ it.each(['account_get', 'state_get'])('does not pass over a recorded event if %s
   const fetch = (recordedAt: number | null) =>
     fetchEarlierRecords(rpc, 'qr1' as Address, [{ event, recordedAt }]).next();
   expect(await fetch(null)).toMatchObject({ done: true });
-  await expect(fetch(1)).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
+  await expect(fetch(1)).rejects.toMatchObject({ code: 'BUSY' });
 });

@@ -23,15 +23,18 @@ it('tx follow prints a line for each transaction that matches the filter, until 
   expect(stderr).toMatch(/^error: INVALID_PARAMS: there is no operation of the kind that the filter names; /);
 });
 
-it.each(['tx follow', 'block follow', 'kv watch'])('%s says so if no node serves it any longer', async command => {
-  const node = await startStubServer((_method, _params, count) => (count === 1 ? { result: {} } : 'drop'));
-  onTestFinished(() => node.close());
-  const { press, shown, ended } = openTerminal([...command.split(' '), '--rpc', node.url]);
-  await waitUntil(() => shown().includes('Trying again: '));
-  press('\u0003');
-  await ended;
-  expect(shown()).toContain(node.url);
-});
+it.each(['tx follow --json', 'block follow', 'kv watch'])(
+  '%s says so if no node serves it any longer',
+  async command => {
+    const node = await startStubServer((_method, _params, count) => (count === 1 ? { result: {} } : 'drop'));
+    onTestFinished(() => node.close());
+    const { press, shown, ended } = openTerminal([...command.split(' '), '--rpc', node.url]);
+    await waitUntil(() => shown().includes('Trying again: '));
+    press('\u0003');
+    await ended;
+    expect(shown()).toContain(node.url);
+  },
+);
 
 it('block follow fetches no more while its output is not read', async () => {
   const padding = 'x'.repeat(500_000);

@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
@@ -37,14 +38,14 @@ import { walletFromSecret } from '../../../client/wallet/wallet.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import type { SplitDocument } from '../../../ledger/modules/supply/epcis/document.ts';
 import { type Bytes, fromUtf8, toHex, utf8 } from '../../../ledger/types/bytes.ts';
-import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { err, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { errorObject, fault } from '../../../node/rpc/errors.ts';
 import { BUCKET } from '../../../node/storage/database-keys.ts';
 import { type LevelBatch, openLevel } from '../../../node/storage/level.ts';
 import { verifyStore } from '../../../node/store-verification.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
 import { countRequests } from './requests.ts';
-import { runCli, spawnCli } from './run.ts';
+import { PROGRAM, runCli, spawnCli } from './run.ts';
 
 const root = temporaryDirectory();
 const key = { type: 'ed25519', secret: new Uint8Array(32).fill(9) } as const;
@@ -199,6 +200,10 @@ describe('capture', () => {
       ...[undefined, undefined],
     ]);
     expect(results.at(-2)).toEqual({ counts: expect.objectContaining({ alreadyRecorded: 6, refused: 2 }) });
+
+    const unread = spawn(process.execPath, [PROGRAM, 'supply', 'capture', file, '--wallet', 'old'], { env });
+    unread.stdout.destroy();
+    expect(await once(unread, 'exit')).toEqual([3, null]);
   });
 
   it('records events one after the other, and skips one that is too long', async () => {
@@ -800,6 +805,27 @@ describe('capture', () => {
     expect(captured.map(({ notices }) => notices)).toEqual([
       [],
       [expect.stringMatching(/9521999.* have left the network, because no member/)],
+    ]);
+  });
+
+  it('reports alerts, and what it could not check, if the node fails after the events are recorded', async () => {
+    const item = 'urn:epc:id:sgtin:9521001.000101.7779';
+    const made = { ...commissioned, epcList: [item], quantityList: undefined };
+    await capture(documentOf(made, { ...observed(item, '2026-01-06T08:00:00Z'), disposition: 'recalled' }));
+    const destinationList = [{ type: 'possessing_party', destination: 'urn:epc:id:pgln:9521999.00000' }];
+    const shipped = { ...observed(item, '2026-01-07T08:00:00Z'), bizStep: 'shipping', destinationList };
+    const failing: Rpc = {
+      ...rpc,
+      callMany: async (method, params, options) =>
+        ['state_get', 'supply_getItem'].includes(method)
+          ? params.map(() => err(fault('BUSY', 'overloaded')))
+          : rpc.callMany(method, params, options),
+    };
+    expect(await captureAll([await parse(documentOf(made, shipped))], key, {}, failing)).toMatchObject([
+      {
+        events: [{ outcome: 'unknown' }, { outcome: 'recorded', alerts: [{ reason: 'RECALLED' }] }],
+        notices: [expect.stringMatching(/^no node tells whether the goods for .*9521999/)],
+      },
     ]);
   });
 

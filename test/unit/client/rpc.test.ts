@@ -468,12 +468,28 @@ describe('callMany', () => {
     expect(sizes).toEqual([BATCH_CALLS_MAX, 2]);
   });
 
+  it('does not report that data is deleted while another node is only busy', async () => {
+    const urls = [(await startNode(() => failure('PRUNED'))).url, (await startNode(() => failure('BUSY'))).url];
+    const answers = await rpcClient({ urls, ...noRetries }).callMany('token_get', Array(8).fill(token));
+    expect(answers.map(each => each.ok || each.error.code)).toEqual(Array(8).fill('BUSY'));
+  });
+
   it('returns an empty list without calls', async () => {
     expect(await rpcClient({ urls: [] }).callMany('token_get', [])).toEqual([]);
   });
 });
 
 describe('everyItem', () => {
+  it('gives up soon if the cursors go round in a circle', async () => {
+    const { url, calls } = await startNode((_method, _params, count) => ({
+      result: { items: [1], next: `${count % 3}` },
+    }));
+    expect(await everyItem(rpcClient({ urls: [url] }), 'token_list', {})).toMatchObject({
+      error: { code: 'BAD_ANSWER' },
+    });
+    expect(calls.length).toBeLessThan(10);
+  });
+
   it('follows the cursors to the last page', async () => {
     const { url, calls } = await startNode((_method, { cursor }) =>
       cursor === undefined
