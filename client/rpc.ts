@@ -362,12 +362,15 @@ async function repeatUnserved<R extends Result<unknown, Fault>>(
   const isUnserved = (fault: Fault) => isTransient(fault) || (hasOtherNodes && isNodeSpecific(fault));
   const mayPass = (answer: R) => !answer.ok && isTransient(answer.error);
   const unserved = answers.flatMap((each, i) => (!each.ok && isUnserved(each.error) ? [i] : []));
+  /** A node that is busy or down may have what the first one lacks, so the fault of that one must not look final. */
+  function giveUp(indexes: readonly number[], reason: R): void {
+    for (const i of indexes) if (!mayPass(answers[i]!)) answers[i] = reason;
+  }
   async function work(): Promise<void> {
     for (let i = unserved.shift(); i !== undefined; i = unserved.shift()) {
       const answer = await repeat(i);
-      if (!mayPass(answer)) answers[i] = answer;
-      // The busy node may have what the first one lacks, so that fault must not look final.
-      else for (const each of [i, ...unserved.splice(0)]) if (!mayPass(answers[each]!)) answers[each] = answer;
+      if (mayPass(answer)) giveUp([i, ...unserved.splice(0)], answer);
+      else answers[i] = answer;
     }
   }
   await Promise.all(Array.from({ length: REPEATED_CALLS_MAX }, work));

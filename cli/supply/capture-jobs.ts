@@ -260,15 +260,21 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
       return isTemporary;
     }
     countMax = results.length < read.length ? results.length : Math.min(2 * countMax, TOGETHER_MAX);
-    for (const result of results) {
-      const queued = queue[0]!;
-      // Only the attempt that recorded an event tells what looked wrong about it.
+    // Only the attempt that recorded an event tells what looked wrong about it.
+    for (const [at, result] of results.entries()) {
+      const queued = queue[at]!;
       const events = result.events.map((each, i) => {
         return { ...each, alerts: [...(queued.events[i]?.alerts ?? []), ...each.alerts] };
       });
-      const late = result.firstUnrecorded.find(({ code }) => NOT_IN_TIME.has(code) || ACCOUNT_REFUSED.has(code));
+      queue[at] = { ...queued, events };
+    }
+    for (const result of results) {
+      const { events } = queue[0]!;
+      // If all events are in blocks, an outcome is only unknown for want of an answer.
+      const undecided =
+        result.firstUnrecorded.length > 0 ? result.firstUnrecorded : events.filter(each => each.outcome === 'unknown');
+      const late = undecided.find(({ code }) => NOT_IN_TIME.has(code) || ACCOUNT_REFUSED.has(code));
       if (late !== undefined) {
-        queue[0] = { ...queued, events };
         const hint = ACCOUNT_REFUSED.has(late.code) ? late.hint : 'it will be sent again';
         onDelay({ code: late.code!, message: late.concerns ?? '', hint: hint ?? '' });
         return true;

@@ -8,7 +8,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { FinalReceipt } from '../../client/api.ts';
 import { parseDocument } from '../../client/epcis.ts';
-import type { CallOptions, Rpc } from '../../client/rpc.ts';
+import type { Rpc } from '../../client/rpc.ts';
 import { submitMany } from '../../client/submit-many.ts';
 import { TIMER_MS_MAX } from '../../client/timer.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
@@ -147,10 +147,10 @@ export async function captureDocuments(
   const declarations = byTime.filter(each => each.event.declaration !== null).reverse();
   const declaredHere: ReadonlySet<Hash> = new Set(declared.map(each => each.event.hash));
   /** Sets the result of events that the member has recorded before. Returns how many there are. */
-  async function finishRepeated(events: readonly Readable[], options?: CallOptions): Promise<number> {
+  async function finishRepeated(events: readonly Readable[]): Promise<number> {
     let count = 0;
     const repeated = events.map(each => ({ ...each, recordedAt: results.get(each.index)?.height ?? null }));
-    for await (const [each, earlier] of fetchEarlierRecords(ports.nodes[0]!, ports.wallet.address, repeated, options)) {
+    for await (const [each, earlier] of fetchEarlierRecords(ports.nodes[0]!, ports.wallet.address, repeated)) {
       const { isOwn, height, transaction, isVoid, conflictingId } = earlier;
       // The ledger decides what it means that another member has recorded it.
       if (!isOwn && each.recordedAt === null) continue;
@@ -164,9 +164,8 @@ export async function captureDocuments(
 
   /** A fault must not end the capture here: no later attempt would tell the alerts of the other events. */
   async function compareRecorded(events: readonly Readable[]): Promise<void> {
-    const { timeoutMs = COMPARING_MS_MAX, signal } = ports;
     try {
-      await finishRepeated(events, { retryTimeoutMs: timeoutMs, ...(signal && { signal }) });
+      await finishRepeated(events);
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       const reason = `an event with the same content is recorded, but no node tells whether it is this one (${error.message})`;
@@ -221,9 +220,6 @@ function countsOf(events: readonly EventResult[]): CaptureResult['counts'] {
 
 /** How many events are looked up at first to see whether they are recorded, before anything is sent. */
 const LOOKUP_COUNT = 16;
-
-/** How long to wait for a node that compares an event with its earlier record, unless there is a timeout. */
-const COMPARING_MS_MAX = 300_000;
 
 const CAPTURE_AGAIN = 'capture the document again: no event is recorded twice';
 

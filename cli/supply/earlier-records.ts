@@ -3,13 +3,13 @@
  * event that was declared an error counts as recorded, and so does a second event with the same content. If the two have
  * different ids of their own in `eventID`, the same thing happened twice and must not be counted only once.
  */
-import type { CallOptions, Rpc } from '../../client/rpc.ts';
+import type { Rpc } from '../../client/rpc.ts';
 import { decodeEntry } from '../../client/state-reader.ts';
 import type { EpcisEvent } from '../../ledger/modules/supply/epcis/event.ts';
 import { hashUri } from '../../ledger/modules/supply/epcis/event-hash.ts';
 import { eventRecords } from '../../ledger/modules/supply/record.ts';
 import type { Address } from '../../ledger/types/address.ts';
-import { ok, unwrap } from '../../ledger/types/errors.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 
 interface RepeatedEvent {
@@ -46,22 +46,19 @@ export async function* fetchEarlierRecords<T extends RepeatedEvent>(
   rpc: Rpc,
   sender: Address,
   repeated: readonly T[],
-  options?: CallOptions,
 ): AsyncGenerator<readonly [T, EarlierRecord]> {
   if (repeated.length === 0) return;
   const keys = repeated.map(({ event }) => ({ key: eventRecords.path(event.hash) }));
   const [account, answers] = await Promise.all([
-    rpc.call('account_get', { address: sender, limit: 1 }, options),
-    rpc.callMany('state_get', keys, options),
+    rpc.call('account_get', { address: sender, limit: 1 }),
+    rpc.callMany('state_get', keys),
   ]);
   for (const [i, each] of repeated.entries()) {
     let answer = answers[i]!;
-    if (each.recordedAt !== null) {
-      unwrap(account);
-      // The node has not reached that block yet.
-      if (unwrap(answer).value === null)
-        answer = ok(unwrap(await rpc.call('state_get', { ...keys[i]!, height: each.recordedAt }, options)));
-    }
+    // The node has not reached that block yet.
+    if (each.recordedAt !== null && answer.ok && answer.value.value === null)
+      answer = await rpc.call('state_get', { ...keys[i]!, height: each.recordedAt });
+    for (const read of [account, answer]) if (each.recordedAt !== null && !read.ok) throw new FaultError(read.error);
     const value = answer.ok ? answer.value.value : null;
     const { hash } = each.event;
     const record = decodeEntry(eventRecords, value, hash);

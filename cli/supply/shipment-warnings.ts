@@ -101,7 +101,8 @@ function recallWarnings(shipments: readonly EpcisEvent[], found: Answers<'supply
     const recall = recallOf(id);
     return recall === undefined ? [] : [`${id} was shipped, and a recall concerns it. ${recallLine(recall)}`];
   });
-  const unchecked = ids.filter(id => found.get(id)?.next !== null && recallOf(id) === undefined).length;
+  const isChecked = (id: string) => recallOf(id) !== undefined || found.get(id)?.next === null;
+  const unchecked = ids.filter(id => !isChecked(id)).length;
   if (unchecked === 0) return warnings;
   return [
     ...warnings,

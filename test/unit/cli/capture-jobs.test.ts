@@ -364,3 +364,22 @@ it.each([false, true])('writes what happens in a gateway, with --json: %s', json
     expect(written.stdout).toMatch(/\n {2}event 2: BAD_ID \(x\)\n {2}the document is kept in refused\/id.jsonld\n$/);
   }
 });
+
+it('captures a document again if the outcome of a recorded event is unknown, and keeps the alerts of the next one', async () => {
+  const folder = join(root, 'uncompared');
+  mkdirSync(folder);
+  for (const name of ['1766000000000-a', '1766000000001-b', '1766000000002-c'])
+    writeFileSync(join(folder, `${name}.jsonld`), '[]');
+  const alerts = [{ id: 'J1', reason: 'RECALLED', member: 'orchard' }];
+  const resultWith = (event: Partial<EventResult>) => ({ ...none, events: [{ ...ended, ...event }] });
+  const together = [
+    resultWith({ outcome: 'unknown', code: 'OUTCOME_UNKNOWN' }),
+    resultWith({ outcome: 'recorded', alerts }),
+  ];
+  const { jobs, results } = await run(folder, () => none, {
+    capture: async documents =>
+      documents.map(() => (documents.length > 1 && together.shift()) || resultWith({ outcome: 'alreadyRecorded' })),
+  });
+  expect(jobs.map(each => each.success)).toEqual([true, true, true, true]);
+  expect(results.flatMap(each => each!.events[0]!.alerts)).toEqual(alerts);
+});
