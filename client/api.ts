@@ -392,8 +392,8 @@ export interface Methods {
     { holder?: string; addressee?: string; container?: string; includeRecalls?: boolean } & PageRequest,
     Page<StockLine>
   >;
-  /** Returns the ids of lots whose number contains `number`, in any case. */
-  readonly supply_findLots: Method<{ number: string } & PageRequest, Page<string>>;
+  /** Returns the ids of lots whose number contains `number`, in any case; or is that, if `exact`. */
+  readonly supply_findLots: Method<{ number: string; exact?: boolean } & PageRequest, Page<string>>;
   /** Returns the ids of items, of any product, whose serial number is `number`. */
   readonly supply_findItems: Method<{ number: string } & PageRequest, Page<string>>;
   /** Finds events that match every condition. `since` (inclusive) and `until` (exclusive) limit the event time. */

@@ -2,11 +2,11 @@
 import type { Methods, Page } from '../client/api.ts';
 import { isConclusive, PERHAPS_WORDS, RECALL_WORDS, type RecallStatus, recallText } from '../client/recalls.ts';
 import type { Recall, StockLine, TraceStep } from '../client/supply-api.ts';
+import { canonicalUri } from '../ledger/modules/supply/epcis/epc-id.ts';
 import { type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import { capitalize } from './event.ts';
 import { type Html, html, type Part } from './html.ts';
 import { detailsLink, itemLink, memberLinks, pageUrl, timeElement } from './links.ts';
-import { fetchNamedThings, type SomeThings } from './named-things.ts';
 import type { Names } from './names.ts';
 import { itemsOf, type RpcCall, valuesOf, withinRateLimit } from './page-handler.ts';
 
@@ -83,6 +83,12 @@ export async function recalledStock(
 const EVENTS_MAX = 100;
 const LOOKUPS_MAX = 5;
 
+export interface RecalledThings {
+  readonly ids: ReadonlySet<string>;
+  /** False if there may be others. */
+  readonly isAll: boolean;
+}
+
 /**
  * The things in a trace graph that were recalled themselves. Recalls of what the page's own thing was made from are
  * already in its recall status.
@@ -91,9 +97,14 @@ export async function recalledAmong(
   call: RpcCall,
   steps: readonly TraceStep[],
   { items }: RecallStatus,
-): Promise<SomeThings> {
+): Promise<RecalledThings> {
   const known = new Set(items.map(({ id }) => id));
-  const { ids, isAll } = await fetchNamedThings(call, { disposition: 'recalled', limit: EVENTS_MAX });
+  const found = await call('supply_findEvents', { disposition: 'recalled', limit: EVENTS_MAX });
+  if (!found.ok) return { ids: known, isAll: false };
+  const { items: events, next, oldestHeight } = found.value;
+  const isCut = next !== null || oldestHeight > 1 || events.some(each => each.thingsCount > each.things.length);
+  const named = new Set(events.flatMap(({ things }) => things.map(({ id }) => id)));
+  const ids = new Set([...named].map(canonicalUri));
   const candidates = new Set(steps.map(({ id }) => id).filter(id => ids.has(id) && !known.has(id)));
   // The recall may have ended since.
   const lookups = await Promise.all(
@@ -102,6 +113,6 @@ export async function recalledAmong(
   const own = lookups.flatMap(itemsOf).filter(({ concern }) => concern === 'itself');
   return {
     ids: new Set([...known, ...own.map(({ id }) => id)]),
-    isAll: isAll && valuesOf(lookups).length === candidates.size,
+    isAll: !isCut && valuesOf(lookups).length === candidates.size,
   };
 }

@@ -11,15 +11,7 @@ import { GS1_KEYS, parseLabel } from './labels.ts';
 import { accountUrl, blockUrl, dealUrl, eventsUrl, itemUrl, memberUrl, transactionUrl } from './links.ts';
 import { fetchIssuers, fetchNames, issuerOf } from './names.ts';
 import { itemsOf, type PageHandler, type PageResponse, page, type RpcCall } from './page-handler.ts';
-import {
-  fetchAccounts,
-  isRecorded,
-  type OnGivenUp,
-  PAYERS_MAX,
-  SEARCHERS,
-  type Searcher,
-  type SearchMatch,
-} from './searchers.ts';
+import { fetchAccounts, type OnGivenUp, PAYERS_MAX, SEARCHERS, type Searcher, type SearchMatch } from './searchers.ts';
 import { watchCalls } from './unanswered-calls.ts';
 
 type Found = Result<PageResponse, Fault>;
@@ -45,11 +37,11 @@ export const search: PageHandler = async (given, { q = '' }): Promise<Found> => 
   const found =
     (await find(cachedCall, text, SEARCHERS, onGivenUp)) ??
     (isGs1Key ? null : await findLastWord(cachedCall, text, onGivenUp));
-  if (typeof found === 'string') return to(found);
-  if (found !== null) return showMatches(found, unanswered() === null);
-  // An empty result must be reliable, for example for the recall of a lot.
   const fault = unanswered();
-  return fault === null ? noResult(cachedCall, text, [...givenUp]) : err(fault);
+  if (found?.type === 'matches') return showMatches(found, fault === null);
+  // A redirect or an empty result must be reliable, for example for the recall of a lot.
+  if (fault !== null) return err(fault);
+  return found === null ? noResult(cachedCall, text, [...givenUp]) : to(found.address);
 };
 
 /** A Digital Link has a key and up to three qualifiers, each with its value. */
@@ -67,32 +59,36 @@ export const digitalLinks: Readonly<Record<string, PageHandler>> = Object.fromEn
   }),
 );
 
+/** The `address` of a text that can only mean one thing, or else what matches it. */
+type Finding = { readonly type: 'address'; readonly address: string } | Matches;
+
 interface Matches {
+  readonly type: 'matches';
   /** What was searched for. */
   readonly text: string;
   readonly found: readonly SearchMatch[];
 }
 
-/** Searches for a text. Returns an address if the text can only mean one thing, and null if nothing matches. */
+/** Searches for a text; null if nothing matches. */
 async function find(
   call: RpcCall,
   text: string,
   kinds: readonly Searcher[],
   onGivenUp: OnGivenUp,
-): Promise<Matches | string | null> {
+): Promise<Finding | null> {
   const known = await addressByForm(call, text);
-  if (known !== null) return known;
+  if (known !== null) return { type: 'address', address: known };
   const exact = await Promise.all(kinds.map(each => each.exact(call, text, onGivenUp)));
-  if (exact.flat().length > 0) return { text, found: exact.flat() };
+  if (exact.flat().length > 0) return { type: 'matches', text, found: exact.flat() };
   const similar = await Promise.all(kinds.map(each => each.similar?.(call, text, onGivenUp) ?? []));
-  return similar.flat().length > 0 ? { text, found: similar.flat() } : null;
+  return similar.flat().length > 0 ? { type: 'matches', text, found: similar.flat() } : null;
 }
 
 /**
  * Searches for the last word alone, because the words before it may only name the kind of thing: `Lot A-0901`, as pages
  * write it, or `jar 1101`. Null if nothing matches, or if the text is a single word.
  */
-async function findLastWord(call: RpcCall, text: string, onGivenUp: OnGivenUp): Promise<Matches | string | null> {
+async function findLastWord(call: RpcCall, text: string, onGivenUp: OnGivenUp): Promise<Finding | null> {
   const [, before, last] = /^(.*?)[ :#]+([^ :#]+)$/.exec(text) ?? [];
   if (before === undefined || last === undefined) return null;
   const kinds = SEARCHERS.filter(({ words }) => words.test(before.toLowerCase()));
@@ -138,7 +134,8 @@ const thingAddress = (epc: string): string => (isClass(epc) ? eventsUrl({ epc: c
 
 /** Often only the items and lots of a product have events, so those are searched too. */
 async function isKnown(call: RpcCall, epc: string): Promise<boolean> {
-  if (await isRecorded(call, epc)) return true;
+  // The node refuses to list the contents of an id without any record.
+  if ((await call('supply_listItems', { container: epc, limit: 1 })).ok) return true;
   return itemsOf(await call('supply_findEvents', { epc, limit: 1 })).length > 0;
 }
 

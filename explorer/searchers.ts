@@ -3,17 +3,17 @@
  * an invoice number can be as short as the height of a block.
  */
 
-import type { Page } from '../client/api.ts';
+import type { Page, PageRequest } from '../client/api.ts';
 import { idempotencyKey } from '../ledger/modules/kv/idempotency.ts';
 import { isKey } from '../ledger/modules/kv/key-value.ts';
-import { canonicalUri, classUriOf, lotNumberOf } from '../ledger/modules/supply/epcis/epc-id.ts';
+import { lotNumberOf } from '../ledger/modules/supply/epcis/epc-id.ts';
 import { BIZ_STEP, DISPOSITION } from '../ledger/modules/supply/epcis/vocabulary.ts';
 import { lastPart } from '../ledger/modules/supply/queries/search-terms.ts';
+import type { Fault, Result } from '../ledger/types/errors.ts';
 import { capitalize } from './event.ts';
 import type { Part } from './html.ts';
 import { cbvText, documentText, itemLabelHtml } from './labels.ts';
 import { blockUrl, type EventFilter, eventsUrl, folderUrl, itemUrl, keyUrl, memberUrl, tokenUrl } from './links.ts';
-import { fetchNamedThings, type SomeThings } from './named-things.ts';
 import { fetchNames } from './names.ts';
 import { itemsOf, parseNumber, type RpcCall, valuesOf } from './page-handler.ts';
 
@@ -40,10 +40,6 @@ export interface Searcher {
   readonly similar?: Search;
 }
 
-/** Events that are read to find the products, and products that are then searched. */
-const EVENTS_MAX = 200;
-const PRODUCTS_MAX = 50;
-
 /** `isAll`: whether all products were searched for the number. */
 const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
   to: itemUrl(id),
@@ -52,27 +48,10 @@ const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
   isPartial: !isAll,
 });
 
-/** Asks for the contents, because the node refuses that for ids without any record. */
-export const isRecorded = async (call: RpcCall, epc: string): Promise<boolean> =>
-  (await call('supply_listItems', { container: epc, limit: 1 })).ok;
-
-/** Finds the lots with a number by the products in their events, which is quick among any number of lots. */
-async function lotsInEvents(call: RpcCall, number: string): Promise<SomeThings> {
-  const named = await fetchNamedThings(call, { lot: number, limit: EVENTS_MAX });
-  const products = [...new Set([...named.ids].map(classUriOf))].filter(each => /\/01\/\d+$/.test(each));
-  const ids = products
-    .slice(0, PRODUCTS_MAX)
-    .map(each => canonicalUri(`${each}/10/${encodeURIComponent(number.toWellFormed())}`));
-  const known = await Promise.all(ids.map(id => isRecorded(call, id)));
-  return { ids: new Set(ids.filter((_, i) => known[i])), isAll: named.isAll && products.length <= PRODUCTS_MAX };
-}
-
 const lots: Search = async (call, number, onGivenUp) => {
-  const { ids, isAll } = await lotsInEvents(call, number);
-  const { items, next } = isAll ? { items: [], next: null } : await scan(call, 'supply_findLots', number);
-  if (next !== null) onGivenUp('lots');
-  const all = new Set([...ids, ...items.filter(id => lotNumberOf(id) === number)]);
-  const found = [...all].map(id => numberMatch(id, next === null));
+  const { items, next } = await scan(page => call('supply_findLots', { number, exact: true, ...page }));
+  if (next !== null) onGivenUp('products');
+  const found = items.map(id => numberMatch(id, next === null));
   return found.length > 0 ? found : eventsOn(call, { lot: number }, `Lot ${number}`);
 };
 
@@ -81,14 +60,10 @@ const MATCHES_SHOWN = 25;
 const PAGES_SCANNED_MAX = 5;
 
 /** The first page with a match, or else the last one that was read: a page can be empty although a later one is not. */
-async function scan(
-  call: RpcCall,
-  method: 'supply_findLots' | 'supply_findItems',
-  number: string,
-): Promise<Page<string>> {
+async function scan(fetchPage: (page: PageRequest) => Promise<Result<Page<string>, Fault>>): Promise<Page<string>> {
   let cursor: string | undefined;
   for (let pages = 1; ; pages++) {
-    const page = await call(method, { number, limit: MATCHES_SHOWN, cursor });
+    const page = await fetchPage({ limit: MATCHES_SHOWN, cursor });
     if (!page.ok) return { items: [], next: cursor ?? null };
     const { items, next } = page.value;
     if (items.length > 0 || next === null || pages === PAGES_SCANNED_MAX) return page.value;
@@ -102,7 +77,7 @@ const PART_LENGTH_MIN = 3;
 /** Lots whose number contains the text, which may come from a damaged label. */
 const similarLots: Search = async (call, part, onGivenUp) => {
   if (part.length < PART_LENGTH_MIN || part.length > 20) return [];
-  const { items, next } = await scan(call, 'supply_findLots', part);
+  const { items, next } = await scan(page => call('supply_findLots', { number: part, ...page }));
   if (next !== null) onGivenUp('lots');
   const about = next === null ? null : 'there are more lots like this: enter more of the number';
   return items.map(id => ({
@@ -113,7 +88,7 @@ const similarLots: Search = async (call, part, onGivenUp) => {
 
 const items: Search = async (call, number, onGivenUp) => {
   if (!/^[!-~]{1,20}$/.test(number)) return [];
-  const { items, next } = await scan(call, 'supply_findItems', number);
+  const { items, next } = await scan(page => call('supply_findItems', { number, ...page }));
   if (next !== null) onGivenUp('products');
   return items.map(id => numberMatch(id, next === null));
 };

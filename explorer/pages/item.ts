@@ -26,11 +26,10 @@ import { fetchSent } from '../history.ts';
 import { type Html, html, joined, type Part } from '../html.ts';
 import { itemLabelHtml, itemLabelText, quantityText } from '../labels.ts';
 import { eventsUrl, itemLink, pageUrl, timeElement } from '../links.ts';
-import type { SomeThings } from '../named-things.ts';
 import { fetchIssuers, fetchNames, type Issuers, type Names } from '../names.ts';
 import { itemsOf, type PageAnswer, type PageHandler, page } from '../page-handler.ts';
 import { isProvable, proofFile, proofName, proofPart } from '../proof.ts';
-import { recalledAmong, recallWords } from '../recalls.ts';
+import { type RecalledThings, recalledAmong, recallWords } from '../recalls.ts';
 import { traceGraph } from '../trace-graph.ts';
 import { whereWords } from '../whereabouts.ts';
 
@@ -48,7 +47,7 @@ interface ItemView {
   readonly upstream: Result<Listed<TraceStep>, Fault>;
   readonly downstream: Result<Listed<TraceStep>, Fault>;
   /** The recalled things in these two traces. */
-  readonly recalled: SomeThings;
+  readonly recalled: RecalledThings;
   readonly isProvable: boolean;
   readonly names: Names;
   /** The members that issued the ids of places. */
@@ -215,7 +214,9 @@ function provenance({ id, recalls, upstream, downstream, recalled, names }: Item
     isAlone
       ? paragraph(isComplete ? 'Nothing is recorded.' : 'Nothing found so far, but there is more to search.')
       : html`<div class="picture">${traceGraph(before.items, after.items, names, recalled.ids)}</div>`,
-    recalled.isAll ? null : paragraph('Things that are not marked may be recalled, too: their own pages tell.'),
+    recalled.isAll
+      ? null
+      : paragraph('This graph may not mark every recall. The page of each thing has its own status.'),
     isAlone || isComplete ? null : paragraph('The graph shows only a part; the lists are complete.'),
     isAlone && !isComplete
       ? pagination([

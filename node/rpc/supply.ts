@@ -6,6 +6,7 @@ import { type ConnectedStep, trace } from '../../ledger/modules/supply/queries/c
 import { type EventAnswer, eventsOf } from '../../ledger/modules/supply/queries/events.ts';
 import { contentsPage, inbound, inventory } from '../../ledger/modules/supply/queries/inventory.ts';
 import { type ItemAnswer, isRecorded, itemOf, type LotAnswer } from '../../ledger/modules/supply/queries/item.ts';
+import { itemsWith, lotsNumbered } from '../../ledger/modules/supply/queries/label-numbers.ts';
 import { lotsWith } from '../../ledger/modules/supply/queries/lots.ts';
 import type { Page, Reader } from '../../ledger/modules/supply/queries/reader.ts';
 import { REASONS, recall } from '../../ledger/modules/supply/queries/recall.ts';
@@ -15,7 +16,6 @@ import {
   type RecallAnswer,
   recallsOf,
 } from '../../ledger/modules/supply/queries/recall-lookup.ts';
-import { itemsWith } from '../../ledger/modules/supply/queries/serial-numbers.ts';
 import { issuerOf } from '../../ledger/modules/supply/registration.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { createFairMutex, type FairSemaphore } from '../fair-semaphore.ts';
@@ -357,11 +357,11 @@ function findLots(supply: SupplyReader): Method {
   return method({
     name: 'supply_findLots',
     summary:
-      'Lists the lots of all products whose number contains a text, in any case, for labels that are damaged. A page can be short or empty without being the last.',
-    params: { number: text('a part of a lot number', /^.{1,20}$/su), ...pageParams },
+      'Lists the lots of all products whose number contains a text, in any case, for labels that are damaged; or with `exact`, those with exactly this number. A page can be short or empty without being the last.',
+    params: { number: text('a part of a lot number', /^.{1,20}$/su), exact: v.optional(v.boolean()), ...pageParams },
     result: pageObject(v.string()),
     errors: ['RATE_LIMITED'],
-    handler: searchByNumber(supply, lotsWith),
+    handler: (params, context) => searchByNumber(supply, params.exact ? lotsNumbered : lotsWith)(params, context),
   });
 }
 

@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
 import { publicKeyOf } from '#crypto';
-import type { Methods } from '../../../client/api.ts';
-import { itemUrl } from '../../../explorer/links.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { search } from '../../../explorer/search.ts';
@@ -11,7 +9,7 @@ import { canonicalUri } from '../../../ledger/modules/supply/epcis/epc-id.ts';
 import { ok } from '../../../ledger/types/errors.ts';
 import { commission } from '../ledger/modules/supply/event-builders.ts';
 import { captureAll, createSupplyLedger } from '../ledger/modules/supply/harness.ts';
-import { amount, FOREIGN_LOT, GAMMA, LOT, PALLET, PREFIXES } from '../ledger/modules/supply/ids.ts';
+import { amount, GAMMA, LOT, PALLET, PREFIXES } from '../ledger/modules/supply/ids.ts';
 import { addressOf, DEAL_IDS, GENESIS_ID, keyOf, transferOf, validators } from '../node/rpc/ledger.ts';
 import { changing, createTestLedger, failing } from './test-ledger.ts';
 
@@ -118,24 +116,27 @@ test('finds an item by its serial number, although no recent event names its pro
 });
 
 test('finds the page of a lot by its number, or lists the lots of all products with that number', async () => {
-  const withLots =
-    (...lots: readonly string[]): RpcCall =>
-    async (method, params) => {
-      if (method === 'supply_listItems' && 'container' in params && params.container?.endsWith('/10/7'))
-        return ok({ items: [], next: null } as unknown as Methods[typeof method]['result']);
-      if (method !== 'supply_findEvents' || !('lot' in params) || params.lot !== '7') return call(method, params);
-      const things = lots.map(id => ({ id, quantity: null, unit: null }));
-      return ok({ items: [{ things }], next: null, oldestHeight: 1 } as unknown as Methods[typeof method]['result']);
-    };
-  const [own, foreign] = [item('01/04012345222227/10/7'), item('01/00614141777778/10/7')];
+  // Neither the events are needed, which a node may have deleted, nor do similar numbers get in the way.
+  const similar = Array.from({ length: 30 }, (_, i) => LOT(`${i}7`));
+  const withLots = (...lots: readonly string[]): RpcCall => {
+    const goods = createSupplyLedger(PREFIXES);
+    captureAll(goods, [['acme', commission(1, [], { quantityList: [...similar, ...lots].map(id => amount(id, 5)) })]]);
+    return createTestLedger({ supply: { ...ledger.supply, newest: () => goods.reader } }).call;
+  };
+  for (const q of ['ü'.repeat(20), '😀'.repeat(20), '\ud800', '7/21/1', '..', '%'])
+    expect(await search(withLots(), { q }), q).toMatchObject({ error: { code: 'NOT_FOUND' } });
+  const [own, other] = [item('01/04012345222227/10/7'), item('01/04012345333336/10/7')];
   for (const q of ['7', 'lot 7']) expect(await search(withLots(LOT('7')), { q })).toMatchObject({ value: { to: own } });
-  expect((await resultsOf(withLots(LOT('7'), FOREIGN_LOT('7')), '7')).map(([to]) => to)).toEqual([own, foreign]);
+  expect((await resultsOf(withLots(LOT('7'), 'urn:epc:class:lgtin:4012345.033333.7'), '7')).map(([to]) => to)).toEqual([
+    own,
+    other,
+  ]);
 });
 
 test('lists the lots whose number contains a text, and opens the page of one that differs only in case', async () => {
   const lots = ['A-0901', 'A-0903'].map(lot => canonicalUri(LOT(lot)));
   const withLots: RpcCall = async (method, params) => {
-    if (method !== 'supply_findLots') return call(method, params);
+    if (method !== 'supply_findLots' || 'exact' in params) return call(method, params);
     const { number, cursor } = params as { readonly number: string; readonly cursor?: string };
     // The first page is empty.
     const items = cursor === undefined ? [] : lots.filter(id => id.includes(number));
@@ -155,7 +156,9 @@ test.each([
 ])('gives up if there are too many %s, and says so', async (things, scanning) => {
   let pages = 0;
   const huge: RpcCall = async (method, params) =>
-    method === scanning ? (ok({ items: [], next: ++pages < 100 ? `${pages}` : null }) as never) : call(method, params);
+    method === scanning && !('exact' in params)
+      ? (ok({ items: [], next: ++pages < 100 ? `${pages}` : null }) as never)
+      : call(method, params);
   expect(await search(huge, { q: 'X-77' })).toMatchObject({
     error: {
       message: expect.stringContaining(`too many ${things}`),
@@ -175,23 +178,6 @@ test.each(['RATE_LIMITED', 'BUSY', 'STORE_FAILED'])('reports %s instead of an em
 test('does not open a block if the node was too busy to look for an item with that number', async () => {
   expect(await resultsOf(failing(call, 'supply_findItems'), '1')).toEqual([['/block/1', 'Block 1']]);
 });
-
-test.each([
-  ['deleted', { oldestHeight: 900, thingsCount: 1 }],
-  ['too long to list it', { oldestHeight: 1, thingsCount: 11 }],
-])(
-  'finds a lot whose events are %s, and does not open that of another product',
-  async (_, { oldestHeight, thingsCount }) => {
-    const goods = createSupplyLedger(PREFIXES);
-    const lots = [LOT('A7'), 'urn:epc:class:lgtin:4012345.033333.A7'];
-    captureAll(goods, [['acme', commission(1, [], { quantityList: [...lots, LOT('A77')].map(id => amount(id, 5)) })]]);
-    const { call } = createTestLedger({ supply: { ...ledger.supply, newest: () => goods.reader } });
-    const partial = changing(call, 'supply_findEvents', (_, { lot }) =>
-      lot ? { items: [{ things: [{ id: lots[0] }], thingsCount }], oldestHeight } : {},
-    );
-    expect((await resultsOf(partial, 'A7')).map(([to]) => to)).toEqual(lots.map(id => itemUrl(id)));
-  },
-);
 
 test('lists members with the same name together with their ids', async () => {
   const withDouble = changing(call, 'member_list', ({ items }) => {

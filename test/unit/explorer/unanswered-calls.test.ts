@@ -67,7 +67,7 @@ test('a graph says if not all recalls were compared with it', async () => {
       '/item',
       { id: SERIAL(9) },
     );
-  expect(await graphWith({})).not.toContain('may be recalled');
+  expect(await graphWith({})).not.toContain('may not mark');
   for (const events of [{ next: 'MQ' }, { oldestHeight: 900 }, { items: [{ things: [], thingsCount: 11 }] }])
-    expect(await graphWith(events)).toContain('may be recalled');
+    expect(await graphWith(events)).toContain('may not mark');
 });

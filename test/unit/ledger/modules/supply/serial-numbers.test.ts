@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { canonicalUri } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
-import { itemsWith } from '../../../../../ledger/modules/supply/queries/serial-numbers.ts';
+import { itemsWith } from '../../../../../ledger/modules/supply/queries/label-numbers.ts';
 import { latestReader } from '../../../../../node/rpc/supply.ts';
 import { runForClient } from '../../../../../node/scheduler.ts';
 import { temporaryDirectory } from '../../../../temporary-directory.ts';
