@@ -30,6 +30,10 @@ export function joinReceivedRecords(connection: object): void {
   let reads = 0;
   decoder.decode = function* (data) {
     if (++reads % READS_UNJOINED_MAX === 0 && buffer.byteLength > 0) joinPieces(buffer);
-    for (const record of decode(data)) yield record.subarray();
+    for (const record of decode(data)) {
+      yield record.subarray();
+      // The library would notice the end of the data by throwing an error, with a stack trace, for every read.
+      if (buffer.byteLength === 0) return;
+    }
   };
 }

@@ -224,6 +224,27 @@ describe('a peer with the default settings of libp2p', () => {
     await eventually('everything has arrived', () => received === BYTES);
   });
 
+  it('is read without an error at the end of each record', async () => {
+    let received = 0;
+    const bytes = ({ length }: Bytes) => {
+      received += length;
+    };
+    const reader = await startTransport('reader', {
+      stream: (_protocol, stream) => stream.read({ bytes, end: () => {} }),
+    });
+    const connection = await (await startPeer()).dial(multiaddr(reader.addresses()[0]!));
+    const stream = await connection.newStream(PROTOCOL);
+    const apply = vi.fn(Reflect.apply);
+    vi.stubGlobal('RangeError', new Proxy(RangeError, { apply }));
+    onTestFinished(() => void vi.unstubAllGlobals());
+    for (let sent = 1; sent <= 20; sent++) {
+      stream.send(utf8('?'));
+      await eventually('it has arrived', () => received === sent);
+    }
+    // The peer, which runs in this process too, creates one for each of its few reads.
+    expect(apply.mock.calls.length).toBeLessThan(received);
+  });
+
   it('may send STREAM_WINDOW_BYTES on a stream as soon as it is open', async () => {
     const peer = await startPeer();
     const windows: number[] = [];
