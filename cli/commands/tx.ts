@@ -169,6 +169,9 @@ async function contentText(context: Context, signed: IdentifiedTransaction, { ge
   return indentedText(await toDisplayValue({ ...content, operations }, ownUnitOf));
 }
 
+/** Without the message of the node, which could make up terms in it. */
+const NOT_KNOWN = 'not known: no node has told; try again, or ask another with --rpc';
+
 /**
  * Adds what an operation refers to only by an id: the terms of the deal that it sets something aside for, or the change
  * that it votes on.
@@ -177,14 +180,14 @@ async function withReferredTerms(fields: Fields, rpc: Rpc): Promise<Fields> {
   const { kind } = fields;
   if (kind === vote.kind || kind === withdraw.kind) {
     const proposal = await fetchTransaction(rpc, fields.proposal as TransactionId);
-    if (!proposal.ok) return { kind, change: `not known: ${proposal.error.message}`, ...fields };
+    if (!proposal.ok) return { kind, change: NOT_KNOWN, ...fields };
     const proposing = proposal.value.body.operations.find(each => each.kind === propose.kind);
     return proposing ? { kind, change: fieldsOf(proposing).change, ...fields } : fields;
   }
   const { deal = null } = (kind === setAside.kind ? fields.which : {}) as { readonly deal?: TransactionId };
   if (deal === null) return fields;
   const known = await readDeal(rpc, deal);
-  if (!known.ok) return { kind, payments: `not known: ${known.error.message}`, ...fields };
+  if (!known.ok) return { kind, payments: NOT_KNOWN, ...fields };
   if (known.value.open === null) return fields;
   const { until, payments } = known.value.open;
   return { kind, until, payments, ...fields };

@@ -311,7 +311,7 @@ describe('with a busy node', () => {
     refuseOnce('deal_get');
     expect((await runHere('tx', 'show', file)).stdout).toContain('0.02 QRT');
     refuse('deal_get');
-    expect((await runHere('tx', 'show', file)).stdout).toMatch(/payments.+not known: refused: BUSY/);
+    expect((await runHere('tx', 'show', file)).stdout).toMatch(/payments.+not known: no node has told/);
   });
 
   it.each([
