@@ -95,6 +95,13 @@ groups:
         annotations:
           summary: "peers of {{ $labels.instance }} send more than it has time for"
           description: "`PEER_FLOOD` in its log says which. If the machine is not overloaded, contact their operator."
+      - alert: QuorateOverloaded
+        expr: rate(quorate_mempool_busy_total[2m]) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refuses transactions as BUSY; the bottleneck is: {{ $labels.bottleneck }}"
+          description: "`signatures`: add cores to this node. `line`: check its bandwidth to the validators, and their load. `blocks`: look for a slow or missing validator; if there is none, clients send more than the network can record, as in a bulk import."
       - alert: QuorateSignaturesWait
         expr: quorate_verification_waiting_signatures > 5000
         for: 1m
@@ -129,6 +136,27 @@ groups:
         annotations:
           summary: "a durable write takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
           description: "A validator delays the whole network with that whenever it leads. Give it a disk of its own, or a faster one. If its event loop is as slow, it lacks processor time instead."
+      - alert: QuorateDiskStalled
+        expr: quorate_node_unready{code="DISK_STALLED"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} waits for a write that does not finish"
+          description: "Check the disk that holds `data/`. The node continues by itself when the write is done."
+      - alert: QuorateDatabaseSlow
+        expr: rate(quorate_storage_stall_seconds_total[5m]) > 0.5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} waits for its database {{ $value | humanizePercentage }} of the time"
+          description: "That is usual while it catches up. Otherwise give it a faster disk or more cores, and send audits and searches to an observer."
+      - alert: QuorateSignerSlow
+        expr: histogram_quantile(0.5, rate(quorate_signer_seconds_bucket[5m])) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the signer of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a vote"
+          description: "A block needs up to three, and the network waits for them whenever this validator leads. Check the disk of the signer, its key module, and the line to it."
       - alert: QuorateBadSignatures
         expr: rate(quorate_mempool_rejected_total{code="BAD_SIGNATURE"}[5m]) > 1
         for: 5m

@@ -3,15 +3,24 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom
 import type { Chain } from '../ledger/chain.ts';
 import type { Mempool } from '../ledger/mempool.ts';
 import { treeSize } from '../ledger/state/tree.ts';
+import type { Fault } from '../ledger/types/errors.ts';
 import type { Height, Millis, NodeId } from '../ledger/types/ids.ts';
 import type { Agreement, BlockTimes } from './agreement/agreement.ts';
 import type { NetworkClock } from './clock.ts';
 import type { DiskWatch } from './disk-watch.ts';
+import { BOTTLENECKS } from './intake/bottleneck.ts';
 import type { VerificationPool } from './intake/verification-pool.ts';
 import type { Verifier } from './intake/verifier.ts';
-import { forkReasonOf } from './readiness.ts';
-import { type ChainReader, CONNECTION_LIMITS, type ConnectionLimit } from './rpc/ports.ts';
+import { forkReasonOf, UNREADY_CODES, type UnreadyReason } from './readiness.ts';
+import {
+  type ChainReader,
+  CONNECTION_LIMITS,
+  type ConnectionLimit,
+  QUOTA_LIMITS,
+  type QuotaLimit,
+} from './rpc/ports.ts';
 import type { StateCache } from './state/state-cache.ts';
+import type { Store } from './storage/store.ts';
 
 /** What the gauges are read from, at each scrape. */
 export interface MeasuredParts {
@@ -29,6 +38,8 @@ export interface MeasuredParts {
   readonly firstHeight: Height;
   /** How long a block has been overdue; 0 if none is. */
   overdueMs(): Millis;
+  unreadyReasons(): readonly UnreadyReason[];
+  readonly store: Pick<Store, 'totalStallMs'>;
   readonly disk: DiskWatch;
   readonly clock: NetworkClock;
   /** The node's validator key; null for an observer. */
@@ -42,12 +53,16 @@ export interface Metrics {
   finalised(transactions: number, times: BlockTimes): void;
   /** Records how long a sync of the write-ahead log took. */
   synced(durationMs: Millis): void;
-  /** Counts refused transactions by the code of the refusal. */
-  rejected(code: string, transactions: number): void;
+  /** Records how long a signer outside the node took for a vote. */
+  signerAnswered(durationMs: Millis): void;
+  /** Counts refused transactions by the code of the refusal, and by its bottleneck if it names one. */
+  rejected(reason: Pick<Fault, 'code' | 'data'>, transactions: number): void;
   /** Records an answered API call. `code` is null for a result, else the error code. */
   called(method: string, code: string | null, durationMs: number): void;
   /** Counts a connection that the API has refused. */
   refused(limit: ConnectionLimit): void;
+  /** Counts a time that a caller of the API has reached its quota. */
+  throttled(limit: QuotaLimit): void;
   /** The metrics in Prometheus' text format. */
   text(): Promise<string>;
   readonly contentType: string;
@@ -110,9 +125,26 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     });
   }
 
+  /** A counter whose labels are known. All begin at 0: Prometheus sees no increase in a series that begins above it. */
+  function counterBy(label: string, values: readonly string[], name: string, help: string): Counter {
+    const counter = new Counter({ name, help, labelNames: [label], registers });
+    for (const value of values) counter.inc({ [label]: value }, 0);
+    return counter;
+  }
+
   const histogram = (name: string, help: string): Histogram =>
     new Histogram({ name, help, registers, buckets: SECONDS });
 
+  new Gauge({
+    name: 'quorate_node_unready',
+    help: '1 for each reason why /health/ready responds with 503',
+    labelNames: ['code'],
+    registers,
+    collect() {
+      const reasons = parts().unreadyReasons();
+      for (const code of UNREADY_CODES) this.set({ code }, Number(reasons.some(each => each.code === code)));
+    },
+  });
   gauge('quorate_consensus_height', 'Height of the last final block', ({ chain }) => chain.final.header.height);
   gauge(
     'quorate_consensus_view',
@@ -134,12 +166,19 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     'Validators not heard from lately',
     ({ agreement }) => agreement.status().missing.length,
   );
+  gauge(
+    'quorate_consensus_late_validators',
+    'Validators whose last turns to lead have timed out',
+    ({ agreement }) => agreement.status().late?.length ?? 0,
+  );
   total(
     'quorate_consensus_equivocations_total',
     'Equivocations of validators seen',
     ({ agreement }) => agreement.status().equivocations,
   );
-  gauge('quorate_consensus_voting', '1 while this node votes', ({ agreement }) => Number(agreement.status().voting));
+  gauge('quorate_consensus_voting', '1 while this node votes', ({ agreement }) =>
+    Number(agreement.status().voting && agreement.signerFault() === null),
+  );
   gauge(
     'quorate_consensus_validator',
     '1 while the key of this node is in the validator set, whether it votes or not',
@@ -219,6 +258,11 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
   );
   gauge('quorate_disk_size_bytes', 'Size of that disk', ({ disk }) => disk.space.totalBytes);
   total(
+    'quorate_storage_stall_seconds_total',
+    'Time that consensus and block sync have waited for the database to write earlier blocks',
+    ({ store }) => store.totalStallMs() / 1_000,
+  );
+  total(
     'quorate_storage_damage_total',
     'Requests of clients and other nodes that failed on damaged data in the store',
     ({ damageFound }) => damageFound,
@@ -242,7 +286,8 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     'From the first message of a height to its decision',
   );
   const interval = histogram('quorate_consensus_block_interval_seconds', 'Time between two final blocks');
-  const block = histogram('quorate_ledger_block_seconds', 'Time to execute a block and update the ledger');
+  const block = histogram('quorate_ledger_block_seconds', 'Time to execute a block');
+  const signer = histogram('quorate_signer_seconds', 'Time that a signer outside the node takes for a vote');
   const sync = new Histogram({
     name: 'quorate_storage_sync_seconds',
     help: 'Time that a sync of the write-ahead log takes',
@@ -279,14 +324,24 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     buckets: SECONDS,
     registers,
   });
-  const refused = new Counter({
-    name: 'quorate_rpc_connections_refused_total',
-    help: 'Connections that the API closed at once, by the limit that was reached',
-    labelNames: ['limit'],
-    registers,
-  });
-  // Prometheus sees no increase in a series that begins above 0.
-  for (const limit of CONNECTION_LIMITS) refused.inc({ limit }, 0);
+  const busy = counterBy(
+    'bottleneck',
+    BOTTLENECKS,
+    'quorate_mempool_busy_total',
+    'Transactions refused with BUSY, by what was too slow for them',
+  );
+  const refused = counterBy(
+    'limit',
+    CONNECTION_LIMITS,
+    'quorate_rpc_connections_refused_total',
+    'Connections that the API closed at once, by the limit that was reached',
+  );
+  const throttled = counterBy(
+    'limit',
+    QUOTA_LIMITS,
+    'quorate_rpc_throttled_total',
+    'Times that a caller was refused or delayed, by the quota that it had used up',
+  );
   let lastFinalAt: Millis | null = null;
   const [proposerLabel, rejectedCode, method, code] = [bounded(), bounded(), bounded(), bounded()];
 
@@ -303,13 +358,18 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
       if (decisionMs !== null) round.observe(decisionMs / 1_000);
     },
     synced: durationMs => sync.observe(durationMs / 1_000),
-    rejected: (value, transactions) => rejected.inc({ code: rejectedCode(value) }, transactions),
+    signerAnswered: durationMs => signer.observe(durationMs / 1_000),
+    rejected({ code, data }, transactions) {
+      rejected.inc({ code: rejectedCode(code) }, transactions);
+      if (typeof data?.bottleneck === 'string') busy.inc({ bottleneck: data.bottleneck }, transactions);
+    },
     called(name, outcome, durationMs) {
       const label = method(name);
       requests.inc({ method: label, code: outcome === null ? 'ok' : code(outcome) });
       seconds.observe({ method: label }, durationMs / 1_000);
     },
     refused: limit => refused.inc({ limit }),
+    throttled: limit => throttled.inc({ limit }),
     text: async () => (await registry.metrics()) + (await processRegistry.metrics()),
     contentType: registry.contentType,
   };

@@ -31,13 +31,14 @@ import { MIB, SNAPSHOT_AGE_MS_MAX, WAITERS_MAX } from './limits.ts';
 import { listenFault } from './listen-fault.ts';
 import { createLog, type Log } from './log.ts';
 import { createLogThrottle } from './log-throttle.ts';
-import { createMetrics } from './metrics.ts';
+import { createMetrics, type Metrics } from './metrics.ts';
 import { startMetricsServer } from './metrics-server.ts';
 import { createTransactionBatches } from './network/transaction-batches.ts';
 import { clientsAllowed, memoryFault, openFilesFault, openFilesLimit, stateCacheMb, tlsFault } from './preflight.ts';
 import { prover } from './prover.ts';
 import { logReadiness } from './readiness.ts';
 import { createRequestFaults } from './request-faults.ts';
+import { readiness } from './rpc/health.ts';
 import { type MethodPorts, methods } from './rpc/methods.ts';
 import type { ServerReporter } from './rpc/ports.ts';
 import { type Server, startServer } from './rpc/server.ts';
@@ -100,9 +101,10 @@ async function compose(
   // Recent transaction ids are read from these blocks, for deduplication: by the next start, and by nodes that download
   // a snapshot.
   const keptMs = Math.max(retention, SNAPSHOT_AGE_MS_MAX + 2 * genesis.limits.windowMs);
-  const metrics = createMetrics(() => ({
+  const metrics: Metrics = createMetrics(() => ({
     ...{ chain, reader, cache, pool, agreement, verifier, verificationPool, firstHeight },
-    ...{ overdueMs, disk, clock, self, damageFound: requestFaults.damageFound() },
+    ...{ overdueMs, store, disk, clock, self, damageFound: requestFaults.damageFound() },
+    unreadyReasons: () => readiness(reader, node).reasons,
   }));
   const store = await openStore(home.dataDirectory, {
     ...{ genesisId: networkId, accountHistory, retention: { keptMs }, votedMarker: home.votedMarker, failed: fatal },
@@ -191,6 +193,7 @@ async function compose(
     seed: randomBytes(8).readBigUInt64BE(),
     intake: peerIntake,
     overdueMs,
+    signerAnswered: metrics.signerAnswered,
     flushTransactions: batches.flush,
     finalised({ block, changes, undo, failures }, times) {
       for (const failure of failures)
@@ -258,6 +261,7 @@ async function compose(
   const shouldLogRefusal = createLogThrottle();
   const server = await openApi(home.config, ports, {
     recordCall: metrics.called,
+    recordThrottling: metrics.throttled,
     recordRefusal(limit, address) {
       metrics.refused(limit);
       if (shouldLogRefusal(limit)) log.warn({ limit, address }, 'the API has no room for more connections');

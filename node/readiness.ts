@@ -48,7 +48,7 @@ const DAMAGED =
   'and fetches the blocks from its peers';
 
 /** A disk that takes so long for a write hangs. By default, the others have long gone on without this node. */
-const SYNC_WAIT_MS_MAX = 5_000;
+const WRITE_WAIT_MS_MAX = 5_000;
 
 const STALLED_DISK =
   'the disk does not finish a write, so this node neither votes nor stores blocks: check the disk that holds data/; ' +
@@ -59,20 +59,23 @@ const withoutSigner = (fault: string): string =>
   'start the signer that validator.signer names, and stop every other node that uses it: this node continues by itself';
 
 /** Codes are part of the API: docs/operations.md lists them, and monitoring relies on them. */
+export const UNREADY_CODES = [
+  'STORE_DAMAGED',
+  'DISK_STALLED',
+  'NO_SIGNER',
+  'FORKED',
+  'NO_PEERS',
+  'NO_QUORUM',
+  'FETCHING_BLOCKS',
+  'AWAITING_BLOCKS',
+  'NOT_VOTING',
+  'VOTES_LOST',
+  'NO_PROGRESS',
+  'BEHIND',
+] as const;
+
 export interface UnreadyReason {
-  readonly code:
-    | 'STORE_DAMAGED'
-    | 'DISK_STALLED'
-    | 'NO_SIGNER'
-    | 'FORKED'
-    | 'NO_PEERS'
-    | 'NO_QUORUM'
-    | 'FETCHING_BLOCKS'
-    | 'AWAITING_BLOCKS'
-    | 'NOT_VOTING'
-    | 'VOTES_LOST'
-    | 'NO_PROGRESS'
-    | 'BEHIND';
+  readonly code: (typeof UNREADY_CODES)[number];
   /** One line for people. */
   readonly message: string;
 }
@@ -97,8 +100,8 @@ export interface ReadinessInput extends Pick<Status, 'voting' | 'votesFrom' | 'a
   readonly overdueMs: Millis;
   /** Why the signer of this validator does not sign; null if it does, or if the node has the key. */
   readonly signerFault: string | null;
-  /** How long this node has been waiting for a write to become durable. */
-  readonly syncWaitMs: Millis;
+  /** How long this node has been waiting for its log or its database. */
+  readonly writeWaitMs: Millis;
   /** Whether a read of stored data has failed on damage since the node started. */
   readonly isDamaged: boolean;
 }
@@ -109,7 +112,7 @@ const reason = (code: UnreadyReason['code'], message: string): UnreadyReason => 
 export const unreadyReasons = (input: ReadinessInput): readonly UnreadyReason[] =>
   [
     input.isDamaged ? reason('STORE_DAMAGED', DAMAGED) : null,
-    input.syncWaitMs < SYNC_WAIT_MS_MAX ? null : reason('DISK_STALLED', STALLED_DISK),
+    input.writeWaitMs < WRITE_WAIT_MS_MAX ? null : reason('DISK_STALLED', STALLED_DISK),
     input.signerFault === null ? null : reason('NO_SIGNER', withoutSigner(input.signerFault)),
     inactiveReason(input),
   ].filter(each => each !== null);

@@ -230,7 +230,7 @@ export interface NodeParts {
   readonly nodeKey: PublicKey;
   readonly validator: { readonly self: NodeId } | null;
   readonly chain: Pick<Chain, 'final'>;
-  readonly store: Pick<Store, 'syncWaitMs'>;
+  readonly store: Pick<Store, 'writeWaitMs'>;
   readonly spec: CoreSpec;
   readonly agreement: Pick<Agreement, 'status' | 'network' | 'heightOf' | 'forkReason' | 'signerFault'>;
   readonly evidence: readonly Evidence[];
@@ -278,7 +278,7 @@ export function nodeReader(parts: NodeParts): NodeReader {
         // At most the uptime of this process: a clock that was set forward must not look like a long silence.
         idleMs: Math.min(performance.now(), clock.now() - chain.final.header.time),
         overdueMs: overdueMs(),
-        syncWaitMs: parts.store.syncWaitMs(),
+        writeWaitMs: parts.store.writeWaitMs(),
         isDamaged: parts.damageFound() > 0,
       }),
   };

@@ -60,7 +60,7 @@ export async function examineNode(
     atFault('ports', {
       code: 'NODE_SILENT',
       message: `the node runs as process ${pid}, but does not answer at ${url}`,
-      hint: 'wait if it has just started; if not, see its log and restart it: it is frozen, has reached its limit of open files, or its settings were changed',
+      hint: 'wait if it has just started; if its log says that the API has no room for more connections, find the client that holds them or raise rpc.connectionsMax; otherwise restart it: it is frozen, has reached its limit of open files, or its settings were changed',
     }),
   ];
 }

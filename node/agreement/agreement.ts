@@ -31,7 +31,7 @@ import type { Network } from '../network/network.ts';
 import { createPeerExchange } from '../network/peer-exchange.ts';
 import { createSyncClient, type SyncClient } from '../network/sync-client.ts';
 import { describeValidators, isQuorumAlone } from '../readiness.ts';
-import { openSigner } from '../signer/signer.ts';
+import { openSigner, type SignerPorts } from '../signer/signer.ts';
 import { executeNextSuccession } from '../state/resume.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import type { StateVersions } from '../state/state-versions.ts';
@@ -72,7 +72,7 @@ export interface BlockTimes {
   readonly waitedMs: Millis;
 }
 
-export interface AgreementPorts {
+export interface AgreementPorts extends Pick<SignerPorts, 'signerAnswered'> {
   readonly home: Home;
   readonly networkId: Hash;
   readonly module: CoreModule<unknown>;
@@ -218,6 +218,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   /** When the first message or pending transaction of the current height arrived. */
   let activeSince: number | null = null;
   const executionMs = new Map<BlockId, number>();
+  const executed = (id: BlockId, durationMs: Millis) => executionMs.set(id, durationMs);
 
   const pendingWork = createPendingWork(pool.oldestWaitingSince, since => post({ type: 'work', since }));
 
@@ -276,6 +277,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     openSigner({
       ...validator,
       ...{ chainId, judgeSigning: module.judgeSigning, nodeKey: home.nodeKey, log, refused: forgottenVotes.refused },
+      signerAnswered: ports.signerAnswered,
       // Peers read a hello only once. They connect again within a second.
       bound() {
         for (const { key } of network.peers()) network.disconnect(key, 'REPLACED');
@@ -344,7 +346,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     isValidatorNode,
   });
   const importBlock = createBlockImport({
-    ...{ chain, rule, finality, isStopped, fatal },
+    ...{ chain, rule, finality, executed, isStopped, fatal },
     unknownSuccession: forkDetector.unknownSuccession,
   });
   const blockSync = createSyncClient({
@@ -397,13 +399,12 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       },
     },
     completeBlock: createBlockCompletion({ request: network.request, held, compacts, incoming, fatal }),
-    ...{ params, log, post, isStopped, fatal },
+    ...{ params, log, post, executed, isStopped, fatal },
     now: ports.clock.now,
     signer,
     report: ports.report,
     flushTransactions: ports.flushTransactions,
     intake: ports.intake,
-    executed: (id, durationMs) => executionMs.set(id, durationMs),
   });
   const driver: Driver<unknown> = createDriver({
     core,

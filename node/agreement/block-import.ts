@@ -10,7 +10,7 @@ import { identifyBlock } from '../../ledger/transactions-root.ts';
 import type { Certificate, CertificateRule } from '../../ledger/types/certificate.ts';
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import type { BlockId, Height, PublicKey } from '../../ledger/types/ids.ts';
+import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { ApplyVerdict } from '../network/sync.ts';
 import type { CertifiedBlock } from '../network/sync-messages.ts';
 import { createScheduler, runInSlices } from '../scheduler.ts';
@@ -70,6 +70,8 @@ export interface BlockImportPorts {
   readonly finality: Finality;
   /** The peer has sent a succession block that genesis.json does not name. */
   unknownSuccession(peer: PublicKey, height: Height, block: BlockId): void;
+  /** Called before the block becomes final. */
+  executed(id: BlockId, durationMs: Millis): void;
   /** Whether the node is stopping. No block is executed then, because the state may be closed. */
   isStopped(): boolean;
   fatal(error: unknown): void;
@@ -103,7 +105,8 @@ export function createBlockImport({
     await runInSlices({
       steps: validateCertifiedBlock(chain, rule, certified),
       isWanted: () => !ports.isStopped(),
-      onDone(result) {
+      onDone(result, durationMs) {
+        if (result.verdict === 'ok') ports.executed(result.id, durationMs);
         verdict = finish(result, certified.block.header.height, from);
       },
     });

@@ -22,13 +22,12 @@ import { fault, refusalFault } from '../rpc/errors.ts';
 import type { Admission } from '../rpc/ports.ts';
 import { toBase64 } from '../rpc/presentation.ts';
 import { clientScheduler } from '../scheduler.ts';
+import { type Bottleneck, busy } from './bottleneck.ts';
 import { verifyTransactions } from './client-signatures.ts';
 import { createOutcomes, type OutcomePorts, type Outcomes } from './outcomes.ts';
 import { countWithin, type Pacer } from './pacer.ts';
 import type { SignatureVerdict, Verifier } from './verifier.ts';
 
-/** When a client that was refused with BUSY should retry. */
-const BUSY_RETRY_MS = 250;
 /**
  * Bytes of a request whose payloads are decoded before other work gets its turn: 40 ms at worst, for which a client needs
  * no key. Usual requests are shorter, and so count against the verifier's capacity before the next one is looked at.
@@ -46,7 +45,7 @@ export interface IntakePorts extends OutcomePorts {
   readonly pacer: Pacer;
   /** Called with transactions that may now be in the pool. */
   arrived(transactions: readonly IdentifiedTransaction[]): void;
-  rejected(code: string, transactions: number): void;
+  rejected(reason: Fault, transactions: number): void;
 }
 
 export interface Intake extends Pick<Outcomes, 'explain' | 'outcomeOf'> {
@@ -56,8 +55,6 @@ export interface Intake extends Pick<Outcomes, 'explain' | 'outcomeOf'> {
   check(bytes: Bytes, caller?: unknown): Promise<Result<IdentifiedTransaction, Fault>>;
 }
 
-const busy = (): Fault => fault('BUSY', 'this node is overloaded', { data: { retryAfterMs: BUSY_RETRY_MS } });
-
 const badSignature = ({ id, body }: IdentifiedTransaction): Fault =>
   fault('BAD_SIGNATURE', `a signature of transaction ${id} is not valid`, {
     data: { id, signedBytes: toBase64(transactionSigningBytes(body.chainId, id)) },
@@ -65,7 +62,7 @@ const badSignature = ({ id, body }: IdentifiedTransaction): Fault =>
 
 /** Without a verdict, the signatures may well be valid: the client has to try again. */
 const notVerified = (candidate: IdentifiedTransaction, verdict: SignatureVerdict = null): Fault =>
-  verdict === null ? busy() : badSignature(candidate);
+  verdict === null ? busy('signatures') : badSignature(candidate);
 
 const malformed = ({ reason, offset }: DecodeError): Fault =>
   fault('MALFORMED_TRANSACTION', `not the canonical encoding of a transaction: ${reason}, after ${offset} bytes`);
@@ -83,7 +80,7 @@ export function createIntake(ports: IntakePorts): Intake {
   const { finalOf, refusalOf, forgottenDependency, explain, outcomeOf } = createOutcomes(ports);
 
   const refused = (reason: Fault, transactions = 1): Admission => {
-    ports.rejected(reason.code, transactions);
+    ports.rejected(reason, transactions);
     return { type: 'refused', fault: reason };
   };
 
@@ -101,7 +98,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const form = checkForm(rules, candidate);
     if (!form.ok) return refused(refusalFault(form.error));
     if (!sender.ok) return refused(refusalOf(candidate, sender.error));
-    if (isCrowding(sender.value, backlogMax)) return refused(busy());
+    if (isCrowding(sender.value, backlogMax)) return refused(busy('blocks'));
     const full = pool.capacityRefusal(context, candidate);
     return full && refused(refusalFault(full));
   }
@@ -153,6 +150,8 @@ export function createIntake(ports: IntakePorts): Intake {
     return final ? { type: 'final', final } : refused(refusalOf(candidate, outcome.error));
   }
 
+  const longerQueue = (): Bottleneck => (verifier.waiting() > pool.backlog ? 'signatures' : 'blocks');
+
   async function submit(transactions: readonly Bytes[], caller?: unknown): Promise<readonly Admission[]> {
     const bytes = transactions.reduce((sum, each) => sum + each.length, 0);
     const backlogMax = ports.backlogMax();
@@ -162,10 +161,13 @@ export function createIntake(ports: IntakePorts): Intake {
     const capacity = () =>
       shares.client.availableTo(caller, capacityFor(transactions, shares.peer.availableToNewcomer(backlogMax)));
     const sendable = countWithin(transactions, each => each.length, pacer.capacity(caller));
-    const acceptedCount = pool.isFull(bytes) ? 0 : Math.min(capacity(), sendable);
-    // One shared answer for all refused transactions: an overloaded node must not spend time on building each.
+    const isFull = pool.isFull(bytes);
+    const acceptedCount = isFull ? 0 : Math.min(capacity(), sendable);
     const refusedCount = transactions.length - acceptedCount;
-    const refusals = refusedCount === 0 ? [] : new Array<Admission>(refusedCount).fill(refused(busy(), refusedCount));
+    if (refusedCount === 0) return admitAll(transactions, backlogMax, caller);
+    const bottleneck = isFull ? 'blocks' : acceptedCount === sendable ? 'line' : longerQueue();
+    // One shared answer for all refused transactions: an overloaded node must not spend time on building each.
+    const refusals = new Array<Admission>(refusedCount).fill(refused(busy(bottleneck), refusedCount));
     return acceptedCount === 0
       ? refusals
       : [...(await admitAll(transactions.slice(0, acceptedCount), backlogMax, caller)), ...refusals];
@@ -188,7 +190,7 @@ export function createIntake(ports: IntakePorts): Intake {
     let sliceBytes = 0;
     for (let at = 0; at < candidates.length; at++) {
       if (extraCost >= backlogMax) {
-        answers.fill(refused(busy(), candidates.length - at), at);
+        answers.fill(refused(busy('signatures'), candidates.length - at), at);
         break;
       }
       const candidate = candidates[at]!;
@@ -236,7 +238,7 @@ export function createIntake(ports: IntakePorts): Intake {
       ports.arrived(sent);
     }
     if (valid.length === 0) return answers as Admission[];
-    const late = refused(busy(), valid.length);
+    const late = refused(busy('line'), valid.length);
     return Array.from(answers, each => each ?? late);
   }
 

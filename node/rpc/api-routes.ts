@@ -70,11 +70,13 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     const context = contextOf(request, reply);
     const limited = context.charge(transactions.value.length);
     if (limited) return sendError(reply, limited);
+    const began = performance.now();
     // Many bodies can be complete at the same time, and decoding them all at once would take seconds.
     while (scheduler.shouldYield() && !context.isCancelled) await scheduler.nextSlice(context);
     if (context.isCancelled) return sendError(reply, cancelled());
     const admissions = await submitter.submit(transactions.value, context.caller);
     const busy = busyForAll(admissions);
+    dispatcher.recordCall('v1_transactions', busy?.code ?? null, performance.now() - began);
     return busy ? sendError(reply, busy) : sendJson(reply, admissionsText(admissions));
   });
 }

@@ -168,12 +168,12 @@ export async function invokeMethod<T>(
   context: CallContext,
   present: (value: unknown) => Result<T, Fault>,
 ): Promise<Result<T, Fault>> {
+  const began = performance.now();
   while (scheduler.shouldYield()) {
     await scheduler.nextSlice(context);
     // The caller has disconnected, or the server is closing and will soon close what the method reads.
     if (context.isCancelled) return err(cancelled());
   }
-  const began = performance.now();
   let result: Result<T, Fault>;
   try {
     const answer = method.call(params, context);

@@ -242,7 +242,13 @@ export const CONNECTION_LIMITS = [
 ] as const;
 export type ConnectionLimit = (typeof CONNECTION_LIMITS)[number];
 
+/** What a caller has used up: its calls per second, or its memory for requests and responses. */
+export const QUOTA_LIMITS = ['rate', 'memory'] as const;
+export type QuotaLimit = (typeof QUOTA_LIMITS)[number];
+
 export interface ServerReporter extends Reporter {
+  /** Called whenever a quota refuses or delays something, which may be before any method is called. */
+  recordThrottling(limit: QuotaLimit): void;
   /** Called for every connection that is refused because of a limit. */
   recordRefusal(limit: ConnectionLimit, address: string | undefined): void;
 }

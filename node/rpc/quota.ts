@@ -8,6 +8,7 @@ import type { Fault } from '../../ledger/types/errors.ts';
 import { createFairShare } from '../fair-share.ts';
 import { type Caller, callerOf, trustProxies } from './caller.ts';
 import { fault } from './errors.ts';
+import type { QuotaLimit } from './ports.ts';
 import { rateLimiter } from './rate-limit.ts';
 
 /** Without this bound, requests from many addresses could grow the table of the rate limiter indefinitely. */
@@ -39,7 +40,10 @@ export interface QuotaOptions {
 }
 
 /** Returns a function that returns the quota of the caller of a request. */
-export function createQuotas(options: QuotaOptions): (request: IncomingMessage) => Quota {
+export function createQuotas(
+  options: QuotaOptions,
+  throttled: (limit: QuotaLimit) => void,
+): (request: IncomingMessage) => Quota {
   const { callsPerSecond, limitLoopback } = options;
   const proxies = trustProxies(options.proxies);
   const limiter = rateLimiter({ callsPerSecond, addressesMax: ADDRESSES_MAX });
@@ -56,16 +60,17 @@ export function createQuotas(options: QuotaOptions): (request: IncomingMessage) 
       charge(calls) {
         if (!isLimited) return null;
         const retryAfterMs = limiter.take(from.address, calls, performance.now());
-        return retryAfterMs === 0
-          ? null
-          : fault('RATE_LIMITED', `more than ${callsPerSecond} calls per second from one address`, {
-              data: { retryAfterMs },
-            });
+        if (retryAfterMs === 0) return null;
+        throttled('rate');
+        return fault('RATE_LIMITED', `more than ${callsPerSecond} calls per second from one address`, {
+          data: { retryAfterMs },
+        });
       },
       tryReserve(bytes) {
-        if (bytes > reserved.availableTo(caller, RESERVED_BYTES_MAX)) return false;
-        reserved.add(caller, bytes);
-        return true;
+        const fits = bytes <= reserved.availableTo(caller, RESERVED_BYTES_MAX);
+        if (fits) reserved.add(caller, bytes);
+        else throttled('memory');
+        return fits;
       },
       release: bytes => reserved.add(caller, -bytes),
     };

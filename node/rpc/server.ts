@@ -151,7 +151,7 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
     frameworkErrors: (error, _request, reply) => sendError(reply as FastifyReply, faultOf(error, ports.reporter)),
   });
   protect(app, options, ports.reporter);
-  const quotaOf = createQuotas(options);
+  const quotaOf = createQuotas(options, ports.reporter.recordThrottling);
   const signalOf = createConnectionSignals(closing);
   const createContext = (response: ServerResponse) =>
     new HttpContext(quotaOf(response.req), response, signalOf(response.req.socket));

@@ -4,7 +4,7 @@ import { publicKeyOf, sign, verify } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
-import { type NodeId, publicKey } from '../../ledger/types/ids.ts';
+import { type Millis, type NodeId, publicKey } from '../../ledger/types/ids.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
 import type { Log } from '../log.ts';
 import { createFrameReader, encodeFrames } from '../network/framing.ts';
@@ -34,6 +34,8 @@ export interface SignerPorts extends Pick<SigningQueuePorts, 'chainId' | 'judgeS
   readonly log: Pick<Log, 'info' | 'warn'>;
   /** The signer has authorised this node after the start. Peers do not know that yet. */
   bound(): void;
+  /** The signer has signed a vote, this long after it was asked. */
+  signerAnswered(durationMs: Millis): void;
   /** The signer refuses a vote, because the validator has signed something that contradicts it. */
   refused(reason: string): void;
 }
@@ -64,7 +66,7 @@ interface Request {
 
 /** Keeps a connection with the signer, and opens it again whenever it is lost. */
 function connectSigner(
-  { self, chainId, judgeSigning, log, bound, refused }: SignerPorts,
+  { self, chainId, judgeSigning, log, bound, signerAnswered, refused }: SignerPorts,
   address: SignerAddress,
   authorisation: Bytes,
 ): Signer {
@@ -112,11 +114,17 @@ function connectSigner(
   }
 
   /** Only a vote can contradict anything. Any other refusal is a fault of the signer, and no sign of forgotten votes. */
-  const askVote: Ask = (payload, answered) =>
-    ask(payload, answered, reason => {
+  const askVote: Ask = (payload, answered) => {
+    const since = performance.now();
+    const signed = (signature: Bytes): void => {
+      signerAnswered(performance.now() - since);
+      answered(signature);
+    };
+    ask(payload, signed, reason => {
       refused(reason);
       answered(null);
     });
+  };
 
   function take(frame: Bytes): void {
     const request = requests.shift();

@@ -20,7 +20,7 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import type { BlockId, Hash, Height, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
+import type { BlockId, Hash, Height, Millis, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { type AccountHistory, type GrowingAccountHistory, openAccountHistory } from './account-history.ts';
 import { type BlockHistory, openBlockHistory, putFrontier } from './block-history.ts';
@@ -58,7 +58,7 @@ import { installSnapshot } from './snapshot-stage.ts';
 import { openStateStore, putState, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
 import { readUnusedKey, type UnusedKey } from './unused-key.ts';
 import { type LogOptions, readLog, startLog, type WriteAheadLog } from './write-ahead-log.ts';
-import { createWriteBehind, type UnwrittenBlock } from './write-behind.ts';
+import { createWriteBehind, type UnwrittenBlock, type WriteBehind } from './write-behind.ts';
 
 /** A final block with its receipts and its changes of the state. */
 export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
@@ -68,7 +68,9 @@ export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
 
 export interface Store
   extends Pick<BlockStore, 'lazyTransactions' | 'lazyReceipts' | 'receiptIds'>,
-    Pick<WriteAheadLog, 'syncWaitMs'> {
+    Pick<WriteBehind, 'totalStallMs'> {
+  /** How long the engine has been waiting for the log or the database; 0 if it is not. */
+  writeWaitMs(): Millis;
   readonly recovered: {
     /** The engine's records by name. */
     readonly records: ReadonlyMap<string, Bytes>;
@@ -400,7 +402,8 @@ async function startStore(parts: Parts): Promise<Store> {
       recent.keep(final.block);
       return writeBehind.add({ ...final, encoded });
     },
-    syncWaitMs: log.syncWaitMs,
+    writeWaitMs: () => Math.max(log.syncWaitMs(), writeBehind.stallMs()),
+    totalStallMs: writeBehind.totalStallMs,
     hasLogged: logState.has,
     isUnused: unused.matches,
     flush,

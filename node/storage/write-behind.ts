@@ -64,6 +64,10 @@ export interface WriteBehind {
    * room for the next.
    */
   add(block: UnwrittenBlock): Promise<void>;
+  /** How long the last block has been waiting for room in the queue; 0 if it is not. */
+  stallMs(): Millis;
+  /** The sum of all such waits, including the present one. */
+  totalStallMs(): Millis;
   /** The log was synced for the engine, which took `durationMs`. */
   voteSynced(durationMs: Millis): void;
   /** Resolves when everything added so far is in the database. `hurry` skips even a short wait for more blocks. */
@@ -121,7 +125,10 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   let fault: Error | null = null;
   /** How long the last sync for the engine took. null if there was none since the last one for blocks. */
   let voteSyncMs: Millis | null = null;
+  let stalledSince: Millis | null = null;
+  let pastStallMs = 0;
 
+  const stallMs = (): Millis => (stalledSince === null ? 0 : performance.now() - stalledSince);
   const isFull = (): boolean =>
     queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX || stateBytes > WAITING_STATE_BYTES_MAX;
   const isDue = (): boolean =>
@@ -189,6 +196,8 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     }
     queue.splice(0, blocks.length);
     written += blocks.length;
+    pastStallMs += stallMs();
+    stalledSince = null;
     for (const waiter of waiters) if (waiter.written <= written) waiter.resolve();
     waiters = waiters.filter(waiter => waiter.written > written);
   }
@@ -253,8 +262,11 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       wake?.();
       if (!isFull()) return Promise.resolve();
       assert(queue.length <= 4 * WAITING_BLOCKS_MAX, 'blocks are committed without waiting for room');
+      stalledSince ??= performance.now();
       return wait(written + 1);
     },
+    stallMs,
+    totalStallMs: () => pastStallMs + stallMs(),
     voteSynced(durationMs) {
       voteSyncMs = durationMs;
     },

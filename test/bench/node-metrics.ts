@@ -1,6 +1,7 @@
 /** Reads the Prometheus metrics of nodes. */
 import { join } from 'node:path';
 import { loadConfig } from '../../node/config.ts';
+import { BOTTLENECKS } from '../../node/intake/bottleneck.ts';
 import { rounded } from './result.ts';
 
 export interface NodeMetrics {
@@ -27,10 +28,10 @@ export const allMetrics = (nodes: readonly { readonly home: string }[]): Promise
  * node; null or NaN if the node does not report it.
  */
 export function metricsDelta(before: readonly NodeMetrics[], after: readonly NodeMetrics[], seconds: number) {
-  const increase = (name: string) =>
+  const increase = (name: string, labels?: Readonly<Record<string, string>>) =>
     after.map((each, i) => {
-      const total = each.total(name);
-      return total === null ? null : total - (before[i]!.total(name) ?? 0);
+      const total = each.total(name, labels);
+      return total === null ? null : total - (before[i]!.total(name, labels) ?? 0);
     });
   const share = (value: number | null) => (value === null ? null : rounded(value / seconds, 3));
   const mean = (histogram: string) => {
@@ -43,6 +44,10 @@ export function metricsDelta(before: readonly NodeMetrics[], after: readonly Nod
     eventLoopDelayMaxMs: ms('nodejs_eventloop_lag_max_seconds'),
     processorShare: increase('process_cpu_seconds_total').map(share),
     collectorShare: increase('nodejs_gc_duration_seconds_sum').map(share),
+    databaseStallShare: increase('quorate_storage_stall_seconds_total').map(share),
+    busyBy: Object.fromEntries(
+      BOTTLENECKS.map(bottleneck => [bottleneck, increase('quorate_mempool_busy_total', { bottleneck })]),
+    ),
     roundMsMean: mean('quorate_consensus_round_duration_seconds'),
     executionMsMean: mean('quorate_ledger_block_seconds'),
     bytesSent: increase('quorate_network_bytes_sent_total'),

@@ -170,6 +170,21 @@ it.each([
   ],
   ['with a few slow writes', [samplesOf('up', '1x40'), ...syncSamples(6, 10)], []],
   ['whose disks are slow', [samplesOf('up', '1x40'), ...syncSamples(4, 10)], ['QuorateDiskSlow']],
+  [
+    'whose disks hang',
+    [samplesOf('quorate_node_unready', '0x20 1x20', ',code="DISK_STALLED"')],
+    ['QuorateDiskStalled'],
+  ],
+  ['whose databases are slow', [samplesOf('quorate_storage_stall_seconds_total', '0+12x40')], ['QuorateDatabaseSlow']],
+  [
+    'whose signers are slow',
+    Object.entries({ '0.1': 0, '0.5': 3, '+Inf': 3 }).map(([bound, count]) =>
+      samplesOf('quorate_signer_seconds_bucket', `0+${count}x40`, `,le="${bound}"`),
+    ),
+    ['QuorateSignerSlow'],
+  ],
+  ['after a burst', [samplesOf('quorate_mempool_busy_total', '0x25 9000x15')], []],
+  ['that is overloaded', [samplesOf('quorate_mempool_busy_total', '0+900x40')], ['QuorateOverloaded']],
 ])('a network %s fires the expected alerts', (_description, series, alertNames) => {
   const directory = temporaryDirectory();
   const path = join(directory, 'test.yml');

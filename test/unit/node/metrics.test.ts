@@ -1,5 +1,6 @@
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { busy } from '../../../node/intake/bottleneck.ts';
 import { createMetrics, type MeasuredParts } from '../../../node/metrics.ts';
 import { type MetricsServer, startMetricsServer } from '../../../node/metrics-server.ts';
 import { collectGarbage } from '../../garbage-collection.ts';
@@ -8,7 +9,9 @@ import { createTestLedger } from '../ledger/fixtures.ts';
 
 /** The metric names that dashboards and alerts depend on. */
 const NAMES = [
+  'quorate_node_unready',
   'quorate_consensus_height',
+  'quorate_consensus_late_validators',
   'quorate_consensus_view',
   'quorate_consensus_rounds_total',
   'quorate_consensus_round_duration_seconds',
@@ -23,6 +26,7 @@ const NAMES = [
   'quorate_mempool_transactions',
   'quorate_mempool_bytes',
   'quorate_mempool_rejected_total',
+  'quorate_mempool_busy_total',
   'quorate_verification_workers',
   'quorate_verification_waiting_signatures',
   'quorate_network_peers',
@@ -45,6 +49,9 @@ const NAMES = [
   'quorate_clock_offset_seconds',
   'quorate_storage_damage_total',
   'quorate_storage_sync_seconds',
+  'quorate_storage_stall_seconds_total',
+  'quorate_signer_seconds',
+  'quorate_rpc_throttled_total',
   'quorate_rpc_requests_total',
   'quorate_rpc_request_seconds',
   'quorate_rpc_connections_refused_total',
@@ -60,12 +67,15 @@ const parts = {
   pool: { transactions: 40, bytes: 12_000 },
   agreement: {
     status: () => ({ view: 2, phase: 'idle', viewChanges: 2, missing: [], equivocations: 3, voting: true }),
+    signerFault: () => 'it does not answer',
     forkReason: () => 'the others have another block 7',
     network: { peers: () => [], counters },
   },
   cache: { bytes: 50_000, pages: 3, diskBytes: 70_000, reads: 4 },
   verifier: { waiting: () => 30 },
   verificationPool: null,
+  store: { totalStallMs: () => 2_500 },
+  unreadyReasons: () => [{ code: 'NO_SIGNER' }],
   disk: { space: { freeBytes: 10_000_000, totalBytes: 80_000_000 } },
   clock: { aheadMs: () => -7_200_000 },
 } as unknown as MeasuredParts;
@@ -93,6 +103,10 @@ describe('the metrics', () => {
     expect(value(first, 'quorate_consensus_forked')).toBe(1);
     expect(value(first, 'quorate_sync_syncing')).toBe(1);
     expect(value(first, 'quorate_network_bytes_sent_total')).toBe(1_000);
+    expect(value(first, 'quorate_storage_stall_seconds_total')).toBe(2.5);
+    expect(value(first, 'quorate_consensus_voting')).toBe(0);
+    expect(value(first, 'quorate_node_unready{code="NO_SIGNER"}')).toBe(1);
+    expect(value(first, 'quorate_node_unready{code="BEHIND"}')).toBe(0);
     counters.bytesSent = 1_500;
     const second = await metrics.text();
     expect(value(second, 'quorate_network_bytes_sent_total')).toBe(1_500);
@@ -103,7 +117,8 @@ describe('the metrics', () => {
     metrics.finalised(5, { decisionMs: null, executionMs: 3, proposer: 'node0 of org0', waitedMs: 0 });
     metrics.finalised(2, { decisionMs: 40, executionMs: 3, proposer: 'node3 of org3', waitedMs: 350 });
     metrics.synced(80);
-    metrics.rejected('EXPIRED', 3);
+    metrics.rejected({ code: 'EXPIRED' }, 3);
+    metrics.rejected(busy('line'), 5);
     metrics.called('tx_submit', null, 4);
     metrics.called('tx_submit', 'EXPIRED', 4);
     const text = await metrics.text();
@@ -115,6 +130,8 @@ describe('the metrics', () => {
     expect(value(text, 'quorate_consensus_early_blocks_seconds_total{proposer="node0 of org0"}')).toBe(0);
     expect(value(text, 'quorate_storage_sync_seconds_sum')).toBe(0.08);
     expect(value(text, 'quorate_mempool_rejected_total{code="EXPIRED"}')).toBe(3);
+    expect(value(text, 'quorate_mempool_busy_total{bottleneck="line"}')).toBe(5);
+    expect(value(text, 'quorate_mempool_busy_total{bottleneck="blocks"}')).toBe(0);
     expect(value(text, 'quorate_rpc_requests_total{method="tx_submit",code="ok"}')).toBe(1);
     expect(value(text, 'quorate_rpc_request_seconds_count{method="tx_submit"}')).toBe(2);
   });

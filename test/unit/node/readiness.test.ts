@@ -21,7 +21,7 @@ const validator: ReadinessInput = {
   overdueMs: 59_999,
   missing: [],
   isDamaged: false,
-  syncWaitMs: 4_999,
+  writeWaitMs: 4_999,
   signerFault: null,
 };
 
@@ -67,7 +67,7 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
     { signerFault: 'connect ECONNREFUSED' },
     /^NO_SIGNER .* does not sign: connect ECONNREFUSED; start .*, and stop every other node that uses it: .* by itself$/,
   ],
-  ['not ready: a node whose disk hangs', { syncWaitMs: 5_000 }, /^DISK_STALLED .* check the disk .* by itself/],
+  ['not ready: a node whose disk hangs', { writeWaitMs: 5_000 }, /^DISK_STALLED .* check the disk .* by itself/],
   ['names the missing quorum first for a validator that does not vote', { voting: false, peers: [b] }, /of power 2/],
   [
     'not ready: a validator that has lost blocks and kept its votes',

@@ -59,6 +59,7 @@ async function createValidator(name: string, validators: number, ports: Partial<
     finalityWaiters: createFinalityWaiters(1),
     log: createLog({ level: 'silent' }),
     seed: 1n,
+    signerAnswered() {},
     votesLost: false,
     clock: createNetworkClock(500, crashQuorum, createLog({ level: 'silent' })),
     intake: {

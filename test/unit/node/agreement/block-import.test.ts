@@ -35,6 +35,7 @@ function node() {
   const faults: unknown[] = [];
   const adopted: unknown[] = [];
   const successions: unknown[] = [];
+  const executionMs = new Map<string, number>();
   let stopped = false;
   const apply = createBlockImport({
     chain,
@@ -46,6 +47,7 @@ function node() {
       },
     },
     unknownSuccession: (...args) => successions.push(args),
+    executed: (id, durationMs) => executionMs.set(id, durationMs),
     isStopped: () => stopped,
     fatal: fault => faults.push(fault),
   });
@@ -57,7 +59,7 @@ function node() {
   const stop = () => {
     stopped = true;
   };
-  return { chain, faults, adopted, successions, apply, importBlock, stop };
+  return { chain, faults, adopted, successions, executionMs, apply, importBlock, stop };
 }
 
 afterEach(() => void vi.restoreAllMocks());
@@ -69,6 +71,12 @@ function pauseAfterEachStep(): void {
 }
 
 describe('a certified block', () => {
+  it('reports how long its execution took', async () => {
+    const { executionMs, importBlock } = node();
+    await importBlock(LONG);
+    expect(executionMs.get(LONG.id)).toBeGreaterThan(0);
+  });
+
   it('becomes final after it was executed', async () => {
     pauseAfterEachStep();
     const { chain, adopted, importBlock } = node();

@@ -454,7 +454,10 @@ test('a sender that floods the pool is refused before its signatures are verifie
   expect(await intake.takeBatch(batchOf(...flood))).toBe('accept');
   const before = checks();
   const both = await intake.submit([payment(alice), payment(clerk)].map(encodeTransaction));
-  expect(both).toMatchObject([{ type: 'refused', fault: { code: 'BUSY' } }, { type: 'admitted' }]);
+  expect(both).toMatchObject([
+    { type: 'refused', fault: { code: 'BUSY', data: { bottleneck: 'blocks' } } },
+    { type: 'admitted' },
+  ]);
   expect(checks()).toBe(before + 1);
 });
 
@@ -462,7 +465,9 @@ test('a client that floods the node with invalid signatures neither locks out no
   const { intake, checks } = node('pbft');
   const forged = Array.from({ length: 2 * BACKLOG_MAX }, () => encodeTransaction(forgedPayment()));
   const flood = intake.submit(forged, 'hostile');
-  expect(await intake.submit(forged.slice(0, 1), 'hostile')).toMatchObject([{ fault: { code: 'BUSY' } }]);
+  expect(await intake.submit(forged.slice(0, 1), 'hostile')).toMatchObject([
+    { fault: { code: 'BUSY', data: { bottleneck: 'signatures' } } },
+  ]);
   const both = await intake.submit([payment(clerk), payment(bob)].map(encodeTransaction), 'honest');
   expect(both).toMatchObject([{ type: 'admitted' }, { type: 'admitted' }]);
   expect(checks()).toBeLessThan(BACKLOG_MAX);
@@ -684,7 +689,10 @@ it('transactions enter the pool as the line takes them, and those that it does n
 it('nothing is verified that an overloaded line has no capacity for', async () => {
   const { intake, checked } = node('pbft', false, {}, { ...unpaced(), capacity: () => 1 });
   const answers = await intake.submit([payment(alice), payment(clerk)].map(encodeTransaction));
-  expect([answers, checked.length]).toMatchObject([[{ type: 'admitted' }, { fault: { code: 'BUSY' } }], 1]);
+  expect([answers, checked.length]).toMatchObject([
+    [{ type: 'admitted' }, { fault: { code: 'BUSY', data: { bottleneck: 'line' } } }],
+    1,
+  ]);
 });
 
 it('a waiting transaction with an invalid signature is dropped instead of being broadcast again', async () => {

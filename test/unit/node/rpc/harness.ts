@@ -32,7 +32,9 @@ export async function rpcServer(
   const failures: unknown[] = [];
   const called: [string, string | null][] = [];
   const refusals: string[] = [];
+  const throttled: string[] = [];
   const reporter = {
+    recordThrottling: (limit: string) => void throttled.push(limit),
     recordRefusal: (limit: string, address?: string) => void refusals.push(`${limit} ${address}`),
     recordCall: (method: string, code: string | null) => void called.push([method, code]),
     recordError: (what: string, error: unknown) => void failures.push([what, error]),
@@ -89,5 +91,5 @@ export async function rpcServer(
     return error!;
   }
 
-  return { ledger, server, url, methods: list, called, refusals, post, call, refused };
+  return { ledger, server, url, methods: list, called, refusals, throttled, post, call, refused };
 }

@@ -369,6 +369,7 @@ describe('access control and limits', () => {
     expect(await json(refused)).toMatchObject({ id: 1, error: { code: -32005, data: { code: 'RATE_LIMITED' } } });
     const binary = await fetch(`${slow.url}/v1/transactions`, { method: 'POST', body: new Uint8Array(4) });
     expect(binary.status).toBe(429);
+    expect(slow.throttled).toEqual(['rate', 'rate']);
     const events = await fetch(`${slow.url}/epcis/events`);
     expect([events.status, Number(events.headers.get('retry-after'))]).toEqual([429, expect.toSatisfy(s => s >= 1)]);
     const problem = await json(events);

@@ -23,6 +23,7 @@ function connected(home: string, ports: Partial<SignerPorts> = {}): Signer {
   return openSigner({
     ...{ self: publicKeyOf(keyIn(home)), key: { path: join(home, 'signer.sock') }, chainId: CHAIN },
     ...{ judgeSigning, nodeKey: keyIn(home, 'node'), log: { info() {}, warn() {} }, bound() {} },
+    signerAnswered() {},
     refused: reason => expect.fail(reason),
     ...ports,
   });
@@ -59,7 +60,8 @@ it('a key of the home signs at once', async () => {
 it('a signer signs in order, and again after it was away; what was asked meanwhile is lost', async () => {
   const home = await createHome();
   let bound = 0;
-  const signer = connected(home, { bound: () => void bound++ });
+  const signerAnswered = vi.fn();
+  const signer = connected(home, { bound: () => void bound++, signerAnswered });
   expect(signer.binding).toBeNull();
   for (const height of [1, 2]) {
     signer.sign(vote('prepare', height, 0, 'b'), () => expect.fail('nobody has signed this'));
@@ -78,6 +80,7 @@ it('a signer signs in order, and again after it was away; what was asked meanwhi
     await waitUntil(() => signer.fault !== null);
   }
   expect(bound).toBe(1);
+  expect(signerAnswered).toHaveBeenCalledTimes(6);
   signer.close();
 });
 

@@ -46,6 +46,18 @@ function start(syncMs = 0) {
   };
 }
 
+it('counts the time that blocks wait for room, also while they still do', async () => {
+  const { queue, add, eventsIn } = start(6_000);
+  add(0, LARGE);
+  await eventsIn(1_000);
+  expect(queue.stallMs()).toBe(0);
+  add(1, LARGE);
+  await eventsIn(2_000);
+  expect([queue.stallMs(), queue.totalStallMs()]).toEqual([2_000, 2_000]);
+  await eventsIn(20_000);
+  expect([queue.stallMs(), queue.totalStallMs()]).toEqual([0, 5_000]);
+});
+
 describe('a node that votes', () => {
   it('writes a block after the sync of its next vote, and not the block that has followed', async () => {
     const { add, vote, eventsIn } = start();
