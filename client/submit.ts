@@ -96,7 +96,8 @@ export async function submitUntilFinal(
 
   async function submitThenPoll(waitMs: Millis): Promise<Result<FinalReceipt, Fault>> {
     const sent = await rpc.call('tx_submit', { tx }, callOptions());
-    if (!sent.ok) return duplicateReceipt(sent.error, id);
+    // An overloaded node refuses even a transaction that it has already, or has recorded.
+    if (!sent.ok && (admittedAt === null || sent.error.code !== 'BUSY')) return duplicateReceipt(sent.error, id);
     admittedAt ??= performance.now();
     return pollReceipt(rpc, id, waitMs, watch, { totalLeftMs: leftMs });
   }

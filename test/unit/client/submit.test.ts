@@ -91,6 +91,11 @@ describe('submitUntilFinal', () => {
     ['submits again while the transaction is not final yet', script([admitted, recorded], [notYet]), succeeded(9)],
     ['submits again after a dropped connection', script(['drop', admitted], [final]), succeeded(5)],
     ['submits again after a lost receipt', script([admitted, recorded], ['drop']), succeeded(9)],
+    [
+      'waits for an accepted transaction although the node stays busy',
+      script([admitted, busy], [notYet, final]),
+      succeeded(5),
+    ],
     ['retries a busy node', script([busy, busy, admitted], [final]), succeeded(5)],
     [
       'retries a full pool',
