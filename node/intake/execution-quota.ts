@@ -23,6 +23,11 @@ export const freeMsOf = (size: number): number => FREE_MS + size * FREE_MS_PER_B
  */
 const USED_MS_MAX = 1_000;
 const USED_MS_MAX_PER_ACCESS = 0.01;
+/**
+ * Nor does it count for more than its weight and size can explain: five times what the slowest accesses take, and its free
+ * time once more. The rest is a pause of the process, for which a member would be left out for forty times as long.
+ */
+const USED_MS_MAX_PER_WEIGHT = 0.05;
 
 /**
  * The changes that the free time of a transaction covers. Packing items with GS1 keys changes an entry for every six
@@ -33,8 +38,9 @@ const BYTES_PER_FREE_CHANGE = 5;
 /** An estimate, because the tree is updated later, and for a whole block. */
 const TREE_MS_PER_CHANGE = 0.01;
 
-function chargedMs(elapsedMs: number, size: number, { accesses, changes }: Work): number {
-  const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);
+function chargedMs(elapsedMs: number, size: number, { accesses, weight, changes }: Work): number {
+  const explainedMs = weight * USED_MS_MAX_PER_WEIGHT + size * FREE_MS_PER_BYTE;
+  const msMax = Math.min(explainedMs, Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS));
   return changes > FREE_CHANGES + size / BYTES_PER_FREE_CHANGE
     ? Math.min(elapsedMs - FREE_MS, msMax) + changes * TREE_MS_PER_CHANGE
     : Math.min(elapsedMs - freeMsOf(size), msMax);

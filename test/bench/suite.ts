@@ -25,6 +25,7 @@ import { benchMemory } from './memory.ts';
 import { benchObserver } from './observer.ts';
 import { benchOutage } from './outage.ts';
 import { benchOverload } from './overload.ts';
+import { benchPauses } from './pauses.ts';
 import { benchPeerFlood } from './peer-flood.ts';
 import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
@@ -167,6 +168,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 60, syncMs: 600, delayMs: 600 },
     short: null,
     run: benchLateValidator,
+  }),
+  pauses: bench({
+    about: 'time from submission to finality while all validators are stopped for a third of the time',
+    defaults: { validators: VALIDATORS, seconds: 30, delayMs: 200 },
+    short: null,
+    run: benchPauses,
   }),
   observer: bench({
     about: 'time from submission to finality at an observer that reaches all validators, and at one that reaches one',

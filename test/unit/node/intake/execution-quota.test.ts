@@ -43,7 +43,10 @@ beforeEach(() => {
   vi.spyOn(performance, 'now').mockImplementation(() => clock);
   const { apply } = transfer;
   vi.spyOn(transfer, 'apply').mockImplementation((context, payload) => {
-    if (payload.amount === 2n) clock += SLOW_MS;
+    if (payload.amount === 2n) {
+      for (let i = 0; i < 20 * SLOW_MS; i++) context.state.get('test');
+      clock += SLOW_MS;
+    }
     return apply(context, payload);
   });
 });
@@ -93,6 +96,17 @@ test('a validator skips transactions of a member over its quota, and no others',
   expect(await built()).toContain(slow.id);
 });
 
+test('a member is not skipped because the process has paused during its payment', async () => {
+  const { built } = builder();
+  vi.mocked(transfer.apply).mockImplementation(() => {
+    clock += 400;
+    return done;
+  });
+  await built(pay(clerk, 1n));
+  vi.mocked(transfer.apply).mockReturnValue(done);
+  expect(await built(pay(alice, 1n))).toHaveLength(2);
+});
+
 const ids = (length: number, prefix: string) => Array.from({ length }, (_, i) => prefix + i);
 
 test.each([
@@ -108,6 +122,7 @@ test.each([
 
 test.each([
   [190_000, true],
+  [50_000, false],
   [10, false],
 ])('two seconds for %i accesses count for more than one: %s', async (accesses, isCharged) => {
   const { built } = builder();
