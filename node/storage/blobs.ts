@@ -2,8 +2,8 @@
  * Stores long values in append-only files beside LevelDB, which would rewrite them each time it merges its tables
  * (WiscKey, Lu et al., FAST 2016). LevelDB holds a pointer to each value.
  */
-import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
-import { readdir, rm, truncate } from 'node:fs/promises';
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
+import { rm, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -70,6 +70,8 @@ export function openBlobs(path: string): Blobs {
   let lastAppend: Promise<unknown> = Promise.resolve();
   /** The first value of each file created since the last trim. */
   let newFiles: Blob[] = [];
+  /** The names of the files of each series. They are listed only once, as there can be hundreds of thousands. */
+  const listed = new Map<BlobSeries, Set<string>>();
 
   async function guarded<T>(step: () => Promise<T>): Promise<T> {
     try {
@@ -87,6 +89,7 @@ export function openBlobs(path: string): Blobs {
     const file = join(directory, name);
     const values = blobs.map(each => each.value);
     const fd = openSync(file, 'a', 0o600);
+    listed.get(blobs[0]!.series)?.add(name);
     try {
       const { size } = fstatSync(fd);
       try {
@@ -139,14 +142,19 @@ export function openBlobs(path: string): Blobs {
   }
 
   /** Returns the files of a series whose numbers are lower than `number`. */
-  async function filesBefore(series: BlobSeries, number: number): Promise<string[]> {
+  function filesBefore(series: BlobSeries, number: number): string[] {
+    if (number <= 0 || !existsSync(directory)) return [];
+    if (!listed.has(series))
+      listed.set(series, new Set(readdirSync(directory).filter(name => name.startsWith(`${series.name}-`))));
     const first = nameOf(series, number);
-    const names = existsSync(directory) ? await readdir(directory) : [];
-    return names.filter(name => name.startsWith(`${series.name}-`) && name < first);
+    return [...listed.get(series)!].filter(name => name < first);
   }
 
   async function removeBefore(series: BlobSeries, number: number): Promise<void> {
-    for (const name of await filesBefore(series, number)) await rm(join(directory, name));
+    for (const name of filesBefore(series, number)) {
+      listed.get(series)!.delete(name);
+      await rm(join(directory, name), { force: true });
+    }
   }
 
   return {
@@ -162,12 +170,11 @@ export function openBlobs(path: string): Blobs {
     trim: () =>
       guarded(async () => {
         for (const { series, height } of newFiles)
-          await removeBefore(series, Math.max(0, numberOf(series, height) + 1 - series.filesMax));
+          await removeBefore(series, numberOf(series, height) + 1 - series.filesMax);
         newFiles = [];
       }),
     removeBelow: (series, height) => guarded(() => removeBefore(series, numberOf(series, height))),
-    hasFilesBelow: (series, height) =>
-      guarded(async () => (await filesBefore(series, numberOf(series, height))).length > 0),
+    hasFilesBelow: (series, height) => guarded(async () => filesBefore(series, numberOf(series, height)).length > 0),
     read(series, height, { offset: at, length, checksum }) {
       const file = join(directory, nameOf(series, numberOf(series, height)));
       try {

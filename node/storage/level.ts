@@ -321,7 +321,7 @@ async function emptyLogFiles(database: OpenDatabase, path: string): Promise<void
   const files = (await readdir(path)).filter(name => /^\d+\.log$/.test(name));
   for (let attempt = 0; attempt < FLUSH_ATTEMPTS_MAX; attempt++) {
     await compact(database, KEY_END, KEY_END);
-    if (!(await readdir(path)).some(name => files.includes(name))) return;
+    if (!files.some(name => existsSync(join(path, name)))) return;
   }
   throw new Error(`LevelDB does not remove ${files.join(', ')}`);
 }
