@@ -3,7 +3,7 @@ import type { CoreSpec } from '../consensus/core.ts';
 import { finalityDepthOf } from '../consensus/own-params.ts';
 import type { Chain } from '../ledger/chain.ts';
 import { historyLeaf } from '../ledger/crypto/ids.ts';
-import { CACHED_LEVEL, completeNodes, inclusionOf } from '../ledger/crypto/merkle.ts';
+import { completeNodes, inclusionOf } from '../ledger/crypto/merkle.ts';
 import type { Genesis } from '../ledger/genesis.ts';
 import {
   formerSetHeight,
@@ -23,7 +23,6 @@ import { type FinalHeader, SET_CHANGES_MAX, type SetChange, WORK_HEADERS_MAX } f
 import { findSkippingPath, type SetHistory } from '../ledger/proof/skipping-path.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { type CertificateRule, isUnsigned } from '../ledger/types/certificate.ts';
-import type { Coroutine } from '../ledger/types/coroutine.ts';
 import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { Header } from '../ledger/types/header.ts';
 import type { Hash, Height } from '../ledger/types/ids.ts';
@@ -51,9 +50,6 @@ export interface ProverPorts {
 const PAGE = 1_000;
 /** Validator sets read at a time; each takes up to 10 KB. */
 const SETS_PAGE = 100;
-const CACHED_SPAN = 2 ** CACHED_LEVEL;
-/** Nodes of the history tree that are saved together. */
-const UNSAVED_NODES_MAX = 1_000;
 /** Cached leaves of the history tree. */
 const LEAVES_KEPT = 4_096;
 /** Blocks whose Merkle trees are cached, at 128 bytes for each transaction. Clients prove what they sent together. */
@@ -107,10 +103,7 @@ export function prover(ports: ProverPorts): Prover {
   };
 }
 
-/**
- * Returns a function that collects the evidence of a block's finality, for heights from 1 on. Nodes of the history tree
- * are cached across proofs, which is safe because only final blocks enter it.
- */
+/** Returns a function that collects the evidence of a block's finality, for heights from 1 on. */
 export function certifiedEvidence(
   { genesis, versions, store }: Pick<ProverPorts, 'genesis' | 'versions' | 'store'>,
   rule: CertificateRule,
@@ -125,35 +118,15 @@ export function certifiedEvidence(
     leaves.set(height, leaf);
     return leaf;
   }
-  let unsaved = new Map<number, Hash>();
-  const nodes = completeNodes(leafAt, {
-    get: position => store.blockHistory.node(position),
-    add: (position, node) => void unsaved.set(position, node),
-  });
-  /** The number of blocks whose complete subtrees are cached. */
-  let hashedBlocks = 0;
-
-  const isHashed = (height: Height): boolean => hashedBlocks + CACHED_SPAN > height;
-
-  function* hashBlocks(height: Height): Coroutine<void> {
-    while (!isHashed(height) && unsaved.size < UNSAVED_NODES_MAX) {
-      nodes(CACHED_LEVEL, hashedBlocks / CACHED_SPAN);
-      hashedBlocks += CACHED_SPAN;
-      yield;
-    }
-  }
+  const nodes = completeNodes(leafAt, store.blockHistory.node);
 
   /**
-   * Hashes the history below `height`. The first proof needs all of it, which takes ten seconds for a million blocks.
-   * The result is saved, so that the first proof after a restart does not take as long again.
+   * Saves the nodes that the store has yet to catch up on, which takes ten seconds for a million blocks. A proof would
+   * hash them in one step. The blocks must be in the database, as they are after {@link listChanges}.
    */
   async function hashHistory(height: Height, waiter?: Waiter): Promise<void> {
-    while (!isHashed(height)) {
-      await runForClient(hashBlocks(height), waiter);
-      const computed = unsaved;
-      unsaved = new Map();
-      if (computed.size > 0) await store.blockHistory.saveNodes(computed);
-    }
+    while (!store.blockHistory.hasNodesBelow(height))
+      await (clientScheduler.shouldYield() ? clientScheduler.nextSlice(waiter) : store.blockHistory.saveNextNodes());
   }
 
   const validators = toValidatorSet(genesis.validators);

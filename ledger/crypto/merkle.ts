@@ -65,35 +65,15 @@ function levelAbove(level: Bytes): Bytes {
  */
 export type CompleteNode = (level: number, position: number) => Hash;
 
-/**
- * Subtrees with fewer than 2^CACHED_LEVEL leaves are not cached but hashed again. So the cache holds fewer than size /
- * 128 hashes.
- */
-export const CACHED_LEVEL = 8;
-
-/** The hashes of the complete subtrees at {@link CACHED_LEVEL} that outlive the process, by position. */
-export interface SavedNodes {
-  get(position: number): Hash | null;
-  /** Called with each hash that had to be computed. */
-  add(position: number, node: Hash): void;
-}
-
-/**
- * Returns complete subtrees over the leaf hashes from `leafAt`. Large ones are cached, small ones computed every time.
- */
-export function completeNodes(leafAt: (index: number) => Hash, savedNodes?: SavedNodes): CompleteNode {
-  const cache = new Map<string, Hash>();
-  const nodeAt: CompleteNode = (level, position) => {
-    if (level === 0) return leafAt(position);
-    const key = `${level}/${position}`;
-    const cached = cache.get(key);
-    if (cached !== undefined) return cached;
-    const saved = level === CACHED_LEVEL ? savedNodes?.get(position) : null;
-    const node = saved ?? nodeHash(nodeAt(level - 1, 2 * position), nodeAt(level - 1, 2 * position + 1));
-    if (level >= CACHED_LEVEL) cache.set(key, node);
-    if (level === CACHED_LEVEL && !saved) savedNodes?.add(position, node);
-    return node;
-  };
+/** Returns complete subtrees over the leaf hashes from `leafAt`. Computes those that `known` lacks anew every time. */
+export function completeNodes(
+  leafAt: (index: number) => Hash,
+  known?: (level: number, position: number) => Hash | null,
+): CompleteNode {
+  const nodeAt: CompleteNode = (level, position) =>
+    level === 0
+      ? leafAt(position)
+      : (known?.(level, position) ?? nodeHash(nodeAt(level - 1, 2 * position), nodeAt(level - 1, 2 * position + 1)));
   return nodeAt;
 }
 
@@ -164,13 +144,20 @@ export interface Frontier {
 
 export const EMPTY_FRONTIER: Frontier = { size: 0, peaks: [] };
 
+/** Returns the subtrees that the next leaf completes, by level: the first is the leaf itself. */
+export function nodesCompletedBy({ size, peaks }: Frontier, leaf: Hash): readonly Hash[] {
+  const nodes = [leaf];
+  // Each trailing one bit of the size is a peak that is now paired.
+  for (let rest = size; rest % 2 === 1; rest = Math.floor(rest / 2))
+    nodes.push(nodeHash(peaks.at(-nodes.length)!, nodes.at(-1)!));
+  return nodes;
+}
+
 /** Returns the tree with one more leaf. `frontier` is not modified, so forks can share it. */
 export function appendLeaf(frontier: Frontier, leaf: Hash): Frontier {
-  const peaks = frontier.peaks.slice();
-  let node = leaf;
-  // Each trailing one bit of the size is a peak that is now paired.
-  for (let rest = frontier.size; rest % 2 === 1; rest = Math.floor(rest / 2)) node = nodeHash(peaks.pop()!, node);
-  peaks.push(node);
+  const completed = nodesCompletedBy(frontier, leaf);
+  const peaks = frontier.peaks.slice(0, frontier.peaks.length + 1 - completed.length);
+  peaks.push(completed.at(-1)!);
   return { size: frontier.size + 1, peaks };
 }
 

@@ -1,8 +1,9 @@
 /** Compares all that the database has derived from its blocks with the results of executing them again. */
 import { isDeepStrictEqual } from 'node:util';
-import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
+import type { BlockState } from '../../ledger/block-state.ts';
 import type { FinalBlock } from '../../ledger/chain.ts';
-import { CACHED_LEVEL, EMPTY_FRONTIER, frontierRoot } from '../../ledger/crypto/merkle.ts';
+import { historyLeaf } from '../../ledger/crypto/ids.ts';
+import { EMPTY_FRONTIER, nodesCompletedBy } from '../../ledger/crypto/merkle.ts';
 import { treeSize } from '../../ledger/state/tree.ts';
 import { equalOptionalBytes } from '../../ledger/types/bytes.ts';
 import type { Height } from '../../ledger/types/ids.ts';
@@ -24,19 +25,16 @@ export interface DatabaseAudit {
 /** `last` is the height of the last final block, which may be in the log only. */
 export function createDatabaseAudit(store: Store, last: Height, report: Report): DatabaseAudit {
   const indexes = store.compareIndexes();
-  /** The part of the history tree that begins after its last complete node of {@link CACHED_LEVEL}. */
-  let subtree = EMPTY_FRONTIER;
+  let historyBefore = EMPTY_FRONTIER;
 
   function compareHistory({ id, header, history }: BlockState): void {
     const { frontier, node } = store.blockHistory;
     if (frontier.size === history.size && !isDeepStrictEqual(frontier.peaks, history.peaks))
       report('HISTORY_DIFFERS', 'the hashes from which the node starts are not those of the blocks');
-    subtree = appendHistory(subtree, id);
-    if (subtree.size < 2 ** CACHED_LEVEL) return;
-    const saved = node(Math.floor(header.height / subtree.size));
-    if (saved !== null && saved !== frontierRoot(subtree))
-      report('HISTORY_DIFFERS', 'a hash from which proofs are made is not that of the blocks');
-    subtree = EMPTY_FRONTIER;
+    for (const [level, hash] of nodesCompletedBy(historyBefore, historyLeaf(id)).entries())
+      if ((node(level, Math.floor(header.height / 2 ** level)) ?? hash) !== hash)
+        report('HISTORY_DIFFERS', 'a hash from which proofs are made is not that of the blocks');
+    historyBefore = history;
   }
 
   /** Compares the states that the records lead back to, so it does not matter if one names an unchanged key. */

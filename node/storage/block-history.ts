@@ -1,15 +1,30 @@
 /**
- * What the database has of the history tree, which contains the ids of all blocks. Without it, each start and the first
- * proof after it would read the whole chain again.
+ * What the database has of the history tree, which contains the ids of all blocks: its frontier for the next start, and
+ * its upper nodes for proofs. Without them, both would read the whole chain.
  */
 import { appendHistory } from '../../ledger/block-state.ts';
-import { EMPTY_FRONTIER, type Frontier, type SavedNodes } from '../../ledger/crypto/merkle.ts';
-import { fromHex, toHex } from '../../ledger/types/bytes.ts';
+import { historyLeaf } from '../../ledger/crypto/ids.ts';
+import {
+  appendLeaf,
+  completeNodes,
+  EMPTY_FRONTIER,
+  type Frontier,
+  nodesCompletedBy,
+} from '../../ledger/crypto/merkle.ts';
+import { type Bytes, concatBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import type { Header } from '../../ledger/types/header.ts';
-import type { Hash } from '../../ledger/types/ids.ts';
+import type { Hash, Height } from '../../ledger/types/ids.ts';
+import type { BlockStore } from './block-store.ts';
 import { BUCKET, heightKey } from './database-keys.ts';
+import { storeDamaged } from './fault.ts';
 import type { Level, LevelBatch } from './level.ts';
-import { BLOCK_HISTORY, putMeta, readMeta } from './metadata.ts';
+import { BLOCK_HISTORY, putMeta, readMeta, SAVED_SUBTREES } from './metadata.ts';
+
+/** Nodes are saved from this level up, one for every 128 blocks. Proofs hash the lower ones again. */
+const SAVED_LEVEL = 8;
+/** The blocks below a node of that level. Hashing them takes a few milliseconds. */
+export const SUBTREE_BLOCKS = 2 ** SAVED_LEVEL;
 
 export interface BlockHistory {
   /** The tree of the first blocks, as far as it is known: at most of those below the last one in the database. */
@@ -19,38 +34,87 @@ export interface BlockHistory {
    * is saved at each checkpoint.
    */
   save(frontier: Frontier): Promise<void>;
-  /** Returns the node over 2^`CACHED_LEVEL` blocks at this position; null if it was not saved. */
-  readonly node: SavedNodes['get'];
-  saveNodes(nodes: ReadonlyMap<number, Hash>): Promise<void>;
+  /** Returns the node over 2^`level` blocks at this position; null if it is not saved. */
+  node(level: number, position: number): Hash | null;
+  /** Whether the upper nodes over the blocks below `height` are saved. After a snapshot they lag far behind. */
+  hasNodesBelow(height: Height): boolean;
+  /**
+   * Saves the nodes that the next {@link SUBTREE_BLOCKS} blocks complete, which must be in the database. Simultaneous
+   * calls share that step. Rejects with STORE_DAMAGED if a header cannot be read.
+   */
+  saveNextNodes(): Promise<void>;
 }
 
 export interface GrowingBlockHistory extends BlockHistory {
-  /** Must be called with the header of each block that was written to the database. */
-  append(written: Header): void;
+  /** Must be called with the headers of each batch of blocks that was written to the database. */
+  append(written: readonly Header[]): Promise<void>;
 }
 
 export const putFrontier = (batch: LevelBatch, frontier: Frontier): void => putMeta(batch, BLOCK_HISTORY, frontier);
 
-export function openBlockHistory(level: Level): GrowingBlockHistory {
-  let frontier = readMeta(level, BLOCK_HISTORY) ?? EMPTY_FRONTIER;
+export function nodeKey(level: number, position: number): Bytes {
+  const key = heightKey(BUCKET.historyNode, position);
+  return level === SAVED_LEVEL ? key : concatBytes(key, Uint8Array.of(level));
+}
+
+export function openBlockHistory(database: Level, blocks: Pick<BlockStore, 'header'>): GrowingBlockHistory {
+  let frontier = readMeta(database, BLOCK_HISTORY) ?? EMPTY_FRONTIER;
+  let subtrees = readMeta(database, SAVED_SUBTREES) ?? EMPTY_FRONTIER;
+  let saving: Promise<void> | null = null;
+  let isDamaged = false;
+
+  function node(level: number, position: number): Hash | null {
+    const saved = level < SAVED_LEVEL ? null : database.get(nodeKey(level, position));
+    return saved && (toHex(saved) as Hash);
+  }
+
+  function leafAt(height: Height): Hash {
+    const stored = blocks.header(height);
+    if (stored === null) throw storeDamaged(database.path, `the header of block ${height} is missing`);
+    return historyLeaf(stored.id);
+  }
+
+  async function saveSubtree(): Promise<void> {
+    const root = completeNodes(leafAt, node)(SAVED_LEVEL, subtrees.size);
+    const grown = appendLeaf(subtrees, root);
+    await database.write(batch => {
+      for (const [above, hash] of nodesCompletedBy(subtrees, root).entries())
+        batch.put(nodeKey(SAVED_LEVEL + above, Math.floor(subtrees.size / 2 ** above)), fromHex(hash)!);
+      putMeta(batch, SAVED_SUBTREES, grown);
+    });
+    subtrees = grown;
+  }
+
+  function saveNextNodes(): Promise<void> {
+    saving ??= saveSubtree().finally(() => {
+      saving = null;
+    });
+    return saving;
+  }
+
+  const hasNodesBelow = (height: Height): boolean => (subtrees.size + 1) * SUBTREE_BLOCKS > height;
+
   return {
     get frontier() {
       return frontier;
     },
     save(complete) {
       frontier = complete;
-      return level.write(batch => putFrontier(batch, complete));
+      return database.write(batch => putFrontier(batch, complete));
     },
-    append({ height, parent }) {
-      if (frontier.size === height - 1) frontier = appendHistory(frontier, parent);
+    async append(written) {
+      for (const { height, parent } of written)
+        if (frontier.size === height - 1) frontier = appendHistory(frontier, parent);
+      if (isDamaged || hasNodesBelow(written.at(-1)!.height)) return;
+      // One step covers more blocks than a batch has, so nodes that lag behind catch up.
+      await saveNextNodes().catch(error => {
+        // Consensus does not need old headers. The next proof reports the damage.
+        isDamaged = error instanceof FaultError && error.code === 'STORE_DAMAGED';
+        if (!isDamaged) throw error;
+      });
     },
-    node(position) {
-      const node = level.get(heightKey(BUCKET.historyNode, position));
-      return node && (toHex(node) as Hash);
-    },
-    saveNodes: nodes =>
-      level.write(batch => {
-        for (const [position, node] of nodes) batch.put(heightKey(BUCKET.historyNode, position), fromHex(node)!);
-      }),
+    node,
+    hasNodesBelow,
+    saveNextNodes,
   };
 }

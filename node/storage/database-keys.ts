@@ -30,7 +30,7 @@ export const BUCKET = {
   chunk: 9,
   /** term, descending height → the transactions with supply events that have it: event-index.ts */
   event: 11,
-  /** position → a node of the history tree over 2^`CACHED_LEVEL` blocks */
+  /** position, and level unless it is the lowest → a node of the history tree: block-history.ts */
   historyNode: 12,
   /** account or kv key, descending height → the transactions that concern it: history-entries.ts */
   history: 13,

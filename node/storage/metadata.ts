@@ -69,6 +69,9 @@ export const BLOCK_HISTORY: Meta<Frontier> = {
   codec: struct({ size: uint(), peaks: list(hash, PATH_MAX) }),
 };
 
+/** The upper part of the history tree, as far as its nodes are saved. Its leaves are the lowest of those. */
+export const SAVED_SUBTREES: Meta<Frontier> = { name: 'subtrees', codec: BLOCK_HISTORY.codec };
+
 /** The height at which the node had caught up with the network for the first time since the database was created. */
 export const CAUGHT_UP: Meta<{ readonly height: Height }> = { name: 'caughtUp', codec: struct({ height }) };
 

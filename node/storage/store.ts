@@ -280,7 +280,7 @@ async function startStore(parts: Parts): Promise<Store> {
   const storedFinal: BlockRef | null = stored && { height: stored.height, id: stored.id };
   let committed = storedFinal;
   let written = storedFinal?.height ?? -1;
-  const blockHistory = openBlockHistory(level);
+  const blockHistory = openBlockHistory(level, blocks);
   let hasCaughtUp = readMeta(level, CAUGHT_UP) !== null;
   let checkpointing: Promise<void> | null = null;
 
@@ -302,7 +302,7 @@ async function startStore(parts: Parts): Promise<Store> {
         putMeta(batch, FINAL, { height: header.height, id, logged: log.durable });
       });
       written = header.height;
-      for (const { block } of taken) blockHistory.append(block.header);
+      await blockHistory.append(taken.map(({ block }) => block.header));
       retention.advance(header).catch(failed);
       // The next blocks do not wait for a checkpoint, which may have to wait for a compaction.
       checkpointIfDue().catch(failed);

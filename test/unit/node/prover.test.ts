@@ -1,18 +1,22 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { sha256Hex } from '#crypto';
 import { blockId } from '../../../ledger/crypto/ids.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../ledger/types/certificate.ts';
-import type { BlockId, Hash, Height, TransactionId } from '../../../ledger/types/ids.ts';
+import type { BlockId, Height, TransactionId } from '../../../ledger/types/ids.ts';
 import { certifiedEvidence, type ProverPorts, prover } from '../../../node/prover.ts';
 import { clientScheduler } from '../../../node/scheduler.ts';
+import { openBlockHistory } from '../../../node/storage/block-history.ts';
+import { openLevel } from '../../../node/storage/level.ts';
+import { temporaryDirectory } from '../../temporary-directory.ts';
 import { makeChain, setOf } from '../ledger/proof/proof-chain.ts';
 
 it('hashes a long history once, in slices, and only the last few blocks in the step that builds a proof', async () => {
   const validators = setOf({ a: 1 });
   const { header, certificate } = makeChain({ length: 1, validators }).block(1);
   let reads = 0;
-  const saved = new Map<number, Hash>();
+  const database = await openLevel(temporaryDirectory());
+  onTestFinished(database.close);
   const store = {
     header(height: Height) {
       reads++;
@@ -21,20 +25,19 @@ it('hashes a long history once, in slices, and only the last few blocks in the s
     final: { height: 20_000 },
     certificate: () => certificate,
     listState: async () => [],
-    blockHistory: {
-      node: (position: number) => saved.get(position) ?? null,
-      async saveNodes(nodes: ReadonlyMap<number, Hash>) {
-        for (const [position, node] of nodes) saved.set(position, node);
-      },
-    },
   };
-  const ports = { genesis: { consensus: { engine: 'pbft' }, validators, successions: [] }, store, versions: {} };
-  const evidence = certifiedEvidence(ports as unknown as ProverPorts, BYZANTINE_COMMIT);
+  function start() {
+    const genesis = { consensus: { engine: 'pbft' }, validators, successions: [] };
+    const ports = { genesis, store: { ...store, blockHistory: openBlockHistory(database, store) }, versions: {} };
+    return certifiedEvidence(ports as unknown as ProverPorts, BYZANTINE_COMMIT);
+  }
+  const evidence = start();
   // Another test may have begun the current slice with a clock that was ahead.
   await clientScheduler.nextSlice();
   let turns = 0;
   const turn = setInterval(() => turns++);
-  const found = await evidence(20_000);
+  const [found] = await Promise.all([evidence(20_000), evidence(10_000)]);
+  expect(reads).toBeLessThan(20_000);
   clearInterval(turn);
   expect(turns).toBeGreaterThan(3);
   reads = 0;
@@ -43,9 +46,11 @@ it('hashes a long history once, in slices, and only the last few blocks in the s
 
   // Another process with the same store.
   reads = 0;
-  const again = await certifiedEvidence(ports as unknown as ProverPorts, BYZANTINE_COMMIT)(20_000);
+  const get = vi.spyOn(database, 'get');
+  const again = await start()(20_000);
   expect(again.ok && again.value.ancestry(0)).toEqual(found.ok && found.value.ancestry(0));
   expect(reads).toBeLessThan(1_000);
+  expect(get.mock.calls.length, 'two proofs of 15 levels').toBeLessThan(30);
 });
 
 it('reads a block once for all its proofs, and looks for changes of the validator set only for newer blocks', async () => {
@@ -55,6 +60,7 @@ it('reads a block once for all its proofs, and looks for changes of the validato
   const store = {
     final: { height: 2 },
     oldest: 0,
+    blockHistory: { node: () => null, hasNodesBelow: () => true },
     header: (height: Height) => ({ id: blockId(headerAt(height)), header: headerAt(height) }),
     certificate: (height: Height) => chain.block(height).certificate,
     block: vi.fn(chain.block),

@@ -1,15 +1,14 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { appendHistory } from '../../../ledger/block-state.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
-import { CACHED_LEVEL, EMPTY_FRONTIER, EMPTY_ROOT, frontierRoot } from '../../../ledger/crypto/merkle.ts';
+import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
-import { putFrontier } from '../../../node/storage/block-history.ts';
+import { nodeKey, putFrontier, SUBTREE_BLOCKS } from '../../../node/storage/block-history.ts';
 import { BUCKET, type Bucket, heightKey, idKey, textKey } from '../../../node/storage/database-keys.ts';
 import { type Level, type LevelBatch, openLevel } from '../../../node/storage/level.ts';
 import { verifyStore } from '../../../node/store-verification.ts';
-import { withChain, writeBlocks } from '../../bench/certified-chain.ts';
+import { writeBlocks } from '../../bench/certified-chain.ts';
 import { signTransfers } from '../../bench/load.ts';
 import { createFundedNetwork } from '../../funded-network.ts';
 import { temporaryDirectory } from '../../temporary-directory.ts';
@@ -112,15 +111,15 @@ test('checks block 0, and the state and the indexes even after a finding', async
 });
 
 test('tells false hashes of the history tree from true ones', async () => {
-  const width = 2 ** CACHED_LEVEL;
-  const { home, damage, findings } = await createStore(2 * width, 1);
-  await withChain(home, async (_, store) => {
-    const ids = (await store.headers(width, width)).map(each => each.id);
-    const second = frontierRoot(ids.reduce(appendHistory, EMPTY_FRONTIER));
-    await store.blockHistory.saveNodes(new Map([second, second].entries()));
+  const width = SUBTREE_BLOCKS;
+  const { damage, findings } = await createStore(4 * width + 1, 1);
+  await damage((batch, database) => {
+    for (const level of [8, 9]) batch.put(nodeKey(level, 0), database.get(nodeKey(level, 1))!);
   });
   await damage(batch => putFrontier(batch, { size: 2, peaks: [EMPTY_ROOT] }));
-  expect(await findings()).toMatchObject([1, width - 1].map(height => ({ code: 'HISTORY_DIFFERS', height })));
+  expect(await findings()).toMatchObject(
+    [1, width - 1, 2 * width - 1].map(height => ({ code: 'HISTORY_DIFFERS', height })),
+  );
 });
 
 test.each(['data', 'data/level'])('refuses a home without %s, and does not create it', async name => {

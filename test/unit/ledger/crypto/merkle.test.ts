@@ -10,6 +10,7 @@ import {
   inclusionOf,
   inclusionProver,
   leafHash,
+  nodesCompletedBy,
   verifyInclusion,
 } from '../../../../ledger/crypto/merkle.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
@@ -93,12 +94,20 @@ describe('inclusion in a growing tree', () => {
   const leaves = leavesOf(2_000);
   const hashes = leaves.map(leafHash);
 
-  test('complete nodes that were cached for one size are valid for every larger one', () => {
+  test('complete nodes that were saved for one size are valid for every larger one', () => {
     let leafCalls = 0;
-    const nodeAt = completeNodes(index => {
+    const saved = new Map<string, Hash>();
+    let frontier = EMPTY_FRONTIER;
+    for (const leaf of hashes) {
+      for (const [level, node] of nodesCompletedBy(frontier, leaf).entries())
+        if (level >= 8) saved.set(`${level} ${frontier.size >> level}`, node);
+      frontier = appendLeaf(frontier, leaf);
+    }
+    function leafAt(index: number): Hash {
       leafCalls++;
       return hashes[index]!;
-    });
+    }
+    const nodeAt = completeNodes(leafAt, (level, position) => saved.get(`${level} ${position}`) ?? null);
     const sizes = fc.integer({ min: 1, max: leaves.length });
     fc.assert(
       fc.property(sizes, fc.nat(), (size, any) => {

@@ -69,6 +69,7 @@ function setup(state?: ChunkEntries) {
     },
     certificate: () => of.certificate,
     blockBytes: () => null,
+    blockHistory: { node: () => null, hasNodesBelow: () => true } as unknown as Store['blockHistory'],
     listState: async () => [],
   };
   const failures: unknown[] = [];

@@ -29,7 +29,6 @@ describe('the store', () => {
     await store.persist([write('vote', 'prepare 4'), write('lock', 'x')], [blocks[4]!]);
     expect(store.hasCaughtUp).toBe(false);
     await store.recordCatchUp();
-    await store.blockHistory.saveNodes(new Map([[7, GENESIS]]));
     await store.close();
 
     const again = await open(directory);
@@ -43,7 +42,6 @@ describe('the store', () => {
     expect(again.recovered.final).toEqual({ height: 3, id: blocks[3]!.id });
     expect(again.recovered.replay).toEqual([]);
     expect(again.hasCaughtUp).toBe(true);
-    expect([6, 7].map(again.blockHistory.node)).toEqual([null, GENESIS]);
     await again.commit(finals[4]!);
     await again.flush();
     expect(await stateOf(again)).toEqual(state);
