@@ -2,6 +2,7 @@
 import type { Fault, Result } from '../ledger/types/errors.ts';
 import type { MethodName, Methods } from './api.ts';
 import { wordsOf } from './enum-words.ts';
+import { isUnanswered } from './node-faults.ts';
 import type { FoundEvent, Recall, RecallStep } from './supply-api.ts';
 
 export interface RecallStatus {
@@ -57,12 +58,13 @@ export const isConclusive = ({ recalled, items }: Pick<RecallStatus, 'recalled' 
 
 /**
  * The documents that the recall of the thing itself refers to, such as a test result. Empty if the thing itself was not
- * recalled, or the node no longer has the event.
+ * recalled, or the node no longer has the event; null if it has not answered.
  */
-export async function fetchRecallDocuments(call: Call, { items }: RecallStatus): Promise<FoundEvent['orders']> {
+export async function fetchRecallDocuments(call: Call, { items }: RecallStatus): Promise<FoundEvent['orders'] | null> {
   const itself = items.find(({ concern }) => concern === 'itself');
   if (itself === undefined) return [];
   const answer = await call('supply_findEvents', { epc: itself.id, disposition: 'recalled', limit: ITEMS_MAX });
+  if (!answer.ok && isUnanswered(answer.error)) return null;
   const event = answer.ok ? answer.value.items.find(({ hash }) => hash === itself.event.hash) : undefined;
   return event?.orders ?? [];
 }

@@ -129,8 +129,12 @@ export const nothing = (next: string | object | null, text: string): Html =>
   paragraph(next === null ? text : 'Nothing found so far, but there is more to search.');
 
 /** A fault as the node describes it. */
-export const faultMessage = ({ message, hint }: Fault): Html =>
-  html`<p class="fault">${capitalize(message)}.</p><p>${capitalize(hint)}.</p>`;
+export const faultMessage = (fault: Fault): Html =>
+  html`<p class="fault">${capitalize(fault.message)}.</p>${faultHint(fault)}`;
+
+/** The hints of a busy node are meant for programs. */
+export const faultHint = ({ hint }: Fault): Html =>
+  html`<p>${hint.includes('retryAfterMs') ? 'Load the page again in a moment' : capitalize(hint)}.</p>`;
 
 /** Shows a part of a page, or the reason why the node refused it. The other parts are shown in either case. */
 export const renderResult = <T>(answer: Result<T, Fault>, show: (value: T) => Part): Part =>

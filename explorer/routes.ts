@@ -3,6 +3,7 @@
  * parameters.
  */
 import type { Fault } from '../ledger/types/errors.ts';
+import { faultHint } from './components.ts';
 import { capitalize } from './event.ts';
 import { html } from './html.ts';
 import { type HtmlPage, type PageHandler, page } from './page-handler.ts';
@@ -56,12 +57,13 @@ export const routes: typeof handlers = readiness =>
   Object.fromEntries(Object.entries(handlers(readiness)).map(([path, handle]) => [path, warnIfIncomplete(handle)]));
 
 /** The page that is shown if a page does not exist or the node cannot answer. */
-export const faultPage = ({ code, message, hint }: Fault): HtmlPage => {
+export const faultPage = (fault: Fault): HtmlPage => {
+  const { code, message } = fault;
   const title = code === 'NOT_FOUND' ? 'Nothing found' : 'Not possible';
   return page(
     title,
     html`<h1>${title}</h1>
 <p class="state">${capitalize(message)}.</p>
-<p>${capitalize(hint)}.</p>`,
+${faultHint(fault)}`,
   ).value;
 };

@@ -79,11 +79,12 @@ export function registerSupply(program: Command): void {
       // Last, as it may use up the rate limit.
       const steps = unwrap(await everyItem(rpc, 'supply_recall', { epc }));
       const summary = summarizeRecall(steps);
-      output.answer({ recalls, documents, summary, steps }, () => {
+      output.answer({ recalls, documents: documents ?? [], summary, steps }, () => {
         if (csv) return csvOf(recallRows(steps));
-        const why = documents.map(({ id }) => `\nwhy: ${printable(id)}`).join('');
+        const why = (documents ?? []).map(({ id }) => `\nwhy: ${printable(id)}`).join('');
         return [recallLines(recalls) + why, recallSummary(summary), recallTree(steps)].join('\n\n');
       });
+      if (documents === null) output.warn('warning: no node has told which documents this recall refers to: try again');
       if (item?.type === 'item' && item.lot !== null)
         output.note(
           `note: this recalls one item, not its lot; to recall the lot, run quorate supply recall '${item.lot}'`,

@@ -162,23 +162,24 @@ async function contentText(context: Context, signed: IdentifiedTransaction, { ge
   // The node or the genesis may be of another ledger, whose token of the same name has other decimals.
   const ownUnitOf: UnitOf = (token, ledger = signed.body.chainId) => unitOf(token, ledger);
   const content = contentOf(signed);
-  const operations =
-    genesis === undefined
-      ? await Promise.all(content.operations.map(each => withReferredTerms(each, rpc)))
-      : content.operations;
+  const operations = await Promise.all(
+    content.operations.map(each => withReferredTerms(each, genesis === undefined ? rpc : null)),
+  );
   return indentedText(await toDisplayValue({ ...content, operations }, ownUnitOf));
 }
 
 /** Without the message of the node, which could make up terms in it. */
 const NOT_KNOWN = 'not known: no node has told; try again, or ask another with --rpc';
+const NOT_ASKED = 'not known: with --genesis, no node is asked';
 
 /**
  * Adds what an operation refers to only by an id: the terms of the deal that it sets something aside for, or the change
  * that it votes on.
  */
-async function withReferredTerms(fields: Fields, rpc: Rpc): Promise<Fields> {
+async function withReferredTerms(fields: Fields, rpc: Rpc | null): Promise<Fields> {
   const { kind } = fields;
   if (kind === vote.kind || kind === withdraw.kind) {
+    if (rpc === null) return { kind, change: NOT_ASKED, ...fields };
     const proposal = await fetchTransaction(rpc, fields.proposal as TransactionId);
     if (!proposal.ok) return { kind, change: NOT_KNOWN, ...fields };
     const proposing = proposal.value.body.operations.find(each => each.kind === propose.kind);
@@ -186,9 +187,11 @@ async function withReferredTerms(fields: Fields, rpc: Rpc): Promise<Fields> {
   }
   const { deal = null } = (kind === setAside.kind ? fields.which : {}) as { readonly deal?: TransactionId };
   if (deal === null) return fields;
+  if (rpc === null) return { kind, payments: NOT_ASKED, ...fields };
   const known = await readDeal(rpc, deal);
   if (!known.ok) return { kind, payments: NOT_KNOWN, ...fields };
-  if (known.value.open === null) return fields;
+  if (known.value.open === null)
+    return { kind, payments: 'not known: the node says that this deal is not open', ...fields };
   const { until, payments } = known.value.open;
   return { kind, until, payments, ...fields };
 }

@@ -164,12 +164,14 @@ export async function captureDocuments(
 
   /** A fault must not end the capture here: no later attempt would tell the alerts of the other events. */
   async function compareRecorded(events: readonly Readable[]): Promise<void> {
+    const before = new Map(results);
     try {
       await finishRepeated(events);
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       const reason = `an event with the same content is recorded, but no node tells whether it is this one (${error.message})`;
-      for (const each of events) finish(each, failed(each, 'OUTCOME_UNKNOWN', reason));
+      const uncompared = events.filter(({ index }) => results.get(index) === before.get(index));
+      for (const each of uncompared) finish(each, failed(each, 'OUTCOME_UNKNOWN', reason));
     }
   }
 

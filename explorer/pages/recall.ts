@@ -75,7 +75,7 @@ interface Overview {
 async function overviewOf(call: RpcCall, epc: string, first: Steps, isDue: () => boolean): Promise<Overview> {
   // Before the sum, which may use up the rate limit.
   const recalls = await fetchRecallStatus(call, epc);
-  const documents = await fetchRecallDocuments(call, recalls);
+  const documents = (await fetchRecallDocuments(call, recalls)) ?? [];
   const sum = createRecallSum();
   let things = 0;
   let cursor: string | null = null;

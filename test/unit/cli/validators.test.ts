@@ -112,4 +112,8 @@ it('tx show names the change that a vote is for, unless the node answers with an
     new RegExp(`kind +validators.vote\n +change\n +type +remove\n +key +${keyOf(2)}\n`),
   );
   expect(await show(other.tx)).not.toContain('remove');
+  const network = join(env.QUORATE_HOME, 'offline');
+  await runCli(['network', 'create', '--out', network, '--validators', '1', '--base-port', '0'], { env });
+  const offline = await runCli(['tx', 'show', file, '--genesis', join(network, 'genesis.json')]);
+  expect(offline.stdout).toMatch(/change +not known: with --genesis/);
 });

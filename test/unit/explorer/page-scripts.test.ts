@@ -31,7 +31,7 @@ async function reportFrom(
     const scripts = [LOCAL_TIME_SCRIPT, REFRESH_SCRIPT, report + watch]
       .map(each => `<script>${each}</script>`)
       .join('');
-    const page = `<title></title><p class="state"></p><dl class="figures"></dl><ol class="live">${list}</ol>${scripts}`;
+    const page = `<title></title><p class="live state"></p><dl class="figures"></dl><ol class="live">${list}</ol>${scripts}`;
     setTimeout(() => response.setHeader('content-type', 'text/html').end(page), answers > 1 ? refreshMs : 0);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -131,6 +131,19 @@ setTimeout(() => {
   }, 50);
 }, 4000);`;
   expect(await reportFrom(context, ['<li>old</li>', '<li>new</li>'], watch)).toBe('old, new');
+});
+
+inBrowser('a page says that the node does not respond, until it does again', async context => {
+  const watch = `
+const send = fetch;
+window.fetch = () => { window.fetch = send; return Promise.reject(new TypeError()); };
+const states = [];
+new MutationObserver(([{ target }]) => {
+  if (states.push(target.textContent + '|' + document.querySelector('ol').textContent) === 2) report(states.join());
+}).observe(document.querySelector('.state'), { childList: true });`;
+  expect(await reportFrom(context, ['<li>old</li>', '<li>new</li>'], watch)).toMatch(
+    /^The node does not respond.*\|old,\|new$/,
+  );
 });
 
 inBrowser('a page waits for a slow node instead of asking it again', async context => {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { MethodName } from '../../../client/api.ts';
 import type { Query, RpcCall } from '../../../explorer/page-handler.ts';
-import { routes } from '../../../explorer/routes.ts';
+import { faultPage, routes } from '../../../explorer/routes.ts';
+import { fault } from '../../../node/rpc/errors.ts';
 import { SERIAL } from '../ledger/modules/supply/ids.ts';
 import { addressOf, DEAL_IDS, transferOf } from '../node/rpc/ledger.ts';
 import { changing, createTestLedger, failing } from './test-ledger.ts';
@@ -51,6 +52,10 @@ test('a page is complete if a call succeeds when it is repeated', async () => {
   const once: RpcCall = (method, params) => ((method === 'tx_get' && limited.pop()) || call)(method, params);
   expect(await load(once, '/item', { id: SERIAL(3) })).toBe(await load(call, '/item', { id: SERIAL(3) }));
   expect(limited).toEqual([]);
+});
+
+test.each(['BUSY', 'RATE_LIMITED'] as const)('a page tells its reader what to do about %s', code => {
+  expect(faultPage(fault(code, 'too much')).body.markup).toContain('Load the page again');
 });
 
 test('a live page has the same parts with and without the warning', async () => {
