@@ -1,6 +1,12 @@
 import { onAbort } from '../ledger/types/on-abort.ts';
 import { startTimer } from './timer.ts';
 
+/**
+ * A deadline that is noticed this late is extended once, by as much. The process has paused, and an answer may be waiting
+ * to be read.
+ */
+const GRACE_MS = 100;
+
 export interface Deadline {
   readonly signal: AbortSignal;
   hasPassed(): boolean;
@@ -15,9 +21,14 @@ export interface Deadline {
 export function createDeadline(ms: number, ...sources: readonly (AbortSignal | undefined)[]): Deadline {
   const controller = new AbortController();
   let hasPassed = false;
-  const timer = startTimer(() => {
+  function expire(): void {
     hasPassed = true;
     controller.abort();
+  }
+  const dueAt = performance.now() + ms;
+  let timer = startTimer(() => {
+    if (performance.now() - dueAt < GRACE_MS) expire();
+    else timer = startTimer(expire, GRACE_MS);
   }, ms);
   const stops: (() => void)[] = [];
   for (const source of sources) {

@@ -14,6 +14,8 @@ import { askOnce } from './sync-client.ts';
  * clock of the process.
  */
 const SYNC_INTERVAL_MS = 30_000;
+/** How often the two clocks are compared. The monotonic one is wrong after the machine was suspended. */
+const JUMP_POLL_MS = 1_000;
 
 export interface ClockSync {
   /**
@@ -43,14 +45,14 @@ export function startClockSync({ network, clock, self, driftMs, validators }: Cl
   /**
    * The difference between a peer's clock and the monotonic clock of this process, or null if the peer does not answer.
    * Assumes that the peer read its clock halfway between request and response, so the error is half of the round trip
-   * at most. The timeout bounds that error.
+   * at most. The timeout alone does not bound that: after a pause of this process, the answer can come first.
    */
   async function readOffset(peer: PublicKey): Promise<number | null> {
     const sentAt = performance.now();
     const bytes = await askOnce(network.request, peer, { type: 'clock' }, driftMs);
     const receivedAt = performance.now();
     const time = bytes && decode(millis, bytes);
-    return time?.ok ? time.value - (sentAt + receivedAt) / 2 : null;
+    return time?.ok && receivedAt - sentAt <= driftMs ? time.value - (sentAt + receivedAt) / 2 : null;
   }
 
   async function adjustClock(): Promise<void> {
@@ -77,13 +79,21 @@ export function startClockSync({ network, clock, self, driftMs, validators }: Cl
     isRunning = false;
   }
 
-  const timer = setInterval(run, SYNC_INTERVAL_MS).unref();
+  const systemOffset = (): Millis => Date.now() - performance.now();
+  let lastOffset = systemOffset();
+  function syncAfterJump(): void {
+    const offset = systemOffset();
+    if (Math.abs(offset - lastOffset) > driftMs) void run();
+    lastOffset = offset;
+  }
+
+  const timers = [setInterval(run, SYNC_INTERVAL_MS).unref(), setInterval(syncAfterJump, JUMP_POLL_MS).unref()];
   return {
     synced,
     syncNow: () => void run(),
     stop() {
       stopped = true;
-      clearInterval(timer);
+      for (const timer of timers) clearInterval(timer);
     },
   };
 }

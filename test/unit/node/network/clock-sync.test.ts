@@ -1,8 +1,11 @@
 import { Worker } from 'node:worker_threads';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { encode } from '../../../../ledger/types/codec.ts';
+import { ok } from '../../../../ledger/types/errors.ts';
+import { millis } from '../../../../ledger/types/ids.ts';
 import { byzantineQuorum } from '../../../../ledger/types/validator.ts';
 import { createNetworkClock } from '../../../../node/clock.ts';
-import { startClockSync } from '../../../../node/network/clock-sync.ts';
+import { type ClockSyncPorts, startClockSync } from '../../../../node/network/clock-sync.ts';
 import { answerSync } from '../../../../node/network/sync-server.ts';
 import { waitUntil } from '../../../wait-until.ts';
 import { keyOf, startNode, stopAll } from './nodes.ts';
@@ -28,6 +31,42 @@ test('a node whose clock is an hour ahead adopts the time of the validators it i
   clockSync.syncNow();
   await waitUntil(() => Math.abs(clock.now() - Date.now()) < HOUR_MS / 2);
   clockSync.stop();
+});
+
+/** An observer of one validator with the same clock. It reads the answers after `pauseMs`. */
+async function startObserver(pauseMs: number) {
+  vi.useFakeTimers();
+  const clock = createNetworkClock(500, byzantineQuorum, { info() {}, warn() {} });
+  const network = {
+    peerOf: () => ({ key: keyOf('a') }),
+    async *request() {
+      const answer = ok(encode(millis, Date.now()));
+      vi.advanceTimersByTime(pauseMs);
+      yield answer;
+    },
+  } as unknown as ClockSyncPorts['network'];
+  const validators = () => [{ key: keyOf('a'), power: 1 }];
+  const { syncNow, stop } = startClockSync({ network, clock, self: null, driftMs: 500, validators });
+  onTestFinished(() => {
+    stop();
+    vi.useRealTimers();
+  });
+  syncNow();
+  await vi.advanceTimersByTimeAsync(1);
+  return clock;
+}
+
+test('an answer that is read after a pause of the process does not set the clock', async () => {
+  const clock = await startObserver(4_000);
+  expect(clock.now()).toBe(Date.now());
+});
+
+test('a machine that was suspended has the right time a second later', async () => {
+  const clock = await startObserver(0);
+  vi.setSystemTime(Date.now() + HOUR_MS);
+  expect(clock.now()).toBe(Date.now() - HOUR_MS);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(clock.now()).toBe(Date.now());
 });
 
 test('nodes whose clocks differ by a day can connect with TLS', async () => {
