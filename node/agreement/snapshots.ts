@@ -27,6 +27,8 @@ import type { AgreementPorts } from './agreement.ts';
 export const SNAPSHOT_DISK_FREE_BYTES = 1024 * 1024 * 1024;
 /** The greatest age of an offered snapshot, and as long again for its download. */
 const RECENT_SNAPSHOT_MS = 2 * SNAPSHOT_AGE_MS_MAX;
+/** What each block adds to that: twice the time to download and hash its header. */
+const RECENT_MS_PER_BLOCK = 0.25;
 
 type OfferPorts = Pick<AgreementPorts, 'home' | 'module' | 'store' | 'versions' | 'recordError'>;
 type FetchPorts = Pick<AgreementPorts, 'home' | 'networkId' | 'module' | 'chain' | 'log'>;
@@ -71,7 +73,8 @@ export function snapshotSync(ports: AgreementPorts, blocks: SyncClient, request:
     height: () => chain.final.header.height,
     // Otherwise the network would lose its history, one outage of a node after the other.
     keepsBlocks: () => store.hasCaughtUp && behindMs() <= home.config.storage.retention,
-    hasRecentSnapshot: () => !store.hasCaughtUp && store.oldest > 0 && behindMs() <= RECENT_SNAPSHOT_MS,
+    hasRecentSnapshot: () =>
+      !store.hasCaughtUp && store.oldest > 0 && behindMs() <= RECENT_SNAPSHOT_MS + store.oldest * RECENT_MS_PER_BLOCK,
     fetchSnapshot: snapshotFetcher(ports, request),
     discardUnfinished: () => discardStage(home.dataDirectory),
     fetched: ports.restart,

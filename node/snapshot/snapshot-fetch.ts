@@ -185,9 +185,7 @@ async function fetchFrom(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
     const { height } = plan.target;
     if (height < ports.heightMin()) return 'low';
     ports.fetchStarted();
-    await fetchAll(ports, peer, plan);
-    // Block sync may have passed the height of the snapshot in the meantime.
-    if (height < ports.heightMin()) {
+    if (!(await fetchAll(ports, peer, plan))) {
       ports.fetchFailed();
       return 'low';
     }
@@ -267,10 +265,12 @@ async function fetchPlan(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
   return { finality, target: finality.target.header, chunks: chunks.value, chunkOf: chunkFinder(chunks.value) };
 }
 
-async function fetchAll(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan): Promise<void> {
+/** Resolves to false if block sync has passed the height of the snapshot in the meantime. */
+async function fetchAll(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan): Promise<boolean> {
   await fetchChunks(ports, peer, plan);
-  await fetchHeaders(ports, peer, plan.target);
+  if (!(await fetchHeaders(ports, peer, plan.target))) return false;
   await fetchWindow(ports, peer, plan.target);
+  return plan.target.height >= ports.heightMin();
 }
 
 async function finish(stage: SnapshotStage, { target, finality }: Plan): Promise<void> {
@@ -360,11 +360,13 @@ async function fetchConsecutive(
 
 /**
  * Downloads all headers below the target down to block 0. Each is verified by the parent hash in the header above it.
+ * That can take hours, so it gives up and resolves to false once the target is too low.
  */
-async function fetchHeaders(ports: SnapshotFetchPorts, peer: CurrentPeer, target: Header): Promise<void> {
+async function fetchHeaders(ports: SnapshotFetchPorts, peer: CurrentPeer, target: Header): Promise<boolean> {
   const { stage } = ports;
   await stage.putHeaders([{ id: blockId(target), header: target }]);
   for (let lowest = await lowestStaged(stage, target); lowest.height > 0; lowest = await lowestStaged(stage, lowest)) {
+    if (target.height < ports.heightMin()) return false;
     let above = lowest;
     await ask(ports, peer, { type: 'headers', below: lowest.height }, headersBelow, async headers => {
       if (headers.length === 0 || !isAncestorChain(above, headers)) throw new PeerFailure('lied', 'headers');
@@ -375,6 +377,7 @@ async function fetchHeaders(ports: SnapshotFetchPorts, peer: CurrentPeer, target
     if (above === lowest) throw new PeerFailure('stalled', 'headers');
     lowest = above;
   }
+  return true;
 }
 
 /** The lowest header in the stage that is connected to `from` without a gap. */

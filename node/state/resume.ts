@@ -5,7 +5,7 @@
 import type { Rules } from '../../ledger/admission.ts';
 import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
 import { type Chain, createChain } from '../../ledger/chain.ts';
-import { EMPTY_FRONTIER, type Frontier } from '../../ledger/crypto/merkle.ts';
+import { EMPTY_FRONTIER, type Frontier, frontierRoot } from '../../ledger/crypto/merkle.ts';
 import { type BlockTransactionIds, createDedupWindow } from '../../ledger/dedup-window.ts';
 import { type Genesis, rulesOf } from '../../ledger/genesis.ts';
 import { genesisBlock } from '../../ledger/genesis-block.ts';
@@ -221,6 +221,9 @@ async function loadHistory(store: Store, height: Height, progress: ResumeProgres
     const page = await store.headers(history.size, HEADERS_PAGE);
     if (page.length === 0) throw missing('header', history.size);
     for (const { id } of page) if (history.size < height) history = appendHistory(history, id);
+    // After a snapshot this can take longer than a supervisor waits, so the next start must be able to continue.
+    if (history.size < height && frontierRoot(history) === headerAt(store, history.size).header.historyRoot)
+      await store.blockHistory.save(history);
     progress('history', history.size);
   }
   return history;

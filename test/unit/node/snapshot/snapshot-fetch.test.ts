@@ -117,17 +117,18 @@ test('refuses a snapshot of a chain without the succession block that genesis.js
   });
 });
 
-test('drops a snapshot that block sync has overtaken during the download', async () => {
+test.each(['chunk', 'bodies'])('drops a snapshot that block sync has overtaken during a request for %s', async type => {
   const directory = temporaryDirectory();
   let fetched = 0;
   const tamper: Tamper = (question, frame) => {
-    if (question.type === 'bodies') fetched++;
+    if (question.type === type) fetched++;
     return frame;
   };
-  const { height, failures } = await run(directory, { peer: { source: honest(10), tamper } }, () => ({
+  const { height, failures, requests } = await run(directory, { peer: { source: honest(10), tamper } }, () => ({
     heightMin: () => (fetched > 0 ? 11 : 2),
   }));
   expect([height, failures]).toEqual([null, []]);
+  expect(requests.some(([, each]) => each.type === 'headers')).toBe(type === 'bodies');
   expect(readdirSync(directory)).not.toContain('level.ready');
 });
 

@@ -23,13 +23,14 @@ it('a start reads only the headers since the last checkpoint, unless a power fai
   async function start(
     use: (chain: Chain, store: Store) => Promise<void>,
     idOf = ({ id }: StoredHeader) => id,
+    pageLength?: number,
   ): Promise<Height | undefined> {
     const store = await open(directory, { genesisId: genesisId(genesis) });
     const cache = await openStateCache(directory, Number.POSITIVE_INFINITY, error => expect.unreachable(String(error)));
     const reads: Height[] = [];
     const headers: Store['headers'] = async (from, limit) => {
       reads.push(from);
-      return (await store.headers(from, limit)).map(each => ({ ...each, id: idOf(each) }));
+      return (await store.headers(from, pageLength ?? limit)).map(each => ({ ...each, id: idOf(each) }));
     };
     try {
       await use(await resumeChain(genesis, { ...store, headers }, cache, () => {}), store);
@@ -63,6 +64,11 @@ it('a start reads only the headers since the last checkpoint, unless a power fai
   expect([await start(growAndCrash), await start(grow)]).toEqual([10, 15]);
   const lost = await start((_, store) => store.blockHistory.save({ size: 99, peaks: [genesisId(genesis)] }));
   expect([lost, await start(grow)]).toEqual([undefined, 0]);
+  // A start that fails keeps the pages that it has verified, and no others.
+  await start((_, store) => store.blockHistory.save({ size: 0, peaks: [] }));
+  const interrupted = start(grow, ({ id, header }) => (header.height === 9 ? header.parent : id), 4);
+  await expect(interrupted).rejects.toMatchObject({ code: 'STORED_HISTORY_DIFFERS' });
+  expect(await start(grow)).toBe(8);
 });
 
 it.each([
