@@ -96,10 +96,14 @@ export async function submitUntilFinal(
 
   async function submitThenPoll(waitMs: Millis): Promise<Result<FinalReceipt, Fault>> {
     const sent = await rpc.call('tx_submit', { tx }, callOptions());
-    // An overloaded node refuses even a transaction that it has already, or has recorded.
-    if (!sent.ok && (admittedAt === null || sent.error.code !== 'BUSY')) return duplicateReceipt(sent.error, id);
-    admittedAt ??= performance.now();
-    return pollReceipt(rpc, id, waitMs, watch, { totalLeftMs: leftMs });
+    if (sent.ok) {
+      admittedAt ??= performance.now();
+      return pollReceipt(rpc, id, waitMs, watch, { totalLeftMs: leftMs });
+    }
+    if (admittedAt === null || sent.error.code !== 'BUSY') return duplicateReceipt(sent.error, id);
+    // An overloaded node refuses even what it has recorded. Wait only briefly: the node that accepted it may be gone.
+    const polled = await pollReceipt(rpc, id, Math.min(waitMs, PAUSE_MS), watch, { totalLeftMs: leftMs });
+    return polled.ok ? polled : sent;
   }
 
   let lastFault: Fault | null = null;
