@@ -121,12 +121,13 @@ export function certifiedEvidence(
   const nodes = completeNodes(leafAt, store.blockHistory.node);
 
   /**
-   * Saves the nodes that the store has yet to catch up on, which takes ten seconds for a million blocks. A proof would
-   * hash them in one step. The blocks must be in the database, as they are after {@link listChanges}.
+   * Saves the nodes that the store has yet to catch up on, which takes ten seconds for a million blocks if the node
+   * is idle. A proof would hash them in one step. Call {@link listChanges} first, which flushes the blocks.
    */
-  async function hashHistory(height: Height, waiter?: Waiter): Promise<void> {
+  async function saveNodesBelow(height: Height, waiter?: Waiter): Promise<void> {
     while (!store.blockHistory.hasNodesBelow(height))
-      await (clientScheduler.shouldYield() ? clientScheduler.nextSlice(waiter) : store.blockHistory.saveNextNodes());
+      if (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
+      else await store.blockHistory.saveNextNodes();
   }
 
   const validators = toValidatorSet(genesis.validators);
@@ -205,7 +206,7 @@ export function certifiedEvidence(
           { hint: 'ask for an earlier block' },
         ),
       );
-    await hashHistory(height, waiter);
+    await saveNodesBelow(height, waiter);
     const ancestry = (at: Height) => inclusionOf(at, height, nodes).path;
     return ok({ engine: genesis.consensus.engine, rule, validators, origin, ancestry, changes: path, target });
   };

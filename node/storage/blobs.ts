@@ -144,6 +144,7 @@ export function openBlobs(path: string): Blobs {
   /** Returns the files of a series whose numbers are lower than `number`. */
   function filesBefore(series: BlobSeries, number: number): string[] {
     if (number <= 0 || !existsSync(directory)) return [];
+    // Synchronously, so that no file is created in between.
     if (!listed.has(series))
       listed.set(series, new Set(readdirSync(directory).filter(name => name.startsWith(`${series.name}-`))));
     const first = nameOf(series, number);

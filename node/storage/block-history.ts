@@ -12,19 +12,20 @@ import {
   nodesCompletedBy,
 } from '../../ledger/crypto/merkle.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
-import { FaultError } from '../../ledger/types/errors.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { Hash, Height } from '../../ledger/types/ids.ts';
 import type { BlockStore } from './block-store.ts';
 import { BUCKET, heightKey } from './database-keys.ts';
-import { storeDamaged } from './fault.ts';
+import { isDamage, storeDamaged } from './fault.ts';
 import type { Level, LevelBatch } from './level.ts';
 import { BLOCK_HISTORY, putMeta, readMeta, SAVED_SUBTREES } from './metadata.ts';
 
-/** Nodes are saved from this level up, one for every 128 blocks. Proofs hash the lower ones again. */
+/** Nodes are saved from this level up. Proofs hash the lower ones again. */
 const SAVED_LEVEL = 8;
 /** The blocks below a node of that level. Hashing them takes a few milliseconds. */
 export const SUBTREE_BLOCKS = 2 ** SAVED_LEVEL;
+/** Earlier builds saved only that level. So many of its nodes are taken over in one step. */
+const REUSED_NODES_MAX = 128;
 
 export interface BlockHistory {
   /** The tree of the first blocks, as far as it is known: at most of those below the last one in the database. */
@@ -57,7 +58,11 @@ export function nodeKey(level: number, position: number): Bytes {
   return level === SAVED_LEVEL ? key : concatBytes(key, Uint8Array.of(level));
 }
 
-export function openBlockHistory(database: Level, blocks: Pick<BlockStore, 'header'>): GrowingBlockHistory {
+export function openBlockHistory(
+  database: Level,
+  blocks: Pick<BlockStore, 'header'>,
+  damaged?: (error: unknown) => void,
+): GrowingBlockHistory {
   let frontier = readMeta(database, BLOCK_HISTORY) ?? EMPTY_FRONTIER;
   let subtrees = readMeta(database, SAVED_SUBTREES) ?? EMPTY_FRONTIER;
   let saving: Promise<void> | null = null;
@@ -75,11 +80,15 @@ export function openBlockHistory(database: Level, blocks: Pick<BlockStore, 'head
   }
 
   async function saveSubtree(): Promise<void> {
-    const root = completeNodes(leafAt, node)(SAVED_LEVEL, subtrees.size);
-    const grown = appendLeaf(subtrees, root);
+    let grown = subtrees;
+    let root: Hash | null = completeNodes(leafAt, node)(SAVED_LEVEL, grown.size);
     await database.write(batch => {
-      for (const [above, hash] of nodesCompletedBy(subtrees, root).entries())
-        batch.put(nodeKey(SAVED_LEVEL + above, Math.floor(subtrees.size / 2 ** above)), fromHex(hash)!);
+      for (let reused = 0; root !== null && reused < REUSED_NODES_MAX; reused++) {
+        for (const [above, hash] of nodesCompletedBy(grown, root).entries())
+          batch.put(nodeKey(SAVED_LEVEL + above, Math.floor(grown.size / 2 ** above)), fromHex(hash)!);
+        grown = appendLeaf(grown, root);
+        root = node(SAVED_LEVEL, grown.size);
+      }
       putMeta(batch, SAVED_SUBTREES, grown);
     });
     subtrees = grown;
@@ -108,9 +117,10 @@ export function openBlockHistory(database: Level, blocks: Pick<BlockStore, 'head
       if (isDamaged || hasNodesBelow(written.at(-1)!.height)) return;
       // One step covers more blocks than a batch has, so nodes that lag behind catch up.
       await saveNextNodes().catch(error => {
-        // Consensus does not need old headers. The next proof reports the damage.
-        isDamaged = error instanceof FaultError && error.code === 'STORE_DAMAGED';
-        if (!isDamaged) throw error;
+        if (!isDamage(error)) throw error;
+        // Consensus does not need old headers.
+        isDamaged = true;
+        damaged?.(error);
       });
     },
     node,

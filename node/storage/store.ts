@@ -170,6 +170,8 @@ export interface StoreOptions {
   readonly genesisId: Hash;
   /** Called once if storage fails. The node has to stop then. */
   readonly failed: (error: Error) => void;
+  /** Called with damage that is found in the background, and that the node can go on with. */
+  readonly damaged?: (error: unknown) => void;
   readonly synced?: LogOptions['synced'];
   /** Whether to keep the account history. If undefined, it stays as it was. */
   readonly accountHistory?: boolean;
@@ -251,7 +253,7 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();
     const parts = { level, oldest, blocks, history, events, retention, log, recovered, logState, unused, failed };
-    return await startStore(parts);
+    return await startStore({ ...parts, damaged: options.damaged });
   } catch (error) {
     await log.close().catch(() => {});
     throw error;
@@ -270,6 +272,7 @@ interface Parts {
   readonly logState: LogState;
   readonly unused: UnusedKey;
   readonly failed: (error: Error) => void;
+  readonly damaged: StoreOptions['damaged'];
 }
 
 async function startStore(parts: Parts): Promise<Store> {
@@ -280,7 +283,7 @@ async function startStore(parts: Parts): Promise<Store> {
   const storedFinal: BlockRef | null = stored && { height: stored.height, id: stored.id };
   let committed = storedFinal;
   let written = storedFinal?.height ?? -1;
-  const blockHistory = openBlockHistory(level, blocks);
+  const blockHistory = openBlockHistory(level, blocks, parts.damaged);
   let hasCaughtUp = readMeta(level, CAUGHT_UP) !== null;
   let checkpointing: Promise<void> | null = null;
 

@@ -1,8 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { appendHistory } from '../../../../ledger/block-state.ts';
 import { EMPTY_FRONTIER, frontierRoot } from '../../../../ledger/crypto/merkle.ts';
-import { openBlockHistory, SUBTREE_BLOCKS } from '../../../../node/storage/block-history.ts';
+import { nodeKey, openBlockHistory, SUBTREE_BLOCKS } from '../../../../node/storage/block-history.ts';
 import { openLevel } from '../../../../node/storage/level.ts';
+import { deleteMeta, SAVED_SUBTREES } from '../../../../node/storage/metadata.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { makeChain } from './chain.ts';
 import { open } from './fixtures.ts';
@@ -33,7 +34,8 @@ async function startLagging() {
   const database = await openLevel(temporaryDirectory());
   onTestFinished(database.close);
   const header = vi.fn((height: number) => blocks[height] ?? null);
-  return { header, history: openBlockHistory(database, { header }) };
+  const damaged = vi.fn();
+  return { database, header, damaged, history: openBlockHistory(database, { header }, damaged) };
 }
 
 it('nodes that lag behind catch up by one step with each batch', async () => {
@@ -45,11 +47,23 @@ it('nodes that lag behind catch up by one step with each batch', async () => {
   expect(history.node(10, 0)).toBe(root);
 });
 
+it('the nodes that an earlier build has saved are completed in one step, without headers', async () => {
+  const { database, history } = await startLagging();
+  while (!history.hasNodesBelow(last.height)) await history.saveNextNodes();
+  await database.write(batch => {
+    deleteMeta(batch, SAVED_SUBTREES);
+    for (const key of [nodeKey(9, 0), nodeKey(9, 1), nodeKey(10, 0)]) batch.delete(key);
+  });
+  const upgraded = openBlockHistory(database, { header: () => null });
+  await upgraded.saveNextNodes();
+  expect(upgraded.node(10, 0)).toBe(root);
+});
+
 it('a damaged old header fails proofs, but not new blocks', async () => {
-  const { header, history } = await startLagging();
+  const { header, damaged, history } = await startLagging();
   header.mockReturnValue(null);
   await history.append([last]);
   await history.append([last]);
-  expect(header).toHaveBeenCalledOnce();
+  expect(damaged).toHaveBeenCalledOnce();
   await expect(history.saveNextNodes()).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
 });
