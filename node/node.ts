@@ -106,9 +106,11 @@ async function compose(
     ...{ overdueMs, store, disk, clock, self, damageFound: requestFaults.damageFound() },
     unreadyReasons: () => readiness(reader, node).reasons,
   }));
+  const requestFaults = createRequestFaults(log);
   const store = await openStore(home.dataDirectory, {
     ...{ genesisId: networkId, accountHistory, retention: { keptMs }, votedMarker: home.votedMarker, failed: fatal },
     synced: metrics.synced,
+    damaged: error => requestFaults.record('history tree', error),
   });
   onStop(() => store.close());
   const disk = watchDisk(home.dataDirectory, log);
@@ -139,7 +141,6 @@ async function compose(
   const overdueTimer = createOverdueTimer(genesis.consensus.params);
   const overdueMs = () => overdueTimer.overdueMs(pool.oldestWaitingSince(), now());
   const self = home.validator?.self ?? null;
-  const requestFaults = createRequestFaults(log);
   const batches = createTransactionBatches(
     batch => agreement.network.broadcast('transactions', batch),
     () => pool.ready,
@@ -252,7 +253,7 @@ async function compose(
   const ports = {
     chain: reader,
     state: stateReader(versions, store, tokenNames),
-    submitter: submitter({ rules: chain.rules, chain, pool, intake, waiters, now: clock.now }),
+    submitter: submitter({ rules: chain.rules, chain, cache, pool, intake, waiters, now: clock.now }),
     pool: poolReader(pool),
     prover: prover({ genesis, spec, chain, versions, store }),
     supply,

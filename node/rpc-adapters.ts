@@ -20,12 +20,14 @@ import { finalityText } from './engines.ts';
 import type { FinalityWaiters, FinalReceipt } from './finality-waiters.ts';
 import { createExecutionQuota } from './intake/execution-quota.ts';
 import type { Intake } from './intake/intake.ts';
+import { createWorkTimer } from './intake/work-timer.ts';
 import { MEMBER_EXECUTION_SHARE } from './limits.ts';
 import { unreadyReasons } from './readiness.ts';
 import { fault } from './rpc/errors.ts';
 import type { ChainReader, NodeReader, PoolReader, RecordedTransaction, StateReader, Submitter } from './rpc/ports.ts';
 import { validatorsAt } from './rpc/validator.ts';
 import { clientScheduler } from './scheduler.ts';
+import type { StateCache } from './state/state-cache.ts';
 import type { StateVersions } from './state/state-versions.ts';
 import type { TokenNames } from './state/token-names.ts';
 import { recentValues } from './storage/recent-blocks.ts';
@@ -184,6 +186,7 @@ export function poolReader(pool: Mempool): PoolReader {
 }
 
 export interface SubmitterPorts {
+  readonly cache: Pick<StateCache, 'reads'>;
   readonly rules: Rules;
   readonly chain: Chain;
   readonly pool: Pick<Mempool, 'get'>;
@@ -193,8 +196,8 @@ export interface SubmitterPorts {
   now(): Millis;
 }
 
-export function submitter({ rules, chain, pool, intake, waiters, now }: SubmitterPorts): Submitter {
-  const executionQuota = createExecutionQuota(chain, () => MEMBER_EXECUTION_SHARE);
+export function submitter({ rules, chain, cache, pool, intake, waiters, now }: SubmitterPorts): Submitter {
+  const executionQuota = createExecutionQuota(chain, () => MEMBER_EXECUTION_SHARE, createWorkTimer(cache));
   return {
     submit: intake.submit,
     async wait(id, ...options) {

@@ -136,7 +136,7 @@ export interface Agreement {
 }
 
 export function createAgreement(ports: AgreementPorts): Agreement {
-  const { home, module, store, chain, pool, verifier, log, fatal } = ports;
+  const { home, module, store, chain, cache, pool, verifier, log, fatal } = ports;
   const { genesis, validator } = home;
   const { chainId } = genesis;
   const { params, own } = genesis.consensus;
@@ -284,7 +284,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       },
     });
   const finality = createFinality({
-    ...{ chain, store, cache: ports.cache, pool, finalityWaiters: ports.finalityWaiters },
+    ...{ chain, store, cache, pool, finalityWaiters: ports.finalityWaiters },
     ...{ now, applied, finalised, fatal },
     succession: () => executeNextSuccession(chain, module.spec.certificate),
     certified: forgottenVotes.certified,
@@ -390,7 +390,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   });
   const miner = createMiner();
   const performer = createPerformer({
-    ...{ module, envelopes, chain, pool, held, compacts, verifier, network, outages, finality, miner, budget },
+    ...{ module, envelopes, chain, cache, pool, held, compacts, verifier, network, outages, finality, miner, budget },
     sync: {
       ...{ fetch: sync.fetch, setPeerHeight: sync.setPeerHeight },
       syncTo(height, from) {

@@ -18,6 +18,7 @@ import { nextBlockTime } from '../clock.ts';
 import { canTrustMembers, verifyPooled } from '../intake/client-signatures.ts';
 import { createExecutionQuota, withinQuota } from '../intake/execution-quota.ts';
 import { createTimeShare } from '../intake/time-share.ts';
+import { createWorkTimer } from '../intake/work-timer.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
 import { createLogThrottle, PEER_LINES_MAX } from '../log-throttle.ts';
 import { runInSlices } from '../scheduler.ts';
@@ -43,7 +44,7 @@ export interface Builder {
 }
 
 export function createBuilder<M>(ports: PerformPorts<M>): Builder {
-  const { signer, chain, pool, held, verifier, miner, budget, params, log, post } = ports;
+  const { signer, chain, cache, pool, held, verifier, miner, budget, params, log, post } = ports;
   /** Jobs whose block is not complete yet. */
   const pending = new Set<JobId>();
   const shouldLog = createLogThrottle(PEER_LINES_MAX);
@@ -55,8 +56,12 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
   const builders = () => (trustsMembers ? 1 : chain.head.validators.length);
   const share = () => MEMBER_EXECUTION_SHARE / builders();
   const eligible = withLongOnesLast(
-    withinQuota(withinSignatureBudget(pool, { params, certificate }), createExecutionQuota(chain, share)),
+    withinQuota(
+      withinSignatureBudget(pool, { params, certificate }),
+      createExecutionQuota(chain, share, createWorkTimer(cache)),
+    ),
     createTimeShare(chain, share),
+    createWorkTimer(cache),
   );
 
   /** `emptyFrom`: the time from which the block may be empty although transactions are waiting. */

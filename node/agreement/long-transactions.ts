@@ -7,13 +7,14 @@ import type { SelectionResult, TransactionSource } from '../../ledger/build.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { freeMsOf } from '../intake/execution-quota.ts';
 import type { TimeShare } from '../intake/time-share.ts';
+import type { WorkTimer } from '../intake/work-timer.ts';
 import { BUILD_MS_MIN } from './build-budget.ts';
 
 /**
  * Wraps a transaction source, and charges the time by which single transactions exceed the budget of a block. The large
  * transactions of a member over its share get only blocks that would be empty otherwise. Those cost it nothing.
  */
-export const withLongOnesLast = (source: TransactionSource, share: TimeShare): TransactionSource => ({
+export const withLongOnesLast = (source: TransactionSource, share: TimeShare, timer: WorkTimer): TransactionSource => ({
   *selectTransactions(take) {
     let hasPostponed = false;
     let isEmpty = true;
@@ -26,9 +27,9 @@ export const withLongOnesLast = (source: TransactionSource, share: TimeShare): T
         hasPostponed = true;
         return { type: 'postponed' };
       }
-      const since = performance.now();
+      timer.start();
       const result = take(transaction);
-      share.charge(sender, Math.min(performance.now() - since, freeMs) - BUILD_MS_MIN);
+      share.charge(sender, Math.min(timer.usedMs(), freeMs) - BUILD_MS_MIN);
       return result;
     }
 

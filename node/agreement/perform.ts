@@ -23,6 +23,7 @@ import type { Network, Peer } from '../network/network.ts';
 import type { SyncClient } from '../network/sync-client.ts';
 import { runInSlices } from '../scheduler.ts';
 import type { Signer } from '../signer/signer.ts';
+import type { StateCache } from '../state/state-cache.ts';
 import type { CompleteBlock } from './block-completion.ts';
 import type { BuildBudget } from './build-budget.ts';
 import { createBuilder } from './builder.ts';
@@ -42,6 +43,7 @@ export interface PerformPorts<M> {
   /** null for an observer, which sends no consensus messages. */
   readonly signer: Pick<Signer, 'self' | 'sign'> | null;
   readonly chain: Chain;
+  readonly cache: Pick<StateCache, 'reads'>;
   readonly pool: Mempool;
   readonly held: HeldBlocks;
   readonly compacts: CompactBlocks;

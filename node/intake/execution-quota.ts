@@ -10,6 +10,7 @@ import type { Address } from '../../ledger/types/address.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { createTimeShare } from './time-share.ts';
+import type { WorkTimer } from './work-timer.ts';
 
 /** Execution time that is not counted: twice what a large event takes that names everything it changes. */
 const FREE_MS = 1;
@@ -23,11 +24,6 @@ export const freeMsOf = (size: number): number => FREE_MS + size * FREE_MS_PER_B
  */
 const USED_MS_MAX = 1_000;
 const USED_MS_MAX_PER_ACCESS = 0.01;
-/**
- * Nor does it count for more than its weight and size can explain: five times what the slowest accesses take, and its free
- * time once more. The rest is a pause of the process, for which a member would be left out for forty times as long.
- */
-const USED_MS_MAX_PER_WEIGHT = 0.05;
 
 /**
  * The changes that the free time of a transaction covers. Packing items with GS1 keys changes an entry for every six
@@ -38,9 +34,8 @@ const BYTES_PER_FREE_CHANGE = 5;
 /** An estimate, because the tree is updated later, and for a whole block. */
 const TREE_MS_PER_CHANGE = 0.01;
 
-function chargedMs(elapsedMs: number, size: number, { accesses, weight, changes }: Work): number {
-  const explainedMs = weight * USED_MS_MAX_PER_WEIGHT + size * FREE_MS_PER_BYTE;
-  const msMax = Math.min(explainedMs, Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS));
+function chargedMs(elapsedMs: number, size: number, { accesses, changes }: Work): number {
+  const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);
   return changes > FREE_CHANGES + size / BYTES_PER_FREE_CHANGE
     ? Math.min(elapsedMs - FREE_MS, msMax) + changes * TREE_MS_PER_CHANGE
     : Math.min(elapsedMs - freeMsOf(size), msMax);
@@ -58,14 +53,18 @@ export interface ExecutionQuota {
 }
 
 /** `share` is the share of time that one member may use. The head of `chain` provides the senders' members. */
-export function createExecutionQuota(chain: Pick<Chain, 'head'>, share: () => number): ExecutionQuota {
+export function createExecutionQuota(
+  chain: Pick<Chain, 'head'>,
+  share: () => number,
+  timer: WorkTimer,
+): ExecutionQuota {
   const { pauseMs, charge } = createTimeShare(chain, share);
   return {
     pauseMs,
     runMetered(transaction, execute, workOf) {
-      const since = performance.now();
+      timer.start();
       const result = execute(transaction);
-      charge(summaryOf(transaction).sender, chargedMs(performance.now() - since, transaction.size, workOf(result)));
+      charge(summaryOf(transaction).sender, chargedMs(timer.usedMs(), transaction.size, workOf(result)));
       return result;
     },
   };

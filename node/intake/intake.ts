@@ -162,10 +162,11 @@ export function createIntake(ports: IntakePorts): Intake {
       shares.client.availableTo(caller, capacityFor(transactions, shares.peer.availableToNewcomer(backlogMax)));
     const sendable = countWithin(transactions, each => each.length, pacer.capacity(caller));
     const isFull = pool.isFull(bytes);
-    const acceptedCount = isFull ? 0 : Math.min(capacity(), sendable);
+    const room = isFull ? 0 : capacity();
+    const acceptedCount = Math.min(room, sendable);
     const refusedCount = transactions.length - acceptedCount;
     if (refusedCount === 0) return admitAll(transactions, backlogMax, caller);
-    const bottleneck = isFull ? 'blocks' : acceptedCount === sendable ? 'line' : longerQueue();
+    const bottleneck = isFull ? 'blocks' : sendable < room ? 'line' : longerQueue();
     // One shared answer for all refused transactions: an overloaded node must not spend time on building each.
     const refusals = new Array<Admission>(refusedCount).fill(refused(busy(bottleneck), refusedCount));
     return acceptedCount === 0

@@ -221,7 +221,7 @@ describe('the sender cache', () => {
   it('is not affected by a simulation', async () => {
     const head = withEmptyCache(net.start);
     const intake = { check: async () => ok(transaction(clerk, [rotate()])) };
-    const ports = { rules: net.rules, chain: { head }, intake, now: () => GENESIS_TIME + 100 };
+    const ports = { rules: net.rules, chain: { head }, cache: { reads: 0 }, intake, now: () => GENESIS_TIME + 100 };
     const simulated = await submitter(ports as unknown as SubmitterPorts).simulate(new Uint8Array(), null);
     expect(simulated).toMatchObject(ok({ succeeded: true }));
     expect(head.senders.changedAccounts.size).toBe(0);

@@ -144,6 +144,7 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
     post: event => posted.push(event),
     intake,
     executed() {},
+    cache: { reads: 0 },
     isStopped: () => stopped,
     log: { warn: (fields: object) => warnings.push(fields) } as unknown as Log,
     fatal: error => expect.fail(String(error)),

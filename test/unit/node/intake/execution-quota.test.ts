@@ -34,19 +34,21 @@ import { pack, receive } from '../../ledger/modules/supply/event-builders.ts';
 
 const SLOW_MS = 200;
 let clock = 0;
+/** The part of `clock` in which the process did not run. */
+let pausedMs = 0;
+const cache = { reads: 0 };
 /** A payment of two base units takes {@link SLOW_MS} to execute. */
 const pay = (sender: TestAccount, amount: bigint) =>
   transaction(sender, [op(transfer, { token: 'QRT', to: bob.address, amount })]);
 
 beforeEach(() => {
   clock = 0;
+  pausedMs = 0;
+  vi.spyOn(process, 'threadCpuUsage').mockImplementation(() => ({ user: 1_000 * (clock - pausedMs), system: 0 }));
   vi.spyOn(performance, 'now').mockImplementation(() => clock);
   const { apply } = transfer;
   vi.spyOn(transfer, 'apply').mockImplementation((context, payload) => {
-    if (payload.amount === 2n) {
-      for (let i = 0; i < 20 * SLOW_MS; i++) context.state.get('test');
-      clock += SLOW_MS;
-    }
+    if (payload.amount === 2n) clock += SLOW_MS;
     return apply(context, payload);
   });
 });
@@ -60,7 +62,7 @@ function builder(params = ENGINE_PARAMS_DEFAULT) {
   const posted: Event<unknown>[] = [];
   const now = start.header.time + 1_000;
   const ports: Partial<PerformPorts<unknown>> = {
-    ...{ module: engines.get('pbft')!, chain, pool, held, miner: createMiner() },
+    ...{ module: engines.get('pbft')!, chain, cache, pool, held, miner: createMiner() },
     params,
     budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
     signer: { self: key(100), sign() {} },
@@ -96,18 +98,26 @@ test('a validator skips transactions of a member over its quota, and no others',
   expect(await built()).toContain(slow.id);
 });
 
-test('a member is not skipped because the process has paused during its payment', async () => {
-  const { built } = builder();
-  vi.mocked(transfer.apply).mockImplementation(() => {
-    clock += 400;
-    return done;
-  });
-  await built(pay(clerk, 1n));
-  vi.mocked(transfer.apply).mockReturnValue(done);
-  expect(await built(pay(alice, 1n))).toHaveLength(2);
-});
-
 const ids = (length: number, prefix: string) => Array.from({ length }, (_, i) => prefix + i);
+
+test.each([
+  ['a pause of the process', false, 0],
+  ['the wait for swapped state', true, 1],
+])('%s counts against the member: %s', async (_, isCharged, reads) => {
+  const { built } = builder();
+  vi.spyOn(capture, 'apply')
+    .mockReturnValue(done)
+    .mockImplementationOnce(() => {
+      clock += 900;
+      pausedMs += 900;
+      cache.reads += reads;
+      return done;
+    });
+  const event = receive(1, ids(2_000, 'urn:epc:id:sgtin:7777777.011111.'));
+  const large = transaction(clerk, [op(capture, { type: 'event', event, ignoreFields: [] })]);
+  await built(large);
+  expect(await built(pay(board, 1n), pay(alice, 1n))).toHaveLength(isCharged ? 1 : 3);
+});
 
 test.each([
   ['thousands of short ids', true, receive(1, ids(5_000, 'a:'))],
@@ -122,7 +132,6 @@ test.each([
 
 test.each([
   [190_000, true],
-  [50_000, false],
   [10, false],
 ])('two seconds for %i accesses count for more than one: %s', async (accesses, isCharged) => {
   const { built } = builder();
@@ -186,7 +195,7 @@ test('simulations of a member over its quota are refused, and no others', async 
   vi.spyOn(Date, 'now').mockReturnValue(start.header.time + 1_000);
   const transactions = new Map<string, IdentifiedTransaction>();
   const check = async (bytes: Uint8Array) => ok(transactions.get(String(bytes[0]))!);
-  const ports = { rules, chain, intake: { check }, now: Date.now } as unknown as SubmitterPorts;
+  const ports = { rules, chain, cache, intake: { check }, now: Date.now } as unknown as SubmitterPorts;
   const { simulate } = submitter(ports);
   transactions.set('1', pay(alice, 2n)).set('2', pay(clerk, 1n));
   const codes = async (...indexes: number[]) =>

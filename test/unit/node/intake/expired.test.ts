@@ -75,7 +75,7 @@ function node(ports: Partial<IntakePorts> = {}, at?: Millis) {
     })!;
     await finality.adopt(block.id, isFinal ? block.header.height : chain.final.header.height, null);
   }
-  const api = submitter({ rules, chain, pool, intake, waiters, now } satisfies SubmitterPorts);
+  const api = submitter({ rules, chain, cache: { reads: 0 }, pool, intake, waiters, now } satisfies SubmitterPorts);
   return { rules, chain, pool, late, validUntil, time, record, api };
 }
 
