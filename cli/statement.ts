@@ -3,7 +3,7 @@ import { readAccount } from '../client/account-stream.ts';
 import type { HistoryItem, ReceiptEvent } from '../client/api.ts';
 import { balanceDirection, withIdempotencyNames } from '../client/balance-change.ts';
 import { valueIfAny } from '../client/node-faults.ts';
-import { eachPage, firstItems } from '../client/pages.ts';
+import { firstItems, joinPages } from '../client/pages.ts';
 import type { Rpc } from '../client/rpc.ts';
 import { fetchEntry } from '../client/state-reader.ts';
 import { fromBase64 } from '../client/transaction-file.ts';
@@ -13,7 +13,7 @@ import { holdingOf, holdings } from '../ledger/modules/tokens/token.ts';
 import { checkRulesKnown } from '../ledger/modules/validators/rules.ts';
 import { RULES_VERSION_MAX } from '../ledger/rules-version.ts';
 import type { Address } from '../ledger/types/address.ts';
-import { FaultError, unwrap } from '../ledger/types/errors.ts';
+import { FaultError, ok, unwrap } from '../ledger/types/errors.ts';
 import type { Millis, PublicKey } from '../ledger/types/ids.ts';
 import { toDisplayValue, unitsOfNode } from './display-values.ts';
 import { eventDescription } from './event-text.ts';
@@ -178,11 +178,13 @@ async function historyOf(
     return items.filter(({ time }) => Date.parse(time) < to);
   }
   let top: HistoryItem | undefined;
-  const items: HistoryItem[] = [];
-  for await (const page of eachPage(rpc, 'account_getHistory', params)) {
-    top ??= page[0];
-    items.push(...withoutLater(page));
-  }
+  const { items } = unwrap(
+    await joinPages(async request => {
+      const page = unwrap(await rpc.call('account_getHistory', { ...params, ...request }));
+      top ??= page.items[0];
+      return ok({ ...page, items: withoutLater(page.items) });
+    }),
+  );
   const { finalHeight } = unwrap(await rpc.call('chain_getStatus', {}));
   const height = Math.max(finalHeight, top?.height ?? 0);
   // Reading the history may take long, but nodes know balances only at the latest blocks. So fetch what was added

@@ -102,8 +102,7 @@ export async function submitUntilFinal(
     }
     if (admittedAt === null || sent.error.code !== 'BUSY') return duplicateReceipt(sent.error, id);
     // An overloaded node refuses even what it has recorded. Wait only briefly: the node that accepted it may be gone.
-    const polled = await pollReceipt(rpc, id, Math.min(waitMs, PAUSE_MS), watch, { totalLeftMs: leftMs });
-    return polled.ok ? polled : sent;
+    return pollReceipt(rpc, id, Math.min(waitMs, PAUSE_MS), watch, { totalLeftMs: leftMs });
   }
 
   let lastFault: Fault | null = null;

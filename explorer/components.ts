@@ -133,8 +133,8 @@ export const faultMessage = (fault: Fault): Html =>
   html`<p class="fault">${capitalize(fault.message)}.</p>${faultHint(fault)}`;
 
 /** The hints of a busy node are meant for programs. */
-export const faultHint = ({ hint }: Fault): Html =>
-  html`<p>${hint.includes('retryAfterMs') ? 'Load the page again in a moment' : capitalize(hint)}.</p>`;
+export const faultHint = ({ code, hint }: Fault): Html =>
+  html`<p>${code === 'BUSY' || code === 'RATE_LIMITED' ? 'Load the page again in a moment' : capitalize(hint)}.</p>`;
 
 /** Shows a part of a page, or the reason why the node refused it. The other parts are shown in either case. */
 export const renderResult = <T>(answer: Result<T, Fault>, show: (value: T) => Part): Part =>

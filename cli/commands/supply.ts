@@ -79,7 +79,7 @@ export function registerSupply(program: Command): void {
       // Last, as it may use up the rate limit.
       const steps = unwrap(await everyItem(rpc, 'supply_recall', { epc }));
       const summary = summarizeRecall(steps);
-      output.answer({ recalls, documents: documents ?? [], summary, steps }, () => {
+      output.answer({ recalls, documents, summary, steps }, () => {
         if (csv) return csvOf(recallRows(steps));
         const why = (documents ?? []).map(({ id }) => `\nwhy: ${printable(id)}`).join('');
         return [recallLines(recalls) + why, recallSummary(summary), recallTree(steps)].join('\n\n');

@@ -34,11 +34,11 @@ const BYTES_PER_FREE_CHANGE = 5;
 /** An estimate, because the tree is updated later, and for a whole block. */
 const TREE_MS_PER_CHANGE = 0.01;
 
-function chargedMs(elapsedMs: number, size: number, { accesses, changes }: Work): number {
+function chargedMs(usedMs: number, size: number, { accesses, changes }: Work): number {
   const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);
   return changes > FREE_CHANGES + size / BYTES_PER_FREE_CHANGE
-    ? Math.min(elapsedMs - FREE_MS, msMax) + changes * TREE_MS_PER_CHANGE
-    : Math.min(elapsedMs - freeMsOf(size), msMax);
+    ? Math.min(usedMs - FREE_MS, msMax) + changes * TREE_MS_PER_CHANGE
+    : Math.min(usedMs - freeMsOf(size), msMax);
 }
 
 export interface ExecutionQuota {

@@ -6,15 +6,19 @@ import type { Millis } from '../../ledger/types/ids.ts';
 import type { StateCache } from '../state/state-cache.ts';
 
 /** Reading the processor time takes a system call, which is too slow for each transaction. */
-const RESOLUTION_MS = 1;
+const SAMPLING_MS = 1;
+/** A slow disk takes this long for a page of swapped state. Up to that, a pause cannot be told from the wait for it. */
+const READ_MS_MAX = 10;
 
 export interface WorkTimer {
   start(): void;
-  /** The time since the start. If state was read from the disk, pauses count: they look like the wait for it. */
+  /** The time since the start in which this thread has run, or may have waited for the disk. */
   usedMs(): Millis;
 }
 
 function processorMs(): Millis {
+  // This makes Linux update the time of the thread, which otherwise advances in ticks of up to 10 ms.
+  process.cpuUsage();
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1_000;
 }
@@ -27,12 +31,12 @@ export function createWorkTimer(cache: Pick<StateCache, 'reads'>): WorkTimer {
     start() {
       since = performance.now();
       ({ reads } = cache);
-      if (since - sample.at > RESOLUTION_MS) sample = { at: since, processorMs: processorMs() };
+      if (since - sample.at > SAMPLING_MS) sample = { at: since, processorMs: processorMs() };
     },
     usedMs() {
       const elapsedMs = performance.now() - since;
-      if (elapsedMs <= RESOLUTION_MS || cache.reads > reads) return elapsedMs;
-      return Math.min(elapsedMs, processorMs() - sample.processorMs);
+      if (elapsedMs <= SAMPLING_MS) return elapsedMs;
+      return Math.min(elapsedMs, processorMs() - sample.processorMs + (cache.reads - reads) * READ_MS_MAX);
     },
   };
 }

@@ -265,7 +265,7 @@ async function fetchPlan(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
   return { finality, target: finality.target.header, chunks: chunks.value, chunkOf: chunkFinder(chunks.value) };
 }
 
-/** Resolves to false if block sync has passed the height of the snapshot in the meantime. */
+/** Resolves to false if block sync has meanwhile come too close to the snapshot for it to be worth the rest. */
 async function fetchAll(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan): Promise<boolean> {
   await fetchChunks(ports, peer, plan);
   if (!(await fetchHeaders(ports, peer, plan.target))) return false;

@@ -79,11 +79,11 @@ export function openBlockHistory(
     return historyLeaf(stored.id);
   }
 
-  async function saveSubtree(): Promise<void> {
+  async function saveSubtrees(): Promise<void> {
     let grown = subtrees;
     let root: Hash | null = completeNodes(leafAt, node)(SAVED_LEVEL, grown.size);
     await database.write(batch => {
-      for (let reused = 0; root !== null && reused < REUSED_NODES_MAX; reused++) {
+      for (let count = 0; root !== null && count < REUSED_NODES_MAX; count++) {
         for (const [above, hash] of nodesCompletedBy(grown, root).entries())
           batch.put(nodeKey(SAVED_LEVEL + above, Math.floor(grown.size / 2 ** above)), fromHex(hash)!);
         grown = appendLeaf(grown, root);
@@ -95,7 +95,7 @@ export function openBlockHistory(
   }
 
   function saveNextNodes(): Promise<void> {
-    saving ??= saveSubtree().finally(() => {
+    saving ??= saveSubtrees().finally(() => {
       saving = null;
     });
     return saving;

@@ -96,6 +96,7 @@ describe('submitUntilFinal', () => {
       script([admitted, busy], [notYet, final]),
       succeeded(5),
     ],
+    ['learns from a busy node that it has expired', script([admitted, busy], [notYet, expired]), fault('EXPIRED')],
     ['retries a busy node', script([busy, busy, admitted], [final]), succeeded(5)],
     [
       'retries a full pool',

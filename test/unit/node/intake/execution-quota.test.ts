@@ -102,7 +102,8 @@ const ids = (length: number, prefix: string) => Array.from({ length }, (_, i) =>
 
 test.each([
   ['a pause of the process', false, 0],
-  ['the wait for swapped state', true, 1],
+  ['a pause after one read of swapped state', false, 1],
+  ['the wait for much swapped state', true, 100],
 ])('%s counts against the member: %s', async (_, isCharged, reads) => {
   const { built } = builder();
   vi.spyOn(capture, 'apply')
