@@ -259,7 +259,7 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
   gauge('quorate_disk_size_bytes', 'Size of that disk', ({ disk }) => disk.space.totalBytes);
   total(
     'quorate_storage_stall_seconds_total',
-    'Time that consensus and block sync have waited for the database to write earlier blocks',
+    'Time that consensus and block sync have waited for earlier blocks to be written',
     ({ store }) => store.totalStallMs() / 1_000,
   );
   total(

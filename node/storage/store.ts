@@ -69,7 +69,7 @@ export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
 export interface Store
   extends Pick<BlockStore, 'lazyTransactions' | 'lazyReceipts' | 'receiptIds'>,
     Pick<WriteBehind, 'totalStallMs'> {
-  /** How long the engine has been waiting for the log or the database; 0 if it is not. */
+  /** How long the oldest unfinished write to the log or the database has taken; 0 if there is none. */
   writeWaitMs(): Millis;
   readonly recovered: {
     /** The engine's records by name. */
@@ -405,7 +405,7 @@ async function startStore(parts: Parts): Promise<Store> {
       recent.keep(final.block);
       return writeBehind.add({ ...final, encoded });
     },
-    writeWaitMs: () => Math.max(log.syncWaitMs(), writeBehind.stallMs()),
+    writeWaitMs: () => Math.max(log.syncWaitMs(), writeBehind.writingMs()),
     totalStallMs: writeBehind.totalStallMs,
     hasLogged: logState.has,
     isUnused: unused.matches,

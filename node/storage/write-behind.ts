@@ -64,9 +64,9 @@ export interface WriteBehind {
    * room for the next.
    */
   add(block: UnwrittenBlock): Promise<void>;
-  /** How long the last block has been waiting for room in the queue; 0 if it is not. */
-  stallMs(): Millis;
-  /** The sum of all such waits, including the present one. */
+  /** How long the present write has taken so far; 0 if there is none. */
+  writingMs(): Millis;
+  /** How long all blocks together have waited for room in the queue, including one that still does. */
   totalStallMs(): Millis;
   /** The log was synced for the engine, which took `durationMs`. */
   voteSynced(durationMs: Millis): void;
@@ -99,6 +99,8 @@ interface Ports {
   readonly failed: (error: Error) => void;
 }
 
+const msSince = (since: Millis | null): Millis => (since === null ? 0 : performance.now() - since);
+
 const sizeOf = ({ encoded }: UnwrittenBlock): number => encoded.header.length + encoded.body.length;
 
 function stateBytesOf({ changes, undo }: UnwrittenBlock): number {
@@ -125,10 +127,10 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
   let fault: Error | null = null;
   /** How long the last sync for the engine took. null if there was none since the last one for blocks. */
   let voteSyncMs: Millis | null = null;
+  let writingSince: Millis | null = null;
   let stalledSince: Millis | null = null;
   let pastStallMs = 0;
 
-  const stallMs = (): Millis => (stalledSince === null ? 0 : performance.now() - stalledSince);
   const isFull = (): boolean =>
     queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX || stateBytes > WAITING_STATE_BYTES_MAX;
   const isDue = (): boolean =>
@@ -196,7 +198,7 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     }
     queue.splice(0, blocks.length);
     written += blocks.length;
-    pastStallMs += stallMs();
+    pastStallMs += msSince(stalledSince);
     stalledSince = null;
     for (const waiter of waiters) if (waiter.written <= written) waiter.resolve();
     waiters = waiters.filter(waiter => waiter.written > written);
@@ -206,7 +208,9 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
     while (queue.length > 0) {
       await gather();
       const blocks = take();
+      writingSince = performance.now();
       await write(blocks);
+      writingSince = null;
       drop(blocks);
     }
   }
@@ -265,8 +269,8 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       stalledSince ??= performance.now();
       return wait(written + 1);
     },
-    stallMs,
-    totalStallMs: () => pastStallMs + stallMs(),
+    writingMs: () => msSince(writingSince),
+    totalStallMs: () => pastStallMs + msSince(stalledSince),
     voteSynced(durationMs) {
       voteSyncMs = durationMs;
     },

@@ -10,7 +10,7 @@ const { finals } = makeChain(64);
 const [SMALL, LARGE, TOO_LARGE] = [1_000, 300_000, 600_000];
 
 /** A queue on a log whose syncs take `syncMs`. `events` has its own syncs, and the heights of each batch. */
-function start(syncMs = 0) {
+function start(syncMs = 0, writeMs = 0) {
   const events: string[] = [];
   const log = {
     ...{ appended: 0, durable: 0 },
@@ -25,7 +25,10 @@ function start(syncMs = 0) {
   };
   const queue = createWriteBehind({
     log,
-    write: async blocks => void events.push(`write ${blocks.map(each => each.block.header.height)}`),
+    async write(blocks) {
+      events.push(`write ${blocks.map(each => each.block.header.height)}`);
+      if (writeMs > 0) await new Promise(resolve => setTimeout(resolve, writeMs));
+    },
     failed: error => expect.fail(error.message),
   });
   return {
@@ -50,12 +53,21 @@ it('counts the time that blocks wait for room, also while they still do', async 
   const { queue, add, eventsIn } = start(6_000);
   add(0, LARGE);
   await eventsIn(1_000);
-  expect(queue.stallMs()).toBe(0);
+  expect(queue.totalStallMs()).toBe(0);
   add(1, LARGE);
   await eventsIn(2_000);
-  expect([queue.stallMs(), queue.totalStallMs()]).toEqual([2_000, 2_000]);
+  expect(queue.totalStallMs()).toBe(2_000);
   await eventsIn(20_000);
-  expect([queue.stallMs(), queue.totalStallMs()]).toEqual([0, 5_000]);
+  expect(queue.totalStallMs()).toBe(5_000);
+});
+
+it('shows a write that hangs long before the queue is full', async () => {
+  const { queue, add, eventsIn } = start(0, 10_000);
+  await add(0);
+  await eventsIn(7_000);
+  expect(queue.writingMs()).toBe(6_000);
+  await eventsIn(7_000);
+  expect(queue.writingMs()).toBe(0);
 });
 
 describe('a node that votes', () => {
