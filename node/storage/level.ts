@@ -2,7 +2,7 @@
  * The adapter for LevelDB, and the only file that imports it. It never repairs a damaged database: the operator deletes
  * it, and the node fetches the data again.
  */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Level as Database } from 'level';
@@ -321,7 +321,8 @@ async function emptyLogFiles(database: OpenDatabase, path: string): Promise<void
   const files = (await readdir(path)).filter(name => /^\d+\.log$/.test(name));
   for (let attempt = 0; attempt < FLUSH_ATTEMPTS_MAX; attempt++) {
     await compact(database, KEY_END, KEY_END);
-    if (!files.some(name => existsSync(join(path, name)))) return;
+    // `existsSync` would take a failing disk for a removed file.
+    if (!files.some(name => statSync(join(path, name), { throwIfNoEntry: false }))) return;
   }
   throw new Error(`LevelDB does not remove ${files.join(', ')}`);
 }
