@@ -164,13 +164,13 @@ export async function captureDocuments(
 
   /** A fault must not end the capture here: no later attempt would tell the alerts of the other events. */
   async function compareRecorded(events: readonly Readable[]): Promise<void> {
-    const before = new Map(results);
+    const before = events.map(({ index }) => results.get(index));
     try {
       await finishRepeated(events);
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       const reason = `an event with the same content is recorded, but no node tells whether it is this one (${error.message})`;
-      const uncompared = events.filter(({ index }) => results.get(index) === before.get(index));
+      const uncompared = events.filter(({ index }, i) => results.get(index) === before[i]);
       for (const each of uncompared) finish(each, failed(each, 'OUTCOME_UNKNOWN', reason));
     }
   }
