@@ -11,6 +11,11 @@ import type { Verdict } from './transport.ts';
 export const GOSSIP_MESSAGES_PER_SECOND_MAX = 1_000;
 export const GOSSIP_BURST_MAX = 2_000;
 /**
+ * After a pause of this process or of the connection, the messages of that time arrive at once. Those beyond the burst
+ * are ignored, but are no offence. A connection does not outlast a longer pause than this.
+ */
+const GOSSIP_BACKLOG_SECONDS_MAX = 20;
+/**
  * Messages per second that are relayed for one peer, and for all peers together. Without it, a peer that stays just
  * below its own rate limit makes honest nodes exceed theirs by relaying its messages, and they disconnect each other.
  */
@@ -75,13 +80,19 @@ export function createRelayAllowance(now: () => Millis): (group: string) => Allo
 export function createGossipGuard(now: () => Millis, offence: (code: GossipOffence) => void): GossipGuard {
   const messages = createAllowance(now, GOSSIP_MESSAGES_PER_SECOND_MAX, GOSSIP_BURST_MAX);
   const rejections = createAllowance(now, 1, GOSSIP_REJECTED_MAX);
+  let lastMessageAt = now();
+  /** Messages beyond the burst that the peer may have sent while none arrived. */
+  let backlog = 0;
   let validating = 0;
   let validatingBytes = 0;
 
   return {
     async run(message, validate) {
+      const silentSeconds = Math.min((now() - lastMessageAt) / 1_000, GOSSIP_BACKLOG_SECONDS_MAX);
+      lastMessageAt = now();
+      backlog = Math.max(backlog, silentSeconds * GOSSIP_MESSAGES_PER_SECOND_MAX - GOSSIP_BURST_MAX);
       if (!messages()) {
-        offence('GOSSIP_FLOOD');
+        if (--backlog < 0) offence('GOSSIP_FLOOD');
         return 'ignore';
       }
       if (validating >= GOSSIP_VALIDATING_MESSAGES_MAX) return 'ignore';

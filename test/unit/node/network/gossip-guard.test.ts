@@ -42,6 +42,21 @@ describe('gossip guard', () => {
     expect(offences).toEqual(['GOSSIP_FLOOD']);
   });
 
+  it.each([
+    [10, 10],
+    [3_600, 20],
+  ])('tolerates after %i s of silence the backlog of %i s, but validates only a burst', async (silent, tolerated) => {
+    const { clock, offences, guard } = createGuard();
+    const receive = () => guard.run(SMALL, async () => 'accept');
+    clock.now += silent * 1_000;
+    let validated = 0;
+    for (let i = 0; i < tolerated * GOSSIP_MESSAGES_PER_SECOND_MAX; i++)
+      if ((await receive()) === 'accept') validated++;
+    expect([validated, offences]).toEqual([GOSSIP_BURST_MAX, []]);
+    await receive();
+    expect(offences).toEqual(['GOSSIP_FLOOD']);
+  });
+
   it('reports a peer whose messages keep being rejected, but tolerates a few', async () => {
     const { clock, offences, guard } = createGuard();
     const reject = async (): Promise<Verdict> => 'reject';
