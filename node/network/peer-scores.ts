@@ -40,6 +40,8 @@ export interface PeerScores {
    * A member without a recorded latency counts as the fastest, so that each is tried once.
    */
   compare(a: PublicKey, b: PublicKey): number;
+  /** Sorts by the age of the recorded latency, oldest first: that of the member, then that of the peer. */
+  compareAge(a: PublicKey, b: PublicKey): number;
 }
 
 /** Sets the newest entry of a map, and evicts the oldest one if there are too many. */
@@ -52,12 +54,14 @@ function setNewest<K, V>(entries: Map<K, V>, key: K, value: V): void {
 export function createPeerScores(memberOf: MemberOf): PeerScores {
   const offenders = new Map<PublicKey, { until: Millis; offences: number }>();
   /** By peer and by member. */
-  const latencies = new Map<PublicKey | MemberId, Millis>();
-  const latencyOf = (id: PublicKey | MemberId): Millis => latencies.get(id) ?? 0;
+  const latencies = new Map<PublicKey | MemberId, { readonly ms: Millis; readonly sequence: number }>();
+  let sequence = 0;
+  const latencyOf = (id: PublicKey | MemberId): Millis => latencies.get(id)?.ms ?? 0;
+  const sequenceOf = (id: PublicKey | MemberId): number => latencies.get(id)?.sequence ?? 0;
   const offencesOf = (peer: PublicKey): number => offenders.get(peer)?.offences ?? 0;
 
   function recordLatency(peer: PublicKey, msPerBlock: Millis): void {
-    for (const each of [peer, memberOf(peer)]) setNewest(latencies, each, msPerBlock);
+    for (const each of [peer, memberOf(peer)]) setNewest(latencies, each, { ms: msPerBlock, sequence: ++sequence });
   }
 
   return {
@@ -77,5 +81,6 @@ export function createPeerScores(memberOf: MemberOf): PeerScores {
     // The difference of two slow members is Infinity - Infinity = NaN, which `||` skips like 0.
     compare: (a, b) =>
       offencesOf(a) - offencesOf(b) || latencyOf(memberOf(a)) - latencyOf(memberOf(b)) || latencyOf(a) - latencyOf(b),
+    compareAge: (a, b) => sequenceOf(memberOf(a)) - sequenceOf(memberOf(b)) || sequenceOf(a) - sequenceOf(b),
   };
 }

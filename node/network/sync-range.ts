@@ -43,6 +43,12 @@ export const SYNC_HEDGE_MS_MAX = 60_000;
  * with another in transit.
  */
 const SYNC_RANGES_MAX = 6;
+/**
+ * A probe is a request to the peer that was asked least recently instead of the best one. Without probes, a fast peer that
+ * was slow once is never asked again. Each can waste the wait for a hedged request, so one is due only after this node
+ * has waited for ranges so many times as long.
+ */
+const HEDGE_WAITS_PER_PROBE = 15;
 
 /**
  * A peer may relay blocks that are not final there yet. If its claim is further ahead than this, an empty response means
@@ -67,7 +73,9 @@ export function targetOf({ provenHeight, claimedHeights }: SyncState, height: He
 export function requestRanges(state: SyncState): void {
   const { view, tried } = state;
   if (view.now < nextRequestAt(state)) return;
-  const peer = choosePeer(state);
+  const isProbe = state.ranges.length === 0 && state.waitedSinceProbeMs >= HEDGE_WAITS_PER_PROBE * hedgeMs(state, 1);
+  if (isProbe) state.waitedSinceProbeMs = 0;
+  const peer = choosePeer(state, isProbe);
   if (peer === null) {
     tried.clear();
     state.retryAt = view.now + SYNC_RETRY_MS;
@@ -81,23 +89,25 @@ export function requestRanges(state: SyncState): void {
 }
 
 /**
- * When the next request is due: as soon as none is pending, or when the latest request has kept this node waiting for
- * longer than ranges usually take. That time doubles with each parallel request, because parallel responses share the
- * connection.
+ * How long the latest of `parallel` requests may keep this node waiting: longer than ranges usually take. The time doubles
+ * with each parallel request, because their responses share the connection.
  */
+const hedgeMs = ({ lastRangeMs }: SyncState, parallel: number): Millis =>
+  Math.min(SYNC_HEDGE_MS_MAX, Math.max(SYNC_HEDGE_MS, 2 * lastRangeMs) * 2 ** (parallel - 1));
+
+/** When the next request is due: as soon as none is pending, or after {@link hedgeMs}. */
 export function nextRequestAt(state: SyncState): Millis {
-  const { view, paused, ranges, lastRangeMs, retryAt } = state;
+  const { view, paused, ranges, retryAt } = state;
   if (paused || ranges.length >= SYNC_RANGES_MAX || targetOf(state, view.height) === null)
     return Number.POSITIVE_INFINITY;
   const last = ranges.at(-1)?.request;
   if (last === undefined) return retryAt;
   if (last.waitingSince === null) return Number.POSITIVE_INFINITY;
-  const hedgeMs = Math.min(SYNC_HEDGE_MS_MAX, Math.max(SYNC_HEDGE_MS, 2 * lastRangeMs) * 2 ** (ranges.length - 1));
-  return Math.max(retryAt, last.waitingSince + hedgeMs - last.waitedMs);
+  return Math.max(retryAt, last.waitingSince + hedgeMs(state, ranges.length) - last.waitedMs);
 }
 
 /**
- * The peer to ask next; null if there is none. The order of preference:
+ * The peer to ask next; null if there is none. The order of preference, except for a probe:
  * 1. peers whose member is not marked as slow
  * 2. peers that should have the next block
  * 3. peers with the fewest offences
@@ -105,7 +115,7 @@ export function nextRequestAt(state: SyncState): Millis {
  *
  * Without the last rule a peer that delivers valid blocks one by one could keep this node behind for ever.
  */
-function choosePeer(state: SyncState): PublicKey | null {
+function choosePeer(state: SyncState, isProbe: boolean): PublicKey | null {
   const { view, peerScores, claimedHeights, provenHeight, holders, tried, ranges } = state;
   const next = view.height + 1;
   const rank = (peer: PublicKey): number =>
@@ -113,6 +123,7 @@ function choosePeer(state: SyncState): PublicKey | null {
   const available = availablePeers(state, { tried, requests: ranges.map(each => each.request) });
   // A peer that neither claims nor should have the block is asked only if the block is proven to exist.
   const candidates = provenHeight >= next ? available : available.filter(peer => rank(peer) === 0);
+  if (isProbe) return candidates.toSorted((a, b) => rank(a) - rank(b) || peerScores.compareAge(a, b))[0] ?? null;
   const slow = (peer: PublicKey): number => Number(peerScores.isSlow(peer));
   return candidates.toSorted((a, b) => slow(a) - slow(b) || rank(a) - rank(b) || peerScores.compare(a, b))[0] ?? null;
 }
@@ -227,6 +238,7 @@ function settle(state: SyncState, range: Range, outcome: Outcome): void {
     state.effects.push({ type: 'peer-failed', peer, outcome, at: height });
   if (outcome === 'delivered') {
     state.lastRangeMs = waitedMs;
+    state.waitedSinceProbeMs += waitedMs;
     state.tried.clear();
   } else state.tried.add(peer);
   recordOutcome(state, peer, outcome);

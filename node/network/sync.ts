@@ -152,6 +152,8 @@ export interface SyncState {
   applying: Range | null;
   /** How long this node waited for the last range that was delivered. */
   lastRangeMs: Millis;
+  /** How long it has waited for delivered ranges since it last probed a peer. */
+  waitedSinceProbeMs: Millis;
   /** Peers that were asked in vain since a range was last delivered. */
   readonly tried: Set<PublicKey>;
   /** Peers that have answered a request for a long range with nothing since they connected. */
@@ -171,7 +173,8 @@ export function createSync(memberOf: MemberOf, limits: BlockLimits = HIGHEST_BLO
   const state: SyncState = {
     limits,
     ...{ memberOf, peerScores: createPeerScores(memberOf), claimedHeights: new Map(), provenHeight: 0, holders: [] },
-    ...{ ranges: [], applying: null, lastRangeMs: 0, tried: new Set(), shortRangePeers: new Set() },
+    ...{ ranges: [], applying: null, lastRangeMs: 0, waitedSinceProbeMs: 0 },
+    ...{ tried: new Set(), shortRangePeers: new Set() },
     ...{ retryAt: 0, fetches: new Map(), lastRequestId: 0, paused: false, stopped: false },
     ...{ view: { now: 0, height: 0, peers: [] }, effects: [] },
   };

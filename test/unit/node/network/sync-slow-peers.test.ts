@@ -195,6 +195,29 @@ describe('a node that syncs', () => {
     expect(catchUp({ peers: [...nodes(4, endless), ...late], withinMs: 90_000 }).ms).toBeLessThan(undisturbed + 30_500);
   });
 
+  describe('for minutes', () => {
+    const distant = { key: keyOf('distant'), bytesPerMs: 1_000 };
+    const scenario = { blockBytes: 500_000, withinMs: 900_000 };
+    const alone = catchUp({ ...scenario, peers: [distant] }).ms!;
+
+    it.each([
+      ['of another member', keyOf('near')],
+      ['of the same member', distant.key],
+    ])('returns to a fast peer %s that has stalled once', (_, member) => {
+      let requests = 0;
+      const answer: Answer = truth => (++requests === 1 ? silent.answer!(truth) : truth);
+      const { ms } = catchUp({ ...scenario, peers: [{ key: keyOf('near'), member, answer }, distant] });
+      expect(ms).toBeLessThan(0.6 * alone);
+    });
+
+    it.each([endless, silent, every(4_900), oneBlockEach])(
+      'loses little time by trying slow peers again (%#)',
+      like => {
+        expect(catchUp({ ...scenario, peers: [...nodes(16, like), distant] }).ms).toBeLessThan(1.1 * alone);
+      },
+    );
+  });
+
   it('makes progress even if all peers are slow', () => {
     const { height } = catchUp({ peers: nodes(2, every(4_900)), withinMs: 60_000 });
     expect(height).toBeGreaterThan(10);
