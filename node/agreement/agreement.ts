@@ -30,6 +30,7 @@ import { startClockSync } from '../network/clock-sync.ts';
 import type { Network } from '../network/network.ts';
 import { createPeerExchange } from '../network/peer-exchange.ts';
 import { createSyncClient, type SyncClient } from '../network/sync-client.ts';
+import { createProgressLog } from '../progress-log.ts';
 import { describeValidators, isQuorumAlone } from '../readiness.ts';
 import { openSigner, type SignerPorts } from '../signer/signer.ts';
 import { executeNextSuccession } from '../state/resume.ts';
@@ -362,7 +363,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
       if (verdict === 'ok') networkHeight.blockDelivered(from, header.height);
       return verdict;
     },
-    progress: ({ height, target }) => log.debug({ height, target }, 'catching up'),
+    progress: createProgressLog(log, 'catching up on blocks'),
     peerFailed({ peer, outcome, at }) {
       const claim = forkDetector.claimOf(peer);
       const reason = claim === null ? outcome : `claims ${claim}`;

@@ -12,6 +12,7 @@ import { SNAPSHOT_AGE_MS_MAX, SNAPSHOT_CLAIM_PAUSE_MS, SNAPSHOT_PAUSE_MS_MAX } f
 import type { Network } from '../network/network.ts';
 import type { SyncClient } from '../network/sync-client.ts';
 import { diskSpace } from '../preflight.ts';
+import { createProgressLog } from '../progress-log.ts';
 import { fetchSnapshot } from '../snapshot/snapshot-fetch.ts';
 import { createSnapshotOffer, type SnapshotOffer } from '../snapshot/snapshot-offer.ts';
 import {
@@ -104,7 +105,11 @@ export function snapshotFetcher(
         ...{ ...search, stage, request },
         checkSpace: spaceCheck(dataDirectory, measure),
         memberOf: peer => memberOfNode(chain.final.senders, chain.final.tree, peer),
-        progress: progress => log.debug(progress, 'downloading a snapshot'),
+        progress: {
+          chunks: createProgressLog(log, 'downloading a snapshot, 1 of 3: pieces of the state'),
+          headers: createProgressLog(log, 'downloading a snapshot, 2 of 3: headers'),
+          bodies: createProgressLog(log, 'downloading a snapshot, 3 of 3: recent blocks'),
+        },
         peerFailed: failure => log.warn(failure, 'a peer failed during snapshot download'),
       }),
     );

@@ -27,7 +27,7 @@ export interface SyncClientOptions {
   height(): Height;
   /** Verifies the certificate of a block, executes the block and appends it to the ledger. */
   apply(block: CertifiedBlock, from: PublicKey): Promise<ApplyVerdict>;
-  progress?(effect: EffectOf<'progress'>): void;
+  progress?(height: Height, target: Height): void;
   /** A peer stalled or sent invalid data. */
   peerFailed?(effect: EffectOf<'peer-failed'>): void;
   /** An invariant is broken: the node must stop. */
@@ -121,7 +121,7 @@ export function createSyncClient(options: SyncClientOptions): SyncClient {
         fetches.delete(effect.id);
         break;
       case 'progress':
-        options.progress?.(effect);
+        options.progress?.(effect.height, effect.target);
         break;
       case 'peer-failed':
         options.peerFailed?.(effect);

@@ -82,7 +82,8 @@ export interface SnapshotFetchPorts {
   fetchStarted(): void;
   /** The download from the current peer has failed. */
   fetchFailed(): void;
-  progress(at: { readonly height: Height; readonly chunks: number; readonly of: number }): void;
+  /** Told how many of each are in the stage. */
+  readonly progress: Readonly<Record<'chunks' | 'headers' | 'bodies', (done: number, total: number) => void>>;
   /**
    * A peer has sent invalid data (`lied`) or not sent its data in time (`stalled`). `what`: the request that failed.
    */
@@ -279,11 +280,11 @@ async function finish(stage: SnapshotStage, { target, finality }: Plan): Promise
 }
 
 async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan): Promise<void> {
-  const { target, chunks } = plan;
+  const { chunks } = plan;
   const stored = await ports.stage.retainChunks(chunks);
   const missing = [...chunks.keys()].filter(index => !stored.has(chunks[index]!.prefix));
   let done = stored.size;
-  const onStored = (): void => ports.progress({ height: target.height, chunks: ++done, of: chunks.length });
+  const onStored = (): void => ports.progress.chunks(++done, chunks.length);
   const failed = new AbortController();
   const untilFailure = { ...ports, signal: AbortSignal.any([ports.signal, failed.signal]) };
 
@@ -365,7 +366,9 @@ async function fetchConsecutive(
 async function fetchHeaders(ports: SnapshotFetchPorts, peer: CurrentPeer, target: Header): Promise<boolean> {
   const { stage } = ports;
   await stage.putHeaders([{ id: blockId(target), header: target }]);
-  for (let lowest = await lowestStaged(stage, target); lowest.height > 0; lowest = await lowestStaged(stage, lowest)) {
+  const onReached = ({ height }: Header): void => ports.progress.headers(target.height - height, target.height);
+  let lowest = await lowestStaged(ports, target, onReached);
+  while (lowest.height > 0) {
     if (target.height < ports.heightMin()) return false;
     let above = lowest;
     await ask(ports, peer, { type: 'headers', below: lowest.height }, headersBelow, async headers => {
@@ -373,22 +376,29 @@ async function fetchHeaders(ports: SnapshotFetchPorts, peer: CurrentPeer, target
       const ids = [above.parent, ...headers.map(each => each.parent)];
       await stage.putHeaders(headers.map((header, i) => ({ id: ids[i]!, header })));
       above = headers.at(-1)!;
+      onReached(above);
     });
     if (above === lowest) throw new PeerFailure('stalled', 'headers');
-    lowest = above;
+    lowest = await lowestStaged(ports, above, onReached);
   }
   return true;
 }
 
-/** The lowest header in the stage that is connected to `from` without a gap. */
-async function lowestStaged(stage: SnapshotStage, from: Header): Promise<Header> {
+/** The lowest header in the stage that is connected to `from` without a gap. Gives up if the node stops. */
+async function lowestStaged(
+  { stage, signal }: SnapshotFetchPorts,
+  from: Header,
+  onReached: (header: Header) => void,
+): Promise<Header> {
   let lowest = from;
-  while (lowest.height > 0) {
+  while (lowest.height > 0 && !signal.aborted) {
     const below = stage.header(lowest.height - 1);
     if (below?.id !== lowest.parent) break;
     lowest = below.header;
+    if (lowest.height % SNAPSHOT_HEADERS_PER_FRAME > 0) continue;
+    onReached(lowest);
     // Database reads are synchronous, so let other work run regularly.
-    if (lowest.height % SNAPSHOT_HEADERS_PER_FRAME === 0) await setImmediate();
+    await setImmediate();
   }
   return lowest;
 }
@@ -413,7 +423,7 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
       const identified = identifyBlock(body);
       if (!identified.ok) throw new PeerFailure('lied', 'bodies');
       await stage.putBody(identified.value);
-      at++;
+      ports.progress.bodies(++at - from, target.height + 1 - from);
     });
     if (at === before) throw new PeerFailure('stalled', 'bodies');
   }

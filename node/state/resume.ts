@@ -18,6 +18,7 @@ import type { Header, IdentifiedHeader } from '../../ledger/types/header.ts';
 import type { BlockId, Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { type Succession, successionOf } from '../../ledger/types/succession.ts';
 import type { Log } from '../log.ts';
+import { PROGRESS_INTERVAL_MS } from '../progress-log.ts';
 import type { CommittedBlock, Store } from '../storage/store.ts';
 import type { StateCache } from './state-cache.ts';
 import { loadTree } from './state-loading.ts';
@@ -27,13 +28,11 @@ const HEADERS_PAGE = 1_000;
 /** `done`: the number of entries or blocks that were read. */
 type ResumeProgress = (step: 'history' | 'state' | 'window' | 'replay', done: number) => void;
 
-const LOG_INTERVAL_MS = 10_000;
-
 /** Logs how far a long start is: reading a large state takes minutes, and the node answers nobody meanwhile. */
 export function progressLog(log: Pick<Log, 'info'>, now: () => Millis = () => performance.now()): ResumeProgress {
   let loggedAt = now();
   return (step, done) => {
-    if (now() - loggedAt < LOG_INTERVAL_MS) return;
+    if (now() - loggedAt < PROGRESS_INTERVAL_MS) return;
     loggedAt = now();
     log.info({ step, done }, 'the node is reading its ledger, and answers when that is done');
   };

@@ -146,7 +146,7 @@ describe('block sync', () => {
 
   it('syncs to a proven height in ranges', async () => {
     const progress: Height[] = [];
-    const { sync, height, askedPeers, keys } = startSync({ a: honest() }, { progress: at => progress.push(at.height) });
+    const { sync, height, askedPeers, keys } = startSync({ a: honest() }, { progress: at => progress.push(at) });
     sync.syncTo(HEAD, keys);
     await eventually('the ledger has reached the target height', () => height() === HEAD);
     expect(askedPeers).toHaveLength(2);

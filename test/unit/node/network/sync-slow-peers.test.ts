@@ -196,7 +196,8 @@ describe('a node that syncs', () => {
   });
 
   describe('for minutes', () => {
-    const distant = { key: keyOf('distant'), bytesPerMs: 1_000 };
+    /** Just too fast for a hedged request. */
+    const distant = { key: keyOf('distant'), bytesPerMs: 1_500 };
     const scenario = { blockBytes: 500_000, withinMs: 900_000 };
     const alone = catchUp({ ...scenario, peers: [distant] }).ms!;
 

@@ -41,6 +41,15 @@ test('downloads a complete snapshot', async () => {
   await expectInstalled(directory, 10);
 });
 
+test('reports the progress of each part up to its end', async () => {
+  const shares: Record<string, number> = {};
+  const record = (part: string) => (done: number, total: number) => (shares[part] = done / total);
+  await run(temporaryDirectory(), { peer: { source: honest(10) } }, () => ({
+    progress: { chunks: record('chunks'), headers: record('headers'), bodies: record('bodies') },
+  }));
+  expect(shares).toEqual({ chunks: 1, headers: 1, bodies: 1 });
+});
+
 test.each([
   ['more and more chunks at once on a fast line, because each request takes round trips', 0, 2],
   ['single chunks on a slow line, where long responses would hold up the others', SNAPSHOT_RESPONSE_MS, 1],
@@ -426,7 +435,7 @@ describe('data from an earlier attempt', () => {
     let stored = 0;
     const aborted = await run(directory, { peer: { source: honest(10), tamper } }, () => ({
       heightMin: () => (cut.size > 0 ? 11 : 2),
-      progress: () => stored++,
+      progress: { chunks: () => stored++, headers() {}, bodies() {} },
     }));
     expect(aborted.height).toBeNull();
     expect(stored).toBeGreaterThan(SNAPSHOT_FETCHES);

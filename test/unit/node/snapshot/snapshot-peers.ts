@@ -124,7 +124,7 @@ export async function run(
     request,
     peers: () => Object.keys(peers) as PublicKey[],
     memberOf: peer => peer.split(' ')[0] as MemberId,
-    progress() {},
+    progress: { chunks() {}, headers() {}, bodies() {} },
     peerFailed: it => void failures.push(it),
     signal: AbortSignal.timeout(30_000),
   };
