@@ -6,7 +6,7 @@ import type { FinalReceipt } from './api.ts';
 import { faultOf } from './node-faults.ts';
 import type { Rpc } from './rpc.ts';
 import { duplicateReceipt, LONG_POLL_MS, submitUntilFinal } from './submit.ts';
-import { withTimeout } from './timer.ts';
+import { pause, withTimeout } from './timer.ts';
 import { toBase64 } from './transaction-file.ts';
 
 export interface SubmitManyOptions {
@@ -50,7 +50,8 @@ const BATCH_BYTES_MAX = 1024 * 1024;
  * many had which outcome; `onOutcome` reports each one.
  *
  * Batches go to `nodes` in turn; there must be at least one. Each of them is a client that should have several nodes of
- * the network to fail over to. Transactions whose batch did not settle them are submitted again one by one.
+ * the network to fail over to. What a busy node refuses is sent again as a batch. Transactions that are still not settled
+ * are submitted one by one.
  *
  * If `onOutcome` throws or `signal` is aborted, the call rejects at once for that reason. Nothing is sent or reported any
  * more, but transactions without an outcome may still take effect. It rejects with an error of `transactions` only after
@@ -163,20 +164,24 @@ async function* batchesOf(
 
 type Report = (transaction: IdentifiedTransaction, outcome: Result<FinalReceipt, Fault>) => void;
 
+/** The pauses before what a busy node has refused is sent again as a batch. */
+const RESEND_PAUSES_MS = [250, 500, 1_000, 2_000];
+
 async function submitBatch(
   node: Rpc,
   batch: readonly IdentifiedTransaction[],
   signal: AbortSignal,
   report: Report,
+  { resends = 0, mayHaveArrived = false, shouldSwitchNode = false } = {},
 ): Promise<void> {
   const txs = batch.map(each => toBase64(encodeTransaction(each)));
-  let mayHaveArrived = false;
   const onResponseLost = () => {
     mayHaveArrived = true;
   };
-  const submission = await node.call('tx_submitBatch', { txs }, { signal, onResponseLost });
+  const submission = await node.call('tx_submitBatch', { txs }, { signal, onResponseLost, shouldSwitchNode });
   const pending: IdentifiedTransaction[] = [];
-  let retries: IdentifiedTransaction[] = [];
+  const retries: IdentifiedTransaction[] = [];
+  const busy = new Set<IdentifiedTransaction>();
   for (const [i, transaction] of batch.entries()) {
     const answer = submission.ok ? submission.value[i] : undefined;
     if (answer === undefined) retries.push(transaction);
@@ -184,9 +189,37 @@ async function submitBatch(
     else {
       const recorded = duplicateReceipt(faultOf(answer.error), transaction.id);
       if (recorded.ok) report(transaction, recorded);
-      else retries.push(transaction);
+      else {
+        retries.push(transaction);
+        if (recorded.error.code === 'BUSY') busy.add(transaction);
+      }
     }
   }
+  const pauseMs = RESEND_PAUSES_MS[resends];
+  if (pauseMs === undefined || busy.size <= RETRY_CONCURRENCY)
+    return settle(node, { pending, retries, mayHaveArrived }, signal, report);
+  const next = { resends: resends + 1, mayHaveArrived, shouldSwitchNode: pending.length === 0 };
+  // At the same time, because transactions of either part may have to follow one of the other.
+  await Promise.all([
+    settle(node, { pending, retries: retries.filter(each => !busy.has(each)), mayHaveArrived }, signal, report),
+    pause(pauseMs, signal).then(() => submitBatch(node, [...busy], signal, report, next)),
+  ]);
+}
+
+/** The transactions of a batch whose outcome is open: those that the node has accepted, and the others. */
+interface Unsettled {
+  readonly pending: readonly IdentifiedTransaction[];
+  readonly retries: IdentifiedTransaction[];
+  /** Whether a response was lost, so that a node may have accepted the others, too. */
+  readonly mayHaveArrived: boolean;
+}
+
+async function settle(
+  node: Rpc,
+  { pending, retries, mayHaveArrived }: Unsettled,
+  signal: AbortSignal,
+  report: Report,
+): Promise<void> {
   const admitted = new Set(pending);
   const params = pending.map(({ id }) => ({ id, timeoutMs: LONG_POLL_MS }));
   const answers = await node.callMany('tx_wait', params, {
@@ -200,7 +233,7 @@ async function submitBatch(
   }
   // Submit the rest one by one, with retries. There are few of them, and a transaction that was refused for good is
   // refused here again.
-  retries = retries.reverse();
+  retries.reverse();
   const worker = async () => {
     for (let each = retries.pop(); each !== undefined; each = retries.pop())
       report(each, await submitUntilFinal(node, each, { signal, wasSent: mayHaveArrived || admitted.has(each) }));

@@ -50,6 +50,8 @@ const INCLUSION_POLL_MS = 1_000;
 const WAIT_GRACE_MS = 10_000;
 /** Delay between attempts while no node can serve them. */
 const PAUSE_MS = 500;
+/** It doubles up to this while nodes refuse a transaction that they had accepted, as after its account was suspended. */
+const REFUSED_PAUSE_MS_MAX = 8_000;
 /** How long to wait for an outcome after `validUntil` has passed by the local clock. */
 export const OUTCOME_GRACE_MS = 60_000;
 /** If less time than this is left, no further call is made. */
@@ -106,6 +108,7 @@ export async function submitUntilFinal(
   }
 
   let lastFault: Fault | null = null;
+  let pauseMs = PAUSE_MS;
   for (let isFirst = true; ; isFirst = false) {
     const startedAt = performance.now();
     // A single call could not report an inclusion before it ends.
@@ -126,13 +129,15 @@ export async function submitUntilFinal(
       const isExpired = admittedAt !== null && hasAllBlocksSince(answer.error, admittedAt - aheadMs);
       return err(isExpired ? expired(id) : unknownOutcome(id, answer.error));
     }
+    const isRefused = !isTransient(answer.error) && answer.error.code !== 'NOT_FINAL_YET';
     // Once a node has accepted the transaction, the refusal of another one only shows that the two are at different
     // heights.
-    if (admittedAt === null && !isTransient(answer.error) && answer.error.code !== 'NOT_FINAL_YET')
-      return mayHaveArrived ? err(unknownOutcome(id, answer.error)) : answer;
+    if (admittedAt === null && isRefused) return mayHaveArrived ? err(unknownOutcome(id, answer.error)) : answer;
     // A timeout explains less than the fault before it.
     if (lastFault === null || answer.error.code !== 'UNREACHABLE') lastFault = answer.error;
-    if (isEarly(answer.error, startedAt, waitMs)) await pause(Math.min(PAUSE_MS, leftMs()), signal);
+    if (!isRefused) pauseMs = PAUSE_MS;
+    if (isEarly(answer.error, startedAt, waitMs)) await pause(Math.min(pauseMs, leftMs()), signal);
+    if (isRefused) pauseMs = Math.min(2 * pauseMs, REFUSED_PAUSE_MS_MAX, Math.max(PAUSE_MS, leftMs() / 2));
     if (leftMs() < LEFT_MS_MIN) return err(unknownOutcome(id, lastFault));
     shouldSwitchNode = true;
   }

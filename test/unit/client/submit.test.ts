@@ -85,6 +85,14 @@ describe('submitUntilFinal', () => {
   const succeeded = (height: number) => ({ ok: true, value: { transaction: tx.id, succeeded: true, height } });
   const fault = (code: string) => ({ ok: false, error: { code } });
 
+  it('asks ever less often about a transaction that was accepted and is now refused', async () => {
+    const refused = failure('NOT_AUTHORISED', -32002);
+    const rpc = await clientOf(script([admitted, refused], [refused]));
+    const outcome = await submitUntilFinal(rpc, tx, { timeoutMs: 5_000, onIncluded() {} });
+    expect(outcome).toMatchObject(fault('OUTCOME_UNKNOWN'));
+    expect(nodes[0]!.calls.length).toBeLessThan(8);
+  });
+
   const cases: readonly [string, Respond, object][] = [
     ['returns the receipt once the transaction is final', script([admitted], [final]), succeeded(5)],
     ['returns the receipt of a DUPLICATE error', script([recorded], [notYet]), succeeded(9)],
@@ -385,6 +393,20 @@ describe('submitMany', () => {
     expect(result).toEqual({ succeeded: 120, failed: 0, refused: 0 });
     expect(reported.toSorted()).toEqual(transactions.map(each => each.id).sort());
     expect([...ledger.keys()].sort()).toEqual(reported.toSorted());
+  });
+
+  it('resends what a busy node refuses as a batch, also while the rest waits for it', async () => {
+    const transactions = Array.from({ length: 50 }, () => payment());
+    const sizes: number[] = [];
+    const rpc = await clientOf((method, params, count) => {
+      if (method !== 'tx_submitBatch')
+        return sizes.length < 2 ? failure('NOT_FINAL_YET', -32011) : { result: receiptOf(String(params.id)) };
+      const txs = params.txs as string[];
+      sizes.push(txs.length);
+      return { result: txs.map((tx, i) => (count === 1 && i < 40 ? failure('BUSY', -32006) : { id: idIn({ tx }) })) };
+    });
+    expect(await submitMany([rpc], transactions)).toMatchObject({ succeeded: 50 });
+    expect(sizes).toEqual([50, 40]);
   });
 
   it('asks a function for the size of each batch', async () => {
