@@ -16,7 +16,7 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { nextBlockTime } from '../clock.ts';
 import { canTrustMembers, verifyPooled } from '../intake/client-signatures.ts';
-import { createExecutionQuota, withinQuota } from '../intake/execution-quota.ts';
+import { withinQuota } from '../intake/execution-quota.ts';
 import { createTimeShare } from '../intake/time-share.ts';
 import { createWorkTimer } from '../intake/work-timer.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
@@ -56,10 +56,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
   const builders = () => (trustsMembers ? 1 : chain.head.validators.length);
   const share = () => MEMBER_EXECUTION_SHARE / builders();
   const eligible = withLongOnesLast(
-    withinQuota(
-      withinSignatureBudget(pool, { params, certificate }),
-      createExecutionQuota(chain, share, createWorkTimer(cache)),
-    ),
+    withinQuota(withinSignatureBudget(pool, { params, certificate }), chain, share, createWorkTimer(cache)),
     createTimeShare(chain, share),
     createWorkTimer(cache),
   );

@@ -5,11 +5,13 @@
  */
 import { type TransactionSource, workOfSelected } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
+import { cachedSenderState } from '../../ledger/sender-cache.ts';
 import type { Work } from '../../ledger/state/meter.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf, type TransactionSummary } from '../../ledger/types/transaction.ts';
 import { createTimeShare } from './time-share.ts';
+import { isUrgent } from './urgent-transactions.ts';
 import type { WorkTimer } from './work-timer.ts';
 
 /** Execution time that is not counted: twice what a large event takes that names everything it changes. */
@@ -70,12 +72,30 @@ export function createExecutionQuota(
   };
 }
 
-/** Wraps a transaction source: postpones transactions of members over their quota, and charges the others. */
-export const withinQuota = (source: TransactionSource, quota: ExecutionQuota): TransactionSource => ({
-  selectTransactions: take =>
-    source.selectTransactions(transaction =>
-      quota.pauseMs(summaryOf(transaction).sender) === 0
-        ? quota.runMetered(transaction, take, workOfSelected)
-        : { type: 'postponed' },
-    ),
-});
+/**
+ * Wraps a transaction source: postpones transactions of members over their quota, and charges the others. For urgent
+ * transactions, such a member has a reserve of the same size.
+ */
+export function withinQuota(
+  source: TransactionSource,
+  chain: Pick<Chain, 'head'>,
+  share: () => number,
+  timer: WorkTimer,
+): TransactionSource {
+  const ordinary = createExecutionQuota(chain, share, timer);
+  const reserve = createExecutionQuota(chain, share, timer);
+
+  function quotaFor(summary: TransactionSummary): ExecutionQuota | null {
+    if (ordinary.pauseMs(summary.sender) === 0) return ordinary;
+    if (summary.operationCount > 1 || reserve.pauseMs(summary.sender) > 0) return null;
+    const known = cachedSenderState(chain.head.senders, chain.head.tree, summary.sender);
+    return known !== null && isUrgent(known.sender, summary) ? reserve : null;
+  }
+
+  return {
+    selectTransactions: take =>
+      source.selectTransactions(
+        each => quotaFor(summaryOf(each))?.runMetered(each, take, workOfSelected) ?? { type: 'postponed' },
+      ),
+  };
+}

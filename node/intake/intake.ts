@@ -7,7 +7,7 @@ import { type AdmissionContext, checkAgainstState, checkForm, refreshContext } f
 import { identify, packTransactions, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
 import type { Sender } from '../../ledger/modules/operation.ts';
-import { memberOf } from '../../ledger/sender-cache.ts';
+import { cachedSenderState } from '../../ledger/sender-cache.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type DecodeError, decode } from '../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
@@ -16,6 +16,7 @@ import {
   encodeTransaction,
   type IdentifiedTransaction,
   summaryOf,
+  type TransactionBody,
   transaction,
 } from '../../ledger/types/transaction.ts';
 import { fault, refusalFault } from '../rpc/errors.ts';
@@ -26,6 +27,7 @@ import { type Bottleneck, busy } from './bottleneck.ts';
 import { verifyTransactions } from './client-signatures.ts';
 import { createOutcomes, type OutcomePorts, type Outcomes } from './outcomes.ts';
 import { countWithin, type Pacer } from './pacer.ts';
+import { isUrgent } from './urgent-transactions.ts';
 import type { SignatureVerdict, Verifier } from './verifier.ts';
 
 /**
@@ -33,6 +35,9 @@ import type { SignatureVerdict, Verifier } from './verifier.ts';
  * no key. Usual requests are shorter, and so count against the verifier's capacity before the next one is looked at.
  */
 export const SLICE_BYTES = 512 * 1024;
+
+/** The urgent transactions of a sender are refused like any others once the cost of what it has waiting reaches this. */
+export const URGENT_COST_MAX = 16;
 
 export interface IntakePorts extends OutcomePorts {
   readonly pool: Mempool;
@@ -98,7 +103,8 @@ export function createIntake(ports: IntakePorts): Intake {
     const form = checkForm(rules, candidate);
     if (!form.ok) return refused(refusalFault(form.error));
     if (!sender.ok) return refused(refusalOf(candidate, sender.error));
-    if (isCrowding(sender.value, backlogMax)) return refused(busy('blocks'));
+    if (isCrowding(sender.value, backlogMax) && !mayExceedShare(sender.value, summaryOf(candidate)))
+      return refused(busy('blocks'));
     const full = pool.capacityRefusal(context, candidate);
     return full && refused(refusalFault(full));
   }
@@ -113,19 +119,31 @@ export function createIntake(ports: IntakePorts): Intake {
     return pool.backlog > backlogMax || pool.costBySender(address) > backlogMax / pool.senders;
   }
 
+  const mayExceedShare = (sender: Sender, body: Pick<TransactionBody, 'operations'>): boolean =>
+    pool.costBySender(sender.address) < URGENT_COST_MAX && isUrgent(sender, body);
+
   /**
-   * Returns how much more cost may wait for a block. If there is no room, it is what remains of the share of
-   * the member that sends them: otherwise one member with a hundred accounts could lock the others out. Only the first
+   * Returns how many transactions of a request there is room for. If not for all, the member that sends them still gets
+   * the rest of its share: otherwise one member with a hundred accounts could lock the others out. Only the first
    * transaction is decoded to find the member, as an overloaded node must not spend time on all of them.
    */
-  function capacityFor([first]: readonly Bytes[], backlogMax: number): number {
-    const capacity = backlogMax + 1 - pool.backlog;
-    if (capacity > 0 || first === undefined) return capacity;
-    const decoded = decode(transaction, first);
-    if (!decoded.ok) return capacity;
+  function roomFor(transactions: readonly Bytes[], backlogMax: number, caller: unknown): number {
+    // Transactions that wait for verification will soon wait for a block, so they count too. Otherwise a node that is
+    // behind with verification would have the emptiest pool of all, take the most from clients, and stay behind. As
+    // they may turn out invalid, and may all come from one client or member, the others keep their share.
+    const max = shares.peer.availableToNewcomer(backlogMax);
+    const room = shares.client.availableTo(caller, max + 1 - pool.backlog);
+    if (room >= transactions.length) return room;
+    const decoded = decode(transaction, transactions[0]!);
+    if (!decoded.ok) return room;
+    const { body } = decoded.value;
     const { senders, state } = ports.admissionContext();
-    const member = memberOf(senders, state, decoded.value.body.sender);
-    return member === null ? capacity : pool.remainingShare(member, backlogMax);
+    const sender = cachedSenderState(senders, state, body.sender)?.sender;
+    if (sender === undefined) return room;
+    const isExempt = transactions.length === 1 && mayExceedShare(sender, body);
+    // Twice the limit, which a flood from the caller's own address may have reached.
+    const share = isExempt ? 2 * backlogMax : pool.remainingShare(sender.member, max);
+    return Math.max(room, shares.client.availableTo(caller, share));
   }
 
   /**
@@ -155,14 +173,9 @@ export function createIntake(ports: IntakePorts): Intake {
   async function submit(transactions: readonly Bytes[], caller?: unknown): Promise<readonly Admission[]> {
     const bytes = transactions.reduce((sum, each) => sum + each.length, 0);
     const backlogMax = ports.backlogMax();
-    // Transactions that wait for verification will soon wait for a block, so they count too. Otherwise a node that is
-    // behind with verification would have the emptiest pool of all, take the most from clients, and stay behind. As
-    // they may turn out invalid, and may all come from one client or member, the others keep their share.
-    const capacity = () =>
-      shares.client.availableTo(caller, capacityFor(transactions, shares.peer.availableToNewcomer(backlogMax)));
     const sendable = countWithin(transactions, each => each.length, pacer.capacity(caller));
     const isFull = pool.isFull(bytes);
-    const room = isFull ? 0 : capacity();
+    const room = isFull ? 0 : roomFor(transactions, backlogMax, caller);
     const acceptedCount = Math.min(room, sendable);
     const refusedCount = transactions.length - acceptedCount;
     if (refusedCount === 0) return admitAll(transactions, backlogMax, caller);

@@ -6,6 +6,7 @@ import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
+import { updateAccount } from '../../../../ledger/modules/members/update-account.ts';
 import { done } from '../../../../ledger/modules/operation.ts';
 import { capture } from '../../../../ledger/modules/supply/capture.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
@@ -26,6 +27,7 @@ import {
   clerk,
   createTestLedger,
   key,
+  manager,
   op,
   type TestAccount,
   transaction,
@@ -96,6 +98,19 @@ test('a validator skips transactions of a member over its quota, and no others',
   expect(await built(fast)).toEqual([fast.id]);
   clock += 60_000;
   expect(await built()).toContain(slow.id);
+});
+
+test('a member over its quota can suspend an account, until that has used up a quota of its own', async () => {
+  const { built } = builder();
+  await built(pay(clerk, 2n));
+  const suspend = op(updateAccount, { account: clerk.address, roles: [], suspended: true });
+  const [suspension, other] = [transaction(manager, [suspend]), pay(alice, 1n)];
+  vi.spyOn(updateAccount, 'apply').mockImplementation(() => {
+    clock += SLOW_MS;
+    return done;
+  });
+  expect(await built(pay(board, 1n), suspension)).toEqual([suspension.id]);
+  expect(await built(other)).toEqual([other.id]);
 });
 
 const ids = (length: number, prefix: string) => Array.from({ length }, (_, i) => prefix + i);

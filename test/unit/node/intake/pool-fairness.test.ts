@@ -5,9 +5,10 @@ import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS } from '../../../../ledger/mempool-limits.ts';
 import { addAccount } from '../../../../ledger/modules/members/add-account.ts';
+import { updateAccount } from '../../../../ledger/modules/members/update-account.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
-import { encodeTransaction } from '../../../../ledger/types/transaction.ts';
-import { createIntake } from '../../../../node/intake/intake.ts';
+import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
+import { createIntake, URGENT_COST_MAX } from '../../../../node/intake/intake.ts';
 import { createVerifier } from '../../../../node/intake/verifier.ts';
 import {
   alice,
@@ -45,8 +46,8 @@ const pay = (sender: TestAccount) => transaction(sender, [op(transfer, { token: 
 const times = (count: number, sender: TestAccount) => Array.from({ length: count }, () => sender);
 
 /**
- * Creates a node on which payments of the senders in `waiting` wait. Returns a function that submits payments and
- * returns the answers.
+ * Creates a node on which payments of the senders in `waiting` wait. Returns a function that submits transactions, or
+ * payments of accounts, and returns the answers.
  */
 function node(waiting: readonly TestAccount[]) {
   const pool = createMempool(rules, { ...MEMPOOL_LIMITS, senderBacklogMax: SENDER_CROWD_MAX });
@@ -58,8 +59,8 @@ function node(waiting: readonly TestAccount[]) {
     ...{ broadcast() {}, arrived() {}, rejected() {} },
     pacer: unpaced(),
   });
-  return async (...senders: TestAccount[]) => {
-    const answers = await intake.submit(senders.map(sender => encodeTransaction(pay(sender))));
+  return async (...all: (TestAccount | IdentifiedTransaction)[]) => {
+    const answers = await intake.submit(all.map(each => encodeTransaction('id' in each ? each : pay(each))));
     return answers.map(each => (each.type === 'refused' ? each.fault.code : 'ok'));
   };
 }
@@ -71,6 +72,28 @@ describe('a member that floods the pool with many accounts', () => {
     const submit = node(flood);
     expect(await submit(clerk, clerk)).toEqual(['BUSY', 'BUSY']);
     expect(await submit(alice, clerk, bob)).toEqual(['ok', 'BUSY', 'ok']);
+  });
+
+  it('leaves other members their share if it stays just below the limit', async () => {
+    const submit = node(flood.slice(0, ALLOWANCE - 1));
+    const answers = await Promise.all(times(5, alice).map(each => submit(each, each)));
+    expect(new Set(answers.flat())).toEqual(new Set(['ok']));
+  });
+
+  const suspension = op(updateAccount, { account: extraAccounts[0]!.address, roles: [], suspended: true });
+
+  it('can still suspend a few accounts at a time', async () => {
+    const submit = node(flood);
+    for (let i = 0; i < URGENT_COST_MAX; i++) expect(await submit(transaction(manager, [suspension]))).toEqual(['ok']);
+    expect(await submit(transaction(manager, [suspension]))).toEqual(['BUSY']);
+  });
+
+  it.each([
+    ['a payment of its manager', pay(manager)],
+    ['a suspension by an account without the role', transaction(clerk, [suspension])],
+    ['a suspension with other operations', transaction(manager, [suspension, ...pay(manager).body.operations])],
+  ])('gets no exception for %s', async (_, each) => {
+    expect(await node(flood)(each)).toEqual(['BUSY']);
   });
 
   it('leaves every other member an equal share', async () => {

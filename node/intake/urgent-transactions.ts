@@ -1,0 +1,26 @@
+/**
+ * Recognises the transactions that end an attack. Nodes limit the load of each member as a whole, so one stolen key could
+ * otherwise lock out the account that would suspend it (docs/decisions/0046-members-take-turns.md).
+ */
+import { removeNode } from '../../ledger/modules/members/remove-node.ts';
+import { updateAccount } from '../../ledger/modules/members/update-account.ts';
+import { updateMember } from '../../ledger/modules/members/update-member.ts';
+import type { Role, Sender } from '../../ledger/modules/operation.ts';
+import { propose } from '../../ledger/modules/validators/propose.ts';
+import { proposeReplacement } from '../../ledger/modules/validators/propose-replacement.ts';
+import { vote } from '../../ledger/modules/validators/vote.ts';
+import type { TransactionBody } from '../../ledger/types/transaction.ts';
+
+const URGENT_KINDS: Partial<Record<Role, readonly string[]>> = {
+  administer: [updateAccount.kind, removeNode.kind, updateMember.kind],
+  manage: [updateAccount.kind, removeNode.kind],
+  validate: [propose.kind, proposeReplacement.kind, vote.kind],
+};
+
+/** Whether a transaction is a single operation that can take rights away, by a sender with the role for it. */
+export function isUrgent({ roles }: Sender, transaction: Pick<TransactionBody, 'operations'>): boolean {
+  // The roles come first, because the operations may have to be decoded.
+  if (!roles.some(each => each in URGENT_KINDS)) return false;
+  const { operations } = transaction;
+  return operations.length === 1 && roles.some(each => URGENT_KINDS[each]?.includes(operations[0]!.kind));
+}
