@@ -52,8 +52,9 @@ const PAGE = 1_000;
 const SETS_PAGE = 100;
 /** Cached leaves of the history tree. */
 const LEAVES_KEPT = 4_096;
-/** Blocks whose Merkle trees are cached, at 128 bytes for each transaction. Clients prove what they sent together. */
+/** The fewest blocks whose Merkle trees are cached. Clients prove what they sent together. */
 const TREES_KEPT = 8;
+const TREE_BYTES_PER_TRANSACTION = 128;
 /** Work proofs that wait while another is built, as a fair share among callers. Each takes many megabytes. */
 const WORK_PROOFS_WAITING_MAX = 8;
 const WORK_PROOF_RETRY_MS = 1_000;
@@ -74,6 +75,7 @@ export function prover(ports: ProverPorts): Prover {
         );
   const treesAt = recentValues(
     height => blockTrees(store.block(height)!.transactions, store.receipts(height)!),
+    (_, height) => store.receipts(height)!.length * TREE_BYTES_PER_TRANSACTION,
     TREES_KEPT,
   );
   return {
@@ -122,9 +124,11 @@ export function certifiedEvidence(
 
   /**
    * Saves the nodes that the store has yet to catch up on, which takes ten seconds for a million blocks if the node
-   * is idle. A proof would hash them in one step. Call {@link listChanges} first, which flushes the blocks.
+   * is idle. A proof would hash them in one step.
    */
   async function saveNodesBelow(height: Height, waiter?: Waiter): Promise<void> {
+    // They are computed from the headers in the database.
+    if (!store.blockHistory.hasNodesBelow(height)) await store.flush();
     while (!store.blockHistory.hasNodesBelow(height))
       if (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
       else await store.blockHistory.saveNextNodes();
@@ -153,7 +157,7 @@ export function certifiedEvidence(
     return certificate && header && parent ? { header, parent, certificate } : null;
   }
 
-  /** Adds the newest changes to `changes`. Slow on a busy node: it waits until the database has all final blocks. */
+  /** Adds the newest changes to `changes`. */
   async function listChanges(): Promise<void> {
     const { height: finalHeight } = store.final!;
     for (let page: readonly StateEntry[] | null = null; page === null || page.length === SETS_PAGE; ) {

@@ -45,6 +45,9 @@ export interface ChainPorts {
   now(): Millis;
 }
 
+/** The memory of an id as a string in an array. */
+const ID_TEXT_BYTES = 88;
+
 export function chainReader({
   chain,
   store,
@@ -56,10 +59,13 @@ export function chainReader({
   now,
 }: ChainPorts): ChainReader {
   const { own } = genesis.consensus;
-  const idsAt = recentValues(height => {
-    const ids = store.receiptIds(height);
-    return ids && Array.from({ length: ids.length }, (_, i) => ids.at(i)!);
-  });
+  const idsAt = recentValues(
+    height => {
+      const ids = store.receiptIds(height);
+      return ids && Array.from({ length: ids.length }, (_, i) => ids.at(i)!);
+    },
+    ids => ids.length * ID_TEXT_BYTES,
+  );
   return {
     get oldestHeight() {
       return store.oldest;
@@ -200,14 +206,17 @@ export function submitter({ rules, chain, cache, pool, intake, waiters, now }: S
   const executionQuota = createExecutionQuota(chain, () => MEMBER_EXECUTION_SHARE, createWorkTimer(cache));
   return {
     submit: intake.submit,
-    async wait(id, ...options) {
+    async wait(id, timeoutMs, signal, caller) {
       const pooled = pool.get(id);
       const current = intake.outcomeOf(id, pooled);
       if (current.type !== 'admitted') return current;
-      const outcome = await waiters.waitForTransaction(id, ...options);
+      const outcome = await waiters.waitForTransaction(id, timeoutMs, signal, caller);
       if (outcome === 'busy')
         return { type: 'refused', fault: fault('BUSY', 'too many calls wait already', { data: { id } }) };
-      return outcome === 'timeout' ? intake.outcomeOf(id, pooled) : { type: 'final', final: outcome };
+      if (outcome !== 'timeout') return { type: 'final', final: outcome };
+      // One block can drop thousands of transactions, each of which is then looked up in the database.
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
+      return intake.outcomeOf(id, pooled);
     },
     async simulate(bytes, caller) {
       const checked = await intake.check(bytes, caller);

@@ -16,7 +16,7 @@ import type { StateValues } from '../storage/state-store.ts';
 import type { Store } from '../storage/store.ts';
 
 /** Rebuilt states that are cached for further reads. */
-const REBUILT_MAX = 4;
+const REBUILT_MAX = 16;
 /**
  * Enough to undo {@link UNDO_BLOCKS} blocks of 2,000 new keys each. Without it, any client could make the node load
  * gigabytes: each block can delete a hundred times its size, or more.

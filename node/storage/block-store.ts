@@ -26,7 +26,7 @@ import { type Receipt, receipt, skipReceipt } from '../../ledger/types/receipt.t
 import { type IdentifiedTransaction, skipTransaction, transaction } from '../../ledger/types/transaction.ts';
 import { BUCKET, forEachHashKey, heightKey, heightOf, idKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
-import { type LazyList, lazyList } from './lazy-list.ts';
+import { type EncodedList, type LazyList, lazyList } from './lazy-list.ts';
 import type { Level, LevelBatch } from './level.ts';
 import { encodeIntegers } from './scratch.ts';
 
@@ -62,10 +62,12 @@ export interface BlockStore {
   encoded(height: Height): EncodedBlock | null;
   certificate(height: Height): Certificate | null;
   receipts(height: Height): readonly Receipt[] | null;
+  /** The size of the body and the receipts of a block. Reads both. */
+  storedBytes(height: Height): number;
   /** For reading few transactions of a block. */
-  lazyTransactions(height: Height): LazyList<IdentifiedTransaction> | null;
+  lazyTransactions(height: Height): EncodedList<IdentifiedTransaction> | null;
   /** For reading few receipts of a block. */
-  lazyReceipts(height: Height): LazyList<Receipt> | null;
+  lazyReceipts(height: Height): EncodedList<Receipt> | null;
   /** The ids of the transactions of a block, from their receipts: nothing is hashed. Null if it has no receipts here. */
   receiptIds(height: Height): LazyList<TransactionId> | null;
   heightOf(id: BlockId): Height | null;
@@ -165,12 +167,12 @@ export function openBlockStore(level: Level, oldest: () => Height = () => 0): Bl
     what: string,
     skip: (reader: Reader) => void,
     convert: (item: Bytes) => T,
-  ): LazyList<T> | null {
+  ): EncodedList<T> | null {
     const bytes = level.get(key);
     return bytes === null ? null : intact(lazyList(bytes, skip, convert), what);
   }
 
-  const readReceiptsLazily = <T>(at: Height, convert: (item: Bytes) => T): LazyList<T> | null =>
+  const readReceiptsLazily = <T>(at: Height, convert: (item: Bytes) => T): EncodedList<T> | null =>
     readLazily(heightKey(BUCKET.receipts, at), `the receipts at height ${at}`, skipReceipt, convert);
 
   function readHeader(bytes: Bytes, at: Height): StoredHeader {
@@ -206,6 +208,8 @@ export function openBlockStore(level: Level, oldest: () => Height = () => 0): Bl
     },
     certificate: at => read(certificate, heightKey(BUCKET.certificate, at), `the certificate at height ${at}`),
     receipts: at => read(receipts, heightKey(BUCKET.receipts, at), `the receipts at height ${at}`),
+    storedBytes: at =>
+      [BUCKET.body, BUCKET.receipts].reduce((sum, each) => sum + (level.get(heightKey(each, at))?.length ?? 0), 0),
     lazyTransactions(at) {
       const what = `the body at height ${at}`;
       const convert = (item: Bytes) => identify(intact(decode(transaction, item), what));

@@ -14,6 +14,10 @@ export interface LazyList<T> {
   at(index: number): T | undefined;
 }
 
+export interface EncodedList<T> extends LazyList<T> {
+  readonly byteLength: number;
+}
+
 /**
  * Splits the encoding of a list. `skip` moves a reader past one item, and `convert` turns the bytes of one item into its
  * value. The list keeps `bytes`.
@@ -22,13 +26,14 @@ export function lazyList<T>(
   bytes: Bytes,
   skip: (reader: Reader) => void,
   convert: (item: Bytes) => T,
-): Result<LazyList<T>, DecodeError> {
+): Result<EncodedList<T>, DecodeError> {
   const found = decode({ read: reader => boundsOfItems(reader, skip) }, bytes);
   if (!found.ok) return found;
   const bounds = found.value;
   const length = bounds.length - 1;
   return ok({
     length,
+    byteLength: bytes.length,
     at: index => (index < length ? convert(bytes.subarray(bounds[index], bounds[index + 1])) : undefined),
   });
 }

@@ -51,10 +51,11 @@ import {
   setUpDatabase,
 } from './metadata.ts';
 import { checkDirectoryOwner } from './owner.ts';
-import { recentBlocks, recentValues } from './recent-blocks.ts';
+import { type BlockLists, recentBlocks, recentLists } from './recent-blocks.ts';
 import { type BlockRef, createLogRecovery, type DecidedBlock, type Recovered, withoutDecisions } from './recovery.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
+import { stateLister } from './state-lister.ts';
 import { openStateStore, putState, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
 import { readUnusedKey, type UnusedKey } from './unused-key.ts';
 import { type LogOptions, readLog, startLog, type WriteAheadLog } from './write-ahead-log.ts';
@@ -66,9 +67,7 @@ export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
   readonly certificate: Certificate | null;
 }
 
-export interface Store
-  extends Pick<BlockStore, 'lazyTransactions' | 'lazyReceipts' | 'receiptIds'>,
-    Pick<WriteBehind, 'totalStallMs'> {
+export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<WriteBehind, 'totalStallMs'> {
   /** How long the oldest unfinished write to the log or the database has taken; 0 if there is none. */
   writeWaitMs(): Millis;
   readonly recovered: {
@@ -142,8 +141,8 @@ export interface Store
   stateEntries(): AsyncIterable<readonly StateEntry[]>;
   /**
    * Returns up to `limit` (at most 1000) entries of the final state whose keys begin with `prefix` and come after the
-   * key `after`, in order of key. With `minHeight`, any state from that height on will do, which saves waiting for the
-   * database.
+   * key `after`, in order of key. Entries that change during the call may be old or new. With `minHeight`, any state from
+   * that height on will do.
    */
   listState(prefix: string, after: string | null, limit: number, minHeight?: Height): Promise<readonly StateEntry[]>;
   /**
@@ -278,6 +277,7 @@ interface Parts {
 async function startStore(parts: Parts): Promise<Store> {
   const { level, oldest, blocks, history, events, retention, log, recovered, logState, unused, failed } = parts;
   const state = openStateStore(level);
+  const lists = recentLists(blocks);
   const recent = recentBlocks(blocks.block);
   const stored = readMeta(level, FINAL);
   const storedFinal: BlockRef | null = stored && { height: stored.height, id: stored.id };
@@ -426,9 +426,9 @@ async function startStore(parts: Parts): Promise<Store> {
       }),
     ),
     certificate: readFrom(({ certificate }) => certificate, blocks.certificate),
-    receipts: readFrom(({ receipts }) => receipts, unlessPruned(recentValues(blocks.receipts))),
-    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(recentValues(blocks.lazyTransactions))),
-    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(recentValues(blocks.lazyReceipts))),
+    receipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.receipts)),
+    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(lists.lazyTransactions)),
+    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.lazyReceipts)),
     receiptIds: readFrom(({ receipts }) => receipts.map(each => each.transaction), unlessPruned(blocks.receiptIds)),
     transactionPosition(id) {
       const position = writeBehind.transactionPosition(id) ?? blocks.transactionPosition(id);
@@ -466,10 +466,7 @@ async function startStore(parts: Parts): Promise<Store> {
       await level.write(batch => putMeta(batch, CAUGHT_UP, { height: committed!.height }), true);
     },
     stateEntries: state.entries,
-    async listState(prefix, after, limit, minHeight) {
-      if (minHeight === undefined || writeBehind.at(minHeight) !== null) await writeBehind.flush();
-      return state.list(prefix, after, limit);
-    },
+    listState: stateLister(state, writeBehind),
     stateView() {
       const { inspected: final, pages, close } = level.view(BUCKET.state, view => readMeta(view, FINAL));
       if (final !== null) return { final, entries: () => pages, close };

@@ -72,6 +72,8 @@ export interface WriteBehind {
   voteSynced(durationMs: Millis): void;
   /** Resolves when everything added so far is in the database. `hurry` skips even a short wait for more blocks. */
   flush(hurry?: boolean): Promise<void>;
+  /** The blocks that may not be in the database yet, oldest first. Changes as blocks are added and written. */
+  readonly queue: readonly UnwrittenBlock[];
   at(height: Height): UnwrittenBlock | null;
   heightOf(id: BlockId): Height | null;
   transactionPosition(id: TransactionId): TransactionPosition | null;
@@ -278,6 +280,7 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       if (hurry) hurried = added;
       return wait(added);
     },
+    queue,
     at(height) {
       const first = queue[0]?.block.header.height;
       return first === undefined ? null : (queue[height - first] ?? null);

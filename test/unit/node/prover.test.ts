@@ -25,10 +25,12 @@ it('hashes a long history once, in slices, and only the last few blocks in the s
     final: { height: 20_000 },
     certificate: () => certificate,
     listState: async () => [],
+    flush: vi.fn(async () => {}),
   };
+  const written = { header: (height: Height) => (store.flush.mock.calls.length > 0 ? store.header(height) : null) };
   function start() {
     const genesis = { consensus: { engine: 'pbft' }, validators, successions: [] };
-    const ports = { genesis, store: { ...store, blockHistory: openBlockHistory(database, store) }, versions: {} };
+    const ports = { genesis, store: { ...store, blockHistory: openBlockHistory(database, written) }, versions: {} };
     return certifiedEvidence(ports as unknown as ProverPorts, BYZANTINE_COMMIT);
   }
   const evidence = start();

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
@@ -15,6 +16,7 @@ import type { Admission } from '../../../../node/rpc/ports.ts';
 import { blockTimeRange, type SubmitterPorts, submitter } from '../../../../node/rpc-adapters.ts';
 import type { Store } from '../../../../node/storage/store.ts';
 import { alice, bob, createTestLedger, key, op, transaction } from '../../ledger/fixtures.ts';
+import { useFastClock } from '../fast-clock.ts';
 import { unpaced } from './unpaced.ts';
 
 /**
@@ -46,7 +48,7 @@ function node(ports: Partial<IntakePorts> = {}, at?: Millis) {
     pacer: unpaced(),
     ...ports,
   });
-  const waiters = createFinalityWaiters(1);
+  const waiters = createFinalityWaiters(100);
   const finality = createFinality({
     ...{
       chain,
@@ -263,4 +265,17 @@ describe('a recorded transaction', () => {
       error: { code: 'NOT_FINAL_YET' },
     });
   });
+});
+
+it('lets other work run while it answers the calls that waited for dropped transactions', async () => {
+  const finalReceipt = vi.fn(() => null);
+  const { api, late, record } = node({ finalReceipt }, time);
+  await api.submit([encodeTransaction(late)], null);
+  const waits = Array.from({ length: 50 }, () => api.wait(late.id, 60_000, new AbortController().signal, null));
+  const since = performance.now();
+  useFastClock(() => since + 10 * finalReceipt.mock.calls.length);
+  await record(validUntil + 2_000);
+  await setImmediate();
+  expect(finalReceipt.mock.calls.length).toBeLessThan(10);
+  expect(new Set((await Promise.all(waits)).map(codeOf))).toEqual(new Set(['EXPIRED']));
 });

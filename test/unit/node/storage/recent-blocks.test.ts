@@ -1,5 +1,10 @@
-import { expect, it } from 'vitest';
-import { RECENT_BLOCKS_MAX, RECENT_BYTES_MAX, recentBlocks } from '../../../../node/storage/recent-blocks.ts';
+import { expect, it, vi } from 'vitest';
+import {
+  RECENT_BLOCKS_MAX,
+  RECENT_BYTES_MAX,
+  recentBlocks,
+  recentValues,
+} from '../../../../node/storage/recent-blocks.ts';
 import { GENESIS, makeBlock } from './chain.ts';
 
 it('caches the last blocks, with a limit on their number and size', () => {
@@ -40,4 +45,15 @@ it('keeps the newest block even if it is above the limit of size, and whatever e
   keep(newest);
   expect(at(1)).not.toBe(older);
   expect(at(2)).toBe(newest);
+});
+
+it.each([
+  ['many small values', 100, 1_000, 100],
+  ['two values of any size', 2, 1e9, 2],
+  ['no third large value', 3, 1e9, 6],
+])('keeps %s for readers that take turns', (_, heights, bytes, reads) => {
+  const read = vi.fn((height: number) => ({ height }));
+  const at = recentValues(read, () => bytes);
+  for (let i = 0; i < 2 * heights; i++) expect(at(i % heights)).toEqual({ height: i % heights });
+  expect(read).toHaveBeenCalledTimes(reads);
 });

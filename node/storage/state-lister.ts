@@ -1,0 +1,46 @@
+/**
+ * Lists the final state from the database and the blocks that wait for it. Having those written first would take tens of
+ * milliseconds, and keep small blocks from being gathered (docs/decisions/0016-large-values-outside-leveldb.md).
+ */
+import { type Bytes, compareText } from '../../ledger/types/bytes.ts';
+import { PAGE_ENTRIES_MAX } from './level.ts';
+import type { StateEntry, StateStore, StateValues } from './state-store.ts';
+import type { Store } from './store.ts';
+import type { UnwrittenBlock, WriteBehind } from './write-behind.ts';
+
+/** Changes that one list looks through. Blocks with more are about to be written anyway. */
+export const SEARCHED_CHANGES_MAX = 8_192;
+
+export const stateLister =
+  (state: Pick<StateStore, 'list'>, writeBehind: Pick<WriteBehind, 'queue' | 'at' | 'flush'>): Store['listState'] =>
+  async (prefix, after, limit, minHeight) => {
+    if (minHeight !== undefined && writeBehind.at(minHeight) === null) return state.list(prefix, after, limit);
+    const changes = changesIn(writeBehind.queue, prefix, after ?? '');
+    // Each deletion may hide one of the stored entries.
+    const storedLimit = changes?.values().reduce((sum, value) => sum + Number(value === null), limit) ?? limit;
+    if (changes === null || storedLimit > PAGE_ENTRIES_MAX) {
+      await writeBehind.flush();
+      return state.list(prefix, after, limit);
+    }
+    return merged(await state.list(prefix, after, storedLimit), changes).slice(0, limit);
+  };
+
+/** The last values that the blocks give to keys with `prefix` after `after`; null if there are too many to search or sort. */
+function changesIn(blocks: readonly UnwrittenBlock[], prefix: string, after: string): StateValues | null {
+  if (blocks.reduce((sum, each) => sum + each.changes.size, 0) > SEARCHED_CHANGES_MAX) return null;
+  const found = new Map<string, Bytes | null>();
+  for (const { changes } of blocks)
+    for (const key of changes.keys()) {
+      if (key.startsWith(prefix) && key > after) found.set(key, changes.get(key) ?? null);
+      if (found.size > PAGE_ENTRIES_MAX) return null;
+    }
+  return found;
+}
+
+function merged(stored: readonly StateEntry[], changes: StateValues): readonly StateEntry[] {
+  if (changes.size === 0) return stored;
+  const entries = stored.filter(([key]) => !changes.has(key));
+  for (const [key, value] of changes) if (value !== null) entries.push([key, value]);
+  // Keys are ASCII, so this is the order of the database.
+  return entries.sort(([a], [b]) => compareText(a, b));
+}
