@@ -180,46 +180,48 @@ async function submitBatch(
   };
   const submission = await node.call('tx_submitBatch', { txs }, { signal, onResponseLost, shouldSwitchNode });
   const pending: IdentifiedTransaction[] = [];
-  const retries: IdentifiedTransaction[] = [];
+  const refused: IdentifiedTransaction[] = [];
   const busy = new Set<IdentifiedTransaction>();
   for (const [i, transaction] of batch.entries()) {
     const answer = submission.ok ? submission.value[i] : undefined;
-    if (answer === undefined) retries.push(transaction);
+    if (answer === undefined) refused.push(transaction);
     else if ('id' in answer) pending.push(transaction);
     else {
       const recorded = duplicateReceipt(faultOf(answer.error), transaction.id);
       if (recorded.ok) report(transaction, recorded);
       else {
-        retries.push(transaction);
+        refused.push(transaction);
         if (recorded.error.code === 'BUSY') busy.add(transaction);
       }
     }
   }
   const pauseMs = RESEND_PAUSES_MS[resends];
   if (pauseMs === undefined || busy.size <= RETRY_CONCURRENCY)
-    return settle(node, { pending, retries, mayHaveArrived }, signal, report);
+    return settle(node, { pending, refused, mayHaveArrived }, signal, report);
+  const again = refused.filter(each => busy.has(each));
   const next = { resends: resends + 1, mayHaveArrived, shouldSwitchNode: pending.length === 0 };
   // At the same time, because transactions of either part may have to follow one of the other.
   await Promise.all([
-    settle(node, { pending, retries: retries.filter(each => !busy.has(each)), mayHaveArrived }, signal, report),
-    pause(pauseMs, signal).then(() => submitBatch(node, [...busy], signal, report, next)),
+    settle(node, { pending, refused: refused.filter(each => !busy.has(each)), mayHaveArrived }, signal, report),
+    pause(pauseMs, signal).then(() => submitBatch(node, again, signal, report, next)),
   ]);
 }
 
 /** The transactions of a batch whose outcome is open: those that the node has accepted, and the others. */
 interface Unsettled {
   readonly pending: readonly IdentifiedTransaction[];
-  readonly retries: IdentifiedTransaction[];
+  readonly refused: readonly IdentifiedTransaction[];
   /** Whether a response was lost, so that a node may have accepted the others, too. */
   readonly mayHaveArrived: boolean;
 }
 
 async function settle(
   node: Rpc,
-  { pending, retries, mayHaveArrived }: Unsettled,
+  { pending, refused, mayHaveArrived }: Unsettled,
   signal: AbortSignal,
   report: Report,
 ): Promise<void> {
+  const retries = [...refused];
   const admitted = new Set(pending);
   const params = pending.map(({ id }) => ({ id, timeoutMs: LONG_POLL_MS }));
   const answers = await node.callMany('tx_wait', params, {

@@ -94,6 +94,7 @@ export function createIntake(ports: IntakePorts): Intake {
     candidate: IdentifiedTransaction,
     context: AdmissionContext,
     backlogMax: number,
+    isAlone: boolean,
   ): Admission | null {
     const { id } = candidate;
     const sender = checkAgainstState(rules, context, candidate);
@@ -103,7 +104,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const form = checkForm(rules, candidate);
     if (!form.ok) return refused(refusalFault(form.error));
     if (!sender.ok) return refused(refusalOf(candidate, sender.error));
-    if (isCrowding(sender.value, backlogMax) && !mayExceedShare(sender.value, summaryOf(candidate)))
+    if (isCrowding(sender.value, backlogMax) && !(isAlone && mayExceedShare(sender.value, summaryOf(candidate))))
       return refused(busy('blocks'));
     const full = pool.capacityRefusal(context, candidate);
     return full && refused(refusalFault(full));
@@ -212,7 +213,7 @@ export function createIntake(ports: IntakePorts): Intake {
         answers[at] = refused(malformed(candidate));
         continue;
       }
-      const decided = checkBeforeSignatures(candidate, before, backlogMax);
+      const decided = checkBeforeSignatures(candidate, before, backlogMax, candidates.length === 1);
       if (decided === null) {
         pending.push(candidate);
         extraCost += summaryOf(candidate).signatureCost - 1;

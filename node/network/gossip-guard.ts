@@ -81,7 +81,7 @@ export function createGossipGuard(now: () => Millis, offence: (code: GossipOffen
   const messages = createAllowance(now, GOSSIP_MESSAGES_PER_SECOND_MAX, GOSSIP_BURST_MAX);
   const rejections = createAllowance(now, 1, GOSSIP_REJECTED_MAX);
   let lastMessageAt = now();
-  /** Messages beyond the burst that the peer may have sent while none arrived. */
+  /** Messages beyond the burst that the peer may have sent while none arrived. They count until they are used. */
   let backlog = 0;
   let validating = 0;
   let validatingBytes = 0;

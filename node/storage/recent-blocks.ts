@@ -30,7 +30,8 @@ interface CacheLimits {
 const BLOCK_LIMITS: CacheLimits = { valuesMin: 0, valuesMax: RECENT_BLOCKS_MAX, bytesMax: RECENT_BYTES_MAX };
 /**
  * Enough for some ten thousand transfers. Readers that are a few blocks apart, as subscribers are after they have
- * reconnected, would otherwise each decode every block, and fall ever further behind.
+ * reconnected, would otherwise each decode every block, and fall ever further behind. Receipts count by their encoding;
+ * decoded and indexed, they can take 50 MB.
  */
 const VALUE_LIMITS: CacheLimits = { valuesMin: 2, valuesMax: 512, bytesMax: 4 * 1024 * 1024 };
 

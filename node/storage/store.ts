@@ -21,7 +21,6 @@ import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Hash, Height, Millis, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
-import type { Receipt } from '../../ledger/types/receipt.ts';
 import { type AccountHistory, type GrowingAccountHistory, openAccountHistory } from './account-history.ts';
 import { type BlockHistory, openBlockHistory, putFrontier } from './block-history.ts';
 import {
@@ -119,7 +118,6 @@ export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<
   /** The canonical encoding of a block. */
   blockBytes(at: Height | BlockId): Bytes | null;
   certificate(height: Height): Certificate | null;
-  receipts(height: Height): readonly Receipt[] | null;
   /**
    * Ask the pool first. Every hundred or so ids that are old or unknown make LevelDB merge a table into the next level
    * (seek compaction), so a look-up for each new transaction would rewrite the whole index again and again.

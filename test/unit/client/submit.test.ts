@@ -396,7 +396,8 @@ describe('submitMany', () => {
   });
 
   it('resends what a busy node refuses as a batch, also while the rest waits for it', async () => {
-    const transactions = Array.from({ length: 50 }, () => payment());
+    const distinct = Array.from({ length: 49 }, () => payment());
+    const transactions = [distinct[0]!, ...distinct];
     const sizes: number[] = [];
     const rpc = await clientOf((method, params, count) => {
       if (method !== 'tx_submitBatch')

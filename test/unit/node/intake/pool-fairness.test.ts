@@ -88,6 +88,10 @@ describe('a member that floods the pool with many accounts', () => {
     expect(await submit(transaction(manager, [suspension]))).toEqual(['BUSY']);
   });
 
+  it('gets no exception for suspensions behind a transaction of another member', async () => {
+    expect(await node(flood)(alice, transaction(manager, [suspension]))).toEqual(['ok', 'BUSY']);
+  });
+
   it.each([
     ['a payment of its manager', pay(manager)],
     ['a suspension by an account without the role', transaction(clerk, [suspension])],

@@ -52,7 +52,7 @@ it('does not have small blocks written for a list', async () => {
     stored.add(view?.final.height);
     await view?.close();
   }
-  expect(stored.size).toBeLessThan(20);
+  expect(stored.size).toBeLessThan(10);
 });
 
 it.each([10, PAGE_ENTRIES_MAX + 1, SEARCHED_CHANGES_MAX + 1])('lists a full page after %i deletions', async count => {
