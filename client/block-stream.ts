@@ -52,6 +52,11 @@ export async function* blocksFrom(
   let height = from;
   let blocksAhead = 1;
   let oneByOneUntil = 0;
+  /** The final height of the node that has answered last. */
+  let answeredHeight = 0;
+  const onAnswer = (at: Height): void => {
+    answeredHeight = at;
+  };
 
   async function* heights(): AsyncGenerator<Height, void> {
     for (let next = from; ; next++) yield next;
@@ -64,8 +69,8 @@ export async function* blocksFrom(
 
   const blocks = readAhead(
     heights,
-    (each, signal) => waitForBlock(rpc, each, status.genesisId, { ...options, signal, onRetry }),
-    () => Math.max(1, Math.min(blocksAhead, status.finalHeight - height + 1)),
+    (each, signal) => waitForBlock(rpc, each, status.genesisId, { ...options, signal, onRetry, onAnswer }),
+    () => Math.max(1, Math.min(blocksAhead, Math.max(status.finalHeight, answeredHeight) - height + 1)),
     options.signal,
   );
   for await (const block of blocks) {

@@ -124,7 +124,8 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
     return place.isLockFree;
   }
 
-  const needsTicket = (place: Place): boolean => !place.hasTicket && !isFirst(place) && writes < TICKET_WRITES_MAX;
+  /** Even if the lock is free by now: the others that have lost the race for it see the same, and would race again. */
+  const needsTicket = (place: Place): boolean => !place.hasTicket && writes < TICKET_WRITES_MAX;
 
   return {
     async waitForTurn() {

@@ -17,6 +17,7 @@ import { usageError } from '../fault.ts';
 import { readBytes } from '../input-files.ts';
 import { checkValueSize, parseTtl, valueText } from '../kv-values.ts';
 import { fieldTable, table } from '../layout.ts';
+import { lookUpAll } from '../lookups.ts';
 import { fetchNewestItems } from '../newest-items.ts';
 import { integer, parseKvKey } from '../parse.ts';
 import { writeStateProof } from '../proof.ts';
@@ -130,7 +131,9 @@ async function completedText(rpc: Rpc, key: string, transaction: string): Promis
 /** Returns the member of each account. */
 async function membersOf(rpc: Rpc, accounts: ReadonlySet<string>): Promise<ReadonlyMap<string, string | null>> {
   const members = new Map<string, string | null>();
-  for (const address of accounts) members.set(address, unwrap(await rpc.call('account_get', { address })).member);
+  await lookUpAll([...accounts], async address =>
+    members.set(address, unwrap(await rpc.call('account_get', { address })).member),
+  );
   return members;
 }
 

@@ -1,6 +1,7 @@
 import { expect, it, type TestContext, vi } from 'vitest';
 import { acquireLock, type Lock } from '../../client/lock.ts';
 import { newTicket, ticketPrefix } from '../../client/lock-place.ts';
+import { createWaiter } from '../../client/lock-queue.ts';
 import { everyItem } from '../../client/pages.ts';
 import { sendOperations } from '../../client/send.ts';
 import { pause } from '../../client/timer.ts';
@@ -23,6 +24,7 @@ async function startLock(context: TestContext) {
   const take = async () => unwrap(await acquireLock(KEY, options));
   return {
     take,
+    waiter: createWaiter(rpc, KEY, options),
     /** Resolves once the caller is in line. */
     async getInLine(signal = context.signal): Promise<{ readonly lock: Promise<Lock> }> {
       const { promise: isWaiting, resolve: onWaiting } = Promise.withResolvers<unknown>();
@@ -62,6 +64,12 @@ it('waiters get a lock in the order of their arrival, for three transactions eac
   expect(order.filter((arrival, i) => arrival > order[i + 1]!).length, `${order}`).toBeLessThan(3);
   expect(order[0], 'the holder that asks again').not.toBe(12);
   expect(await countTransactions()).toBeLessThan(2 + 2 + 13 * 3 + 12);
+});
+
+it('a caller that has lost the race gets in line even if the lock is free again', async context => {
+  const { waiter, tickets } = await startLock(context);
+  const { operations } = unwrap(await waiter.waitForTurn());
+  expect([(await tickets()).length, operations.length]).toEqual([1, 1]);
 });
 
 it('a lock is taken although waiters have died, and their tickets are deleted', async context => {

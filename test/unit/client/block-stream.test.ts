@@ -80,11 +80,17 @@ function follow(
   finalHeight: () => number,
   transactionsAt = (_height: number) => 1,
   limitedAbove = Number.POSITIVE_INFINITY,
+  answeredHeight = 0,
 ) {
   const signals: AbortSignal[] = [];
-  async function call(method: string, { height }: { readonly height: number }, { signal, onRetry }: CallOptions) {
+  async function call(
+    method: string,
+    { height }: { readonly height: number },
+    { signal, onRetry, onAnswer }: CallOptions,
+  ) {
     if (method === 'chain_getStatus') return ok({ genesisId: 'a1', finalHeight: finalHeight() });
     signals.push(signal!);
+    onAnswer?.(answeredHeight);
     if (height > limitedAbove) onRetry!({ code: 'BUSY', message: '', hint: '' });
     return ok({ header: { height }, transactions: { length: transactionsAt(height) } });
   }
@@ -118,6 +124,10 @@ it('notices that it has fallen behind', async () => {
   expect(await aheadAt(21)).toBe(0);
   vi.advanceTimersByTime(1_001);
   expect(await aheadAt(22)).toBe(8);
+});
+
+it('learns that from the answers with blocks, too', async () => {
+  expect(await follow(() => 0, undefined, undefined, 30).aheadAt(22)).toBe(8);
 });
 
 it('fetches one block at a time while its calls have to be repeated', async () => {
