@@ -13,6 +13,8 @@ import { isDamage, storeDamaged } from './fault.ts';
 import {
   aboveSpanOf,
   type BlockIndexes,
+  type BlockLookup,
+  createBlockLookup,
   createHistoryWriter,
   decodeEntry,
   type HistoryId,
@@ -33,6 +35,13 @@ export interface AccountHistory {
 }
 
 export interface GrowingAccountHistory extends AccountHistory {
+  /** `queued`: the last final blocks, oldest first. They must include all that are not in the database yet. */
+  page(
+    id: HistoryId,
+    after: TransactionPosition,
+    limit: number,
+    queued?: readonly StoredBlock[],
+  ): Promise<readonly TransactionPosition[]>;
   /** Adds the next blocks, with the batch that stores them. The batch before must have been written. */
   put(batch: LevelBatch, blocks: readonly StoredBlock[]): void;
 }
@@ -56,6 +65,18 @@ async function* storedBlocks(level: Level, id: HistoryId, height: Height): Async
       after = key;
     }
     if (entries.length < count) return;
+  }
+}
+
+/** Made on demand, as many nodes are never asked. */
+const lookups = new WeakMap<StoredBlock, BlockLookup>();
+
+/** Yields what concerns an id in the queued blocks up to `height`, the newest first. */
+function* queuedBlocks(queued: readonly StoredBlock[], id: HistoryId, height: Height): Generator<BlockIndexes> {
+  for (const each of queued.toReversed()) {
+    if (each.block.header.height > height) continue;
+    if (!lookups.has(each)) lookups.set(each, createBlockLookup(each.block, each.receipts));
+    yield lookups.get(each)!(id);
   }
 }
 
@@ -149,8 +170,9 @@ function historyOf(level: Level, writer: HistoryWriter, start: Height, oldest: (
       }
       if (writer.open !== before) putMeta(batch, HISTORY, { from: start, open: writer.open.first });
     },
-    async page(id, after, limit) {
+    async page(id, after, limit, queued = []) {
       const page = createPage(after, first(), limit);
+      if (page.take(queuedBlocks(queued, id, after.height))) return page.positions;
       if (!unwritten.some(span => page.take(span.blocksOf(id, after.height))))
         for await (const each of storedBlocks(level, id, after.height)) if (page.take(each)) break;
       return page.positions;

@@ -181,12 +181,24 @@ class Span {
   }
 }
 
-function forEachKeyEntry(height: Height, receipts: readonly Receipt[], change: Change): void {
+function changedKeys(receipts: readonly Receipt[]): ReadonlyMap<HistoryId, Offsets> {
   const keys = new Map<KvHistoryId, Offsets>();
   for (let index = 0; index < receipts.length; index++)
     for (const { kind, attributes } of receipts[index]!.events)
       if (isKeyChange(kind)) note(keys, kvHistoryId(attributes.key!), index);
-  forEachEntry(keys, height, change);
+  return keys;
+}
+
+/** Returns the transactions of one block that concern an id. */
+export type BlockLookup = (id: HistoryId) => BlockIndexes;
+
+/** Indexes one block in memory. */
+export function createBlockLookup(block: IdentifiedBlock, receipts: readonly Receipt[]): BlockLookup {
+  const { height } = block.header;
+  const keys = changedKeys(receipts);
+  const span = new Span(height);
+  span.add(block, receipts);
+  return id => span.blocksOf(id, height).next().value ?? { height, indexes: [keys.get(id) ?? []].flat() };
 }
 
 export interface HistoryWriter {
@@ -206,7 +218,7 @@ export function createHistoryWriter(first: Height): HistoryWriter {
     put(batch, block, receipts) {
       const { height } = block.header;
       const put: Change = (key, offsets) => batch.put(key, encodeOffsets(offsets));
-      forEachKeyEntry(height, receipts, put);
+      forEachEntry(changedKeys(receipts), height, put);
       open.add(block, receipts);
       if (height + 1 < aboveSpanOf(height) && !open.isFull) return;
       open.forEachEntry(put);
@@ -219,7 +231,7 @@ export function createHistoryWriter(first: Height): HistoryWriter {
 export function pruneHistory(batch: LevelBatch, block: IdentifiedBlock, receipts: readonly Receipt[]): void {
   const { height } = block.header;
   const remove: Change = key => batch.delete(key);
-  forEachKeyEntry(height, receipts, remove);
+  forEachEntry(changedKeys(receipts), height, remove);
   const span = new Span(height);
   span.add(block, receipts);
   span.forEachEntry(remove);

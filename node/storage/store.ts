@@ -15,6 +15,7 @@
 import { join } from 'node:path';
 import type { Write } from '../../consensus/core.ts';
 import type { FinalBlock } from '../../ledger/chain.ts';
+import { hasCaptured } from '../../ledger/modules/supply/queries/captured-events.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
@@ -436,18 +437,16 @@ async function startStore(parts: Parts): Promise<Store> {
       get from() {
         return history.from;
       },
-      async page(...args) {
-        await writeBehind.flush();
-        return history.page(...args);
-      },
+      page: (id, after, limit) => history.page(id, after, limit, writeBehind.queue),
     },
     events: {
       get from() {
         return events.from;
       },
-      async *search(...args) {
-        await writeBehind.flush();
-        yield* events.search(...args);
+      async *search(search, height) {
+        const searched = writeBehind.queue.filter(({ block }) => block.header.height <= height);
+        if (searched.some(({ receipts }) => receipts.some(hasCaptured))) await writeBehind.flush();
+        yield* events.search(search, height);
       },
     },
     async headers(from, limit) {

@@ -33,6 +33,9 @@ export const capturedHashes = (events: Receipt['events']): readonly Hash[] =>
 const isOutcome = ({ kind }: LedgerEvent): boolean => RECORDED.includes(kind) || REPEATED.includes(kind);
 const outcomesIn = (events: Receipt['events']): Receipt['events'] => events.filter(isOutcome);
 
+/** Whether a transaction has captured any event, new or not. */
+export const hasCaptured = ({ succeeded, events }: Receipt): boolean => succeeded && events.some(isOutcome);
+
 const isCapture = ({ kind }: Operation): boolean => kind === capture.kind;
 const NONE: readonly CapturedEvent[] = [];
 
@@ -42,10 +45,10 @@ const NONE: readonly CapturedEvent[] = [];
  */
 export const capturedBy = (
   content: Pick<TransactionBody, 'operations'>,
-  { succeeded, events }: Receipt,
+  receipt: Receipt,
   more: readonly string[] = [],
 ): Iterable<CapturedEvent> =>
-  succeeded && events.some(isOutcome) ? read(content.operations, events, [...RECORDED, ...more]) : NONE;
+  hasCaptured(receipt) ? read(content.operations, receipt.events, [...RECORDED, ...more]) : NONE;
 
 function* read(
   operations: readonly Operation[],

@@ -30,8 +30,13 @@ async function commit(store: Store, from: number, to: number): Promise<void> {
   for (const final of finals.slice(from, to)) await store.commit(paying(final));
 }
 
-const positionsOf = async (store: Store, id = PAYEE, after = { height: 99, index: 0 }, limit = 99) =>
-  (await store.history!.page(id, after, limit)).map(({ height, index }) => [height, index]);
+/** Expects the same page before and after the last blocks are written to the database. */
+async function positionsOf(store: Store, id = PAYEE, after = { height: 99, index: 0 }, limit = 99) {
+  const page = await store.history!.page(id, after, limit);
+  await store.flush();
+  expect(await store.history!.page(id, after, limit)).toEqual(page);
+  return page.map(({ height, index }) => [height, index]);
+}
 
 it('lists the transactions that an account sent or that name it, newest first', async () => {
   const store = await open(temporaryDirectory(), { accountHistory: true });
@@ -51,7 +56,7 @@ it('lists the transactions that an account sent or that name it, newest first', 
 const ALL = { height: 1_000, index: 0 };
 const long = makeChain(2 * SPAN_BLOCKS + 20, { transactions: 3 }).finals.map(each => paying(each));
 const heightsBelow = (end: number) => Array.from({ length: end }, (_, i) => end - 1 - i);
-const paidHeights = async (store: Store) => (await store.history!.page(PAYEE, ALL, 999)).map(each => each.height);
+const paidHeights = async (store: Store) => (await positionsOf(store, PAYEE, ALL, 999)).map(([height]) => height);
 
 /** Returns what `node verify` would find in the indexes. */
 async function differences(store: Store, stored: readonly CommittedBlock[]): Promise<string[]> {
@@ -88,6 +93,7 @@ it('returns any page as a list of all positions would, wherever spans end and th
           });
           await store.commit(stored[height]!);
           for (const index of paid) positions.unshift({ height, index });
+          if (height % 3 === 0) await store.flush();
           if (restarts) {
             await store.close();
             store = await open(directory);

@@ -9,7 +9,7 @@ import { open } from './fixtures.ts';
 
 /** A store, and a map with the same state to compare it with. */
 async function openWithModel() {
-  const store = await open(temporaryDirectory());
+  const store = await open(temporaryDirectory(), { accountHistory: true });
   onTestFinished(store.close);
   const state = new Map<string, Bytes>();
   return {
@@ -42,12 +42,14 @@ it('lists the newest state, however much of it is in the database', async () => 
   }
 });
 
-it('does not have small blocks written for a list', async () => {
+it('does not have small blocks written for a list, a history or a search', async () => {
   const { store, commit, expectList } = await openWithModel();
   const stored = new Set<number | undefined>();
   for (let i = 0; i < 20; i++) {
     await commit([[`key${i}`, 'value']]);
     await expectList('key', null, 50);
+    await store.history!.page('kv/key', { height: i + 1, index: 0 }, 50);
+    await store.events.search({ terms: [['any']], from: 0, until: 1 }, i).next();
     const view = store.stateView();
     stored.add(view?.final.height);
     await view?.close();
