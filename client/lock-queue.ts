@@ -36,6 +36,8 @@ export interface Turn {
   readonly operations: readonly Operation[];
   /** Whether the lock was held while the caller waited. */
   readonly wasHeld: boolean;
+  /** Whether a ticket of the caller may yet appear, as on a slow network. Call `leave` after taking the lock. */
+  readonly hasLateTicket: boolean;
 }
 
 export interface Waiter {
@@ -76,6 +78,7 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
   const { urls, holder, signal, onWaiting } = options;
   let ticket: string | undefined;
   let writes = 0;
+  let hasLateTicket = false;
   let writing: Promise<Result<unknown, Fault>> | undefined;
   /** The revision of the last holder that was reported; revisions begin at 1. */
   let reported = 0;
@@ -85,6 +88,7 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
     const operation = operationOf(put, { key: name, value: utf8(key), ttlMs: 0, condition: ABSENT });
     const written = await sendOperations(rpc, holder, [operation], { timeoutMs: TICKET_MS });
     if (written.ok || ['OUTCOME_UNKNOWN', 'CONDITION_FAILED'].includes(written.error.code)) writes++;
+    hasLateTicket ||= !written.ok && written.error.code === 'OUTCOME_UNKNOWN';
     return written;
   }
 
@@ -124,8 +128,8 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
     return place.isLockFree;
   }
 
-  /** Even if the lock is free by now: the others that have lost the race for it see the same, and would race again. */
-  const needsTicket = (place: Place): boolean => !place.hasTicket && writes < TICKET_WRITES_MAX;
+  /** Once even if the lock is free by now: others that have lost the race for it see the same, and would race again. */
+  const needsTicket = (place: Place): boolean => !place.hasTicket && writes < (isFirst(place) ? 1 : TICKET_WRITES_MAX);
 
   return {
     async waitForTurn() {
@@ -148,7 +152,7 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
           wasHeld = true;
         }
         if (isFirst(place) || (await follow(place, height)))
-          return ok({ operations: place.served().map(removalOf), wasHeld });
+          return ok({ operations: place.served().map(removalOf), wasHeld, hasLateTicket });
         await pause(REREAD_MS, signal);
       }
     },

@@ -120,6 +120,7 @@ async function takeInTurn(rpc: Rpc, key: string, options: LockOptions, waiter: W
   for (let backoffMs = 0; ; ) {
     const turn = await unlessAborted(waiter.waitForTurn(), options.signal);
     const taken = turn.ok ? await takeWithTickets(turn.value.operations) : turn;
+    if (taken.ok && turn.ok && turn.value.hasLateTicket) void waiter.leave();
     if (taken.ok) return taken;
     // After a wait, LOCK_TOO_SHORT can be temporary: the node may only just have started. If a node's clock is wrong,
     // every attempt is late, which is why they are counted.

@@ -3,6 +3,7 @@ import { acquireLock, type Lock } from '../../client/lock.ts';
 import { newTicket, ticketPrefix } from '../../client/lock-place.ts';
 import { createWaiter } from '../../client/lock-queue.ts';
 import { everyItem } from '../../client/pages.ts';
+import { rpcClient } from '../../client/rpc.ts';
 import { sendOperations } from '../../client/send.ts';
 import { pause } from '../../client/timer.ts';
 import { operationOf } from '../../client/transaction.ts';
@@ -24,7 +25,7 @@ async function startLock(context: TestContext) {
   const take = async () => unwrap(await acquireLock(KEY, options));
   return {
     take,
-    waiter: createWaiter(rpc, KEY, options),
+    waiterWith: (fetch = globalThis.fetch) => createWaiter(rpcClient({ urls: [url], fetch }), KEY, options),
     /** Resolves once the caller is in line. */
     async getInLine(signal = context.signal): Promise<{ readonly lock: Promise<Lock> }> {
       const { promise: isWaiting, resolve: onWaiting } = Promise.withResolvers<unknown>();
@@ -67,9 +68,19 @@ it('waiters get a lock in the order of their arrival, for three transactions eac
 });
 
 it('a caller that has lost the race gets in line even if the lock is free again', async context => {
-  const { waiter, tickets } = await startLock(context);
-  const { operations } = unwrap(await waiter.waitForTurn());
+  const { waiterWith, tickets } = await startLock(context);
+  const { operations } = unwrap(await waiterWith().waitForTurn());
   expect([(await tickets()).length, operations.length]).toEqual([1, 1]);
+});
+
+it('a slow ticket keeps a caller from a free lock only once', async context => {
+  const { waiterWith } = await startLock(context);
+  const waiter = waiterWith(async (url, init) => {
+    if (String(init?.body).includes('tx_submit')) await pause(60_000, init?.signal ?? undefined);
+    return fetch(url, init);
+  });
+  expect(await waiter.waitForTurn()).toMatchObject({ error: { code: 'OUTCOME_UNKNOWN' } });
+  expect(await waiter.waitForTurn()).toMatchObject({ value: { operations: [], hasLateTicket: true } });
 });
 
 it('a lock is taken although waiters have died, and their tickets are deleted', async context => {
