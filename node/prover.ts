@@ -161,7 +161,7 @@ export function certifiedEvidence(
   async function listChanges(): Promise<void> {
     const { height: finalHeight } = store.final!;
     for (let page: readonly StateEntry[] | null = null; page === null || page.length === SETS_PAGE; ) {
-      page = await store.listState(SET_HISTORY_PREFIX, lastKey, SETS_PAGE);
+      page = await store.listState(SET_HISTORY_PREFIX, lastKey, SETS_PAGE, finalHeight);
       for (const [key] of page) {
         // A concurrent proof may have added this change already.
         if (lastKey !== null && key <= lastKey) continue;

@@ -35,7 +35,7 @@ export interface AccountHistory {
 }
 
 export interface GrowingAccountHistory extends AccountHistory {
-  /** `queued`: the last final blocks, oldest first. They must include all that are not in the database yet. */
+  /** `queued`: consecutive blocks, oldest first. They must include all up to `after` that are not in the database yet. */
   page(
     id: HistoryId,
     after: TransactionPosition,
@@ -71,10 +71,9 @@ async function* storedBlocks(level: Level, id: HistoryId, height: Height): Async
 /** Made on demand, as many nodes are never asked. */
 const lookups = new WeakMap<StoredBlock, BlockLookup>();
 
-/** Yields what concerns an id in the queued blocks up to `height`, the newest first. */
-function* queuedBlocks(queued: readonly StoredBlock[], id: HistoryId, height: Height): Generator<BlockIndexes> {
+/** Yields what concerns an id in the queued blocks, the newest first. */
+function* queuedBlocks(queued: readonly StoredBlock[], id: HistoryId): Generator<BlockIndexes> {
   for (const each of queued.toReversed()) {
-    if (each.block.header.height > height) continue;
     if (!lookups.has(each)) lookups.set(each, createBlockLookup(each.block, each.receipts));
     yield lookups.get(each)!(id);
   }
@@ -172,7 +171,7 @@ function historyOf(level: Level, writer: HistoryWriter, start: Height, oldest: (
     },
     async page(id, after, limit, queued = []) {
       const page = createPage(after, first(), limit);
-      if (page.take(queuedBlocks(queued, id, after.height))) return page.positions;
+      if (page.take(queuedBlocks(queued, id))) return page.positions;
       if (!unwritten.some(span => page.take(span.blocksOf(id, after.height))))
         for await (const each of storedBlocks(level, id, after.height)) if (page.take(each)) break;
       return page.positions;

@@ -15,7 +15,7 @@ export const stateLister =
   (state: Pick<StateStore, 'list'>, writeBehind: Pick<WriteBehind, 'queue' | 'at' | 'flush'>): Store['listState'] =>
   async (prefix, after, limit, minHeight) => {
     if (minHeight !== undefined && writeBehind.at(minHeight) === null) return state.list(prefix, after, limit);
-    const changes = changesIn(writeBehind.queue, prefix, after ?? '');
+    const changes = minHeight === undefined ? null : changesIn(writeBehind.queue, prefix, after ?? '');
     // Each deletion may hide one of the stored entries.
     const storedLimit = changes?.values().reduce((sum, value) => sum + Number(value === null), limit) ?? limit;
     if (changes === null || storedLimit > PAGE_ENTRIES_MAX) {

@@ -140,8 +140,8 @@ export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<
   stateEntries(): AsyncIterable<readonly StateEntry[]>;
   /**
    * Returns up to `limit` (at most 1000) entries of the final state whose keys begin with `prefix` and come after the
-   * key `after`, in order of key. Entries that change during the call may be old or new. With `minHeight`, any state from
-   * that height on will do.
+   * key `after`, in order of key. Without `minHeight`, all final blocks are written to the database first. With it, any
+   * state from that height on will do, which rarely needs a wait.
    */
   listState(prefix: string, after: string | null, limit: number, minHeight?: Height): Promise<readonly StateEntry[]>;
   /**
@@ -437,14 +437,14 @@ async function startStore(parts: Parts): Promise<Store> {
       get from() {
         return history.from;
       },
-      page: (id, after, limit) => history.page(id, after, limit, writeBehind.queue),
+      page: async (id, after, limit) => history.page(id, after, limit, await writeBehind.searchable(after.height)),
     },
     events: {
       get from() {
         return events.from;
       },
       async *search(search, height) {
-        const searched = writeBehind.queue.filter(({ block }) => block.header.height <= height);
+        const searched = await writeBehind.searchable(height);
         if (searched.some(({ receipts }) => receipts.some(hasCaptured))) await writeBehind.flush();
         yield* events.search(search, height);
       },

@@ -74,6 +74,11 @@ export interface WriteBehind {
   flush(hurry?: boolean): Promise<void>;
   /** The blocks that may not be in the database yet, oldest first. Changes as blocks are added and written. */
   readonly queue: readonly UnwrittenBlock[];
+  /**
+   * Resolves with those up to `height`, for a reader to search in one step. If they are too large for that, they are about
+   * to be written: it waits for that, and resolves with none.
+   */
+  searchable(height: Height): Promise<readonly UnwrittenBlock[]>;
   at(height: Height): UnwrittenBlock | null;
   heightOf(id: BlockId): Height | null;
   transactionPosition(id: TransactionId): TransactionPosition | null;
@@ -281,6 +286,12 @@ export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
       return wait(added);
     },
     queue,
+    async searchable(height) {
+      const blocks = queue.filter(({ block }) => block.header.height <= height);
+      if (blocks.reduce((sum, each) => sum + sizeOf(each), 0) < GATHER_BYTES_MAX) return blocks;
+      await wait(added);
+      return [];
+    },
     at(height) {
       const first = queue[0]?.block.header.height;
       return first === undefined ? null : (queue[height - first] ?? null);

@@ -249,7 +249,7 @@ describe('the doctor', () => {
     cpSync(data, backup, { recursive: true });
     const find = (directory: string, name: RegExp) =>
       join(directory, readdirSync(directory).find(each => name.test(each))!);
-    const truncate = (path: string) => truncateSync(path, statSync(path).size / 2);
+    const truncate = (path: string) => truncateSync(path, Math.floor(statSync(path).size / 2));
     const damage: [string | null, () => void][] = [
       [null, () => {}],
       ['STORE_DAMAGED', () => rmSync(join(data, 'level', 'CURRENT'))],

@@ -122,6 +122,8 @@ it('misses no position while the entries of a span are on their way to the datab
     for (const entry of entries) batch.put(...entry);
   });
   expect(await heights()).toEqual(heightsBelow(long.length));
+  const withQueued = await history.page(PAYEE, ALL, 999, stored.slice(-30));
+  expect(withQueued.map(each => each.height)).toEqual(heightsBelow(long.length));
   await level.close();
 });
 
