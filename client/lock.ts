@@ -13,7 +13,7 @@ import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { FinalReceipt, KeyValue } from './api.ts';
-import { createWaiter, isUncontended, type Waiter } from './lock-queue.ts';
+import { createWaiter, isUncontended, type Turn, type Waiter } from './lock-queue.ts';
 import { isTransient } from './node-faults.ts';
 import { refusalFault } from './refusals.ts';
 import { type Rpc, rpcClient } from './rpc.ts';
@@ -107,8 +107,9 @@ export async function acquireLock(key: string, options: LockOptions): Promise<Re
 }
 
 async function takeInTurn(rpc: Rpc, key: string, options: LockOptions, waiter: Waiter): Promise<Result<Lock, Fault>> {
-  async function takeWithTickets(removals: readonly Operation[]): Promise<Result<Lock, Fault>> {
-    const taken = await takeNow(rpc, key, options, removals);
+  async function takeWithTickets({ operations, hasLateTicket }: Turn): Promise<Result<Lock, Fault>> {
+    const taken = await takeNow(rpc, key, options, operations);
+    if (taken.ok && hasLateTicket) void waiter.leave();
     if (taken.ok || !isRefusedForTicket(taken.error)) return taken;
     // Anyone can change tickets, and must not keep the lock from being taken that way.
     const alone = await takeNow(rpc, key, options);
@@ -119,8 +120,7 @@ async function takeInTurn(rpc: Rpc, key: string, options: LockOptions, waiter: W
   let lateAttempts = 0;
   for (let backoffMs = 0; ; ) {
     const turn = await unlessAborted(waiter.waitForTurn(), options.signal);
-    const taken = turn.ok ? await takeWithTickets(turn.value.operations) : turn;
-    if (taken.ok && turn.ok && turn.value.hasLateTicket) void waiter.leave();
+    const taken = turn.ok ? await takeWithTickets(turn.value) : turn;
     if (taken.ok) return taken;
     // After a wait, LOCK_TOO_SHORT can be temporary: the node may only just have started. If a node's clock is wrong,
     // every attempt is late, which is why they are counted.
