@@ -423,7 +423,8 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
       const identified = identifyBlock(body);
       if (!identified.ok) throw new PeerFailure('lied', 'bodies');
       await stage.putBody(identified.value);
-      ports.progress.bodies(++at - from, target.height + 1 - from);
+      at++;
+      ports.progress.bodies(at - from, target.height + 1 - from);
     });
     if (at === before) throw new PeerFailure('stalled', 'bodies');
   }

@@ -16,13 +16,14 @@ export const stateLister =
   async (prefix, after, limit, minHeight) => {
     if (minHeight !== undefined && writeBehind.at(minHeight) === null) return state.list(prefix, after, limit);
     const changes = minHeight === undefined ? null : changesIn(writeBehind.queue, prefix, after ?? '');
-    // Each deletion may hide one of the stored entries.
-    const storedLimit = changes?.values().reduce((sum, value) => sum + Number(value === null), limit) ?? limit;
-    if (changes === null || storedLimit > PAGE_ENTRIES_MAX) {
-      await writeBehind.flush();
-      return state.list(prefix, after, limit);
+    if (changes !== null) {
+      // Each deletion may hide one of the stored entries.
+      const storedLimit = changes.values().reduce((sum, value) => sum + Number(value === null), limit);
+      if (storedLimit <= PAGE_ENTRIES_MAX)
+        return merged(await state.list(prefix, after, storedLimit), changes).slice(0, limit);
     }
-    return merged(await state.list(prefix, after, storedLimit), changes).slice(0, limit);
+    await writeBehind.flush();
+    return state.list(prefix, after, limit);
   };
 
 /** The last values that the blocks give to keys with `prefix` after `after`; null if there are too many to search or sort. */
