@@ -446,6 +446,8 @@ export interface Topics {
     readonly time: string;
     readonly transaction: TransactionId;
   };
+  /** One for each operation that changed a key. `index` is that of its event, so the cursors are those of `events`. */
+  readonly keys: KeyChange & { readonly key: string };
 }
 
 /** Selects the items of a subscription. An item must match every condition that is given. */

@@ -1,4 +1,4 @@
-/** Subscriptions to final blocks, transactions and events over a WebSocket. Works in Node and in browsers. */
+/** Subscriptions to final blocks, transactions, events and keys over a WebSocket. Works in Node and in browsers. */
 import { type Fault, FaultError } from '../ledger/types/errors.ts';
 import type { ErrorObject, Filter, SocketMethods, Topics } from './api.ts';
 import {

@@ -118,6 +118,7 @@ export function chainReader({
       const position = store.transactionPosition(id);
       return position && (recordedAt(store, position.height, [position.index])[0] ?? null);
     },
+    lazyTransactions: height => store.lazyTransactions(height),
     async transactionsAt(height, indexes, waiter) {
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
       return waiter.signal?.aborted ? [] : recordedAt(store, height, indexes);

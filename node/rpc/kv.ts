@@ -5,6 +5,8 @@ import { put } from '../../ledger/modules/kv/put.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
+import type { LedgerEvent } from '../../ledger/types/receipt.ts';
+import type { Operation } from '../../ledger/types/transaction.ts';
 import { kvHistoryId } from '../storage/history-entries.ts';
 import { fault } from './errors.ts';
 import { HISTORY_ERRORS, historyPage, historyParams } from './history.ts';
@@ -49,7 +51,7 @@ const presentKeyValue = (
 });
 
 /** A key as one transaction left it. */
-const changeObject = v.object({
+export const changeObject = v.object({
   revision: countNumber,
   createRevision: countNumber,
   /** null: the transaction deleted the key. */
@@ -62,14 +64,19 @@ const changeObject = v.object({
   time: timeText,
 });
 
-function presentChange(
-  { transaction, receipt, height, index, time }: RecordedTransaction,
-  key: string,
-): ValueOf<typeof changeObject> {
-  const changes = changesOf(transaction.body.operations, receipt.events);
+function presentLastChange(recorded: RecordedTransaction, key: string): ValueOf<typeof changeObject> {
+  const changes = changesOf(recorded.transaction.body.operations, recorded.receipt.events);
   const last = changes.findLast(([, { attributes }]) => attributes.key === key);
   assert(last, 'a history names a transaction that did not change the key');
-  const [{ kind, payload }, { attributes }] = last;
+  return presentChange(recorded, ...last);
+}
+
+/** Presents one of the pairs of {@link changesOf}. */
+export function presentChange(
+  { transaction, height, index, time }: Pick<RecordedTransaction, 'transaction' | 'height' | 'index' | 'time'>,
+  { kind, payload }: Operation,
+  { attributes }: LedgerEvent,
+): ValueOf<typeof changeObject> {
   const { revision, created, until } = attributes;
   return {
     ...{ revision: Number(revision), createRevision: Number(created) },
@@ -138,7 +145,7 @@ export function kvMethods(state: StateReader, chain: ChainReader): Method[] {
       result: pageObject(changeObject, { oldestHeight: heightNumber }),
       errors: HISTORY_ERRORS,
       handler: ({ key, ...request }, context) =>
-        historyPage(chain, kvHistoryId(key), request, context, each => presentChange(each, key)),
+        historyPage(chain, kvHistoryId(key), request, context, each => presentLastChange(each, key)),
     }),
   ];
 }

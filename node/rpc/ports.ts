@@ -20,6 +20,7 @@ import type { UnreadyReason } from '../readiness.ts';
 import type { Waiter } from '../scheduler.ts';
 import type { AccountHistory } from '../storage/account-history.ts';
 import type { EventIndex } from '../storage/event-index.ts';
+import type { LazyList } from '../storage/lazy-list.ts';
 import type { Awaitable } from './method.ts';
 
 export interface ChainStatus {
@@ -108,6 +109,8 @@ export interface ChainReader {
   readonly waitForBlock: FinalityWaiters['waitForBlock'];
   header(height: Height): { readonly id: BlockId; readonly header: Header } | null;
   receipts(height: Height): readonly Receipt[] | null;
+  /** For reading few transactions of a block. */
+  lazyTransactions(height: Height): LazyList<IdentifiedTransaction> | null;
   transaction(id: TransactionId): RecordedTransaction | null;
   /**
    * Reads the transactions at `indexes` of one block, once the scheduler allows it. For methods that read many blocks.

@@ -56,7 +56,7 @@ function subscribe(chain: ChainReader, node: NodeReader, supply: SupplyReader): 
     summary:
       'Delivers every item of a topic from a cursor on, as soon as it is final, in order and exactly once. Only available over a WebSocket.',
     params: {
-      topic: oneOf('blocks', 'transactions', 'events'),
+      topic: oneOf('blocks', 'transactions', 'events', 'keys'),
       filter: v.optional(
         v.pipe(filterObject, v.description('an object of any of sender, concerns, prefix, kind and succeeded')),
       ),
@@ -179,7 +179,8 @@ async function runSubscription(
       if (item === undefined) {
         calls += 1 / READS_PER_CALL;
         while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
-        if (signal.aborted) break;
+        isComplete = !signal.aborted && !isPruned();
+        if (!isComplete) break;
         continue;
       }
       const { index, result } = item;

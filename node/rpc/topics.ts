@@ -1,10 +1,13 @@
 /** The topics of subscriptions: which items a final block has for each topic, and which of them match a filter. */
 import * as v from 'valibot';
 import type { Topics } from '../../client/api.ts';
+import { changesOf, isKeyChange } from '../../ledger/modules/kv/changes.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { summaryOf } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
+import type { LazyList } from '../storage/lazy-list.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';
 import { transactionsWithText } from './event-texts.ts';
+import { changeObject, presentChange } from './kv.ts';
 import type { JsonOf } from './method.ts';
 import type { ChainReader } from './ports.ts';
 import { formatTimestamp, presentHeader } from './presentation.ts';
@@ -53,6 +56,8 @@ export const itemObjects: { readonly [T in keyof Topics]: v.GenericSchema<unknow
     kind: v.string(),
     attributes: v.record(v.string(), v.string()),
   }),
+  /** `index` is that of the change's event. */
+  keys: v.object({ key: v.string(), ...changeObject.entries }),
 };
 export type TopicName = keyof typeof itemObjects;
 type ItemOf<T extends TopicName> = v.InferOutput<(typeof itemObjects)[T]>;
@@ -67,7 +72,7 @@ export interface Topic<R = unknown> {
   /** The conditions that a filter can have. */
   readonly filter: readonly (keyof Filter)[];
   /**
-   * Yields the items of a final block, from `index` on, that match the filter. The block must be stored on this node.
+   * Yields the items of a final block, from `index` on, that match the filter. The block must stay stored on this node.
    * `concernFilter` is that of `filter.concerns`, or else of `filter.sender`. Also yields undefined for each transaction
    * that it reads: the caller can count them, and let other work run before it continues.
    */
@@ -142,4 +147,32 @@ const events: Topic<ItemOf<'events'>> = {
   },
 };
 
-export const TOPICS: Readonly<Record<TopicName, Topic>> = { blocks, transactions, events };
+const keys: Topic<ItemOf<'keys'>> = {
+  filter: ['prefix'],
+  *read(chain, height, from, { prefix }) {
+    const receipts = chain.receipts(height) ?? [];
+    const prefixes = [prefix ?? ''].flat();
+    // Every text begins with the empty prefix, so look for the kinds of the events instead.
+    const candidates = yield* transactionsWithText(receipts, prefixes.includes('') ? ['kv.'] : prefixes);
+    if (candidates.size === 0) return;
+    const { time } = chain.header(height)!.header;
+    let transactions: LazyList<IdentifiedTransaction> | undefined;
+    for (let at = 0, first = 0; at < receipts.length; first += receipts[at++]!.events.length) {
+      if (!candidates.has(at)) continue;
+      yield undefined;
+      const events = receipts[at]!.events.map((event, offset) => ({ ...event, index: first + offset }));
+      const isWanted = ({ kind, attributes, index }: (typeof events)[number]) =>
+        index >= from && isKeyChange(kind) && prefixes.some(each => attributes.key!.startsWith(each));
+      if (!events.some(isWanted)) continue;
+      transactions ??= chain.lazyTransactions(height)!;
+      const transaction = transactions.at(at)!;
+      for (const [operation, event] of changesOf(transaction.body.operations, events)) {
+        if (!isWanted(event)) continue;
+        const change = presentChange({ transaction, height, index: event.index, time }, operation, event);
+        yield { index: event.index, result: { key: event.attributes.key!, ...change } };
+      }
+    }
+  },
+};
+
+export const TOPICS: Readonly<Record<TopicName, Topic>> = { blocks, transactions, events, keys };

@@ -23,7 +23,6 @@ const CALLERS = 1_000;
 const VALUE_BYTES = 32;
 /** Blocks with one transaction each, as a network makes them under a light load. */
 const SMALL_BLOCKS = 200;
-const CHANGES_MAX = 1_000;
 const TIMEOUT_MS = 180_000;
 
 /**
@@ -56,7 +55,7 @@ export async function benchLibrary(options: LibraryOptions, progress: BenchProgr
     const writes = await repeat('Writing', count, CALLERS, i => write('k', i));
     const reads = await repeat('Reading', count, CALLERS, i => rpc.call('kv_get', { key: keyOf('k', i) }).then(unwrap));
     const changes = followKeys([line.url], 'k', { from });
-    const changesPerSecond = await drain('Following keys', Math.min(count, CHANGES_MAX), changes);
+    const changesPerSecond = await drain('Following keys', count, changes);
     const signed = packPuts(genesis.chainId, senders, { count, valueBytes: VALUE_BYTES, prefix: 'l' });
     const limit = count / (await runLoad(nodes, signed, done => progress('Limit', done, count), TIMEOUT_MS)).seconds;
     return {

@@ -286,6 +286,7 @@ export function memoryLedger() {
     },
     oldestHeight: 0,
     included: id => (condition.included?.transaction.id === id ? condition.included : null),
+    lazyTransactions: height => blocks[height]?.transactions ?? null,
     transactionsAt: async (height, indexes) =>
       indexes.map(index => chain.transaction(blocks[height]!.transactions[index]!.id)!),
     events: { from: 0, async *search() {} },

@@ -873,7 +873,8 @@ describe('node', () => {
 
 test('subscribe delivers items that match the schema of their topic, and unsubscribe ends it', async () => {
   const { call, notifications, socket } = await openSocket(rpc.url);
-  const topics = Object.entries(itemObjects);
+  // No block of this ledger changes a key. test/e2e/key-subscription.test.ts checks that topic.
+  const topics = Object.entries(itemObjects).filter(([topic]) => topic !== 'keys');
   for (const [topic] of topics) await call('subscribe', [topic, {}, '1:0']);
   await waitUntil(() => topics.every((_, i) => notifications.some(each => each.subscription === i + 1)));
   for (const { subscription, result } of notifications)

@@ -154,6 +154,19 @@ test('a connection is closed when the next blocks have been pruned, and no more 
   expect(reads).toBeLessThan(10);
 });
 
+test('a connection is closed when a block is pruned while it is read', async () => {
+  const harness = await rpcServer();
+  const { chain } = harness.ledger;
+  const { receipts } = chain;
+  chain.receipts = height => {
+    Object.assign(chain, { oldestHeight: height + 1 });
+    return receipts(height);
+  };
+  const { call, closed, notifications } = await openSocket(harness.url);
+  await call('subscribe', ['keys', {}, '1:0']);
+  expect([(await closed).code, notifications]).toEqual([1012, []]);
+});
+
 test('a subscription without items gets notifications with its cursor', async () => {
   const { call, notifications, socket } = await openSocket(rpc.url);
   await call('subscribe', ['events', { kind: 'tokens.burnt' }, '0:0']);
