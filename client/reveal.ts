@@ -18,9 +18,10 @@ import type { EventDisclosures } from './conceal.ts';
 import { bindingIn, bindingOf, DIGESTS, ownFieldIri, readJsonEvent, replaceFields } from './concealed-event.ts';
 import { disclosureDigest, parseDisclosure } from './disclosure.ts';
 import { type SentEvent, sentEvents } from './epcis.ts';
+import { lookUpAll } from './lookups.ts';
 import { fetchTransaction } from './recorded-transaction.ts';
 import type { Rpc } from './rpc.ts';
-import { fetchEntry } from './state-reader.ts';
+import { fetchEntries } from './state-reader.ts';
 
 /** A concealed field that was disclosed. */
 export interface DisclosedField {
@@ -50,36 +51,46 @@ export interface RevealedEvent {
  *
  * Returns the faults of {@link disclosedFields}, NO_SUCH_EVENT, and those of the node.
  */
-export async function revealFields(
-  rpc: Rpc,
-  { eventID, disclosures }: EventDisclosures,
-): Promise<Result<RevealedEvent, Fault>> {
+export async function revealFields(rpc: Rpc, given: EventDisclosures): Promise<Result<RevealedEvent, Fault>> {
   try {
-    const hash = parseEventHash(eventID);
-    const record = hash && (await fetchEntry(rpc, eventRecords, hash));
-    const { body } = record ? unwrap(await fetchTransaction(rpc, record.transaction)) : { body: null };
-    const sent = sentEvents(body?.operations ?? []).find(({ event }) => event.hash === hash);
-    if (!hash || !record || !sent)
-      return err({
-        code: 'NO_SUCH_EVENT',
-        message: `the ledger has no event ${eventID}`,
-        hint: 'perhaps it is not recorded yet, or on another network: ask whoever gave you the disclosures',
-      });
-    const fields = disclosedFields(sent, disclosures);
-    if (!fields.ok) return fields;
-    const attesting = await fetchEntry(rpc, witnesses, hash);
-    return ok({
-      event: sent.event,
-      fields: fields.value,
-      members: [...new Set([record.member, ...(attesting?.members ?? [])])],
-      recordTime: new Date(record.recordTime).toISOString(),
-      transaction: record.transaction,
-      isVoid: record.void !== null,
-    });
+    return ok((await revealAll(rpc, [given]))[0]!);
   } catch (error) {
     if (error instanceof FaultError) return err(error.toJSON());
     throw error;
   }
+}
+
+/** Like {@link revealFields} for many events, but throws its faults. Fetches and reads each transaction once. */
+export async function revealAll(rpc: Rpc, given: readonly EventDisclosures[]): Promise<readonly RevealedEvent[]> {
+  const hashes = given.flatMap(({ eventID }) => parseEventHash(eventID) ?? []);
+  const records = await fetchEntries(rpc, eventRecords, hashes);
+  const ids = new Set([...records.values()].flatMap(record => record?.transaction ?? []));
+  const events = new Map(
+    await lookUpAll([...ids], async id => {
+      const { operations } = unwrap(await fetchTransaction(rpc, id)).body;
+      return [id, sentEvents(operations).filter(({ event }) => records.has(event.hash))] as const;
+    }),
+  );
+  const attested = await fetchEntries(rpc, witnesses, hashes);
+  return given.map(({ eventID, disclosures }) => {
+    const hash = parseEventHash(eventID);
+    const record = hash && records.get(hash);
+    const sent = record && events.get(record.transaction)!.find(({ event }) => event.hash === hash);
+    if (!hash || !record || !sent)
+      throw new FaultError({
+        code: 'NO_SUCH_EVENT',
+        message: `the ledger has no event ${eventID}`,
+        hint: 'perhaps it is not recorded yet, or on another network: ask whoever gave you the disclosures',
+      });
+    return {
+      event: sent.event,
+      fields: unwrap(disclosedFields(sent, disclosures)),
+      members: [...new Set([record.member, ...(attested.get(hash)?.members ?? [])])],
+      recordTime: new Date(record.recordTime).toISOString(),
+      transaction: record.transaction,
+      isVoid: record.void !== null,
+    };
+  });
 }
 
 /**

@@ -18,6 +18,25 @@ export const decodeEntry = <T, K extends readonly unknown[]>(
 export const fetchEntry = async <T, K extends readonly unknown[]>(rpc: Rpc, entry: Entry<T, K>, ...key: K) =>
   decodeEntry(entry, unwrap(await rpc.call('state_get', { key: entry.path(...key) })).value, ...key);
 
+/** After a larger batch, a node that limits the rate could refuse calls for longer than a client retries. */
+const BATCH_ENTRIES_MAX = 100;
+
+/** Fetches many entries in batches, by key; null where there is none. Throws the fault of the node. */
+export async function fetchEntries<T, K>(
+  rpc: Rpc,
+  entry: Entry<T, [K]>,
+  keys: readonly K[],
+): Promise<ReadonlyMap<K, T | null>> {
+  const found = new Map<K, T | null>();
+  for (let from = 0; from < keys.length; from += BATCH_ENTRIES_MAX) {
+    const batch = keys.slice(from, from + BATCH_ENTRIES_MAX);
+    const params = batch.map(key => ({ key: entry.path(key) }));
+    const answers = await rpc.callMany('state_get', params);
+    for (const [i, key] of batch.entries()) found.set(key, decodeEntry(entry, unwrap(answers[i]!).value, key));
+  }
+  return found;
+}
+
 /** Applies a rule of the ledger to the state of a node. Runs it again for each entry that it turns out to read. */
 export async function applyRule<T>(rpc: Rpc, rule: (state: StateReader) => T): Promise<T> {
   const known = new Map<string, Bytes | null>();

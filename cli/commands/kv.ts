@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { KeyValue } from '../../client/api.ts';
 import { withIdempotencyNames } from '../../client/balance-change.ts';
+import { lookUpAll } from '../../client/lookups.ts';
 import { everyItem } from '../../client/pages.ts';
 import type { Rpc } from '../../client/rpc.ts';
 import { operationOf } from '../../client/transaction.ts';
@@ -17,7 +18,6 @@ import { usageError } from '../fault.ts';
 import { readBytes } from '../input-files.ts';
 import { checkValueSize, parseTtl, valueText } from '../kv-values.ts';
 import { fieldTable, table } from '../layout.ts';
-import { lookUpAll } from '../lookups.ts';
 import { fetchNewestItems } from '../newest-items.ts';
 import { integer, parseKvKey } from '../parse.ts';
 import { writeStateProof } from '../proof.ts';

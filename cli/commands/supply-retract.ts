@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { sentEvents } from '../../client/epcis.ts';
 import { fetchTransaction } from '../../client/recorded-transaction.ts';
 import type { Rpc } from '../../client/rpc.ts';
-import { fetchEntry } from '../../client/state-reader.ts';
+import { fetchEntries, fetchEntry } from '../../client/state-reader.ts';
 import { operationOf } from '../../client/transaction.ts';
 import { retract } from '../../ledger/modules/supply/admit.ts';
 import { capture } from '../../ledger/modules/supply/capture.ts';
@@ -86,12 +86,17 @@ async function findRetractable(rpc: Rpc, id: Hash): Promise<Retractable[]> {
     return [{ members: [direct.member], retraction: () => operationOf(retract, { admission: id }) }];
   const transaction = direct?.transaction ?? id;
   const { operations } = unwrap(await fetchTransaction(rpc, transaction)).body;
+  const sent = sentEvents(operations).filter(
+    ({ event }) => event.declaration === null && (direct === null || event.hash === id),
+  );
+  const hashes = sent.map(({ event }) => event.hash);
+  const records = await fetchEntries(rpc, eventRecords, hashes);
+  const attested = await fetchEntries(rpc, witnesses, hashes);
   const found: Retractable[] = [];
-  for (const { json, ignoreFields, event } of sentEvents(operations)) {
-    if (event.declaration !== null || (direct !== null && event.hash !== id)) continue;
-    const record = direct ?? (await fetchEntry(rpc, eventRecords, event.hash));
+  for (const { json, ignoreFields, event } of sent) {
+    const record = records.get(event.hash);
     if (record?.transaction !== transaction) continue;
-    const attesting = await fetchEntry(rpc, witnesses, event.hash);
+    const attesting = attested.get(event.hash);
     found.push({
       members: [record.member, ...(attesting?.members ?? [])],
       retraction(declaration) {

@@ -1,9 +1,7 @@
 import type { Command } from 'commander';
-import { type RevealedEvent, revealFields } from '../../client/reveal.ts';
-import { unwrap } from '../../ledger/types/errors.ts';
+import { type RevealedEvent, revealAll } from '../../client/reveal.ts';
 import { type Context, contextOf } from '../context.ts';
 import { fieldTable, printable } from '../layout.ts';
-import { lookUpAll } from '../lookups.ts';
 import { disclosedEvent, readDisclosures } from '../supply/disclosures.ts';
 import { stepText } from '../supply/format.ts';
 
@@ -16,7 +14,7 @@ export function registerReveal(supply: Command): void {
 }
 
 async function reveal(file: string, { rpc, output }: Context): Promise<void> {
-  const events = await lookUpAll(readDisclosures(file), async given => unwrap(await revealFields(rpc, given)));
+  const events = await revealAll(rpc, readDisclosures(file));
   const shown = events.map(({ event, fields, ...recorded }) => ({ ...disclosedEvent(event, fields), ...recorded }));
   output.answer({ events: shown }, () => events.map(revealedText).join('\n\n'));
 }

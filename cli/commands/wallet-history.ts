@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { HistoryItem } from '../../client/api.ts';
 import { balanceDirection, withIdempotencyNames } from '../../client/balance-change.ts';
+import { lookUpAll } from '../../client/lookups.ts';
 import type { Rpc } from '../../client/rpc.ts';
 import { parseIdempotencyKey } from '../../ledger/modules/kv/idempotency.ts';
 import type { Address } from '../../ledger/types/address.ts';
@@ -8,7 +9,6 @@ import { contextOf } from '../context.ts';
 import { type Fields, toDisplayValue, type UnitOf, unitsOfNode } from '../display-values.ts';
 import { eventDescription } from '../event-text.ts';
 import { pairsText, table } from '../layout.ts';
-import { lookUpAll } from '../lookups.ts';
 import { fetchNewestItems } from '../newest-items.ts';
 import { integer } from '../parse.ts';
 import { type Period, withPeriodOptions } from '../period.ts';

@@ -125,6 +125,9 @@ interface Branch {
   readonly more: readonly string[];
 }
 
+/** Deeper branches say their depth instead. Otherwise a chain of 4,000 steps would take 48 MB. */
+const INDENTED_DEPTH_MAX = 40;
+
 /**
  * Draws branches as a tree, each below its parent, once and in the given order. A branch whose parent is missing
  * becomes a root.
@@ -141,20 +144,22 @@ export function tree(branches: readonly Branch[]): string {
   const lines: string[] = [];
   const seen = new Set<Branch>();
   // Use a stack instead of recursion, because a chain can have tens of thousands of steps.
-  const stack = (children.get(null) ?? []).map(branch => ({ branch, lead: '', indent: '' })).reverse();
+  const stack = (children.get(null) ?? []).map(branch => ({ branch, lead: '', indent: '', depth: 0 })).reverse();
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
-    const { branch, lead, indent } = next;
+    const { branch, lead, indent, depth } = next;
     if (seen.has(branch)) continue;
     seen.add(branch);
     const below = children.get(branch.id) ?? [];
     lines.push(lead + printable(branch.text));
     for (const line of branch.more) lines.push(`${indent}${below.length > 0 ? '│ ' : '  '}  ${printable(line)}`);
+    const isIndented = depth < INDENTED_DEPTH_MAX;
     for (const [i, child] of [...below.entries()].reverse()) {
       const last = i === below.length - 1;
       stack.push({
         branch: child,
-        lead: `${indent}${last ? '└─ ' : '├─ '}`,
-        indent: `${indent}${last ? '   ' : '│  '}`,
+        lead: `${indent}${last ? '└─ ' : '├─ '}${isIndented ? '' : `[depth ${depth + 1}] `}`,
+        indent: isIndented ? `${indent}${last ? '   ' : '│  '}` : indent,
+        depth: depth + 1,
       });
     }
   }

@@ -1,5 +1,5 @@
 /** Reads what members wrote into events for people, such as complaints. Only the transactions contain it. */
-import { sentEvents } from '../../client/epcis.ts';
+import { type SentEvent, sentEvents } from '../../client/epcis.ts';
 import { additionsOf, termText } from '../../client/event-additions.ts';
 import { fetchTransaction } from '../../client/recorded-transaction.ts';
 import type { Rpc } from '../../client/rpc.ts';
@@ -7,23 +7,24 @@ import type { SupplyEvent } from '../../client/supply-api.ts';
 import { fromUtf8 } from '../../ledger/types/bytes.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
 
-/** Each event takes a request. A pallet can have thousands. */
+/** Each event can take a request. A pallet can have thousands. */
 const EVENTS_MAX = 50;
 /** Characters shown of the remarks of an event. */
 const TEXT_MAX = 300;
 
 /** Returns the remarks in the first events, empty where there are none. Events that cannot be read are left out. */
 export async function fetchRemarks(rpc: Rpc, events: readonly SupplyEvent[]): Promise<ReadonlyMap<Hash, string>> {
-  const found = await Promise.all(
-    events.slice(0, EVENTS_MAX).map(async event => [event.hash, await remarksIn(rpc, event)] as const),
-  );
-  return new Map(found.flatMap(([hash, text]) => (text === null ? [] : [[hash, text]])));
+  const byTransaction = Map.groupBy(events.slice(0, EVENTS_MAX), each => each.transaction);
+  const found = [...byTransaction].map(async ([transaction, group]) => {
+    const known = await fetchTransaction(rpc, transaction);
+    if (!known.ok) return [];
+    const sent = sentEvents(known.value.body.operations);
+    return group.map(({ hash }) => [hash, remarksIn(sent.find(({ event }) => event.hash === hash))] as const);
+  });
+  return new Map((await Promise.all(found)).flat());
 }
 
-async function remarksIn(rpc: Rpc, { hash, transaction }: SupplyEvent): Promise<string | null> {
-  const known = await fetchTransaction(rpc, transaction);
-  if (!known.ok) return null;
-  const sent = sentEvents(known.value.body.operations).find(({ event }) => event.hash === hash);
+function remarksIn(sent: SentEvent | undefined): string {
   if (sent === undefined) return '';
   const text = additionsOf(JSON.parse(fromUtf8(sent.json)!))
     .map(([name, value]) => `${termText(name)}: ${value}`)

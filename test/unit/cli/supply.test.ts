@@ -560,10 +560,10 @@ describe('capture', () => {
     expect(revealed.stdout).not.toMatch(/buyer|Ann/);
     const many = join(root, 'many-disclosed');
     writeFileSync(many, readFileSync(disclosed!, 'utf8').repeat(20));
-    const { openMax } = await countRequests('state_get', async () => {
+    const revealMany = async () =>
       expect((await runCli(['supply', 'reveal', many, '--rpc', url, '--json'])).json().events).toHaveLength(20);
-    });
-    expect(openMax, 'several events are fetched at a time').toBe(8);
+    expect((await countRequests('state_get', revealMany)).total, 'a batch of records, and one of witnesses').toBe(2);
+    expect((await countRequests('tx_get', revealMany)).total).toBe(1);
     await runCli(['tx', 'proof', transaction!, '--out', proof!, '--rpc', url]);
     const verify = ['verify', proof!, '--genesis', join(home, 'genesis.json'), '--disclosures', disclosed!, '--json'];
     expect((await runCli(verify)).json().disclosed).toMatchObject([
@@ -962,7 +962,11 @@ describe('text output', () => {
 
   it('shows a chain of ten thousand steps', () => {
     const steps = Array.from({ length: 10_000 }, (_, i) => step(`s${i}`, i === 0 ? null : `s${i - 1}`));
-    expect(traceTree(steps).split('\n')).toHaveLength(10_000);
+    const lines = traceTree(steps).split('\n');
+    expect(lines).toHaveLength(10_000);
+    expect(lines.at(-1), 'the text does not grow with the square of the depth').toMatch(
+      /^ {120}└─ \[depth 9999\] s9999$/,
+    );
   });
 
   it('replaces control characters', () => {

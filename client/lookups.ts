@@ -1,4 +1,4 @@
-import { readAhead } from '../client/read-ahead.ts';
+import { readAhead } from './read-ahead.ts';
 
 /** Lookups under way. With many more, some would not get a turn in time on a node that limits the calls per second. */
 const LOOKUPS_MAX = 8;
