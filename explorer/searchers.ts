@@ -198,8 +198,10 @@ async function hasOrHadValue(call: RpcCall, key: string): Promise<boolean> {
 
 const folders: Search = async (call, name) => {
   const path = name.endsWith('/') ? name : `${name}/`;
-  const inside = isKey(path) ? itemsOf(await call('kv_list', { prefix: path, limit: 1 })) : [];
-  return inside.length > 0 ? [{ to: folderUrl(path), name: path, about: 'keys that begin with this' }] : [];
+  const page = isKey(path) ? await call('kv_list', { prefix: path, limit: 1 }) : null;
+  // A page is empty if its key has expired, although others may follow.
+  const hasKeys = page?.ok && (page.value.items.length > 0 || page.value.next !== null);
+  return hasKeys ? [{ to: folderUrl(path), name: path, about: 'keys that begin with this' }] : [];
 };
 
 /** Tries the most common ways to write a text in capitals and small letters, because the index distinguishes them. */

@@ -173,7 +173,7 @@ export function stateReader(versions: StateVersions, store: Store, names: TokenN
     range: () => ({ oldest: versions.oldest, newest: versions.newest }),
     at: versions.at,
     newest: () => versions.final,
-    keys: async (...query) => (await store.listState(...query)).map(([key]) => key),
+    list: store.listState,
     tokens: names.names,
   };
 }

@@ -3,10 +3,12 @@
  * page begins.
  */
 import * as v from 'valibot';
+import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import { type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { createFairSemaphore } from '../fair-semaphore.ts';
-import { clientScheduler } from '../scheduler.ts';
+import { runForClient } from '../scheduler.ts';
+import type { StateEntry } from '../storage/state-store.ts';
 import { type CallContext, runInTurn } from './method.ts';
 import type { StateReader, StateVersion } from './ports.ts';
 import { integer, nullable, text } from './schemas.ts';
@@ -109,35 +111,44 @@ export function entriesPage<T>(
   // If each call needed the newest block of its own turn, a busy node would answer only a few for each block.
   const { newest: minHeight } = state.range();
   return runInTurn(listSemaphore, context, async () => {
-    const keys = await keysOfPage(state, prefix, request, minHeight);
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
-    const view = state.newest();
+    const entries = await listPage(state, prefix, request, minHeight);
+    const view = state.range().newest === minHeight ? withEntries(state.newest(), entries) : state.newest();
     const present = presenterFor(view);
-    // An entry may have been deleted since its key was read.
-    return ok(pageOfKeys(keys, prefix, request, rest => (view.get(prefix + rest) === null ? null : present(rest))));
+    // An entry may have been deleted since it was listed.
+    const presentIfKept = ([key]: StateEntry) => (view.get(key) === null ? null : present(key.slice(prefix.length)));
+    return ok(await runForClient(presentPage(entries, prefix, request, presentIfKept)));
   });
 }
 
-/** Reads one key more than the limit, to find out whether there is a next page. Needs a turn of {@link listSemaphore}. */
-export const keysOfPage = (state: StateReader, prefix: string, { limit, cursor }: PageRequest, minHeight: Height) =>
-  state.keys(prefix, cursor === undefined ? null : prefix + cursor, limit + 1, minHeight);
+/** `entries` must be those of `view`. If the state exceeds its cache, each look-up in `view` can read from the disk. */
+function withEntries(view: StateVersion, entries: readonly StateEntry[]): StateVersion {
+  const values = new Map(entries);
+  return { get: key => values.get(key) ?? view.get(key) };
+}
 
-/** Makes a page of the result of {@link keysOfPage}. */
-export function pageOfKeys<T>(
-  keys: readonly string[],
+/** Reads one entry more than the limit, to find out whether there is a next page. Needs a turn of {@link listSemaphore}. */
+export const listPage = (state: StateReader, prefix: string, { limit, cursor }: PageRequest, minHeight: Height) =>
+  state.list(prefix, cursor === undefined ? null : prefix + cursor, limit + 1, minHeight);
+
+/** Makes a page of the result of {@link listPage}. Yields before each entry. */
+export function* presentPage<T>(
+  entries: readonly StateEntry[],
   prefix: string,
   { limit }: PageRequest,
-  present: (rest: string) => T | null,
-): Page<T> {
+  present: (entry: StateEntry) => T | null,
+): Coroutine<Page<T>> {
   const items: T[] = [];
   const isFullWith = createPageLimiter();
   let readCount = 0;
-  for (const key of keys.slice(0, limit)) {
+  for (const entry of entries.slice(0, limit)) {
+    yield;
     readCount++;
-    const item = present(key.slice(prefix.length));
+    const item = present(entry);
     if (item === null) continue;
     items.push(item);
     if (isFullWith(item)) break;
   }
-  return { items, next: keys.length > readCount ? encodeCursor(keys[readCount - 1]!.slice(prefix.length)) : null };
+  if (readCount === entries.length) return { items, next: null };
+  const [lastKey] = entries[readCount - 1]!;
+  return { items, next: encodeCursor(lastKey.slice(prefix.length)) };
 }

@@ -21,6 +21,7 @@ import type { Waiter } from '../scheduler.ts';
 import type { AccountHistory } from '../storage/account-history.ts';
 import type { EventIndex } from '../storage/event-index.ts';
 import type { LazyList } from '../storage/lazy-list.ts';
+import type { StateEntry } from '../storage/state-store.ts';
 import type { Awaitable } from './method.ts';
 
 export interface ChainStatus {
@@ -162,8 +163,8 @@ export interface StateReader {
   /** The state after the block at `height`; null if it is not or no longer in range, or the request is cancelled. */
   at(height: Height, requester: Requester): Awaitable<StateVersion | null>;
   newest(): StateVersion;
-  /** The keys that begin with `prefix` and come after the key `after`, in order, at `minHeight` or any later height. */
-  keys(prefix: string, after: string | null, limit: number, minHeight: Height): Awaitable<readonly string[]>;
+  /** The entries whose keys begin with `prefix` and come after `after`, in order, at `minHeight` or any later height. */
+  list(prefix: string, after: string | null, limit: number, minHeight: Height): Awaitable<readonly StateEntry[]>;
   /** All tokens of the newest version in ascending order; null if there are too many to check each of them. */
   tokens(): readonly string[] | null;
 }

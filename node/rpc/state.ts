@@ -2,10 +2,10 @@ import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Requester } from '../fair-semaphore.ts';
-import { clientScheduler } from '../scheduler.ts';
+import { runForClient } from '../scheduler.ts';
 import { cancelled, fault } from './errors.ts';
 import { type CallContext, type Method, method, runInTurn } from './method.ts';
-import { keysOfPage, listSemaphore, type PageRequest, pageObject, pageOfKeys, pageParams } from './pagination.ts';
+import { listPage, listSemaphore, type PageRequest, pageObject, pageParams, presentPage } from './pagination.ts';
 import type { Prover, StateReader, StateVersion } from './ports.ts';
 import { toBase64 } from './presentation.ts';
 import { base64Text, heightNumber, nullable, stateKeyText } from './schemas.ts';
@@ -49,17 +49,13 @@ export async function resolveVersion(
 
 async function listAtOneHeight(state: StateReader, prefix: string, request: PageRequest, context: CallContext) {
   for (let attempt = 0; attempt < LIST_ATTEMPTS && !context.isCancelled; attempt++) {
-    const view = state.newest();
     const { newest: height } = state.range();
-    const keys = await keysOfPage(state, prefix, request, height);
-    // The keys may be those of a block that has become final since. An entry that it deleted would be missing.
+    const entries = await listPage(state, prefix, request, height);
+    // The entries may be those of a block that has become final since.
     if (state.range().newest !== height) continue;
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice();
-    const page = pageOfKeys(keys, prefix, request, rest => {
-      const key = prefix + rest;
-      const value = view.get(key);
-      return value && { key, value: toBase64(value) };
-    });
+    const page = await runForClient(
+      presentPage(entries, prefix, request, ([key, value]) => ({ key, value: toBase64(value) })),
+    );
     return ok({ ...page, height });
   }
   return err(fault('BUSY', 'blocks become final faster than this node can list the state'));

@@ -59,14 +59,14 @@ const SEARCH_SPAN = 1_000;
  * existed, by the height of the block that created it. Searches backwards in growing steps.
  */
 export async function formerValidators(
-  state: Pick<StateReader, 'keys' | 'newest'>,
+  state: Pick<StateReader, 'list' | 'newest'>,
   height: Height,
 ): Promise<readonly RegisteredValidator[]> {
   for (let [end, span] = [height, SEARCH_SPAN]; end >= 0; [end, span] = [end - span, 2 * span]) {
     let last: Height | null = null;
     for (let after = Math.max(-1, end - span); ; after = last) {
-      const keys = await state.keys(SET_HISTORY_PREFIX, after < 0 ? null : setHistory.path(after), SEARCH_SPAN, height);
-      const found = keys.map(formerSetHeight).filter(since => since <= end);
+      const sets = await state.list(SET_HISTORY_PREFIX, after < 0 ? null : setHistory.path(after), SEARCH_SPAN, height);
+      const found = sets.map(([key]) => formerSetHeight(key)).filter(since => since <= end);
       last = found.at(-1) ?? last;
       if (found.length < SEARCH_SPAN || last === null) break;
     }

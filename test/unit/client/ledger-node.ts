@@ -48,11 +48,12 @@ export function createLedgerNode(
     range: () => ({ oldest: 0, newest: 0 }),
     at: () => ledger,
     newest: () => ledger,
-    keys: (prefix, after, limit) =>
+    list: (prefix, after, limit) =>
       [...ledger.keys]
         .filter(key => key.startsWith(prefix) && (after === null || key > after) && ledger.get(key) !== null)
         .sort()
-        .slice(0, limit),
+        .slice(0, limit)
+        .map(key => [key, ledger.get(key)!] as const),
     tokens: () => null,
   };
   const submitter: Submitter = {

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { contentsOf, type Entry, type ListCursor } from '../../../explorer/folder.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
+import { SEARCHERS } from '../../../explorer/searchers.ts';
 import { keyValues } from '../../../ledger/modules/kv/key-value.ts';
 import { type Bytes, compareText, EMPTY } from '../../../ledger/types/bytes.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
@@ -19,12 +20,12 @@ function node(keys: Iterable<string>, expired: Iterable<string> = []) {
   const kept = { value: EMPTY, member: 'org' as MemberId, created: 1, changed: 1 };
   for (const key of keys) keyValues.set({ get: () => null, set }, { ...kept, until: null }, key);
   for (const key of expired) keyValues.set({ get: () => null, set }, { ...kept, until: 0 }, key);
-  const sorted = [...map.keys()].sort(compareText);
+  const sorted = [...map].sort(([a], [b]) => compareText(a, b));
   const reader: StateReader = {
     ...state,
     newest: () => ({ get: key => map.get(key) ?? null }),
-    keys: (prefix, after, limit) =>
-      sorted.filter(key => key.startsWith(prefix) && (after === null || key > after)).slice(0, limit),
+    list: (prefix, after, limit) =>
+      sorted.filter(([key]) => key.startsWith(prefix) && (after === null || key > after)).slice(0, limit),
   };
   const list = kvMethods(reader, chain).find(each => each.name === 'kv_list')!;
   const counter = { calls: 0 };
@@ -80,6 +81,13 @@ test('takes a bounded number of calls per page, however many keys have expired',
   expect(asked.calls).toBeLessThan(50);
   expect(await allIn(call, '')).toEqual(['zoo']);
   expect(asked.calls).toBeLessThan(100);
+});
+
+test('a search finds a folder whose first key has expired', async () => {
+  const { call } = node(['locks/b'], ['locks/a']);
+  const { exact } = SEARCHERS.find(({ words }) => words.test('key'))!;
+  expect(await exact(call, 'locks/', () => {})).toMatchObject([{ name: 'locks/' }]);
+  expect(await exact(call, 'other/', () => {})).toEqual([]);
 });
 
 test('lists everything in its folder once, whatever the names of the keys', async () => {

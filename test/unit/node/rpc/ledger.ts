@@ -351,10 +351,10 @@ export function memoryLedger() {
     range: () => ({ oldest: condition.oldest, newest: states.length - 1 }),
     at: height => ({ get: key => states[height]!.get(key) ?? null }),
     newest: () => ({ get: key => states.at(-1)!.get(key) ?? null }),
-    keys: (prefix, after, limit) =>
-      [...states.at(-1)!.keys()]
-        .filter(key => key.startsWith(prefix) && (after === null || key > after))
-        .sort(compareText)
+    list: (prefix, after, limit) =>
+      [...states.at(-1)!]
+        .filter(([key]) => key.startsWith(prefix) && (after === null || key > after))
+        .sort(([a], [b]) => compareText(a, b))
         .slice(0, limit),
     tokens: () => (condition.manyTokens ? null : ['ABC', 'NIX', 'QRT']),
   };

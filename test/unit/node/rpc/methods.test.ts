@@ -370,24 +370,24 @@ describe('state', () => {
     const { oldest, newest } = state.range();
     const complete = await rpc.call('state_list', { prefix: 'test/' });
     const range = vi.spyOn(state, 'range');
-    const keys = vi.spyOn(state, 'keys').mockImplementationOnce(async () => {
+    const list = vi.spyOn(state, 'list').mockImplementationOnce(async () => {
       range.mockReturnValue({ oldest, newest: newest + 1 });
       return [];
     });
     expect(await rpc.call('state_list', { prefix: 'test/' })).toEqual({ ...complete, height: newest + 1 });
-    expect(keys).toHaveBeenCalledTimes(2);
+    expect(list).toHaveBeenCalledTimes(2);
     vi.restoreAllMocks();
   });
 
   test.each(['state_list', 'token_list'])('%s of one caller reads only a few pages at a time', async method => {
     const { ledger, post, call } = await rpcServer();
-    const { promise, resolve } = Promise.withResolvers<string[]>();
-    const keys = vi.spyOn(ledger.state, 'keys').mockReturnValue(promise);
+    const { promise, resolve } = Promise.withResolvers<[]>();
+    const list = vi.spyOn(ledger.state, 'list').mockReturnValue(promise);
     const batch = post(JSON.stringify(Array.from({ length: 100 }, (_, id) => ({ jsonrpc: '2.0', id, method }))));
-    await waitUntil(() => keys.mock.calls.length >= 4);
-    keys.mockReturnValue([]);
+    await waitUntil(() => list.mock.calls.length >= 4);
+    list.mockReturnValue([]);
     await call(method);
-    const begun = keys.mock.calls.length;
+    const begun = list.mock.calls.length;
     resolve([]);
     expect(begun).toBe(4 + 1);
     expect(await (await batch).json()).toHaveLength(100);
@@ -396,13 +396,42 @@ describe('state', () => {
   test('a list leaves out an entry that was deleted after its key was read', async () => {
     const { ledger, call } = await rpcServer();
     vi.spyOn(ledger.state, 'tokens').mockReturnValue(null);
-    const keys = vi.spyOn(ledger.state, 'keys').mockImplementation(prefix => [prefix + '77'.repeat(32)]);
+    const listDeleted = (rest: string) =>
+      vi.spyOn(ledger.state, 'list').mockImplementation(prefix => {
+        ledger.record();
+        return [[prefix + rest, Uint8Array.of(1)]];
+      });
+    listDeleted('77'.repeat(32));
     expect((await call('deal_list', { address: addressOf('alice') })).items).toEqual([]);
-    keys.mockImplementation(prefix => [`${prefix}7777777`]);
+    listDeleted('7777777');
     const { member } = await rpc.call('account_get', { address: addressOf('alice') });
     expect((await call('member_listPrefixes', { member })).items).toEqual([]);
-    keys.mockImplementation(prefix => [`${prefix}QRT`]);
+    listDeleted('QRT');
     expect((await call('account_get', { address: addressOf('nobody') })).balances).toEqual([]);
+  });
+
+  test.each(['state_list', 'kv_list'])('%s does not look up the values that it has listed', async method => {
+    const { ledger, call } = await rpcServer();
+    const get = vi.fn(ledger.state.newest().get);
+    vi.spyOn(ledger.state, 'newest').mockReturnValue({ get });
+    expect((await call(method)).items.length).toBeGreaterThan(1);
+    expect(get).not.toHaveBeenCalled();
+  });
+
+  test('a list lets other work run between slow look-ups', async () => {
+    const { ledger, call } = await rpcServer();
+    const view = ledger.state.newest();
+    const turnsSeen = new Set<number>();
+    let turns = 0;
+    function get(key: string) {
+      if (key.includes('qr1')) turnsSeen.add(turns);
+      setImmediate(() => turns++);
+      for (const until = performance.now() + 10; performance.now() < until; );
+      return view.get(key);
+    }
+    vi.spyOn(ledger.state, 'newest').mockReturnValue({ get });
+    expect((await call('member_listAccounts', { member: 'org' })).items).toHaveLength(2);
+    expect(turnsSeen.size).toBe(2);
   });
 
   test('getProof returns a proof with its height', async () => {
@@ -967,7 +996,9 @@ test('docs/protocol.md gives the form of state keys', async () => {
   const documented = [...section!.matchAll(/^\| `(\w+\/[^`]+)` \|/gm)].map(
     ([, key]) => new RegExp(`^${key!.replace(/<(.+?)>/g, (_, name) => formOf(name))}$`),
   );
-  const keys = (await rpc.ledger.state.keys('', null, 1_000, 0)).filter(each => !each.startsWith('test/'));
+  const keys = (await rpc.ledger.state.list('', null, 1_000, 0))
+    .map(([key]) => key)
+    .filter(each => !each.startsWith('test/'));
   expect(keys.length).toBeGreaterThan(30);
   expect(keys.filter(key => !documented.some(each => each.test(key)))).toEqual([]);
 });

@@ -14,11 +14,12 @@ test('finds the validators of any former height, however often or seldom they ch
   for (const since of sinces) putActiveSet(state, { since, validators: [{ ...validators[0]!, power: since + 1 }] });
   const reader = {
     newest: () => state,
-    keys: (prefix: string, after: string | null, limit: number) =>
+    list: (prefix: string, after: string | null, limit: number) =>
       [...entries.keys()]
         .filter(key => key.startsWith(prefix) && key > (after ?? ''))
         .sort()
-        .slice(0, limit),
+        .slice(0, limit)
+        .map(key => [key, entries.get(key)]),
   } as unknown as Parameters<typeof formerValidators>[0];
   for (const height of [0, 6, 7, 1_007, 19_999, 20_000, 21_500, 22_499, 25_000, 899_999, 900_000, 9_000_000])
     expect((await formerValidators(reader, height))[0]!.power, `${height}`).toBe(
