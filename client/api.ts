@@ -184,7 +184,7 @@ export interface KeyValue {
   readonly until: string | null;
 }
 
-/** A key as one transaction left it. `value` is null if the transaction deleted the key. */
+/** A key as a transaction, or one of its operations, left it. `value` is null if that deleted the key. */
 export interface KeyChange {
   readonly revision: number;
   readonly createRevision: number;

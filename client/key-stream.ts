@@ -38,7 +38,7 @@ export async function* followKeys(
   }
   for await (const { item } of subscribe(urls, 'keys', { ...start, filter })) {
     const { key, value, revision, createRevision, until, time, height, transaction } = item;
-    if (revision > (known.get(key) ?? 0))
+    if (key.startsWith(prefix) && revision > (known.get(key) ?? 0))
       yield { key, value, revision, createRevision, until, change: { time, height, transaction } };
   }
 }

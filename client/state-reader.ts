@@ -19,7 +19,7 @@ export const fetchEntry = async <T, K extends readonly unknown[]>(rpc: Rpc, entr
   decodeEntry(entry, unwrap(await rpc.call('state_get', { key: entry.path(...key) })).value, ...key);
 
 /** After a larger batch, a node that limits the rate could refuse calls for longer than a client retries. */
-const BATCH_ENTRIES_MAX = 100;
+const BATCH_ENTRIES_MAX = 25;
 
 /** Fetches many entries in batches, by key; null where there is none. Throws the fault of the node. */
 export async function fetchEntries<T, K>(

@@ -50,7 +50,7 @@ const presentKeyValue = (
   until: until === null ? null : formatTimestamp(until),
 });
 
-/** A key as one transaction left it. */
+/** A key as a transaction, or one of its operations, left it. */
 export const changeObject = v.object({
   revision: countNumber,
   createRevision: countNumber,

@@ -3,11 +3,10 @@
  * page begins.
  */
 import * as v from 'valibot';
-import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import { type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { createFairSemaphore } from '../fair-semaphore.ts';
-import { runForClient } from '../scheduler.ts';
+import { clientScheduler, type Waiter } from '../scheduler.ts';
 import type { StateEntry } from '../storage/state-store.ts';
 import { type CallContext, runInTurn } from './method.ts';
 import type { StateReader, StateVersion } from './ports.ts';
@@ -90,10 +89,17 @@ export function memoryPage<T>(
 
 /**
  * Bounds the lists that are read from the database at a time, for all callers and for each. They take threads that the
- * log needs, too, and their entries arrive outside the scheduler's slices. With a permit, wait for a slice without the
- * caller: others would wait for its whole backlog.
+ * log needs, too, and their entries arrive outside the scheduler's slices.
  */
 export const listSemaphore = createFairSemaphore(16, 4);
+
+/**
+ * The lists of an address share one place in the scheduler, as do those of all connections without a rate limit. It is not
+ * the place of the caller, behind whose whole backlog a list would keep a permit that others wait for.
+ */
+const listWaiter = ({ caller }: Waiter): Waiter => ({
+  caller: typeof caller === 'string' ? `lists of ${caller}` : 'lists',
+});
 
 /**
  * Returns a page of the entries of the newest state whose key begins with `prefix`, in the order of keys. Entries that
@@ -116,7 +122,7 @@ export function entriesPage<T>(
     const present = presenterFor(view);
     // An entry may have been deleted since it was listed.
     const presentIfKept = ([key]: StateEntry) => (view.get(key) === null ? null : present(key.slice(prefix.length)));
-    return ok(await runForClient(presentPage(entries, prefix, request, presentIfKept)));
+    return ok(await presentPage(entries, prefix, request, context, presentIfKept));
   });
 }
 
@@ -130,18 +136,19 @@ function withEntries(view: StateVersion, entries: readonly StateEntry[]): StateV
 export const listPage = (state: StateReader, prefix: string, { limit, cursor }: PageRequest, minHeight: Height) =>
   state.list(prefix, cursor === undefined ? null : prefix + cursor, limit + 1, minHeight);
 
-/** Makes a page of the result of {@link listPage}. Yields before each entry. */
-export function* presentPage<T>(
+/** Makes a page of the result of {@link listPage}, in slices. */
+export async function presentPage<T>(
   entries: readonly StateEntry[],
   prefix: string,
   { limit }: PageRequest,
+  context: CallContext,
   present: (entry: StateEntry) => T | null,
-): Coroutine<Page<T>> {
+): Promise<Page<T>> {
   const items: T[] = [];
   const isFullWith = createPageLimiter();
   let readCount = 0;
   for (const entry of entries.slice(0, limit)) {
-    yield;
+    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(listWaiter(context));
     readCount++;
     const item = present(entry);
     if (item === null) continue;

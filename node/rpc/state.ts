@@ -2,7 +2,6 @@ import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Requester } from '../fair-semaphore.ts';
-import { runForClient } from '../scheduler.ts';
 import { cancelled, fault } from './errors.ts';
 import { type CallContext, type Method, method, runInTurn } from './method.ts';
 import { listPage, listSemaphore, type PageRequest, pageObject, pageParams, presentPage } from './pagination.ts';
@@ -53,9 +52,10 @@ async function listAtOneHeight(state: StateReader, prefix: string, request: Page
     const entries = await listPage(state, prefix, request, height);
     // The entries may be those of a block that has become final since.
     if (state.range().newest !== height) continue;
-    const page = await runForClient(
-      presentPage(entries, prefix, request, ([key, value]) => ({ key, value: toBase64(value) })),
-    );
+    const page = await presentPage(entries, prefix, request, context, ([key, value]) => ({
+      key,
+      value: toBase64(value),
+    }));
     return ok({ ...page, height });
   }
   return err(fault('BUSY', 'blocks become final faster than this node can list the state'));

@@ -31,6 +31,8 @@ import { type Filter, filterObject, TOPICS, type TopicName } from './topics.ts';
 const HEARTBEAT_MS = 3_000;
 /** Headers, or transactions, that count as one call when a subscription reads them. */
 const READS_PER_CALL = 10;
+/** Bytes of notifications that count as one call, if that is more. One transaction can write a hundred long values. */
+const SENT_BYTES_PER_CALL = 8 * 1024;
 /**
  * Bytes of notifications for one block that are in memory at once. Without this bound, a block with many events would
  * take several times its own size.
@@ -195,6 +197,7 @@ async function runSubscription(
       lastSent = to.send(text);
     }
     if (isComplete) next = { height: height + 1, index: 0 };
+    calls = Math.max(calls, Math.floor(bytes / SENT_BYTES_PER_CALL));
     await lastSent;
     to.release(reserved);
   }

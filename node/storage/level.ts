@@ -74,10 +74,10 @@ const CACHE_BYTES = 2 * 1024 * 1024;
 export const PAGE_ENTRIES_MAX = 1_000;
 
 /**
- * Iterators read much at a time. The library's default of 16 KB would take many more round trips to its thread, each of
- * which waits for a turn of the event loop.
+ * Scans read large pages. The library's default of 16 KB would take many more round trips to its thread, for data that
+ * is read only once.
  */
-const ITERATOR_OPTIONS = { highWaterMarkBytes: 256 * 1024 };
+const SCAN_OPTIONS = { highWaterMarkBytes: 256 * 1024 };
 
 /**
  * Entries that are written together. No key may occur twice. Keys and values are copied at once, so the caller may
@@ -385,20 +385,20 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       }
       const inspected = inspect({ path, get });
       const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
-      const iterator = database.iterator<string, Bytes>({ ...range, ...ITERATOR_OPTIONS, snapshot });
+      const iterator = database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, snapshot });
       // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
       const convert = (key: string, sealed: Bytes) =>
         [key.slice(1), tryUnseal(key, sealed) ?? damaged(path, bucket)] as const;
       return { inspected, pages: pages(iterator, convert), close: () => iterator.close() };
     });
 
-  const iterate = (prefix: Bytes, after: Bytes | null, limit = Number.POSITIVE_INFINITY) => {
-    const range = { ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix), limit };
-    return withSnapshot(database, snapshot => database.iterator({ ...range, ...ITERATOR_OPTIONS, snapshot }));
-  };
+  const iterate = (prefix: Bytes, after: Bytes | null, options: { limit: number } | typeof SCAN_OPTIONS) =>
+    withSnapshot(database, snapshot =>
+      database.iterator({ ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix), ...options, snapshot }),
+    );
 
   const sealedPage = (prefix: Bytes, after: Bytes | null, limit: number) =>
-    readCheckedPage(iterate(prefix, after, Math.min(limit, PAGE_ENTRIES_MAX))).catch(error => {
+    readCheckedPage(iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) })).catch(error => {
       throw readFault(error);
     });
 
@@ -440,7 +440,7 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       (await sealedPage(prefix, after, limit)).map(([key, sealed]) => [key, unseal(path, key, sealed)] as const),
     firstKey: async prefix => (await sealedPage(prefix, null, 1))[0]?.[0] ?? null,
     async *scan(prefix) {
-      yield* pages(iterate(prefix, null), (key, sealed) => [key, unseal(path, key, sealed)] as const);
+      yield* pages(iterate(prefix, null, SCAN_OPTIONS), (key, sealed) => [key, unseal(path, key, sealed)] as const);
     },
     async *scanTexts(bucket) {
       yield* view(bucket, () => {}).pages;

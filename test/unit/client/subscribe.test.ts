@@ -1,9 +1,11 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import type { Topics } from '../../../client/api.ts';
+import { followKeys } from '../../../client/key-stream.ts';
 import { rpcClient } from '../../../client/rpc.ts';
 import { type SubscribeOptions, type SubscriptionItem, subscribe } from '../../../client/subscribe.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { TOPICS } from '../../../node/rpc/topics.ts';
 import { REAL_DEADLINES } from '../../active-time.ts';
 import { waitUntil } from '../../wait-until.ts';
 import { rpcServer } from '../node/rpc/harness.ts';
@@ -237,6 +239,15 @@ test('sends the credentials in a URL to the proxy, and never shows them in an er
   expect(JSON.stringify(dead)).not.toContain('secret');
   for (const text of ['ops:secret@localhost', 'http://ops:sec/ret@localhost'])
     expect(() => rpcClient({ urls: [text] })).toThrow(/^"(http:\/\/)?localhost" is not a valid URL$/);
+});
+
+test('followKeys leaves out keys that a node sends although they lack the prefix', async () => {
+  const items = ['other/a', 'own/a'].map((key, index) => ({ index, result: { key, value: null, revision: 1 } }));
+  const read = vi.spyOn(TOPICS.keys, 'read').mockReturnValue(items);
+  onTestFinished(() => read.mockRestore());
+  const keys = followKeys([node.url], 'own/', { from: '1:0' });
+  expect((await keys.next()).value).toMatchObject({ key: 'own/a' });
+  await keys.return();
 });
 
 test('passes no headers to the WebSocket of a web worker, which would refuse them', async () => {

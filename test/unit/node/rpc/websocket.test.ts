@@ -355,7 +355,7 @@ test('a block that is sent in parts arrives completely, in order and once', asyn
 test('what a subscription reads counts against the rate limit, and it waits when that is exceeded', async () => {
   const harness = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
   const height = 300;
-  const read = longChain(harness.ledger, height);
+  const read = longChain(harness.ledger, height, 0);
   const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
   onTestFinished(() => clock.mockRestore());
   const { call, notifications, socket } = await openSocket(harness.url);
@@ -382,17 +382,20 @@ test('more subscriptions than waiting places all get the next block', async () =
   for (const { socket } of clients) socket.close();
 });
 
-test('the transactions that a subscription reads count against the rate limit', async () => {
+test.each([
+  ['transactions that a subscription reads', 200, []],
+  ['bytes that a subscription sends', 1, [{ kind: 'kv.changed', attributes: { key: 'k'.repeat(200_000) } }]],
+])('the %s count against the rate limit', async (_, length, events) => {
   const harness = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
   const { chain } = harness.ledger;
   const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
   onTestFinished(() => clock.mockRestore());
   const [receipt] = chain.receipts(1)!;
-  const silent = Array.from({ length: 200 }, () => ({ ...receipt!, events: [] }));
-  vi.spyOn(chain, 'receipts').mockImplementation(at => (at === 1 ? silent : [receipt!]));
+  const costly = Array.from({ length }, () => ({ ...receipt!, events }));
+  vi.spyOn(chain, 'receipts').mockImplementation(at => (at === 1 ? costly : [receipt!]));
   const { call, notifications, socket } = await openSocket(harness.url);
   await call('subscribe', ['events', {}, '1:0']);
-  await waitUntil(() => notifications.length > 0);
+  await waitUntil(() => notifications.length > events.length);
   expect((await harness.post('{"jsonrpc":"2.0","id":1,"method":"chain_getStatus"}')).status).toBe(429);
   socket.close();
 });
