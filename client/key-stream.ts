@@ -1,3 +1,4 @@
+/** Follows the values of shared keys, such as the settings of a service. */
 import { unwrap } from '../ledger/types/errors.ts';
 import type { KeyValue, Topics } from './api.ts';
 import { joinPages } from './pages.ts';

@@ -54,6 +54,10 @@ export const valuesOf = <T>(answers: readonly Result<T, Fault>[]): readonly T[] 
 export const itemsOf = <T>(list: Result<{ readonly items: readonly T[] }, Fault>): readonly T[] =>
   list.ok ? list.value.items : [];
 
+/** Judges a list by its first page. That can be empty although items follow, as when its keys have expired. */
+export const isEmptyList = (first: { readonly items: readonly unknown[]; readonly next: string | null }): boolean =>
+  first.items.length === 0 && first.next === null;
+
 /**
  * Makes a call, and repeats it while the node is busy or the rate limit is exceeded: a long list can take more calls
  * than a client has in a second. Returns the refusal once `isDue` returns true.

@@ -15,7 +15,7 @@ import type { Part } from './html.ts';
 import { cbvText, documentText, itemLabelHtml } from './labels.ts';
 import { blockUrl, type EventFilter, eventsUrl, folderUrl, itemUrl, keyUrl, memberUrl, tokenUrl } from './links.ts';
 import { fetchNames } from './names.ts';
-import { itemsOf, parseNumber, type RpcCall, valuesOf } from './page-handler.ts';
+import { isEmptyList, itemsOf, parseNumber, type RpcCall, valuesOf } from './page-handler.ts';
 
 /** A thing that matches a search text. */
 export interface SearchMatch {
@@ -199,8 +199,7 @@ async function hasOrHadValue(call: RpcCall, key: string): Promise<boolean> {
 const folders: Search = async (call, name) => {
   const path = name.endsWith('/') ? name : `${name}/`;
   const page = isKey(path) ? await call('kv_list', { prefix: path, limit: 1 }) : null;
-  // A page is empty if its key has expired, although others may follow.
-  const hasKeys = page?.ok && (page.value.items.length > 0 || page.value.next !== null);
+  const hasKeys = page?.ok && !isEmptyList(page.value);
   return hasKeys ? [{ to: folderUrl(path), name: path, about: 'keys that begin with this' }] : [];
 };
 

@@ -90,7 +90,7 @@ async function findRetractable(rpc: Rpc, id: Hash): Promise<Retractable[]> {
     ({ event }) => event.declaration === null && (direct === null || event.hash === id),
   );
   const hashes = sent.map(({ event }) => event.hash);
-  const records = await fetchEntries(rpc, eventRecords, hashes);
+  const records = direct === null ? await fetchEntries(rpc, eventRecords, hashes) : new Map([[id, direct]]);
   const attested = await fetchEntries(rpc, witnesses, hashes);
   const found: Retractable[] = [];
   for (const { json, ignoreFields, event } of sent) {

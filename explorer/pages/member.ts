@@ -18,7 +18,7 @@ import { html, type Part } from '../html.ts';
 import { accountLink, folderLink, memberUrl, pageUrl } from '../links.ts';
 import { fetchNames, type Names } from '../names.ts';
 import { signersText } from '../operations.ts';
-import { itemsOf, type PageHandler, page } from '../page-handler.ts';
+import { isEmptyList, itemsOf, type PageHandler, page } from '../page-handler.ts';
 import { recalledStock } from '../recalls.ts';
 
 type Account = Methods['member_listAccounts']['result']['items'][number];
@@ -59,10 +59,7 @@ ${facts([
     'GS1 prefixes',
     renderResult(prefixes, ({ items, next }) => [items.join(', ') || 'none', more('prefixes', next, urlWith)]),
   ],
-  [
-    'Shared values',
-    renderResult(keys, ({ items, next }) => (items.length === 0 && next === null ? 'none' : folderLink(`${id}/`))),
-  ],
+  ['Shared values', renderResult(keys, first => (isEmptyList(first) ? 'none' : folderLink(`${id}/`)))],
 ])}
 ${pagination([onlyRecalled ? ['All goods', memberUrl(id)] : ['Only recalled goods', pageUrl(memberUrl(id), { goods: 'recalled' })]])}
 ${listSection(`Goods held${goodsWords}`, 'held', held, urlWith, stock)}
