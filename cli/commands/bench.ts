@@ -32,6 +32,8 @@ export interface BenchSizes {
   readonly seconds?: number;
   /** Number of entries in the state. */
   readonly keys?: number;
+  /** Length to which the values of the state are padded. */
+  readonly valueBytes?: number;
   /** Subscribers, or clients that submit or want a lock. */
   readonly clients?: number;
   readonly blocks?: number;
@@ -73,6 +75,7 @@ export function registerBench(program: Command): void {
       'number of state entries; for accounts, of accounts; for large-index, of ids',
       integer(10_000, 20_000_000),
     )
+    .option('--value-bytes <n>', 'for state-cache, length to which values are padded', integer(0, 4_096))
     .option('--clients <n>', 'number of subscribers, or of clients that submit or want a lock', integer(1, 400))
     .option('--blocks <n>', 'number of blocks, for long-chain and benchmarks of the state', integer(1, 1_000_000))
     .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))

@@ -18,9 +18,9 @@ const recorder = {
 
 /**
  * Returns the state entry of an account with a random balance, encoded by the tokens module. Addresses have the real
- * length.
+ * length. A value that is shorter than `valueBytes` is padded.
  */
-function entryOf(account: number): readonly [key: string, value: Bytes] {
+function entryOf(account: number, valueBytes: number): readonly [key: string, value: Bytes] {
   const address = `qr1${account.toString(32).padStart(61, 'z')}` as Address;
   holdings.set(
     recorder,
@@ -28,16 +28,17 @@ function entryOf(account: number): readonly [key: string, value: Bytes] {
     'QRT',
     address,
   );
-  return entry;
+  const [key, value] = entry;
+  return value.length < valueBytes ? [key, Buffer.concat([value], valueBytes)] : entry;
 }
 
-export function* balances(keys: number): Generator<readonly [key: string, value: Bytes]> {
-  for (let i = 0; i < keys; i++) yield entryOf(i);
+export function* balances(keys: number, valueBytes = 0): Generator<readonly [key: string, value: Bytes]> {
+  for (let i = 0; i < keys; i++) yield entryOf(i, valueBytes);
 }
 
 /** Returns the writes of a block that changes `updates` random keys out of `keys`. */
-export function changedBalances(keys: number, updates: number): ReadonlyMap<string, Bytes> {
+export function changedBalances(keys: number, updates: number, valueBytes = 0): ReadonlyMap<string, Bytes> {
   const writes = new Map<string, Bytes>();
-  while (writes.size < updates) writes.set(...entryOf(below(random, keys)));
+  while (writes.size < updates) writes.set(...entryOf(below(random, keys), valueBytes));
   return writes;
 }

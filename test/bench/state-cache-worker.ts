@@ -13,6 +13,7 @@ import { mean } from './statistics.ts';
 
 export interface StateCacheTask {
   readonly keys: number;
+  readonly valueBytes: number;
   readonly cacheBytes: number;
   readonly updates: number;
   readonly blocks: number;
@@ -42,9 +43,9 @@ const PAGE_ENTRIES = 1_000;
 const { gc: collectGarbage } = globalThis as unknown as { gc(): void };
 
 /** Yields the state in pages, as the store of a node does. */
-async function* pagesOf(keys: number): AsyncGenerator<readonly StateEntry[]> {
+async function* pagesOf(keys: number, valueBytes: number): AsyncGenerator<readonly StateEntry[]> {
   let page: StateEntry[] = [];
-  for (const entry of balances(keys)) {
+  for (const entry of balances(keys, valueBytes)) {
     page.push(entry);
     if (page.length < PAGE_ENTRIES) continue;
     yield page;
@@ -53,20 +54,20 @@ async function* pagesOf(keys: number): AsyncGenerator<readonly StateEntry[]> {
   yield page;
 }
 
-async function report({ keys, cacheBytes, updates, blocks }: StateCacheTask): Promise<StateCacheReport> {
+async function report({ keys, valueBytes, cacheBytes, updates, blocks }: StateCacheTask): Promise<StateCacheReport> {
   const directory = createBenchDirectory();
   const cache = await openStateCache(directory.path, cacheBytes, error => {
     throw error;
   });
   const started = performance.now();
-  let tree = await loadTree(pagesOf(keys), cache, () => {});
+  let tree = await loadTree(pagesOf(keys, valueBytes), cache, () => {});
   await cache.update(tree, []);
   const startSeconds = (performance.now() - started) / 1_000;
   const times = { read: [] as number[], update: [] as number[], wait: [] as number[], all: [] as number[] };
   let readsBefore = 0;
   for (let i = 0; i < 2 * blocks; i++) {
     if (i === blocks) readsBefore = cache.reads;
-    const changes = changedBalances(keys, updates);
+    const changes = changedBalances(keys, updates, valueBytes);
     const timestamps = [performance.now()];
     for (const key of changes.keys()) if (tree.get(key) === null) throw new Error(`${key} is missing`);
     timestamps.push(performance.now());

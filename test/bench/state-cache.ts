@@ -5,6 +5,7 @@ import type { StateCacheReport, StateCacheTask } from './state-cache-worker.ts';
 
 export interface StateCacheOptions {
   readonly keys: number;
+  readonly valueBytes: number;
   /** Blocks measured, after as many blocks of warm-up. */
   readonly blocks: number;
 }
@@ -23,16 +24,16 @@ const HEAP_MB = 512;
  * for room in the cache. Throws if the same blocks give another root in memory.
  */
 export async function benchStateCache(
-  { keys, blocks }: StateCacheOptions,
+  { keys, valueBytes, blocks }: StateCacheOptions,
   progress: BenchProgress,
 ): Promise<BenchResult> {
   progress('Measuring in memory', 0, 2);
-  const { bytesPerKey } = await measureTree({ keys, runs: [] });
+  const { bytesPerKey } = await measureTree({ keys, valueBytes, runs: [] });
   const run = (cacheBytes: number, heapMb: number) => {
-    const task: StateCacheTask = { keys, cacheBytes, updates: UPDATES, blocks };
+    const task: StateCacheTask = { keys, valueBytes, cacheBytes, updates: UPDATES, blocks };
     return runWorker<StateCacheReport>('state-cache-worker', task, heapMb);
   };
-  const inMemory = await run(Number.MAX_SAFE_INTEGER, heapMbFor(keys));
+  const inMemory = await run(Number.MAX_SAFE_INTEGER, heapMbFor(keys, valueBytes));
   progress('Measuring with a cache', 1, 2);
   const cacheBytes = Math.round((bytesPerKey * keys) / STATE_TO_CACHE);
   const report = await run(cacheBytes, HEAP_MB);
@@ -45,7 +46,7 @@ export async function benchStateCache(
     ...{ name: 'state-cache', value: rounded(value, 2), unit: 'µs', ratio: rounded(limit / value, 3) },
     limit: rounded(limit, 2),
     figures: {
-      ...{ keys, updatesPerBlock: UPDATES, blocks },
+      ...{ keys, valueBytes, updatesPerBlock: UPDATES, blocks },
       ...{ cacheMb: rounded(cacheBytes / 2 ** 20, 1), stateMb: rounded((STATE_TO_CACHE * cacheBytes) / 2 ** 20, 1) },
       ...{ readMicrosecondsPerKey: rounded(report.read, 2), updateMicrosecondsPerKey: rounded(report.update, 2) },
       ...{ waitMicrosecondsPerKey: rounded(report.wait, 2), pageReadsPerKey: rounded(report.pageReads, 2) },

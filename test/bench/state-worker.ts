@@ -12,6 +12,8 @@ import { timed } from './timed.ts';
 
 export interface StateTask {
   readonly keys: number;
+  /** Length to which the initial values are padded. */
+  readonly valueBytes?: number;
   /** Runs on the same tree, one after the other. Each applies `blocks` blocks of `updates` updates. */
   readonly runs: readonly { readonly updates: number; readonly blocks: number }[];
 }
@@ -121,13 +123,13 @@ function measure(tree: Tree, keys: number, updates: number, blocks: number): Sta
   };
 }
 
-function report({ keys, runs }: StateTask): StateReport {
+function report({ keys, valueBytes, runs }: StateTask): StateReport {
   // Generating the entries takes time that is not the tree's.
   const generating = timed(() => {
-    for (const _ of balances(keys));
+    for (const _ of balances(keys, valueBytes));
   });
   const before = heapBytes();
-  const building = timed(() => treeFrom(balances(keys)));
+  const building = timed(() => treeFrom(balances(keys, valueBytes)));
   const bytesPerKey = (heapBytes() - before) / keys;
   const measured = runs.map(({ updates, blocks }) => measure(building.result, keys, updates, blocks));
   return {

@@ -83,11 +83,11 @@ const sizeOf = ({ bytesPerKey, buildSeconds, residentMb }: StateReport) => ({
 });
 
 /** The heap that a process needs to keep a whole tree in memory. */
-export const heapMbFor = (keys: number): number =>
-  Math.max(HEAP_MB_MIN, Math.ceil((keys * HEAP_BYTES_PER_KEY) / 2 ** 20));
+export const heapMbFor = (keys: number, valueBytes = 0): number =>
+  Math.max(HEAP_MB_MIN, Math.ceil((keys * (HEAP_BYTES_PER_KEY + 2 * valueBytes)) / 2 ** 20));
 
 export const measureTree = (task: StateTask): Promise<StateReport> =>
-  runWorker('state-worker', task, heapMbFor(task.keys));
+  runWorker('state-worker', task, heapMbFor(task.keys, task.valueBytes));
 
 /** Runs a worker process (a file in this folder, without extension) with a heap limit and resolves with its report. */
 export function runWorker<T>(file: string, task: object, heapMb: number): Promise<T> {

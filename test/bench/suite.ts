@@ -240,9 +240,9 @@ export const benches: Readonly<Record<string, Bench>> = {
   }),
   'state-cache': bench({
     about: 'time to read and update a state ten times larger than its cache, per key, in blocks of 1,000 updates',
-    defaults: { keys: 1_000_000, blocks: 100 },
+    defaults: { keys: 1_000_000, blocks: 100, valueBytes: 0 },
     short: null,
-    run: ({ keys, blocks }, progress) => benchStateCache({ keys, blocks }, progress),
+    run: benchStateCache,
   }),
   rpc: bench({
     about: 'transactions that a node accepts per second in batches, and single calls per second',

@@ -42,7 +42,7 @@ test.each([
 });
 
 test('the state workers measure a small state in memory and with a cache', async () => {
-  const { value, limit } = await benchStateCache({ keys: 10_000, blocks: 2 }, () => {});
+  const { value, limit } = await benchStateCache({ keys: 10_000, blocks: 2, valueBytes: 600 }, () => {});
   expect(value).toBeGreaterThan(0);
   expect(limit).toBeGreaterThan(0);
 });
