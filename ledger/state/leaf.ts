@@ -11,7 +11,8 @@
  * garbage collection.
  *
  * A leaf that is written with long values is a list of its entries instead, so that a change to one value does not copy
- * all others. Paging turns it into a string. So the form depends on a node's history, and must not affect any result.
+ * all others. Paging turns it into a string, or replaces its entries by stored ones in place. So the form depends on a
+ * node's history, and must not affect any result.
  */
 import { sha256Binary } from '#crypto';
 import type { Bytes } from '../types/bytes.ts';
@@ -19,7 +20,23 @@ import { type Change, ENTRY_BYTES, type Entry, isEntry } from './change.ts';
 import { comparePaths, type Digest } from './path.ts';
 import { packedEnd, unpackValue } from './value.ts';
 
-export type Leaf = string | readonly Entry[];
+/** An entry whose value is outside of memory. */
+export interface StoredEntry {
+  /** Begins with the path and the value digest. */
+  readonly head: string;
+  /** Length of the whole entry. */
+  readonly length: number;
+  read(): Entry;
+}
+
+export type LeafEntry = Entry | StoredEntry;
+
+export type Leaf = string | LeafEntry[];
+
+/** Returns a string that begins like the entry, up to its value. */
+export const headOf = (entry: LeafEntry): string => (typeof entry === 'string' ? entry : entry.head);
+
+export const loadEntry = (entry: LeafEntry): Entry => (typeof entry === 'string' ? entry : entry.read());
 
 /** A subtree with at most this many entries is a single leaf. */
 export const LEAF_ENTRIES_MAX = 16;
@@ -54,7 +71,7 @@ export const committedLength = (leaf: Leaf): number => valuesStart(leafSize(leaf
 export function committedEntries(leaf: Leaf): string {
   if (typeof leaf === 'string') return leaf.slice(LEAF_HEAD, committedLength(leaf));
   let entries = '';
-  for (const entry of leaf) entries += entry.slice(0, ENTRY_BYTES);
+  for (const entry of leaf) entries += headOf(entry).slice(0, ENTRY_BYTES);
   return entries;
 }
 
@@ -65,32 +82,36 @@ export const leafDigest = (leaf: Leaf): Digest =>
 export const leafLength = (leaf: Leaf): number =>
   typeof leaf === 'string' ? leaf.length : leaf.reduce((sum, { length }) => sum + length, LEAF_HEAD + LEAF_TAIL);
 
+const entryMemory = (entry: LeafEntry): number =>
+  typeof entry === 'string' ? entry.length + OBJECT_BYTES : entry.head.length + 2 * OBJECT_BYTES;
+
 /** Returns the approximate memory of a leaf. */
 export const leafMemory = (leaf: Leaf): number =>
-  leafLength(leaf) + OBJECT_BYTES * (typeof leaf === 'string' ? 1 : 1 + leaf.length);
+  OBJECT_BYTES + (typeof leaf === 'string' ? leaf.length : leaf.reduce((sum, entry) => sum + entryMemory(entry), 0));
 
 /** Returns the same leaf as one string, however long its values are. */
 export const joinedLeaf = (leaf: Leaf): string => (typeof leaf === 'string' ? leaf : join(leaf, 0, leaf.length));
 
 /** Returns the leaf with the entries from index `from` to `to`, which are in ascending order of path. */
-export function leafOf(entries: readonly Entry[], from: number, to: number): Leaf {
+export function leafOf(entries: readonly LeafEntry[], from: number, to: number): Leaf {
   let valuesBytes = 0;
   for (let i = from; i < to; i++) valuesBytes += entries[i]!.length - ENTRY_BYTES;
   return areShort(valuesBytes, to - from) ? join(entries, from, to) : entries.slice(from, to);
 }
 
-function join(parts: readonly Entry[], from: number, to: number): string {
+function join(parts: readonly LeafEntry[], from: number, to: number): string {
   let entries = '';
   let values = '';
   for (let i = from; i < to; i++) {
-    entries += parts[i]!.slice(0, ENTRY_BYTES);
-    values += parts[i]!.slice(ENTRY_BYTES);
+    const part = loadEntry(parts[i]!);
+    entries += part.slice(0, ENTRY_BYTES);
+    values += part.slice(ENTRY_BYTES);
   }
   return leafString(entries, values, to - from);
 }
 
 /** Returns the entries of a leaf in ascending order of path. */
-export const entriesOf = (leaf: Leaf): readonly Entry[] =>
+export const entriesOf = (leaf: Leaf): readonly LeafEntry[] =>
   typeof leaf === 'string' ? split(leaf.slice(LEAF_HEAD), leaf.slice(committedLength(leaf)), leafSize(leaf)) : leaf;
 
 /** `entries` begins with the paths and value digests of `size` entries, and `values` with their values. */
@@ -112,10 +133,12 @@ export function findInLeaf(leaf: Leaf, path: Digest): Bytes | null {
   // Each entry is in another line of the processor's cache, and so is each long value: as few as possible are read.
   for (let low = 0, high = size; low < high; ) {
     const middle = (low + high) >>> 1;
-    const order = isJoined ? comparePaths(leaf, entryStart(middle), path, 0) : comparePaths(leaf[middle]!, 0, path, 0);
+    const order = isJoined
+      ? comparePaths(leaf, entryStart(middle), path, 0)
+      : comparePaths(headOf(leaf[middle]!), 0, path, 0);
     if (order < 0) low = middle + 1;
     else if (order > 0) high = middle;
-    else if (!isJoined) return unpackValue(leaf[middle]!, ENTRY_BYTES);
+    else if (!isJoined) return unpackValue(loadEntry(leaf[middle]!), ENTRY_BYTES);
     else {
       let valueAt = valuesStart(size);
       for (let i = 0; i < middle; i++) valueAt = packedEnd(leaf, valueAt);
@@ -129,16 +152,21 @@ export function findInLeaf(leaf: Leaf, path: Digest): Bytes | null {
  * Applies the changes from index `from` to `to`, which are in ascending order of path. The result has any number of
  * entries. It is a string only if it is a leaf.
  */
-export const mergeIntoLeaf = (leaf: Leaf, changes: readonly Change[], from: number, to: number): string | Entry[] =>
+export const mergeIntoLeaf = (
+  leaf: Leaf,
+  changes: readonly Change[],
+  from: number,
+  to: number,
+): string | LeafEntry[] =>
   typeof leaf === 'string' ? mergeIntoString(leaf, changes, from, to) : mergeIntoList(leaf, changes, from, to);
 
-function mergeIntoList(leaf: readonly Entry[], changes: readonly Change[], from: number, to: number): Entry[] {
-  const merged: Entry[] = [];
+function mergeIntoList(leaf: readonly LeafEntry[], changes: readonly Change[], from: number, to: number): LeafEntry[] {
+  const merged: LeafEntry[] = [];
   let index = 0;
   for (let i = from; i < to; i++) {
     const change = changes[i]!;
     for (; index < leaf.length; index++) {
-      const order = comparePaths(leaf[index]!, 0, change, 0);
+      const order = comparePaths(headOf(leaf[index]!), 0, change, 0);
       if (order > 0) break;
       if (order < 0) merged.push(leaf[index]!);
     }

@@ -4,7 +4,7 @@
  * do the few leaves directly below those.
  */
 import { assert } from '../types/assert.ts';
-import { joinedLeaf, leafMemory, OBJECT_BYTES } from './leaf.ts';
+import { type Leaf, leafLength, leafMemory, OBJECT_BYTES } from './leaf.ts';
 import {
   type Branch,
   type BranchContent,
@@ -79,38 +79,40 @@ export function unsharedMemory(node: Node | null, base: Node | null): number {
   return bytes;
 }
 
-/**
- * Serialises everything below a branch to strings: the bytes of each branch, followed by those of its children in
- * order.
- */
-export function flattenBranch(branch: Branch): string[] {
-  const pieces: string[] = [];
+/** A leaf, or the bytes of a branch. */
+export type Piece = Leaf | string;
+
+const isOfBranch = (piece: Piece): boolean => typeof piece === 'string' && isBranchBytes(piece);
+
+/** Lists everything below a branch: the bytes of each branch, followed by the pieces of its children in order. */
+export function flattenBranch(branch: Branch): Piece[] {
+  const pieces: Piece[] = [];
   addPieces(branch, pieces);
   return pieces;
 }
 
-function addPieces(branch: Branch, pieces: string[]): void {
+function addPieces(branch: Branch, pieces: Piece[]): void {
   const { children, committed } = loadBranch(branch);
   pieces.push(committed);
   for (const child of children) {
     if (isBranch(child)) addPieces(child, pieces);
-    else if (child !== null) pieces.push(joinedLeaf(child));
+    else if (child !== null) pieces.push(child);
   }
 }
 
-/** Returns the total number of characters of the leaves among such strings. */
-export function leafBytesOf(pieces: readonly string[]): number {
+/** Returns the total number of characters of the leaves among such pieces. */
+export function leafBytesOf(pieces: readonly Piece[]): number {
   let bytes = 0;
-  for (const piece of pieces) if (!isBranchBytes(piece)) bytes += piece.length;
+  for (const piece of pieces) if (!isOfBranch(piece)) bytes += leafLength(piece);
   return bytes;
 }
 
 /** Reverses {@link flattenBranch}. */
-export function unflattenBranch(pieces: readonly string[]): BranchContent {
+export function unflattenBranch(pieces: readonly Piece[]): BranchContent {
   let next = 0;
 
   function readBranch(): BranchContent {
-    const committed = pieces[next++]!;
+    const committed = pieces[next++] as string;
     const bitmap = bitmapOf(committed);
     const children = Array.from({ length: CHILDREN }, (_, slot) => ((bitmap & (1 << slot)) === 0 ? null : readNode()));
     return { children, committed };
@@ -118,7 +120,7 @@ export function unflattenBranch(pieces: readonly string[]): BranchContent {
 
   function readNode(): Node {
     const piece = pieces[next]!;
-    if (!isBranchBytes(piece)) {
+    if (!isOfBranch(piece)) {
       next++;
       return piece;
     }

@@ -9,7 +9,16 @@ import type { Bytes } from '../types/bytes.ts';
 import type { Coroutine } from '../types/coroutine.ts';
 import type { Hash } from '../types/ids.ts';
 import { type Change, type Entry, hashWrites, isEntry, sortByPath, type Write } from './change.ts';
-import { entriesOf, findInLeaf, LEAF_ENTRIES_MAX, type Leaf, leafOf, mergeIntoLeaf } from './leaf.ts';
+import {
+  entriesOf,
+  findInLeaf,
+  headOf,
+  LEAF_ENTRIES_MAX,
+  type Leaf,
+  type LeafEntry,
+  leafOf,
+  mergeIntoLeaf,
+} from './leaf.ts';
 import {
   BRANCH_HEAD,
   type Branch,
@@ -207,14 +216,20 @@ function collapse(children: readonly (Node | null)[]): Leaf {
 /**
  * Returns the index of the first change after `first` that does not belong to the child `slot` of a branch at `depth`.
  */
-function endOfSlot(changes: readonly Change[], first: number, to: number, depth: number, slot: number): number {
+function endOfSlot(
+  changes: readonly (Change | LeafEntry)[],
+  first: number,
+  to: number,
+  depth: number,
+  slot: number,
+): number {
   let next = first;
-  while (next < to && nibble(changes[next]!, depth) === slot) next++;
+  while (next < to && nibble(headOf(changes[next]!), depth) === slot) next++;
   return next;
 }
 
 /** Builds the subtree at `depth` from the entries from index `from` to `to`, which are in ascending order of path. */
-export function subtree(entries: readonly Entry[], from: number, to: number, depth: number): Node | null {
+export function subtree(entries: readonly LeafEntry[], from: number, to: number, depth: number): Node | null {
   if (from === to) return null;
   if (to - from <= LEAF_ENTRIES_MAX) return leafOf(entries, from, to);
   assert(depth < DEPTH_MAX, 'more entries with the same path than a leaf can hold');

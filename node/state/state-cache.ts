@@ -17,7 +17,8 @@ import {
 } from '../../ledger/state/paging.ts';
 import type { Tree } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { openSwap, type Swap, type SwapPointer } from '../storage/swap.ts';
+import { openSwap, type Swap } from '../storage/swap.ts';
+import { createPageStore, type StoredPage } from './page-store.ts';
 import { swapChunks } from './swapped-ids.ts';
 
 /** Size of one write of evicted branches. As much again is in memory meanwhile. */
@@ -83,7 +84,6 @@ export async function openStateCache(
   /** Resolved when eviction has freed enough memory; null if nobody waits for it. */
   let memoryFreed: PromiseWithResolvers<void> | null = null;
   let closed = false;
-  let pages = 0;
   let reads = 0;
   let idChunkReads = 0;
 
@@ -92,33 +92,20 @@ export async function openStateCache(
     if (!closed) fatal(error);
   }
 
-  // Frees a page's disk space when no version of the tree can reach it any more. The garbage collector knows that;
-  // reference counts would be easy to get wrong.
-  const registry = new FinalizationRegistry<SwapPointer>(pointer => {
-    pages--;
-    swap.free(pointer);
-  });
+  const pages = createPageStore(swap, failed);
 
   class SwappedPage implements Page {
-    readonly pointer: SwapPointer;
+    readonly stored: StoredPage;
     readonly leafBytes: number;
 
-    constructor(pointer: SwapPointer, leafBytes: number) {
-      this.pointer = pointer;
+    constructor(stored: StoredPage, leafBytes: number) {
+      this.stored = stored;
       this.leafBytes = leafBytes;
-      pages++;
-      registry.register(this, pointer);
     }
 
     read(branch: Branch): BranchContent {
       reads++;
-      let below: BranchContent;
-      try {
-        below = unflattenBranch(swap.read(this.pointer));
-      } catch (error) {
-        failed(error);
-        throw error;
-      }
+      const below = unflattenBranch(pages.read(this.stored));
       // The branch stays in memory, unless that is full or an update waits for some to be freed.
       if (residentBytes < bytesMax && memoryFreed === null) {
         pageIn(branch, below);
@@ -192,9 +179,9 @@ export async function openStateCache(
     const lists = branches.map(flattenBranch);
     // Flattening has marked the branches as used, which must not count as an access.
     for (const branch of branches) branch.used = false;
-    const pointers = await swap.write(lists);
+    const stored = await pages.write(lists);
     for (const [i, branch] of branches.entries()) {
-      const page = new SwappedPage(pointers[i]!, leafBytesOf(lists[i]!));
+      const page = new SwappedPage(stored[i]!, leafBytesOf(lists[i]!));
       if (branch.used) branch.page = page;
       else swapOut(branch, page);
     }
@@ -214,7 +201,7 @@ export async function openStateCache(
         else break;
         if (residentBytes <= targetBytes) releaseWaiters();
       }
-      if (pages === 0 && residentBytes <= bytesMax / 2) stopTracking();
+      if (pages.size === 0 && residentBytes <= bytesMax / 2) stopTracking();
     } catch (error) {
       fatal(error);
     } finally {
@@ -244,7 +231,7 @@ export async function openStateCache(
       return isTracking ? residentBytes : estimatedBytes;
     },
     get pages() {
-      return pages;
+      return pages.size;
     },
     get diskBytes() {
       return swap.bytes;

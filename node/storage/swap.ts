@@ -23,6 +23,8 @@ export interface Swap {
   /** Size of the file, including freed space. */
   readonly bytes: number;
   write(lists: readonly (readonly string[])[]): Promise<SwapPointer[]>;
+  /** Like {@link write}. `parts` point to each string as a list of its own, and are freed with `pointer`. */
+  writeDivisible(lists: readonly (readonly string[])[]): Promise<{ pointer: SwapPointer; parts: SwapPointer[] }[]>;
   /** Reads a list. Synchronous, because execution reads the state synchronously. */
   read(pointer: SwapPointer): string[];
   /** For a few kilobytes: copying them into the page cache takes less time than handing them to another thread. */
@@ -34,7 +36,8 @@ export interface Swap {
   close(): Promise<void>;
 }
 
-const LENGTH_BYTES = 4;
+/** What a string of a list takes in addition to its characters. */
+export const LENGTH_BYTES = 4;
 /** A new buffer is longer than needed by this factor, so that slightly longer lists fit too. */
 const BUFFER_GROWTH = 1.25;
 
@@ -66,6 +69,26 @@ export async function openSwap(directory: string): Promise<Swap> {
     return pointer;
   }
 
+  async function writeLists<T>(
+    lists: readonly (readonly string[])[],
+    write: (list: Buffer) => Promise<T>,
+  ): Promise<T[]> {
+    const buffer = writeBuffer.take(lists.reduce((sum, strings) => sum + bytesOf(strings), 0));
+    let end = 0;
+    const results = await Promise.all(
+      lists.map(strings => {
+        const from = end;
+        for (const each of strings) {
+          end = buffer.writeUInt32LE(each.length, end);
+          end += buffer.write(each, end, 'latin1');
+        }
+        return write(buffer.subarray(from, end));
+      }),
+    );
+    writeBuffer.give(buffer);
+    return results;
+  }
+
   function readInto<T extends Bytes>(target: T, { offset, bytes, checksum }: SwapPointer): T {
     try {
       for (let done = 0; done < bytes; ) {
@@ -85,22 +108,12 @@ export async function openSwap(directory: string): Promise<Swap> {
     get bytes() {
       return extents.size;
     },
-    async write(lists) {
-      const buffer = writeBuffer.take(lists.reduce((sum, strings) => sum + bytesOf(strings), 0));
-      let end = 0;
-      const pointers = await Promise.all(
-        lists.map(strings => {
-          const from = end;
-          for (const each of strings) {
-            end = buffer.writeUInt32LE(each.length, end);
-            end += buffer.write(each, end, 'latin1');
-          }
-          return put(buffer.subarray(from, end));
-        }),
-      );
-      writeBuffer.give(buffer);
-      return pointers;
-    },
+    write: lists => writeLists(lists, put),
+    writeDivisible: lists =>
+      writeLists(lists, async bytes => {
+        const pointer = await put(bytes);
+        return { pointer, parts: partsOf(bytes, pointer.offset) };
+      }),
     read(pointer) {
       const { bytes } = pointer;
       const buffer = readBuffer.take(bytes);
@@ -129,6 +142,17 @@ export async function openSwap(directory: string): Promise<Swap> {
     free: ({ offset, bytes }) => extents.free(offset, bytes),
     close: () => file.close(),
   };
+}
+
+/** Returns a pointer to each string of a list that was written at `offset`. */
+function partsOf(list: Buffer, offset: number): SwapPointer[] {
+  const parts: SwapPointer[] = [];
+  for (let from = 0; from < list.length; ) {
+    const bytes = LENGTH_BYTES + list.readUInt32LE(from);
+    parts.push({ offset: offset + from, bytes, checksum: crc32(list.subarray(from, from + bytes)) });
+    from += bytes;
+  }
+  return parts;
 }
 
 /** A buffer that is reused. Otherwise discarded buffers would make up most of the process' memory. */

@@ -1,5 +1,5 @@
 /** Compares a state that is larger than its cache with one that is all in memory. */
-import { closeSync, ftruncateSync } from 'node:fs';
+import { closeSync, ftruncateSync, readFileSync, writeSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -29,14 +29,15 @@ async function cacheOf(bytesMax: number): Promise<StateCache> {
 type Values = Map<string, Bytes | null>;
 
 const keyOf = (i: number): string => `tokens/balance/QRT/${i}`;
-const entriesOf = (count: number): [string, Bytes][] =>
-  Array.from({ length: count }, (_, i) => [keyOf(i), utf8(`of ${i}`)]);
+const entriesOf = (count: number, length = 0): [string, Bytes][] =>
+  Array.from({ length: count }, (_, i) => [keyOf(i), utf8(`of ${i}`.padEnd(length))]);
 
 /** Random writes and deletions of `count` keys, out of `keys` possible ones. */
-function writesOf(random: ReturnType<typeof rng>, keys: number, count: number): Values {
+function writesOf(random: ReturnType<typeof rng>, keys: number, count: number, lengthMax: number): Values {
   const values: Values = new Map();
   for (let i = 0; i < count; i++) {
-    const value = below(random, 4) === 0 ? null : utf8(`value ${below(random, 1_000_000)}`);
+    const value =
+      below(random, 4) === 0 ? null : utf8(`value ${below(random, 1_000_000)} é`.padEnd(below(random, lengthMax)));
     values.set(keyOf(below(random, keys)), value);
   }
   return values;
@@ -60,6 +61,7 @@ function expectSame({ plain, bounded }: Pair, keys: readonly string[]): void {
 const step = fc.record({
   keys: fc.constantFrom(40, 700, 6_000),
   writes: fc.integer({ min: 0, max: 1_500 }),
+  lengthMax: fc.constantFrom(1, 600, 4_000),
   /** Whether the block becomes final, or is replaced by the next one. */
   isFinal: fc.boolean(),
   seed: fc.bigInt({ min: 1n, max: 2n ** 32n }),
@@ -79,9 +81,9 @@ describe('a state larger than its cache', () => {
           let final: Pair = { plain: treeFrom(entries), bounded: treeFrom(entries) };
           const versions = [final];
           await cache.update(final.bounded, []);
-          for (const { keys, writes, isFinal, seed } of steps) {
+          for (const { keys, writes, lengthMax, isFinal, seed } of steps) {
             const random = rng(seed);
-            const values = writesOf(random, keys, writes);
+            const values = writesOf(random, keys, writes, lengthMax);
             const next = { plain: update(final.plain, values), bounded: update(final.bounded, values) };
             versions.push(next);
             if (isFinal) {
@@ -104,9 +106,9 @@ describe('a state larger than its cache', () => {
     expect(reads).toBeGreaterThan(1_000);
   });
 
-  it('can shrink to nothing, across branches that are swapped out', async () => {
+  it.each([0, 1_000])('can shrink to nothing, across swapped branches with values of %i bytes', async length => {
     const cache = await cacheOf(1);
-    const entries = entriesOf(4_000);
+    const entries = entriesOf(4_000, length);
     let pair: Pair = { plain: treeFrom(entries), bounded: treeFrom(entries) };
     for (const left of [600, 500, 100, 16, 1, 0]) {
       const values: Values = new Map(entries.slice(left).map(([key]) => [key, null]));
@@ -196,6 +198,68 @@ describe('a state larger than its cache', () => {
       return cache.pages <= pages;
     });
     expect(treeSize(tree)).toBe(20_000);
+  });
+});
+
+describe('long values beyond the cache', () => {
+  const [KEYS, LENGTH] = [4_000, 4_000];
+  const STATE_BYTES = KEYS * LENGTH;
+
+  async function swappedState() {
+    const cache = await cacheOf(1);
+    const state = { cache, tree: treeFrom(entriesOf(KEYS, LENGTH)), write };
+    async function write(values: Values): Promise<void> {
+      state.tree = update(state.tree, values);
+      await cache.update(state.tree, [values]);
+    }
+    await write(new Map());
+    return state;
+  }
+
+  it('are neither loaded nor written again when their neighbours change', async () => {
+    const { cache, tree, write } = await swappedState();
+    const values = new Map(entriesOf(100));
+    expect(memoryOf(update(tree, values).node)).toBeLessThan(STATE_BYTES / 10);
+    await write(values);
+    expect(cache.diskBytes).toBeLessThan(1.2 * STATE_BYTES);
+  });
+
+  it('leave the memory of a later block too', async () => {
+    const tree = treeFrom(entriesOf(KEYS, LENGTH));
+    const later = update(tree, new Map(entriesOf(50)));
+    await (await cacheOf(1)).update(tree, []);
+    expect(memoryOf(later.node)).toBeLessThan(STATE_BYTES / 4);
+  });
+
+  it('give the space of deleted neighbours to new values, and stay intact', async () => {
+    const state = await swappedState();
+    const { cache, write } = state;
+    const { pages } = cache;
+    const entries = entriesOf(KEYS, LENGTH);
+    const deleted = entries.slice(KEYS / 4);
+    await write(new Map(deleted.map(([key]) => [key, null])));
+    await waitUntil(() => {
+      collectGarbage();
+      return cache.pages <= pages;
+    });
+    await write(new Map(deleted));
+    expect(cache.diskBytes).toBeLessThan(1.4 * STATE_BYTES);
+    expect(entries.filter(([key, value]) => Buffer.compare(state.tree.get(key)!, value) !== 0)).toEqual([]);
+  });
+
+  it.skipIf(process.platform !== 'linux')('are checked when they are read', async () => {
+    const directory = temporaryDirectory();
+    const faults: unknown[] = [];
+    const cache = await openStateCache(directory, 1, error => faults.push(error));
+    onTestFinished(() => cache.close());
+    const tree = treeFrom(entriesOf(100, 20_000));
+    await cache.update(tree, []);
+    const file = openUnnamedFile(directory);
+    writeSync(file, 'x', readFileSync(file).indexOf('of 7 '));
+    closeSync(file);
+    expect(tree.get(keyOf(8))).toHaveLength(20_000);
+    expect(() => tree.get(keyOf(7))).toThrow('is not as it was written');
+    expect(faults).toMatchObject([{ code: 'SWAP_READ_FAILED' }]);
   });
 });
 

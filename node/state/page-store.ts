@@ -1,0 +1,205 @@
+/**
+ * Keeps the pages of the state tree in swap space. Long entries go into segments beside their page, so that access to one
+ * key does not read and write hundreds of other values (docs/decisions/0014-state-cache.md; Lu et al., WiscKey, 2016,
+ * §3.2). Later versions of a page go on using the segments.
+ */
+import { ENTRY_BYTES, type Entry } from '../../ledger/state/change.ts';
+import { headOf, joinedLeaf, type LeafEntry, loadEntry, type StoredEntry } from '../../ledger/state/leaf.ts';
+import type { Piece } from '../../ledger/state/paging.ts';
+import { LENGTH_BYTES, type Swap, type SwapPointer } from '../storage/swap.ts';
+
+/** Copying shorter entries with their page takes less time than having an object for each. */
+const LONG_ENTRY_BYTES = 512;
+/** A segment takes some 170 bytes of memory, which no setting limits. Entries that fill none stay in their page. */
+const SEGMENT_BYTES = 16 * 1024;
+/** A page that needs less than this share of a segment takes its entries out of it. */
+const SEGMENT_SHARE_MIN = 1 / 2;
+const SEGMENTS_PER_WRITE = 128;
+
+/**
+ * Begins the string that stands before the entries of a list, as no branch or leaf does. Two bytes follow for each entry:
+ * 0 if it is in the page, and otherwise the number of its segment, from 1.
+ */
+const LIST_PREFIX = '\0';
+
+/** A reference is the path and the value digest of an entry, and its {@link SwapPointer} within the segment. */
+const OFFSET_AT = ENTRY_BYTES;
+const BYTES_AT = OFFSET_AT + 4;
+const CHECKSUM_AT = BYTES_AT + 4;
+const referenceBuffer = Buffer.alloc(CHECKSUM_AT + 4);
+
+const uint16At = (text: string, at: number): number => (text.charCodeAt(at) << 8) | text.charCodeAt(at + 1);
+const uint32At = (text: string, at: number): number => uint16At(text, at) * 2 ** 16 + uint16At(text, at + 2);
+
+interface Segment {
+  readonly pointer: SwapPointer;
+  readonly read: Swap['read'];
+}
+
+export interface StoredPage {
+  readonly pointer: SwapPointer;
+  readonly segments: readonly Segment[];
+}
+
+export interface PageStore {
+  /** Number of pages whose space is not freed yet. That happens after the garbage collector has found them. */
+  readonly size: number;
+  /** Replaces long entries in the given lists by stored ones, and so in all versions of the tree. One call at a time. */
+  write(pages: readonly (readonly Piece[])[]): Promise<StoredPage[]>;
+  read(page: StoredPage): Piece[];
+}
+
+class SegmentEntry implements StoredEntry {
+  readonly head: string;
+  readonly segment: Segment;
+
+  constructor(reference: string, segment: Segment) {
+    this.head = reference;
+    this.segment = segment;
+  }
+
+  get length(): number {
+    return uint32At(this.head, BYTES_AT) - LENGTH_BYTES;
+  }
+
+  read(): Entry {
+    const { head, segment } = this;
+    const offset = segment.pointer.offset + uint32At(head, OFFSET_AT);
+    return segment.read({ offset, bytes: uint32At(head, BYTES_AT), checksum: uint32At(head, CHECKSUM_AT) })[0]!;
+  }
+}
+
+/** Made from bytes, because a slice of `entry` would keep all of it in memory. */
+function referenceTo(entry: Entry, { offset, bytes, checksum }: SwapPointer, segment: Segment): string {
+  referenceBuffer.write(entry, 0, ENTRY_BYTES, 'latin1');
+  referenceBuffer.writeUInt32BE(offset - segment.pointer.offset, OFFSET_AT);
+  referenceBuffer.writeUInt32BE(bytes, BYTES_AT);
+  referenceBuffer.writeUInt32BE(checksum, CHECKSUM_AT);
+  return referenceBuffer.toString('latin1');
+}
+
+type Place = readonly [list: LeafEntry[], index: number];
+
+const isLong = ({ length }: LeafEntry): boolean => length >= LONG_ENTRY_BYTES;
+
+const listsOf = (page: readonly Piece[]): LeafEntry[][] => page.filter(piece => typeof piece !== 'string');
+
+/** Returns the segments that a page keeps, with their numbers. */
+function keptSegments(page: readonly Piece[]): Map<Segment, number> {
+  const usedBytes = new Map<Segment, number>();
+  for (const list of listsOf(page))
+    for (const entry of list)
+      if (entry instanceof SegmentEntry)
+        usedBytes.set(entry.segment, (usedBytes.get(entry.segment) ?? 0) + entry.length);
+  const kept = new Map<Segment, number>();
+  for (const [segment, bytes] of usedBytes)
+    if (bytes >= SEGMENT_SHARE_MIN * segment.pointer.bytes) kept.set(segment, kept.size + 1);
+  return kept;
+}
+
+const segmentNumber = (entry: LeafEntry, kept: ReadonlyMap<Segment, number>): number =>
+  entry instanceof SegmentEntry ? (kept.get(entry.segment) ?? 0) : 0;
+
+/** Returns the places of the entries for each new segment of a page. */
+function planSegments(page: readonly Piece[]): Place[][] {
+  const kept = keptSegments(page);
+  const planned: Place[][] = [];
+  let places: Place[] = [];
+  let bytes = 0;
+  for (const list of listsOf(page))
+    list.forEach((entry, index) => {
+      if (segmentNumber(entry, kept) > 0 || !isLong(entry)) return;
+      places.push([list, index]);
+      bytes += entry.length;
+      if (bytes < SEGMENT_BYTES) return;
+      planned.push(places);
+      [places, bytes] = [[], 0];
+    });
+  return planned;
+}
+
+function encodePage(page: readonly Piece[], kept: ReadonlyMap<Segment, number>): string[] {
+  const strings: string[] = [];
+  for (const piece of page) {
+    if (typeof piece === 'string' || !piece.some(isLong)) {
+      strings.push(joinedLeaf(piece));
+      continue;
+    }
+    const first = strings.push(LIST_PREFIX) - 1;
+    for (const entry of piece) {
+      const number = segmentNumber(entry, kept);
+      strings[first] += String.fromCharCode(number >>> 8, number & 0xff);
+      strings.push(number > 0 ? headOf(entry) : loadEntry(entry));
+    }
+  }
+  return strings;
+}
+
+function decodePage(strings: readonly string[], segments: readonly Segment[]): Piece[] {
+  const page: Piece[] = [];
+  for (let next = 0; next < strings.length; ) {
+    const first = strings[next++]!;
+    if (!first.startsWith(LIST_PREFIX)) {
+      page.push(first);
+      continue;
+    }
+    // With its final length, as an array that grows has room for 17.
+    const list = new Array<LeafEntry>((first.length - LIST_PREFIX.length) / 2);
+    for (let i = 0; i < list.length; i++) {
+      const number = uint16At(first, LIST_PREFIX.length + 2 * i);
+      const text = strings[next++]!;
+      list[i] = number > 0 ? new SegmentEntry(text, segments[number - 1]!) : text;
+    }
+    page.push(list);
+  }
+  return page;
+}
+
+/** `failed` is called before a read throws. */
+export function createPageStore(swap: Swap, failed: (error: unknown) => void): PageStore {
+  let size = 0;
+  // The garbage collector knows what no version of the tree can reach; reference counts would be easy to get wrong.
+  const segmentRegistry = new FinalizationRegistry(swap.free);
+  const pageRegistry = new FinalizationRegistry<SwapPointer>(pointer => {
+    size--;
+    swap.free(pointer);
+  });
+
+  function read(pointer: SwapPointer): string[] {
+    try {
+      return swap.read(pointer);
+    } catch (error) {
+      failed(error);
+      throw error;
+    }
+  }
+
+  async function writeSegments(planned: readonly (readonly Place[])[]): Promise<void> {
+    const entries = planned.map(places => places.map(([list, index]) => loadEntry(list[index]!)));
+    for (const [i, { pointer, parts }] of (await swap.writeDivisible(entries)).entries()) {
+      const segment = { pointer, read };
+      segmentRegistry.register(segment, pointer);
+      for (const [j, [list, index]] of planned[i]!.entries())
+        list[index] = new SegmentEntry(referenceTo(entries[i]![j]!, parts[j]!, segment), segment);
+    }
+  }
+
+  return {
+    get size() {
+      return size;
+    },
+    async write(pages) {
+      const planned = pages.flatMap(planSegments);
+      while (planned.length > 0) await writeSegments(planned.splice(0, SEGMENTS_PER_WRITE));
+      const kept = pages.map(keptSegments);
+      const pointers = await swap.write(pages.map((page, i) => encodePage(page, kept[i]!)));
+      size += pages.length;
+      return pointers.map((pointer, i) => {
+        const page = { pointer, segments: [...kept[i]!.keys()] };
+        pageRegistry.register(page, pointer);
+        return page;
+      });
+    },
+    read: ({ pointer, segments }) => decodePage(read(pointer), segments),
+  };
+}
