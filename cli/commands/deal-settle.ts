@@ -3,6 +3,7 @@ import { type DealStep, nextPayment, settleDeal } from '../../client/deal.ts';
 import type { DealPayment } from '../../client/deal-api.ts';
 import { canSettle, type DealStatus, dealStatus, dealStatusText } from '../../client/deal-status.ts';
 import { readDeal } from '../../client/deal-terms.ts';
+import { lookUpAll } from '../../client/lookups.ts';
 import { isTransient } from '../../client/node-faults.ts';
 import type { Wallet } from '../../client/wallet/wallet.ts';
 import type { Address } from '../../ledger/types/address.ts';
@@ -79,7 +80,7 @@ export function registerSettling(deal: Command): void {
       const session = await openSession(context, parseHash(id), options, null);
       const before = await fetchStates(session);
       const account = await openWallet(context.home, options.wallet, options);
-      await printResult(session, await settle(session, before, account, options.timeout));
+      await printResult(session, await settleOne(session, before, account, options.timeout));
     });
 }
 
@@ -152,7 +153,7 @@ async function accept(given: Context, deal: TransactionId, options: AcceptOption
   await showOwnTerms(session, payer, views, options);
   if (options.offline !== undefined) return writeOffline(session, payer, views, options);
   const account = await openWallet(home, options.wallet, options);
-  const settled = await settle(session, views, account, options.timeout);
+  const settled = await settleOne(session, views, account, options.timeout);
   const status = dealStatus(settled.answers);
   if (status.outcome === 'off') throw dealOverFault(status);
   await printResult(session, settled);
@@ -276,25 +277,26 @@ async function settle(
   before: readonly QueriedDeal[],
   account: Wallet,
   timeoutMs: number,
+  note: (text: string) => void,
 ): Promise<Answers<QueriedDeal>> {
-  const { context, deal, ledgers, unreachable } = session;
-  const { output } = context;
+  const { deal, ledgers, unreachable } = session;
   const [decider, ...others] = ledgers.map(each => each.rpc);
-  const onStep = ({ ledger, action }: DealStep) => output.note(`${ledger} ${STEP_WORDS[action]}`);
-  const release = onTerminationSignal(() => output.fault(interruptedFault(session)));
-  try {
-    const shouldAccept = session.payer !== null && isOpen(before);
-    const settleOptions = { account, shouldAccept, timeoutMs, onStep };
-    const settled = await settleDeal(deal, { decider: decider!, others }, settleOptions);
-    if (!settled.ok) {
-      const isUnreachable = settled.error.code === 'LEDGER_MISSING' && unreachable.length > 0;
-      throw await unsettledFault(session, before, isUnreachable ? unreachable[0]! : settled.error);
-    }
-    const views = await fetchDealViews(deal, ledgers);
-    return { ...views, unreachable: [...unreachable, ...views.unreachable] };
-  } finally {
-    release();
+  const onStep = ({ ledger, action }: DealStep) => note(`${ledger} ${STEP_WORDS[action]}`);
+  const shouldAccept = session.payer !== null && isOpen(before);
+  const settled = await settleDeal(deal, { decider: decider!, others }, { account, shouldAccept, timeoutMs, onStep });
+  if (!settled.ok) {
+    const isUnreachable = settled.error.code === 'LEDGER_MISSING' && unreachable.length > 0;
+    throw await unsettledFault(session, before, isUnreachable ? unreachable[0]! : settled.error);
   }
+  const views = await fetchDealViews(deal, ledgers);
+  return { ...views, unreachable: [...unreachable, ...views.unreachable] };
+}
+
+/** Settles the only deal of a command. */
+function settleOne(session: DealSession, before: readonly QueriedDeal[], account: Wallet, timeoutMs: number) {
+  const { output } = session.context;
+  const release = onTerminationSignal(() => output.fault(interruptedFault(settleCommand(session))));
+  return settle(session, before, account, timeoutMs, text => output.note(text)).finally(release);
 }
 
 type SettledDeal = { readonly id: TransactionId } & (
@@ -309,17 +311,19 @@ async function settleAll(context: Context, options: SettleOptions): Promise<void
   const unknown = reportUnreachable(output, unreachable);
   const due = (await dealsOf(resolveAddress(home, options.wallet), ledgers)).filter(canSettle);
   const account = due.length === 0 ? null : await openWallet(home, options.wallet, options);
-  const deals: SettledDeal[] = [];
-  for (const { id } of due)
+  const release = onTerminationSignal(() => output.fault(interruptedFault('run the command again')));
+  const deals = await lookUpAll(due, async ({ id }): Promise<SettledDeal> => {
     try {
       const session = await openSession(context, id, options, null);
-      const result = await settle(session, await fetchStates(session), account!, options.timeout);
+      const note = (text: string) => output.note(`${id}: ${text}`);
+      const result = await settle(session, await fetchStates(session), account!, options.timeout, note);
       if (result.unreachable.length > 0) throw await blockedFault(session, result.answers, result.unreachable[0]!);
-      deals.push({ id, ...dealStatus(result.answers), error: null });
+      return { id, ...dealStatus(result.answers), error: null };
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
-      deals.push({ id, error: error.toJSON() });
+      return { id, error: error.toJSON() };
     }
+  }).finally(release);
   const text = (each: SettledDeal) =>
     `${each.id}: ${each.error === null ? dealStatusText(each) : faultLine(each.error)}`;
   output.answer(
@@ -337,10 +341,10 @@ async function settleAll(context: Context, options: SettleOptions): Promise<void
   if (unreachable.length > 0) throw new FaultError(unreachable[0]!);
 }
 
-const interruptedFault = (session: DealSession): Fault => ({
+const interruptedFault = (hint: string): Fault => ({
   code: 'OUTCOME_UNKNOWN',
   message: 'interrupted: what is set aside stays set aside until somebody settles the deal',
-  hint: settleCommand(session),
+  hint,
 });
 
 /** Refusals that concern only the signing account: another account can settle the deal. */

@@ -194,11 +194,15 @@ it('accept gets back what it has set aside if the other account was frozen since
   expect(shown.json()).toMatchObject({ outcome: 'off', payments: [{ status: 'returned' }, { status: 'returned' }] });
 });
 
-it('settle without an id returns what a wallet has set aside for deals that are off', async () => {
-  const id = await offer('0.1 QRT', '0.2 QRT');
+async function acceptWithoutSettling(id: string): Promise<void> {
   const file = join(temporaryDirectory(), 'accepted.json');
   await run('deal', 'accept', id, '--wallet', 'bob', '--offline', file);
   (await runCli(['tx', 'submit', file, '--rpc', servers[1]!.url, '--json'], { env })).json();
+}
+
+it('settle without an id returns what a wallet has set aside for deals that are off', async () => {
+  const id = await offer('0.1 QRT', '0.2 QRT');
+  await acceptWithoutSettling(id);
   const calledOff = await runCli(['deal', 'call-off', id, '--wallet', 'alice', '--rpc', servers[0]!.url], { env });
   expect(calledOff.code).toBe(0);
   const settled = await run('deal', 'settle', '--wallet', 'bob', '--json');
@@ -210,6 +214,17 @@ it('settle without an id returns what a wallet has set aside for deals that are 
   );
   const incomplete = await run('deal', 'settle', '--wallet', 'bob', '--other', 'http://127.0.0.1:9');
   expect([incomplete.code, incomplete.stderr]).toEqual([1, expect.stringContaining('error: UNREACHABLE')]);
+});
+
+it('settle without an id settles several deals, and names the deal of each step', async () => {
+  const ids = [await offer('0.1 QRT', '0.2 QRT'), await offer('0.3 QRT', '0.4 QRT')];
+  for (const id of ids) await acceptWithoutSettling(id);
+  const { stdout, stderr, code } = await run('deal', 'settle', '--wallet', 'bob');
+  expect(code).toBe(0);
+  for (const id of ids) {
+    expect(stdout).toContain(`${id}: made: all is paid`);
+    expect(stderr).toMatch(new RegExp(`${id}: .+ records how it ended`));
+  }
 });
 
 it('list shows the deal that ended last above earlier ones, whenever they were to expire', async () => {
