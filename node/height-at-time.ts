@@ -1,6 +1,6 @@
 import type { Header } from '../ledger/types/header.ts';
 import type { Height, Millis } from '../ledger/types/ids.ts';
-import { lowerBound } from './lower-bound.ts';
+import { lowerBound } from '../ledger/types/lower-bound.ts';
 
 export interface HeaderSource {
   /** Returns the header of a final block that is kept. */

@@ -14,9 +14,9 @@ import { verifyEach as verifySignatures } from '#crypto';
 import type { SignatureClaim as Claim } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
+import { lowerBound } from '../../ledger/types/lower-bound.ts';
 import { costOfSignature } from '../../ledger/types/signature-cost.ts';
 import { createFairShare, type FairShare } from '../fair-share.ts';
-import { lowerBound } from '../lower-bound.ts';
 import { noteShortStep } from '../scheduler.ts';
 import type { VerificationPool } from './verification-pool.ts';
 

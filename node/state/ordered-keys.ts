@@ -3,7 +3,7 @@
  * step, during which the state does not change; the database can list keys only asynchronously. There are a few keys
  * for each recorded event, so they are compressed, and outside of the JavaScript heap.
  */
-import { lowerBound } from '../lower-bound.ts';
+import { lowerBound } from '../../ledger/types/lower-bound.ts';
 import { KeyChunk } from './key-chunk.ts';
 
 /** Keys are ASCII text. Those that only limit a list can be any text. */

@@ -3,7 +3,7 @@
  * Allocation: A Survey and Critical Review, 1995, §3.4). Slots of fixed sizes would not do: the pages of a state all
  * grow together, and would leave a full set of unused slots behind in every size.
  */
-import { lowerBound } from '../lower-bound.ts';
+import { lowerBound } from '../../ledger/types/lower-bound.ts';
 
 /** Offsets and lengths are in bytes. */
 export interface ExtentAllocator {

@@ -4,13 +4,8 @@ import { containments } from '../containers.ts';
 import { DEPTH_MAX } from '../contents.ts';
 import { isVoid } from '../record.ts';
 import { segment, type Thing, thingOfPath, uriOfSegment } from '../state-keys.ts';
+import { addPeriod, FOR_EVER, type Period, periodsWithin } from './periods.ts';
 import { keysUnder, type Reader } from './reader.ts';
-
-/** The first and the last moment of a period; both belong to it. */
-export type Period = readonly [from: Millis, until: Millis];
-
-const FOR_EVER = Number.MAX_SAFE_INTEGER;
-export const ALWAYS: readonly Period[] = [[0, FOR_EVER]];
 
 /** A thing in a container, both given by their ids. */
 export interface Containment {
@@ -30,15 +25,26 @@ function readContainment(reader: Reader, thing: Thing, container: string, record
   return { thing: thing.uri, container, from: entry.from, until, record };
 }
 
+/** Skipping so many keys takes about as long as reading an entry. */
+const SKIPPED_PER_STEP = 8;
+
 /**
- * Every container that a thing was in. Yields undefined for entries of void events, so that callers can count all
- * reads.
+ * Every container that a thing was in, except those that `isSkipped` names. Yields undefined for entries of void events,
+ * and now and then for skipped ones, so that callers can count all work.
  */
-export function* containmentsOf(reader: Reader, uri: string): Generator<Containment | undefined, void> {
+export function* containmentsOf(
+  reader: Reader,
+  uri: string,
+  isSkipped?: (container: string) => boolean,
+): Generator<Containment | undefined, void> {
+  let skipped = 0;
   for (const rest of keysUnder(reader, `supply/stay/${segment(uri)}/`)) {
     const parts = rest.split('/');
-    const [container, record] = parts.splice(-2) as [string, Hash];
-    yield readContainment(reader, thingOfPath([segment(uri), ...parts].join('/')), uriOfSegment(container), record);
+    const [containerSegment, record] = parts.splice(-2) as [string, Hash];
+    const container = uriOfSegment(containerSegment);
+    if (!isSkipped?.(container))
+      yield readContainment(reader, thingOfPath([segment(uri), ...parts].join('/')), container, record);
+    else if (skipped++ % SKIPPED_PER_STEP === 0) yield;
   }
 }
 
@@ -53,48 +59,42 @@ export function* containmentsIn(reader: Reader, container: string): Generator<Co
   }
 }
 
-/** Adds a period to `periods`, which do not overlap, and merges it with those that it touches. */
-export function mergePeriod(periods: readonly Period[], [from, until]: Period): readonly Period[] {
-  const separate: Period[] = [];
-  let [first, last] = [from, until];
-  for (const each of periods) {
-    if (each[1] < from || each[0] > until) separate.push(each);
-    else [first, last] = [Math.min(first, each[0]), Math.max(last, each[1])];
-  }
-  return [...separate, [first, last]];
+interface WalkOptions {
+  /** Selects the containments to follow, by default all. */
+  readonly counts?: (containment: Containment) => boolean;
+  /** Names containers that a walk `around` neither reads nor follows. */
+  readonly isSkipped?: (container: string) => boolean;
+  /**
+   * The periods for which earlier calls have visited each thing. They are not visited again, which matters when a
+   * thousand bottles were on one pallet.
+   */
+  readonly followed?: Map<string, Period[]>;
 }
 
 /**
  * Finds what was inside the given things, or around them, during the given periods of each: through all levels, nearest
  * first. The periods in the results are cut to the time in which they apply to the given things. Yields undefined for
  * each entry that it reads, so that callers can bound and interrupt the work.
- *
- * `counts` selects the containments to follow, by default all. `followed` contains the periods for which earlier calls
- * have visited each thing. They are not visited again, which matters when a thousand bottles were on one pallet.
  */
 export function* walkContainments(
   reader: Reader,
   start: ReadonlyMap<string, readonly Period[]>,
   direction: 'inside' | 'around',
-  counts: (containment: Containment) => boolean = () => true,
-  followed: Map<string, readonly Period[]> | null = null,
+  { counts = () => true, isSkipped, followed }: WalkOptions = {},
 ): Generator<Containment | undefined, void> {
   let level = start;
   // The bound on the depth also ends a walk through things that were recorded inside each other at the same moment.
   for (let depth = 0; depth < DEPTH_MAX; depth++) {
-    const nextLevel = new Map<string, readonly Period[]>();
+    const nextLevel = new Map<string, Period[]>();
     for (const [uri, periods] of level) {
-      for (const containment of direction === 'inside' ? containmentsIn(reader, uri) : containmentsOf(reader, uri)) {
+      const all = direction === 'inside' ? containmentsIn(reader, uri) : containmentsOf(reader, uri, isSkipped);
+      for (const containment of all) {
         yield;
         if (containment === undefined || !counts(containment)) continue;
         const found = direction === 'inside' ? containment.thing : containment.container;
-        for (const [from, until] of periods) {
-          const common: Period = [Math.max(from, containment.from), Math.min(until, containment.until)];
-          if (common[1] < common[0]) continue;
-          const before = followed?.get(found) ?? [];
-          if (before.some(each => each[0] <= common[0] && common[1] <= each[1])) continue;
-          followed?.set(found, mergePeriod(before, common));
-          nextLevel.set(found, mergePeriod(nextLevel.get(found) ?? [], common));
+        for (const common of periodsWithin(periods, [containment.from, containment.until])) {
+          if (followed && !addPeriod(followed, found, common)) continue;
+          addPeriod(nextLevel, found, common);
           yield { ...containment, from: common[0], until: common[1] };
         }
       }

@@ -7,7 +7,8 @@ import type { Id } from '../epcis/epc-id.ts';
 import { hashUri, parseEventHash } from '../epcis/event-hash.ts';
 import { declarationRecords, type EventRecord, eventRecords, sortableTime, witnesses } from '../record.ts';
 import { segment } from '../state-keys.ts';
-import { ALWAYS, walkContainments } from './containments.ts';
+import { walkContainments } from './containments.ts';
+import { ALWAYS } from './periods.ts';
 import { keysUnder, type Page, type Reader } from './reader.ts';
 
 /** One event of an id's history. */

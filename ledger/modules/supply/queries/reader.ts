@@ -30,6 +30,8 @@ export const LAST = '\x7f';
 
 /** How many entries a query reads at a time when it needs all of them. */
 const CHUNK = 200;
+/** Many callers stop after a key or two. */
+const FIRST_CHUNK = 8;
 
 /**
  * Reads an index of the state. docs/protocol.md, "Supply: state keys", lists the prefixes and what follows them.
@@ -44,10 +46,10 @@ export function* keysUnder(
   method: 'list' | 'listBack' = 'list',
 ): Generator<string> {
   let after = start;
-  for (;;) {
-    const rows: readonly Row[] = reader[method](prefix, after, CHUNK);
+  for (let count = FIRST_CHUNK; ; count = Math.min(4 * count, CHUNK)) {
+    const rows: readonly Row[] = reader[method](prefix, after, count);
     for (const { key } of rows) yield key.slice(prefix.length);
-    if (rows.length < CHUNK) return;
+    if (rows.length < count) return;
     after = rows.at(-1)!.key;
   }
 }

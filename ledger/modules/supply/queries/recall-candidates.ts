@@ -18,6 +18,8 @@ import { uncountedPrefix } from './uncounted.ts';
 export interface RecallCandidates {
   /** Containers that no recall concerns, nor anything that ever was inside them. There may be others. */
   readonly unconcerned: ReadonlySet<string>;
+  /** True only if no recall concerns anything for having been inside this container. Learns more with each call. */
+  readonly isUnreached: (container: string) => boolean;
   /**
    * Items of a lot, including all that a recall concerns other than one of the item itself or one that concerns the
    * whole lot. A lot is missing if there was too much to read.
@@ -63,7 +65,7 @@ function mayBeItemOf(reader: Reader, lots: ReadonlySet<string>, id: string): boo
 }
 
 /** `unconcerned` is filled on the way, and is valid whenever the search is given up. */
-function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<string>) {
+function createSearch(reader: Reader, { within: reachedIn }: RecallReach, unconcerned: Set<string>) {
   const opened = new Set<string>();
 
   function* isReached(id: string, reached: ReachedIds | null): Coroutine<boolean> {
@@ -130,6 +132,27 @@ function* containersOf(reader: Reader, kind: string): Generator<string, void> {
   for (const rest of keysUnder(reader, UNCOUNTED_INSIDE + segment(kind))) yield firstIdOf(segment(kind) + rest);
 }
 
+/** So many steps from the recalls take about as long as reading when a thing was in a container. */
+const STEPS_PER_CONTAINER = 5;
+/** Lower than {@link STEPS_MAX}, because what was found stays in memory with an answer that has a next page. */
+const FILTER_STEPS_MAX = 100_000;
+
+/**
+ * The crates of a pool have each been on hundreds of pallets, but most things were in few containers. It is not known
+ * beforehand which search is shorter, so the one from the recalls advances a little for each container that is asked about.
+ */
+function createContainerFilter(reader: Reader): RecallCandidates['isUnreached'] {
+  let followed: ReadonlySet<string> | null = null;
+  function* search(): Coroutine<void> {
+    ({ followed } = yield* followRecalls(reader));
+  }
+  const steps = search().take(FILTER_STEPS_MAX);
+  return container => {
+    for (let i = 0; i < STEPS_PER_CONTAINER && followed === null; i++) steps.next();
+    return followed !== null && !followed.has(container);
+  };
+}
+
 /** Searches for all things of one answer. What is not found within the limit is left to the caller. */
 export function* findRecallCandidates(reader: Reader, uris: readonly string[], few = FEW): Coroutine<RecallCandidates> {
   const unconcerned = new Set<string>();
@@ -154,5 +177,5 @@ export function* findRecallCandidates(reader: Reader, uris: readonly string[], f
     const steps = searchAll();
     for (let count = 0; count < STEPS_MAX && !steps.next().done; count++) yield;
   }
-  return { unconcerned, itemsByLot };
+  return { unconcerned, isUnreached: createContainerFilter(reader), itemsByLot };
 }

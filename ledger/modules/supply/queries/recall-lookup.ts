@@ -9,8 +9,9 @@ import { insideOf, placePath } from '../place.ts';
 import { eventRecords } from '../record.ts';
 import { issuerOf } from '../registration.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';
-import { ALWAYS, type Period, walkContainments } from './containments.ts';
+import { walkContainments } from './containments.ts';
 import { type EventAnswer, eventOf } from './events.ts';
+import { ALWAYS, type Period } from './periods.ts';
 import { firstIdOf, isListed, keysUnder, type Reader } from './reader.ts';
 import { introducedAt } from './recall.ts';
 import { findRecallCandidates, type RecallCandidates } from './recall-candidates.ts';
@@ -86,14 +87,12 @@ const NEVER_USED = Number.MAX_SAFE_INTEGER;
  * What was followed already, shared by all causes of one answer. The bottles of a lot were made, packed and shipped
  * together, so their common history is followed only once.
  */
-interface Followed {
+interface Followed extends Pick<RecallCandidates, 'unconcerned' | 'isUnreached'> {
   readonly reached: Map<string, Reach>;
   /** Transformations, see {@link transformationEdges}. */
   readonly through: Map<string, number>;
   /** Containers, see {@link walkContainments}. */
-  readonly around: Map<string, readonly Period[]>;
-  /** Containers that need not be followed at all. */
-  readonly unconcerned: ReadonlySet<string>;
+  readonly around: Map<string, Period[]>;
 }
 
 /**
@@ -103,7 +102,7 @@ interface Followed {
 function* causes(
   reader: Reader,
   first: Cause,
-  { reached, through, around }: Followed,
+  { reached, through, around, isUnreached }: Followed,
 ): Generator<Cause | undefined, void> {
   const queue = [first];
   for (const cause of queue) {
@@ -127,13 +126,11 @@ function* causes(
     }
     // The outer containers of a container were found together with it.
     if (reach < REACH.all) continue;
-    for (const containment of walkContainments(
-      reader,
-      new Map([[id, ALWAYS]]),
-      'around',
-      each => !isPart(reader, each),
-      around,
-    )) {
+    for (const containment of walkContainments(reader, new Map([[id, ALWAYS]]), 'around', {
+      counts: each => !isPart(reader, each),
+      isSkipped: isUnreached,
+      followed: around,
+    })) {
       if (containment !== undefined) add('wasIn', { id: containment.container, reach: REACH.inside });
       yield;
     }
@@ -179,12 +176,9 @@ function* causesOf(
     if (id === undefined) yield;
     else yield* from(id, 'contains');
   // Former parts are skipped: when a faulty part was replaced, the fault went with it.
-  for (const containment of walkContainments(
-    reader,
-    new Map([[thing, ALWAYS]]),
-    'inside',
-    each => !unconcerned.has(each.thing) && !isPart(reader, each),
-  )) {
+  for (const containment of walkContainments(reader, new Map([[thing, ALWAYS]]), 'inside', {
+    counts: each => !unconcerned.has(each.thing) && !isPart(reader, each),
+  })) {
     if (containment === undefined) yield;
     else yield* from(containment.thing, 'contained');
   }
@@ -248,7 +242,7 @@ type Found = Omit<RecallAnswer, 'event'> & { readonly event: Hash };
 function* findings(
   reader: Reader,
   start: string,
-  { unconcerned, itemsByLot }: RecallCandidates,
+  { unconcerned, isUnreached, itemsByLot }: RecallCandidates,
 ): Generator<Found | undefined, void> {
   const checked = new Set<string>();
   /** All valid recalls of a thing as one. */
@@ -307,7 +301,7 @@ function* findings(
       if (id !== undefined && isItemOf(reader, lot, id)) yield* recallOf(id, 'itemsOfIt');
     }
   }
-  const followed: Followed = { reached: new Map(), through: new Map(), around: new Map(), unconcerned };
+  const followed: Followed = { reached: new Map(), through: new Map(), around: new Map(), unconcerned, isUnreached };
   yield* recallsBy(causesOf(reader, start, null, followed));
   if (isListed(reader, 'lot', start)) {
     yield* recallsOfItems(start);

@@ -20,8 +20,12 @@ export interface ReachedIds {
   readonly lots: ReadonlySet<string>;
 }
 
-/** Reads what recalls lead to within a class; null if nothing. */
-export type RecallReach = (kind: string) => Coroutine<ReachedIds | null>;
+export interface RecallReach {
+  /** Reads what recalls lead to within a class; null if nothing. */
+  within(kind: string): Coroutine<ReachedIds | null>;
+  /** Includes every container whose contents a recall concerns because they were inside it. */
+  readonly followed: ReadonlySet<string>;
+}
 
 /** Key families that lead from a thing to others: what was made from it, and what was in it. */
 const FAMILIES = ['use', 'guest'] as const;
@@ -107,14 +111,14 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
     }
     yield* add(guestsOf(reader, id));
   }
-  return readOnDemand(reader, groupsByClass, direct);
+  return { within: readOnDemand(reader, groupsByClass, direct), followed: queue };
 }
 
 function readOnDemand(
   reader: Reader,
   groupsByClass: ReadonlyMap<string, readonly IdGroup[]>,
   direct: ReadonlySet<IdGroup>,
-): RecallReach {
+): RecallReach['within'] {
   const known = new Map<string, ReachedIds>();
   return function* (kind) {
     const groups = groupsByClass.get(kind);

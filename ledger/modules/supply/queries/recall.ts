@@ -5,14 +5,8 @@ import { classUriOf, type Id } from '../epcis/epc-id.ts';
 import { itemLot, items, lots } from '../item.ts';
 import { eventRecords } from '../record.ts';
 import { segment } from '../state-keys.ts';
-import {
-  type Containment,
-  containmentsIn,
-  containmentsOf,
-  mergePeriod,
-  type Period,
-  walkContainments,
-} from './containments.ts';
+import { type Containment, containmentsIn, containmentsOf, walkContainments } from './containments.ts';
+import { addPeriod, type Period } from './periods.ts';
 import { keysUnder, type Reader } from './reader.ts';
 import {
   type Findings,
@@ -115,7 +109,7 @@ function* companions(
     event,
     void: false,
   });
-  const containers = new Map<string, readonly Period[]>();
+  const containers = new Map<string, Period[]>();
   for (const uri of bad) {
     yield;
     if (uri === undefined) continue;
@@ -124,7 +118,7 @@ function* companions(
       yield;
       if (containment === undefined) continue;
       const { container, from, until } = containment;
-      containers.set(container, mergePeriod(containers.get(container) ?? [], [from, until]));
+      addPeriod(containers, container, [from, until]);
       yield found(container, 'contained', uri, containment.record);
       for (const other of yield* othersIn(container))
         if (other.thing !== uri && other.from <= until && from <= other.until)

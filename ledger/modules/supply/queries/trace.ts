@@ -8,7 +8,8 @@ import { itemLot, items, lots } from '../item.ts';
 import { attestations, declarationRecords, eventRecords } from '../record.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';
 import { transformationOfPath } from '../transformations.ts';
-import { ALWAYS, type Containment, walkContainments } from './containments.ts';
+import { type Containment, walkContainments } from './containments.ts';
+import { ALWAYS } from './periods.ts';
 import { firstIdOf, idsOf, keysUnder, type Page, type Reader } from './reader.ts';
 
 export type Direction = 'upstream' | 'downstream';
@@ -234,7 +235,7 @@ function* nestedEdges(
 ): Generator<Edge | undefined> {
   const counts = (containment: Containment) =>
     direction === 'upstream' || isPart(reader, containment) === (relation === 'around');
-  for (const containment of walkContainments(reader, new Map([[uri, ALWAYS]]), relation, counts)) {
+  for (const containment of walkContainments(reader, new Map([[uri, ALWAYS]]), relation, { counts })) {
     if (containment === undefined) {
       yield;
       continue;

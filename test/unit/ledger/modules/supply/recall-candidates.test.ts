@@ -1,6 +1,6 @@
 /** The search from the recalls must change how much a look-up reads, and never what it finds. */
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { parseId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { findRecallCandidates } from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
@@ -68,7 +68,14 @@ const nearest = (reader: Reader, texts: readonly string[]) =>
 /** A search that rules out no container, and finds these items. */
 function* given(itemsByLot: Record<string, readonly string[]>): ReturnType<typeof findRecallCandidates> {
   yield;
-  return { unconcerned: new Set(), itemsByLot: new Map(Object.entries(itemsByLot)) };
+  return { unconcerned: new Set(), isUnreached: () => false, itemsByLot: new Map(Object.entries(itemsByLot)) };
+}
+
+/** A search that rules out as much as it can from the start. */
+function* fullSearch(reader: Reader, uris: readonly string[]): ReturnType<typeof findRecallCandidates> {
+  const candidates = yield* findRecallCandidates(reader, uris, 0);
+  while (!candidates.isUnreached('https://example.com/unknown')) yield;
+  return candidates;
 }
 
 // Some ids begin with others, and go on with a character that sorts before or after the `/` that ends an id in a key.
@@ -123,7 +130,7 @@ it('finds the same recalls from the recalls as from each item and all contents',
         const allItems = {
           [id.uri]: [...lotEdges(reader, id.uri, 'downstream', 'verified')].flatMap(each => each?.id ?? []),
         };
-        const [expected, found] = [given(allItems), findRecallCandidates(reader, uris, 0)].map(search => {
+        const [expected, found] = [given(allItems), fullSearch(reader, uris)].map(search => {
           const { items } = runToCompletion(recallsOf(reader, id, search).page(null, 50))!;
           return items.map(each => [each.concern, each.id] as const).sort();
         });
@@ -159,6 +166,21 @@ it('reads as much for large lots and full pallets as for small ones, however man
     return reader.reads;
   });
   expect(large).toBe(small);
+});
+
+it('does not read the history of reused crates, except for the pallets that are recalled', () => {
+  const crates = range(20).map(String).map(crate);
+  const reader = readerAfter(
+    commission(0, crates, { quantityList: [amount(LOT('A'), 20)] }),
+    ...range(20).flatMap(i => [pack(2 * i + 1, PALLET(i), crates), unpack(2 * i + 2, PALLET(i), [])]),
+    ...crates.map(each => pack(41, each, [], { childQuantityList: [amount(LOT('A'), 1)] })),
+    pack(42, PALLET(99), crates.slice(-1)),
+    ...[3, 99].map(PALLET).map(recall),
+  );
+  const get = vi.spyOn(reader, 'get');
+  const { items } = runToCompletion(recallsOf(reader, idIn(LOT('A'))).page(null, 50))!;
+  expect(items).toMatchObject([{ concern: 'wasIn', id: idIn(PALLET(99)).uri }]);
+  expect(get.mock.calls.filter(([key]) => key.startsWith('supply/stay/')).length).toBeLessThan(100);
 });
 
 it('opens only the case that has the recalled item', () => {
