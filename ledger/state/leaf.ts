@@ -90,7 +90,7 @@ export const leafMemory = (leaf: Leaf): number =>
   OBJECT_BYTES + (typeof leaf === 'string' ? leaf.length : leaf.reduce((sum, entry) => sum + entryMemory(entry), 0));
 
 /** Returns the same leaf as one string, however long its values are. */
-export const joinedLeaf = (leaf: Leaf): string => (typeof leaf === 'string' ? leaf : join(leaf, 0, leaf.length));
+export const joinedLeaf = (leaf: readonly LeafEntry[]): string => join(leaf, 0, leaf.length);
 
 /** Returns the leaf with the entries from index `from` to `to`, which are in ascending order of path. */
 export function leafOf(entries: readonly LeafEntry[], from: number, to: number): Leaf {

@@ -6,13 +6,13 @@
 import { ENTRY_BYTES, type Entry } from '../../ledger/state/change.ts';
 import { headOf, joinedLeaf, type LeafEntry, loadEntry, type StoredEntry } from '../../ledger/state/leaf.ts';
 import type { Piece } from '../../ledger/state/paging.ts';
-import { LENGTH_BYTES, type Swap, type SwapPointer } from '../storage/swap.ts';
+import { type DiskEvents, LENGTH_BYTES, type Swap, type SwapPointer } from '../storage/swap.ts';
 
 /** Copying shorter entries with their page takes less time than having an object for each. */
 const LONG_ENTRY_BYTES = 512;
 /** A segment takes some 170 bytes of memory, which no setting limits. Entries that fill none stay in their page. */
 const SEGMENT_BYTES = 16 * 1024;
-/** A page that needs less than this share of a segment takes its entries out of it. */
+/** A page that needs no more than this share of a segment takes its entries out of it. */
 const SEGMENT_SHARE_MIN = 1 / 2;
 const SEGMENTS_PER_WRITE = 128;
 
@@ -122,7 +122,7 @@ function encodePage(page: readonly Piece[], kept: ReadonlyMap<Segment, number>):
   const strings: string[] = [];
   for (const piece of page) {
     if (typeof piece === 'string' || !piece.some(isLong)) {
-      strings.push(joinedLeaf(piece));
+      strings.push(typeof piece === 'string' ? piece : joinedLeaf(piece));
       continue;
     }
     const first = strings.push(LIST_PREFIX) - 1;
@@ -155,8 +155,7 @@ function decodePage(strings: readonly string[], segments: readonly Segment[]): P
   return page;
 }
 
-/** `failed` is called before a read throws. */
-export function createPageStore(swap: Swap, failed: (error: unknown) => void): PageStore {
+export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): PageStore {
   let size = 0;
   // The garbage collector knows what no version of the tree can reach; reference counts would be easy to get wrong.
   const segmentRegistry = new FinalizationRegistry(swap.free);
@@ -166,6 +165,7 @@ export function createPageStore(swap: Swap, failed: (error: unknown) => void): P
   });
 
   function read(pointer: SwapPointer): string[] {
+    didRead();
     try {
       return swap.read(pointer);
     } catch (error) {
@@ -191,6 +191,7 @@ export function createPageStore(swap: Swap, failed: (error: unknown) => void): P
     async write(pages) {
       const planned = pages.flatMap(planSegments);
       while (planned.length > 0) await writeSegments(planned.splice(0, SEGMENTS_PER_WRITE));
+      // The lists refer to the new segments by now.
       const kept = pages.map(keptSegments);
       const pointers = await swap.write(pages.map((page, i) => encodePage(page, kept[i]!)));
       size += pages.length;

@@ -40,7 +40,7 @@ export interface StateCache {
   readonly pages: number;
   /** Size of the swap file, including freed space. */
   readonly diskBytes: number;
-  /** Branches read from the disk since the start. */
+  /** Branches and long values read from the disk since the start. */
   readonly reads: number;
   /** Keeps the ids of the deduplication window in the same swap file. */
   readonly idChunks: ChunkStore;
@@ -92,7 +92,7 @@ export async function openStateCache(
     if (!closed) fatal(error);
   }
 
-  const pages = createPageStore(swap, failed);
+  const pages = createPageStore(swap, { failed, didRead: () => reads++ });
 
   class SwappedPage implements Page {
     readonly stored: StoredPage;
@@ -104,7 +104,6 @@ export async function openStateCache(
     }
 
     read(branch: Branch): BranchContent {
-      reads++;
       const below = unflattenBranch(pages.read(this.stored));
       // The branch stays in memory, unless that is full or an update waits for some to be freed.
       if (residentBytes < bytesMax && memoryFreed === null) {

@@ -3,7 +3,7 @@
  * and hardly any is looked at again (docs/decisions/0048-swap-recorded-ids.md).
  */
 import type { ChunkStore } from '../../ledger/recorded-ids.ts';
-import type { Swap, SwapPointer } from '../storage/swap.ts';
+import type { DiskEvents, Swap, SwapPointer } from '../storage/swap.ts';
 
 /** The newest chunks stay in memory, 1.5 MB: transactions that arrive twice mostly do so within seconds. */
 const RESIDENT_CHUNKS = 256;
@@ -12,12 +12,7 @@ interface Place {
   content: Int32Array | SwapPointer;
 }
 
-interface DiskEvents {
-  /** The disk has failed. A read then throws too; a chunk that was not written stays in memory. */
-  failed(error: unknown): void;
-  didRead(): void;
-}
-
+/** A chunk that could not be written stays in memory. */
 export function swapChunks(
   swap: Pick<Swap, 'writeBytes' | 'readBytes' | 'free'>,
   { failed, didRead }: DiskEvents,

@@ -18,6 +18,14 @@ export interface SwapPointer {
   readonly checksum: number;
 }
 
+/** What the users of swap space report. */
+export interface DiskEvents {
+  /** The disk has failed. A read then throws too. */
+  failed(error: unknown): void;
+  /** Must be called for every read: otherwise the wait for it counts against nobody's quota. */
+  didRead(): void;
+}
+
 /** Strings must be binary strings, with one character for each byte. */
 export interface Swap {
   /** Size of the file, including freed space. */

@@ -224,6 +224,14 @@ describe('long values beyond the cache', () => {
     expect(cache.diskBytes).toBeLessThan(1.2 * STATE_BYTES);
   });
 
+  it('count as reads of the disk, by which waits are charged to a quota', async () => {
+    const cache = await cacheOf(100_000);
+    const tree = treeFrom(entriesOf(100, 20_000));
+    await cache.update(tree, []);
+    for (let i = 0; i < 10; i++) tree.get(keyOf(i));
+    expect(cache.reads).toBe(1 + 10);
+  });
+
   it('leave the memory of a later block too', async () => {
     const tree = treeFrom(entriesOf(KEYS, LENGTH));
     const later = update(tree, new Map(entriesOf(50)));
