@@ -312,6 +312,7 @@ async function settleAll(context: Context, options: SettleOptions): Promise<void
   const due = (await dealsOf(resolveAddress(home, options.wallet), ledgers)).filter(canSettle);
   const account = due.length === 0 ? null : await openWallet(home, options.wallet, options);
   const release = onTerminationSignal(() => output.fault(interruptedFault('run the command again')));
+  // This may try a deal twice, which does nothing twice.
   const deals = await lookUpAll(due, async ({ id }): Promise<SettledDeal> => {
     try {
       const session = await openSession(context, id, options, null);

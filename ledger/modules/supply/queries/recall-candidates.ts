@@ -12,13 +12,24 @@ import { insideOf, placePath } from '../place.ts';
 import { segment } from '../state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
 import { firstIdOf, idAfter, idsOf, keysUnder, type Reader } from './reader.ts';
-import { followRecalls, isItemOf, itemsAmong, itemsOfLots, type ReachedIds, type RecallReach } from './recall-reach.ts';
+import {
+  findRecallReach,
+  followRecalls,
+  isItemOf,
+  itemsAmong,
+  itemsOfLots,
+  type ReachedIds,
+  type RecallReach,
+} from './recall-reach.ts';
 import { uncountedPrefix } from './uncounted.ts';
 
 export interface RecallCandidates {
   /** Containers that no recall concerns, nor anything that ever was inside them. There may be others. */
   readonly unconcerned: ReadonlySet<string>;
-  /** True only if no recall concerns anything for having been inside this container. Learns more with each call. */
+  /**
+   * True only if, at the first call, no recall concerned anything for having been inside this container. Learns more with
+   * each call.
+   */
   readonly isUnreached: (container: string) => boolean;
   /**
    * Items of a lot, including all that a recall concerns other than one of the item itself or one that concerns the
@@ -65,7 +76,7 @@ function mayBeItemOf(reader: Reader, lots: ReadonlySet<string>, id: string): boo
 }
 
 /** `unconcerned` is filled on the way, and is valid whenever the search is given up. */
-function createSearch(reader: Reader, { within: reachedIn }: RecallReach, unconcerned: Set<string>) {
+function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<string>) {
   const opened = new Set<string>();
 
   function* isReached(id: string, reached: ReachedIds | null): Coroutine<boolean> {
@@ -144,7 +155,7 @@ const FILTER_STEPS_MAX = 100_000;
 function createContainerFilter(reader: Reader): RecallCandidates['isUnreached'] {
   let followed: ReadonlySet<string> | null = null;
   function* search(): Coroutine<void> {
-    ({ followed } = yield* followRecalls(reader));
+    followed = yield* followRecalls(reader);
   }
   const steps = search().take(FILTER_STEPS_MAX);
   return container => {
@@ -165,7 +176,7 @@ export function* findRecallCandidates(reader: Reader, uris: readonly string[], f
   }
 
   function* searchAll(): Coroutine<void> {
-    const search = createSearch(reader, yield* followRecalls(reader), unconcerned);
+    const search = createSearch(reader, yield* findRecallReach(reader), unconcerned);
     for (const lot of largeLots) {
       const found = yield* search.candidatesOf(lot);
       if (found.length <= ITEMS_MAX) itemsByLot.set(lot, found);

@@ -20,12 +20,8 @@ export interface ReachedIds {
   readonly lots: ReadonlySet<string>;
 }
 
-export interface RecallReach {
-  /** Reads what recalls lead to within a class; null if nothing. */
-  within(kind: string): Coroutine<ReachedIds | null>;
-  /** Includes every container whose contents a recall concerns because they were inside it. */
-  readonly followed: ReadonlySet<string>;
-}
+/** Reads what recalls lead to within a class; null if nothing. */
+export type RecallReach = (kind: string) => Coroutine<ReachedIds | null>;
 
 /** Key families that lead from a thing to others: what was made from it, and what was in it. */
 const FAMILIES = ['use', 'guest'] as const;
@@ -62,19 +58,24 @@ export function* itemsAmong(
   return found;
 }
 
-/** Follows all recalls. Yields after every few look-ups. */
-export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
-  const groupsByClass = new Map<string, IdGroup[]>();
+/**
+ * Follows all recalls, and tells `onGroup` what they lead to. The result includes every container whose contents a recall
+ * concerns because they were inside it. Yields after every few look-ups.
+ */
+export function* followRecalls(
+  reader: Reader,
+  onGroup?: (group: IdGroup, isRecalled: boolean) => void,
+): Coroutine<ReadonlySet<string>> {
+  const recalledClasses = new Set<string>();
   const queue = new Set<string>();
   const transformations = new Set<string>();
 
-  function* add(groups: Iterable<IdGroup>): Coroutine<void> {
+  function* add(groups: Iterable<IdGroup>, isRecalled = false): Coroutine<void> {
     for (const group of groups) {
       yield;
       const { kind } = group;
-      const others = groupsByClass.get(kind);
-      if (others === undefined) groupsByClass.set(kind, [group]);
-      else others.push(group);
+      if (isRecalled) recalledClasses.add(kind);
+      onGroup?.(group, isRecalled);
       // Bottles are not made into anything, and nothing is packed into them. They are read when somebody asks.
       if (FAMILIES.every(family => idAfter(reader, family, segment(kind), null) === null)) continue;
       yield* enqueue(group.ids());
@@ -88,10 +89,8 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
     }
   }
 
-  yield* add(groupsUnder(reader, 'supply/recalled/'));
-  const direct = new Set<IdGroup>();
-  for (const [kind, groups] of groupsByClass) {
-    for (const group of groups) direct.add(group);
+  yield* add(groupsUnder(reader, 'supply/recalled/'), true);
+  for (const kind of recalledClasses) {
     // Things that were made from the class, without a lot number, may have been made from what is recalled of it.
     yield* add([{ kind, ids: () => [kind] }]);
     if (isListed(reader, 'recalled', kind)) for (const family of FAMILIES) yield* enqueue(idsOf(reader, family, kind));
@@ -111,14 +110,27 @@ export function* followRecalls(reader: Reader): Coroutine<RecallReach> {
     }
     yield* add(guestsOf(reader, id));
   }
-  return { within: readOnDemand(reader, groupsByClass, direct), followed: queue };
+  return queue;
+}
+
+/** Like {@link followRecalls}, but also keeps the things that lead no further. That takes several times the memory. */
+export function* findRecallReach(reader: Reader): Coroutine<RecallReach> {
+  const groupsByClass = new Map<string, IdGroup[]>();
+  const direct = new Set<IdGroup>();
+  yield* followRecalls(reader, (group, isRecalled) => {
+    const others = groupsByClass.get(group.kind);
+    if (others === undefined) groupsByClass.set(group.kind, [group]);
+    else others.push(group);
+    if (isRecalled) direct.add(group);
+  });
+  return readOnDemand(reader, groupsByClass, direct);
 }
 
 function readOnDemand(
   reader: Reader,
   groupsByClass: ReadonlyMap<string, readonly IdGroup[]>,
   direct: ReadonlySet<IdGroup>,
-): RecallReach['within'] {
+): RecallReach {
   const known = new Map<string, ReachedIds>();
   return function* (kind) {
     const groups = groupsByClass.get(kind);

@@ -215,6 +215,12 @@ it('checks things one by one if the recalls lead to too much', () => {
     list: (prefix, ...rest) => (prefix === 'supply/recalled/' ? [row] : reader.list(prefix, ...rest)),
   };
   expect(nearest(endless, [PALLET(0), PALLET(1), LOT('A')])).toEqual(['contains', 'none', 'itemsOfIt']);
+
+  const { isUnreached } = runToCompletion(findRecallCandidates(endless, []));
+  expect(range(30_000).map(String).some(isUnreached)).toBe(false);
+  const { reads } = reader;
+  isUnreached('another');
+  expect(reader.reads).toBe(reads);
 });
 
 it.each([1, 9])('finds admitted items that their maker has put into another lot, of %i recalled ones', count => {
