@@ -118,20 +118,22 @@ function planSegments(page: readonly Piece[]): Place[][] {
   return planned;
 }
 
+function encodeList(list: readonly LeafEntry[], kept: ReadonlyMap<Segment, number>): string[] {
+  const strings = [LIST_PREFIX];
+  for (const entry of list) {
+    const number = segmentNumber(entry, kept);
+    strings[0] += String.fromCharCode(number >>> 8, number & 0xff);
+    strings.push(number > 0 ? headOf(entry) : loadEntry(entry));
+  }
+  return strings;
+}
+
 function encodePage(page: readonly Piece[], kept: ReadonlyMap<Segment, number>): string[] {
   const strings: string[] = [];
-  for (const piece of page) {
-    if (typeof piece === 'string' || !piece.some(isLong)) {
-      strings.push(typeof piece === 'string' ? piece : joinedLeaf(piece));
-      continue;
-    }
-    const first = strings.push(LIST_PREFIX) - 1;
-    for (const entry of piece) {
-      const number = segmentNumber(entry, kept);
-      strings[first] += String.fromCharCode(number >>> 8, number & 0xff);
-      strings.push(number > 0 ? headOf(entry) : loadEntry(entry));
-    }
-  }
+  for (const piece of page)
+    if (typeof piece === 'string') strings.push(piece);
+    else if (piece.some(isLong)) strings.push(...encodeList(piece, kept));
+    else strings.push(joinedLeaf(piece));
   return strings;
 }
 
@@ -156,11 +158,10 @@ function decodePage(strings: readonly string[], segments: readonly Segment[]): P
 }
 
 export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): PageStore {
-  let size = 0;
+  const pagePointers = new Set<SwapPointer>();
   // The garbage collector knows what no version of the tree can reach; reference counts would be easy to get wrong.
-  const segmentRegistry = new FinalizationRegistry(swap.free);
-  const pageRegistry = new FinalizationRegistry<SwapPointer>(pointer => {
-    size--;
+  const registry = new FinalizationRegistry<SwapPointer>(pointer => {
+    pagePointers.delete(pointer);
     swap.free(pointer);
   });
 
@@ -178,7 +179,7 @@ export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): Pa
     const entries = planned.map(places => places.map(([list, index]) => loadEntry(list[index]!)));
     for (const [i, { pointer, parts }] of (await swap.writeDivisible(entries)).entries()) {
       const segment = { pointer, read };
-      segmentRegistry.register(segment, pointer);
+      registry.register(segment, pointer);
       for (const [j, [list, index]] of planned[i]!.entries())
         list[index] = new SegmentEntry(referenceTo(entries[i]![j]!, parts[j]!, segment), segment);
     }
@@ -186,7 +187,7 @@ export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): Pa
 
   return {
     get size() {
-      return size;
+      return pagePointers.size;
     },
     async write(pages) {
       const planned = pages.flatMap(planSegments);
@@ -194,10 +195,10 @@ export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): Pa
       // The lists refer to the new segments by now.
       const kept = pages.map(keptSegments);
       const pointers = await swap.write(pages.map((page, i) => encodePage(page, kept[i]!)));
-      size += pages.length;
       return pointers.map((pointer, i) => {
         const page = { pointer, segments: [...kept[i]!.keys()] };
-        pageRegistry.register(page, pointer);
+        pagePointers.add(pointer);
+        registry.register(page, pointer);
         return page;
       });
     },

@@ -22,7 +22,7 @@ export interface SwapPointer {
 export interface DiskEvents {
   /** The disk has failed. A read then throws too. */
   failed(error: unknown): void;
-  /** Must be called for every read: otherwise the wait for it counts against nobody's quota. */
+  /** Must be called for every read. Waits for the state count against a quota only if they are reported. */
   didRead(): void;
 }
 

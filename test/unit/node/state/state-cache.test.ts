@@ -1,6 +1,6 @@
 /** Compares a state that is larger than its cache with one that is all in memory. */
 import { closeSync, ftruncateSync, readFileSync, writeSync } from 'node:fs';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { below, rng } from '../../../../consensus/rng.ts';
@@ -250,6 +250,11 @@ describe('long values beyond the cache', () => {
       collectGarbage();
       return cache.pages <= pages;
     });
+    // Segments are not counted, and may outlast their pages by a collection.
+    for (let round = 0; round < 3; round++) {
+      collectGarbage();
+      await setTimeout(20);
+    }
     await write(new Map(deleted));
     expect(cache.diskBytes).toBeLessThan(1.4 * STATE_BYTES);
     expect(entries.filter(([key, value]) => Buffer.compare(state.tree.get(key)!, value) !== 0)).toEqual([]);
