@@ -5,8 +5,9 @@
  */
 import { ENTRY_BYTES, type Entry } from '../../ledger/state/change.ts';
 import { headOf, joinedLeaf, type LeafEntry, loadEntry, type StoredEntry } from '../../ledger/state/leaf.ts';
-import type { Piece } from '../../ledger/state/paging.ts';
-import { type DiskEvents, LENGTH_BYTES, type Swap, type SwapPointer } from '../storage/swap.ts';
+import type { BranchContent } from '../../ledger/state/node.ts';
+import { type Piece, unflattenBranch } from '../../ledger/state/paging.ts';
+import { type DiskEvents, LENGTH_BYTES, readAndReport, type Swap, type SwapPointer } from '../storage/swap.ts';
 
 /** Copying shorter entries with their page takes less time than having an object for each. */
 const LONG_ENTRY_BYTES = 512;
@@ -46,7 +47,7 @@ export interface PageStore {
   readonly size: number;
   /** Replaces long entries in the given lists by stored ones, and so in all versions of the tree. One call at a time. */
   write(pages: readonly (readonly Piece[])[]): Promise<StoredPage[]>;
-  read(page: StoredPage): Piece[];
+  read(page: StoredPage): BranchContent;
 }
 
 class SegmentEntry implements StoredEntry {
@@ -157,7 +158,7 @@ function decodePage(strings: readonly string[], segments: readonly Segment[]): P
   return page;
 }
 
-export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): PageStore {
+export function createPageStore(swap: Swap, events: DiskEvents): PageStore {
   const pagePointers = new Set<SwapPointer>();
   // The garbage collector knows what no version of the tree can reach; reference counts would be easy to get wrong.
   const registry = new FinalizationRegistry<SwapPointer>(pointer => {
@@ -165,15 +166,7 @@ export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): Pa
     swap.free(pointer);
   });
 
-  function read(pointer: SwapPointer): string[] {
-    didRead();
-    try {
-      return swap.read(pointer);
-    } catch (error) {
-      failed(error);
-      throw error;
-    }
-  }
+  const read: Swap['read'] = pointer => readAndReport(events, () => swap.read(pointer));
 
   async function writeSegments(planned: readonly (readonly Place[])[]): Promise<void> {
     const entries = planned.map(places => places.map(([list, index]) => loadEntry(list[index]!)));
@@ -202,6 +195,7 @@ export function createPageStore(swap: Swap, { failed, didRead }: DiskEvents): Pa
         return page;
       });
     },
-    read: ({ pointer, segments }) => decodePage(read(pointer), segments),
+    read: ({ pointer, segments }) =>
+      readAndReport(events, () => unflattenBranch(decodePage(swap.read(pointer), segments))),
   };
 }

@@ -6,15 +6,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { ChunkStore } from '../../ledger/recorded-ids.ts';
 import type { Branch, BranchContent, Node, Page } from '../../ledger/state/node.ts';
-import {
-  flattenBranch,
-  leafBytesOf,
-  memoryOf,
-  pageChanges,
-  pageIn,
-  pageOut,
-  unflattenBranch,
-} from '../../ledger/state/paging.ts';
+import { flattenBranch, leafBytesOf, memoryOf, pageChanges, pageIn, pageOut } from '../../ledger/state/paging.ts';
 import type { Tree } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { openSwap, type Swap } from '../storage/swap.ts';
@@ -104,7 +96,7 @@ export async function openStateCache(
     }
 
     read(branch: Branch): BranchContent {
-      const below = unflattenBranch(pages.read(this.stored));
+      const below = pages.read(this.stored);
       // The branch stays in memory, unless that is full or an update waits for some to be freed.
       if (residentBytes < bytesMax && memoryFreed === null) {
         pageIn(branch, below);

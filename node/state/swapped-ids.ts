@@ -3,7 +3,7 @@
  * and hardly any is looked at again (docs/decisions/0048-swap-recorded-ids.md).
  */
 import type { ChunkStore } from '../../ledger/recorded-ids.ts';
-import type { DiskEvents, Swap, SwapPointer } from '../storage/swap.ts';
+import { type DiskEvents, readAndReport, type Swap, type SwapPointer } from '../storage/swap.ts';
 
 /** The newest chunks stay in memory, 1.5 MB: transactions that arrive twice mostly do so within seconds. */
 const RESIDENT_CHUNKS = 256;
@@ -15,7 +15,7 @@ interface Place {
 /** A chunk that could not be written stays in memory. */
 export function swapChunks(
   swap: Pick<Swap, 'writeBytes' | 'readBytes' | 'free'>,
-  { failed, didRead }: DiskEvents,
+  events: DiskEvents,
   residentMax = RESIDENT_CHUNKS,
 ): ChunkStore {
   /** The chunks that are not written yet, oldest first. */
@@ -32,21 +32,16 @@ export function swapChunks(
     } catch (error) {
       // Not thrown: the block that is becoming final can still be stored.
       hasWriteFailed = true;
-      failed(error);
+      events.failed(error);
     }
   }
 
   function read(place: Place): Int32Array {
-    if (place.content instanceof Int32Array) return place.content;
-    if (lastRead?.place === place) return lastRead.words;
-    try {
-      lastRead = { place, words: new Int32Array(swap.readBytes(place.content).buffer) };
-      didRead();
-      return lastRead.words;
-    } catch (error) {
-      failed(error);
-      throw error;
-    }
+    const { content } = place;
+    if (content instanceof Int32Array) return content;
+    if (lastRead?.place !== place)
+      lastRead = { place, words: readAndReport(events, () => new Int32Array(swap.readBytes(content).buffer)) };
+    return lastRead.words;
   }
 
   function free(place: Place): void {

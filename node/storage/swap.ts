@@ -26,6 +26,17 @@ export interface DiskEvents {
   didRead(): void;
 }
 
+/** Runs `read`, and reports it. Bytes that cannot be decoded are as fatal as those that cannot be read. */
+export function readAndReport<T>({ failed, didRead }: DiskEvents, read: () => T): T {
+  didRead();
+  try {
+    return read();
+  } catch (error) {
+    failed(error);
+    throw error;
+  }
+}
+
 /** Strings must be binary strings, with one character for each byte. */
 export interface Swap {
   /** Size of the file, including freed space. */

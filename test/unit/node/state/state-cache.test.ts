@@ -11,8 +11,10 @@ import { proveState } from '../../../../ledger/state/proof.ts';
 import { emptyTree, type Tree, treeFrom, treeRoot, treeSize, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
+import { createPageStore } from '../../../../node/state/page-store.ts';
 import { openStateCache, type StateCache } from '../../../../node/state/state-cache.ts';
 import { loadTree } from '../../../../node/state/state-loading.ts';
+import { openSwap } from '../../../../node/storage/swap.ts';
 import { collectGarbage } from '../../../garbage-collection.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
 import { waitUntil } from '../../../wait-until.ts';
@@ -289,6 +291,16 @@ it.skipIf(process.platform !== 'linux')('a read error of the swap file is report
   const fault = expect.objectContaining({ code: 'SWAP_READ_FAILED' });
   expect(() => tree.get(keyOf(1))).toThrow(fault);
   expect(faults).toEqual([fault]);
+});
+
+it('a page that was read intact but cannot be decoded is reported as fatal', async () => {
+  const swap = await openSwap(temporaryDirectory());
+  onTestFinished(() => swap.close());
+  const faults: unknown[] = [];
+  const pages = createPageStore(swap, { failed: error => faults.push(error), didRead() {} });
+  const [empty] = await pages.write([[]]);
+  expect(() => pages.read(empty!)).toThrow();
+  expect(faults).toHaveLength(1);
 });
 
 it('a read after the cache is closed fails without being reported as fatal', async () => {
