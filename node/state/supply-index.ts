@@ -3,7 +3,8 @@
  * so the keys that queries list are kept in order in memory; the values come from the state tree.
  */
 import type { Chain } from '../../ledger/chain.ts';
-import type { Row } from '../../ledger/modules/supply/queries/reader.ts';
+import type { Reader, Row } from '../../ledger/modules/supply/queries/reader.ts';
+import { createTimelines } from '../../ledger/modules/supply/queries/timelines.ts';
 import { listedKeys } from '../../ledger/modules/supply/queries/uncounted.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { SupplyReader } from '../rpc/ports.ts';
@@ -15,7 +16,7 @@ const PAGE_ENTRIES = 1_000;
 
 export interface SupplyIndex extends SupplyReader {
   /**
-   * Must be called with the changes of each final block, in the same synchronous step in which the chain moves to it.
+   * Must be called with the changes of each final block, right after the chain has moved to it, in the same synchronous step.
    */
   apply(changes: ReadonlyMap<string, Bytes | null>): void;
 }
@@ -26,9 +27,30 @@ export async function createSupplyIndex(
   store: Pick<Store, 'listState'>,
 ): Promise<SupplyIndex> {
   const keys = orderedKeys();
+
+  function readerOf(get: Reader['get']): Reader {
+    // Reads the value on access, as most queries need only the keys.
+    const row = (key: string): Row => ({
+      key,
+      get value() {
+        return get(key)!;
+      },
+    });
+    return {
+      get,
+      list: (prefix, after, limit) => keys.list(prefix, after, limit).map(row),
+      listBack: (prefix, before, limit) => keys.listBack(prefix, before, limit).map(row),
+    };
+  }
+
+  const timelines = createTimelines(
+    readerOf(key => chain.final.tree.get(key)),
+    keys,
+  );
   for (let last: string | null = null; ; ) {
     const entries: readonly (readonly [string, Bytes])[] = await store.listState(PREFIX, last, PAGE_ENTRIES);
     for (const [key] of entries) for (const each of listedKeys(key)) keys.add(each);
+    timelines.load(entries);
     if (entries.length < PAGE_ENTRIES) break;
     last = entries.at(-1)![0];
     // Skips the other entries of a family that is not listed. No key has a `~` here.
@@ -37,27 +59,19 @@ export async function createSupplyIndex(
 
   return {
     apply(changes) {
+      let isChanged = false;
       for (const [key, value] of changes) {
         if (!key.startsWith(PREFIX)) continue;
+        isChanged = true;
         for (const each of listedKeys(key))
           if (value === null) keys.delete(each);
           else keys.add(each);
       }
+      if (isChanged) timelines.apply(changes);
     },
     newest() {
       const { tree } = chain.final;
-      // Reads the value on access, as most queries need only the keys.
-      const row = (key: string): Row => ({
-        key,
-        get value() {
-          return tree.get(key)!;
-        },
-      });
-      return {
-        get: key => tree.get(key),
-        list: (prefix, after, limit) => keys.list(prefix, after, limit).map(row),
-        listBack: (prefix, before, limit) => keys.listBack(prefix, before, limit).map(row),
-      };
+      return readerOf(key => tree.get(key));
     },
   };
 }

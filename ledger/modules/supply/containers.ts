@@ -27,17 +27,19 @@ import { commissionNewItem, ensureItem, issuerOf, unknownItemRefusal } from './r
 import { type Stock, segment, type Thing, thingPath } from './state-keys.ts';
 
 /** The period that a thing spent in a container. Recalls use it to find what was packed together. */
-interface ContainmentEntry {
+export interface ContainmentEntry {
   readonly from: Millis;
   /** Null: the thing is still inside. */
   readonly until: { readonly at: Millis; readonly record: Hash } | null;
 }
 
+export const containmentEntry = struct<ContainmentEntry>({
+  from: millis,
+  until: option(struct<{ at: Millis; record: Hash }>({ at: millis, record: hash })),
+});
+
 export const containments = entry(
-  struct<ContainmentEntry>({
-    from: millis,
-    until: option(struct<{ at: Millis; record: Hash }>({ at: millis, record: hash })),
-  }),
+  containmentEntry,
   (thing: Thing, container: string, record: Hash) => `supply/stay/${thingPath(thing)}/${segment(container)}/${record}`,
 );
 /** The same containments, indexed by container. */

@@ -1,11 +1,13 @@
 /** Which things were in which containers, and when. Void events are ignored. */
+import type { Coroutine } from '../../../types/coroutine.ts';
 import type { Hash, Millis } from '../../../types/ids.ts';
 import { containments } from '../containers.ts';
 import { DEPTH_MAX } from '../contents.ts';
 import { isVoid } from '../record.ts';
 import { segment, type Thing, thingOfPath, uriOfSegment } from '../state-keys.ts';
-import { addPeriod, FOR_EVER, type Period, periodsWithin } from './periods.ts';
-import { keysUnder, type Reader } from './reader.ts';
+import { ALWAYS, addPeriod, FOR_EVER, type Period, periodsWithin } from './periods.ts';
+import { keysUnder, type Reader, SKIPPED_PER_STEP } from './reader.ts';
+import { type Family, keysDuring } from './timelines.ts';
 
 /** A thing in a container, both given by their ids. */
 export interface Containment {
@@ -25,20 +27,22 @@ function readContainment(reader: Reader, thing: Thing, container: string, record
   return { thing: thing.uri, container, from: entry.from, until, record };
 }
 
-/** Skipping so many keys takes about as long as reading an entry. */
-const SKIPPED_PER_STEP = 8;
+function* keysOf(reader: Reader, family: Family, uri: string, periods: readonly Period[]): Coroutine<Iterable<string>> {
+  return (yield* keysDuring(reader, family, uri, periods)) ?? keysUnder(reader, `supply/${family}/${segment(uri)}/`);
+}
 
 /**
- * Every container that a thing was in, except those that `isSkipped` names. Yields undefined for entries of void events,
- * and now and then for skipped ones, so that callers can count all work.
+ * Every container that a thing was in during `periods`, and perhaps others, except those that `isSkipped` names. Yields
+ * undefined for entries of void events, and now and then for skipped ones, so that callers can count all work.
  */
 export function* containmentsOf(
   reader: Reader,
   uri: string,
+  periods = ALWAYS,
   isSkipped?: (container: string) => boolean,
 ): Generator<Containment | undefined, void> {
   let skipped = 0;
-  for (const rest of keysUnder(reader, `supply/stay/${segment(uri)}/`)) {
+  for (const rest of yield* keysOf(reader, 'stay', uri, periods)) {
     const parts = rest.split('/');
     const [containerSegment, record] = parts.splice(-2) as [string, Hash];
     const container = uriOfSegment(containerSegment);
@@ -52,8 +56,12 @@ export function* containmentsOf(
  * Everything that was in a container, in the same form as {@link containmentsOf}. A crate that has circulated for years
  * has held thousands of things.
  */
-export function* containmentsIn(reader: Reader, container: string): Generator<Containment | undefined, void> {
-  for (const rest of keysUnder(reader, `supply/guest/${segment(container)}/`)) {
+export function* containmentsIn(
+  reader: Reader,
+  container: string,
+  periods: readonly Period[],
+): Generator<Containment | undefined, void> {
+  for (const rest of yield* keysOf(reader, 'guest', container, periods)) {
     const [record, ...path] = rest.split('/') as [Hash, ...string[]];
     yield readContainment(reader, thingOfPath(path.join('/')), container, record);
   }
@@ -87,7 +95,8 @@ export function* walkContainments(
   for (let depth = 0; depth < DEPTH_MAX; depth++) {
     const nextLevel = new Map<string, Period[]>();
     for (const [uri, periods] of level) {
-      const all = direction === 'inside' ? containmentsIn(reader, uri) : containmentsOf(reader, uri, isSkipped);
+      const all =
+        direction === 'inside' ? containmentsIn(reader, uri, periods) : containmentsOf(reader, uri, periods, isSkipped);
       for (const containment of all) {
         yield;
         if (containment === undefined || !counts(containment)) continue;

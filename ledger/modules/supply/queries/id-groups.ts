@@ -2,19 +2,32 @@
  * Reads the ids of an index class by class. The keys of a class are next to each other, so one look-up steps over all
  * bottles of a case, or of a day's production.
  */
+import type { Hash } from '../../../types/ids.ts';
+import { containments } from '../containers.ts';
 import { classUriOf } from '../epcis/epc-id.ts';
 import { segment } from '../state-keys.ts';
-import { firstIdOf, keysUnder, LAST, type Reader } from './reader.ts';
+import { ALL_TIME, type Period, periodsWithin } from './periods.ts';
+import { firstIdOf, keysUnder, LAST, type Reader, segmentAfter } from './reader.ts';
+import { hasTimeline, keysDuring, widestPeriod } from './timelines.ts';
 
 /** Ids of one class. An id that belongs to no class, such as an SSCC, is its own. */
 export interface IdGroup {
   readonly kind: string;
   /** Reads the ids, some of them more than once. */
   ids(): Iterable<string>;
+  /**
+   * For the contents of a container: when one of them was there, within the period that was asked about; null: never.
+   * `ALL_TIME` unless it is a container that circulates, as others have few contents from other times.
+   */
+  periodOf(id: string): Period | null;
 }
 
 /** The ids in the keys under `prefix`, after `skipped` other segments. A class can have several groups. */
-export function* groupsUnder(reader: Reader, prefix: string, skipped = 0): Generator<IdGroup, void> {
+export function* groupsUnder(
+  reader: Reader,
+  prefix: string,
+  skipped = 0,
+): Generator<IdGroup & { readonly firstKey: string }, void> {
   for (let [row] = reader.list(prefix, null, 1); row !== undefined; ) {
     const { key } = row;
     const path = key.slice(prefix.length).split('/').slice(skipped).join('/');
@@ -25,6 +38,8 @@ export function* groupsUnder(reader: Reader, prefix: string, skipped = 0): Gener
     const isSingle = first === kind;
     yield {
       kind,
+      firstKey: key,
+      periodOf: () => ALL_TIME,
       *ids() {
         yield first;
         if (isSingle) return;
@@ -36,6 +51,23 @@ export function* groupsUnder(reader: Reader, prefix: string, skipped = 0): Gener
   }
 }
 
-/** Everything that was ever recorded as directly inside a container, even by a void event. */
-export const guestsOf = (reader: Reader, container: string): Generator<IdGroup, void> =>
-  groupsUnder(reader, `supply/guest/${segment(container)}/`, 1);
+/** A case that was filled bottle by bottle has a timeline too, but has not been packed more often than this. */
+const TRIPS_FEW = 4;
+
+/**
+ * Everything that was recorded as directly inside a container during a period, even by a void event, and perhaps more.
+ * Yields undefined now and then while it searches.
+ */
+export function* guestsOf(reader: Reader, container: string, period = ALL_TIME): Generator<IdGroup | undefined, void> {
+  const prefix = `supply/guest/${segment(container)}/`;
+  function periodOf(record: Hash, uri: string): Period | null {
+    if (!hasTimeline(reader, 'stay', uri, TRIPS_FEW)) return ALL_TIME;
+    const entry = containments.get(reader, { type: 'item', uri }, container, record);
+    return entry === null ? ALL_TIME : (periodsWithin([period], widestPeriod(reader, entry))[0] ?? null);
+  }
+  const keys = yield* keysDuring(reader, 'guest', container, [period]);
+  const prefixes = new Set(keys?.map(key => `${prefix}${segmentAfter('', key)}/`) ?? [prefix]);
+  for (const each of prefixes)
+    for (const { kind, ids, firstKey } of groupsUnder(reader, each, each === prefix ? 1 : 0))
+      yield { kind, ids, periodOf: id => periodOf(segmentAfter(prefix, firstKey) as Hash, id) };
+}

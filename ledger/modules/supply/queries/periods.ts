@@ -6,7 +6,11 @@ import { lowerBound } from '../../../types/lower-bound.ts';
 export type Period = readonly [from: Millis, until: Millis];
 
 export const FOR_EVER = Number.MAX_SAFE_INTEGER;
-export const ALWAYS: readonly Period[] = [[0, FOR_EVER]];
+export const ALL_TIME: Period = [0, FOR_EVER];
+export const ALWAYS: readonly Period[] = [ALL_TIME];
+
+/** A containment can end before it begins, when a claim takes an item with an event from earlier. */
+export const periodBetween = (a: Millis, b: Millis): Period => (a <= b ? [a, b] : [b, a]);
 
 /** The range of indexes of the periods that share a moment with one that is not empty. */
 const overlapping = (periods: readonly Period[], [from, until]: Period): readonly [start: number, end: number] => [

@@ -10,7 +10,7 @@ export interface Row {
 
 /**
  * What queries read: the final state, which the node provides. It can advance only while a query yields. Lists find
- * entries under the keys that `listedKeys` returns.
+ * entries under the keys that `listedKeys` returns, and the keys of `timelines.ts`.
  */
 export interface Reader extends StateReader {
   /** Up to `limit` entries whose key begins with `prefix`, in key order, starting after the key `after`. */
@@ -27,6 +27,9 @@ export interface Page<T> {
 
 /** Comes after every character of a key. */
 export const LAST = '\x7f';
+
+/** Skipping so many keys takes about as long as reading an entry. */
+export const SKIPPED_PER_STEP = 8;
 
 /** How many entries a query reads at a time when it needs all of them. */
 const CHUNK = 200;
@@ -56,6 +59,10 @@ export function* keysUnder(
 
 /** The id with which a part of a key begins. */
 export const firstIdOf = (path: string): string => uriOfSegment(path.split('/', 1)[0]!);
+
+/** The segment of a key that follows `prefix`. It must not be the last one. */
+export const segmentAfter = (prefix: string, key: string): string =>
+  key.slice(prefix.length, key.indexOf('/', prefix.length));
 
 /** Whether a key family has entries of exactly this id. */
 export const isListed = (reader: Reader, family: string, id: string): boolean =>

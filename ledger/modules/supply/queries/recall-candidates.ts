@@ -11,11 +11,13 @@ import { items } from '../item.ts';
 import { insideOf, placePath } from '../place.ts';
 import { segment } from '../state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
-import { firstIdOf, idAfter, idsOf, keysUnder, type Reader } from './reader.ts';
+import { ALL_TIME } from './periods.ts';
+import { firstIdOf, idAfter, idsOf, isListed, keysUnder, type Reader } from './reader.ts';
 import {
   findRecallReach,
   followRecalls,
   isItemOf,
+  isLot,
   itemsAmong,
   itemsOfLots,
   type ReachedIds,
@@ -24,7 +26,7 @@ import {
 import { uncountedPrefix } from './uncounted.ts';
 
 export interface RecallCandidates {
-  /** Containers that no recall concerns, nor anything that ever was inside them. There may be others. */
+  /** Containers and lots that no recall concerns, nor anything that ever was inside them. There may be others. */
   readonly unconcerned: ReadonlySet<string>;
   /**
    * True only if, at the first call, no recall concerned anything for having been inside this container. Learns more with
@@ -45,9 +47,9 @@ const FEW = 100;
 /** Bounds the memory of an answer that is kept for its next page. It could not check more items anyway. */
 const ITEMS_MAX = 50_000;
 
-/** Everything that ever was directly inside a container, with or without an amount. */
-function* contentsOf(reader: Reader, container: string): Generator<IdGroup, void> {
-  yield* guestsOf(reader, container);
+/** Like {@link guestsOf}, and all that was ever put into the container without an amount. */
+function* contentsOf(reader: Reader, container: string, period = ALL_TIME): Generator<IdGroup | undefined, void> {
+  yield* guestsOf(reader, container, period);
   yield* groupsUnder(reader, uncountedPrefix(placePath(insideOf(container))));
 }
 
@@ -57,7 +59,7 @@ function* haveManyContents(reader: Reader, uris: readonly string[], few: number)
   for (const container of queue) {
     yield;
     for (const group of contentsOf(reader, container))
-      for (const id of group.ids()) if (queue.push(id) > uris.length + few) return true;
+      for (const id of group?.ids() ?? []) if (queue.push(id) > uris.length + few) return true;
   }
   return false;
 }
@@ -78,6 +80,7 @@ function mayBeItemOf(reader: Reader, lots: ReadonlySet<string>, id: string): boo
 /** `unconcerned` is filled on the way, and is valid whenever the search is given up. */
 function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<string>) {
   const opened = new Set<string>();
+  const openedInPart = new Set<string>();
 
   function* isReached(id: string, reached: ReachedIds | null): Coroutine<boolean> {
     yield;
@@ -85,30 +88,44 @@ function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<s
     return reached.isWhole || reached.ids.has(id) || mayBeItemOf(reader, reached.lots, id);
   }
 
-  /** Whether a recall may concern a thing, or something that was inside it. */
-  function* mayConcern(id: string, depth = 0): Coroutine<boolean> {
+  /** Whether a recall may concern a thing, or something that was inside it during a period. */
+  function* mayConcern(id: string, depth = 0, period = ALL_TIME): Coroutine<boolean> {
     let isConcerned = yield* isReached(id, yield* reachedIn(classUriOf(id)));
     // Over time, things can have been inside each other, and in chains of any length. Those are left to the caller.
     if (opened.has(id) || depth > DEPTH_MAX) return !unconcerned.has(id);
-    for (const group of contentsOf(reader, id)) {
-      opened.add(id);
+    for (const group of contentsOf(reader, id, period)) {
+      yield;
+      (period === ALL_TIME ? opened : openedInPart).add(id);
       // Goes on after the first, so that callers need not open the other cases on a pallet.
-      if (yield* mayConcernAny(group, depth + 1)) isConcerned = true;
+      if (group !== undefined && (yield* mayConcernAny(group, depth + 1))) isConcerned = true;
     }
-    if (opened.has(id) && !isConcerned) unconcerned.add(id);
+    if (period === ALL_TIME && opened.has(id) && !isConcerned) unconcerned.add(id);
     return isConcerned;
   }
 
-  function* mayConcernAny({ kind, ids }: IdGroup, depth: number): Coroutine<boolean> {
-    yield;
+  function* mayConcernAny({ kind, ids, periodOf }: IdGroup, depth: number): Coroutine<boolean> {
     if (hasContainers(reader, kind)) {
       let isConcerned = false;
-      for (const id of ids()) if (yield* mayConcern(id, depth)) isConcerned = true;
+      for (const id of ids()) {
+        // A crate that is met twice is likely to be met again and again, and only a result for all time can be kept.
+        const period = opened.has(id) || openedInPart.has(id) ? ALL_TIME : periodOf(id);
+        if (period === null) yield;
+        else if (yield* mayConcern(id, depth, period)) isConcerned = true;
+      }
       return isConcerned;
     }
     const reached = yield* reachedIn(kind);
+    // A lot is mostly the only one of its class in a packing, and the first id takes no look-up.
+    const [first] = ids();
+    if (isLot(first!)) yield* ruleOutLot(first!, reached);
     if (reached !== null) for (const id of ids()) if (yield* isReached(id, reached)) return true;
     return false;
+  }
+
+  /** Spares callers following a lot into each of its other crates. Recalls of its items would concern it, too. */
+  function* ruleOutLot(lot: string, reached: ReachedIds | null): Coroutine<void> {
+    if (!unconcerned.has(lot) && !isListed(reader, 'lot', lot) && !(yield* isReached(lot, reached)))
+      unconcerned.add(lot);
   }
 
   function* candidatesOf(lot: string): Coroutine<readonly string[]> {

@@ -1,11 +1,12 @@
 /**
- * What all recalls of a ledger lead to. It may be too much, but never too little: the search reads only keys, so it
- * also follows ended recalls and void events, and ignores when things were in a container.
+ * What all recalls of a ledger lead to. It may be too much, but never too little: the search reads hardly any values, so
+ * it also follows ended recalls and void events, and ignores when things were in a container, unless that circulates.
  */
 import type { Coroutine } from '../../../types/coroutine.ts';
 import { classUriOf } from '../epcis/epc-id.ts';
 import { segment } from '../state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
+import { ALL_TIME, addPeriod, type Period } from './periods.ts';
 import { idAfter, idsOf, isListed, type Reader } from './reader.ts';
 import { transformationsOf } from './trace.ts';
 
@@ -26,7 +27,7 @@ export type RecallReach = (kind: string) => Coroutine<ReachedIds | null>;
 /** Key families that lead from a thing to others: what was made from it, and what was in it. */
 const FAMILIES = ['use', 'guest'] as const;
 
-const isLot = (id: string): boolean => /^\d+~[^~]+~10~/.test(segment(id));
+export const isLot = (id: string): boolean => /^\d+~[^~]+~10~/.test(segment(id));
 
 export function isItemOf(reader: Reader, lot: string, id: string): boolean {
   const key = `supply/lot/${segment(lot)}/${segment(id)}`;
@@ -69,30 +70,38 @@ export function* followRecalls(
   const recalledClasses = new Set<string>();
   const queue = new Set<string>();
   const transformations = new Set<string>();
+  /** For the things of `queue` whose contents are reached only at some times. */
+  const periodsByContainer = new Map<string, Period[]>();
+  const unopened: (readonly [container: string, period: Period])[] = [];
 
-  function* add(groups: Iterable<IdGroup>, isRecalled = false): Coroutine<void> {
+  function* add(groups: Iterable<IdGroup | undefined>, isRecalled = false): Coroutine<void> {
     for (const group of groups) {
       yield;
+      if (group === undefined) continue;
       const { kind } = group;
       if (isRecalled) recalledClasses.add(kind);
       onGroup?.(group, isRecalled);
       // Bottles are not made into anything, and nothing is packed into them. They are read when somebody asks.
       if (FAMILIES.every(family => idAfter(reader, family, segment(kind), null) === null)) continue;
-      yield* enqueue(group.ids());
+      yield* enqueue(group.ids(), group.periodOf);
     }
   }
 
-  function* enqueue(ids: Iterable<string>): Coroutine<void> {
+  function* enqueue(ids: Iterable<string>, periodOf: IdGroup['periodOf'] = () => ALL_TIME): Coroutine<void> {
     for (const id of ids) {
-      queue.add(id);
       yield;
+      const period = queue.has(id) && !periodsByContainer.has(id) ? null : periodOf(id);
+      if (period === null) continue;
+      queue.add(id);
+      const isLimited = period !== ALL_TIME || periodsByContainer.has(id);
+      if (isLimited && addPeriod(periodsByContainer, id, period)) unopened.push([id, period]);
     }
   }
 
   yield* add(groupsUnder(reader, 'supply/recalled/'), true);
   for (const kind of recalledClasses) {
     // Things that were made from the class, without a lot number, may have been made from what is recalled of it.
-    yield* add([{ kind, ids: () => [kind] }]);
+    yield* add([{ kind, ids: () => [kind], periodOf: () => ALL_TIME }]);
     if (isListed(reader, 'recalled', kind)) for (const family of FAMILIES) yield* enqueue(idsOf(reader, family, kind));
   }
   for (const id of queue) {
@@ -108,7 +117,12 @@ export function* followRecalls(
       transformations.add(transformation);
       yield* add(groupsUnder(reader, `supply/output/${transformation}/`));
     }
-    yield* add(guestsOf(reader, id));
+    if (!periodsByContainer.has(id)) unopened.push([id, ALL_TIME]);
+    while (unopened.length > 0) {
+      const [container, period] = unopened.pop()!;
+      if (period !== ALL_TIME) yield;
+      yield* add(guestsOf(reader, container, period));
+    }
   }
   return queue;
 }

@@ -6,8 +6,9 @@ import { itemLot, items, lots } from '../item.ts';
 import { eventRecords } from '../record.ts';
 import { segment } from '../state-keys.ts';
 import { type Containment, containmentsIn, containmentsOf, walkContainments } from './containments.ts';
-import { addPeriod, type Period } from './periods.ts';
+import { ALL_TIME, addPeriod, type Period, periodBetween } from './periods.ts';
 import { keysUnder, type Reader } from './reader.ts';
+import { hasTimeline } from './timelines.ts';
 import {
   type Findings,
   inputsUntil,
@@ -79,6 +80,32 @@ const BY_RELATION: Readonly<Record<TraceStep['relation'], Reason>> = {
   around: 'contained',
 };
 
+/** After so many periods, a container is read as a whole. Each period could have the same thousand things. */
+const PERIODS_READ_MAX = 8;
+
+/**
+ * Reads what was in a container during a period, and perhaps more. It keeps what it has read, without the things that
+ * are in the answer by now, because a thousand bad things may have been in the container together.
+ */
+function createContentsReader(reader: Reader, isShown: (uri: string) => boolean) {
+  const known = new Map<string, { period: Period; reads: number; others: Containment[] }>();
+  return function* (container: string, period: Period): Coroutine<readonly Containment[]> {
+    let contents = known.get(container);
+    if (contents === undefined || period[0] < contents.period[0] || contents.period[1] < period[1]) {
+      const reads = (contents?.reads ?? 0) + 1;
+      const isPartial = period !== ALL_TIME && reads <= PERIODS_READ_MAX && hasTimeline(reader, 'guest', container);
+      contents = { period: isPartial ? period : ALL_TIME, reads, others: [] };
+      for (const other of containmentsIn(reader, container, [contents.period])) {
+        if (other !== undefined) contents.others.push(other);
+        yield;
+      }
+      known.set(container, contents);
+    }
+    contents.others = contents.others.filter(other => !isShown(other.thing));
+    return contents.others;
+  };
+}
+
 /**
  * Finds the containers that bad things were in, what else was in those at the same time, and the outer containers.
  * `isShown` returns true for things that are already in the answer.
@@ -88,20 +115,7 @@ function* companions(
   bad: Iterable<string | undefined>,
   isShown: (uri: string) => boolean,
 ): Generator<Found | undefined, void> {
-  // Each container is read once, and things that are in the answer by now are dropped from its list. A thousand bad
-  // things may have been in it together.
-  const contentsByContainer = new Map<string, Containment[]>();
-  function* othersIn(container: string): Coroutine<readonly Containment[]> {
-    const all = contentsByContainer.get(container) ?? [];
-    if (!contentsByContainer.has(container))
-      for (const other of containmentsIn(reader, container)) {
-        if (other !== undefined) all.push(other);
-        yield;
-      }
-    const remaining = all.filter(other => !isShown(other.thing));
-    contentsByContainer.set(container, remaining);
-    return remaining;
-  }
+  const othersIn = createContentsReader(reader, isShown);
   const found = (id: string, reason: Reason, reachedFrom: string, event: Hash): Found => ({
     id,
     reason,
@@ -113,14 +127,14 @@ function* companions(
   for (const uri of bad) {
     yield;
     if (uri === undefined) continue;
-    for (const other of yield* othersIn(uri)) yield found(other.thing, 'packedWith', uri, other.record);
+    for (const other of yield* othersIn(uri, ALL_TIME)) yield found(other.thing, 'packedWith', uri, other.record);
     for (const containment of containmentsOf(reader, uri)) {
       yield;
       if (containment === undefined) continue;
       const { container, from, until } = containment;
       addPeriod(containers, container, [from, until]);
       yield found(container, 'contained', uri, containment.record);
-      for (const other of yield* othersIn(container))
+      for (const other of yield* othersIn(container, periodBetween(from, until)))
         if (other.thing !== uri && other.from <= until && from <= other.until)
           yield found(other.thing, 'packedWith', uri, other.record);
     }

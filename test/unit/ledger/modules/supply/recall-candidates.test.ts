@@ -1,7 +1,6 @@
 /** The search from the recalls must change how much a look-up reads, and never what it finds. */
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
-import { parseId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { findRecallCandidates } from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
@@ -11,26 +10,13 @@ import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
 import { orderedKeys } from '../../../../../node/state/ordered-keys.ts';
 import { attach, commission, declared, inspect, pack, transform, unpack } from './event-builders.ts';
-import { captureAll, createSupplyLedger, event, type Ledger } from './harness.ts';
+import { captureAll, createSupplyLedger, type Ledger } from './harness.ts';
 import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
+import { crate, fullSearch, given, idIn, range, recallOf } from './recall-searches.ts';
 
 const CLASS = 'urn:epc:idpat:sgtin:4012345.022222.*';
 const CRATES = 'urn:epc:idpat:grai:4012345.55555.*';
-const crate = (serial: string) => `urn:epc:id:grai:4012345.55555.${serial}`;
 const ofLot = (serial: number | string, lot: string) => `https://id.gs1.org/01/04012345222227/10/${lot}/21/${serial}`;
-const range = (length: number, from = 0) => Array.from({ length }, (_, i) => from + i);
-
-function idIn(text: string) {
-  const id = parseId(text);
-  return id.ok ? id.value : expect.fail(text);
-}
-
-const recall = (text: string): Bytes =>
-  event(50, {
-    disposition: 'recalled',
-    ...(idIn(text).level === 'instance' ? { epcList: [text] } : { quantityList: [amount(text)] }),
-  });
-
 /** Lists keys as a node does, and counts the keys and values that are read. */
 function readerOf(ledger: Ledger): Reader & { reads: number } {
   const keys = orderedKeys();
@@ -64,19 +50,6 @@ const nearest = (reader: Reader, texts: readonly string[]) =>
       texts.map(text => idIn(text).uri),
     ),
   );
-
-/** A search that rules out no container, and finds these items. */
-function* given(itemsByLot: Record<string, readonly string[]>): ReturnType<typeof findRecallCandidates> {
-  yield;
-  return { unconcerned: new Set(), isUnreached: () => false, itemsByLot: new Map(Object.entries(itemsByLot)) };
-}
-
-/** A search that rules out as much as it can from the start. */
-function* fullSearch(reader: Reader, uris: readonly string[]): ReturnType<typeof findRecallCandidates> {
-  const candidates = yield* findRecallCandidates(reader, uris, 0);
-  while (!candidates.isUnreached('https://example.com/unknown')) yield;
-  return candidates;
-}
 
 // Some ids begin with others, and go on with a character that sorts before or after the `/` that ends an id in a key.
 const LOT_NUMBERS = ['A', 'A-1', 'AB'];
@@ -124,7 +97,7 @@ it('finds the same recalls from the recalls as from each item and all contents',
       const ledger = createSupplyLedger(PREFIXES);
       captureAll(ledger, [['acme', commission(0, THINGS, { quantityList: LOTS.map(each => amount(each, 9)) })]]);
       const errors = story.slice(error, error + 1).map(each => declared(each));
-      for (const each of [...story, ...errors, ...recalled.map(recall)]) ledger.capture('acme', each);
+      for (const each of [...story, ...errors, ...recalled.map(recallOf)]) ledger.capture('acme', each);
       const reader = readerOf(ledger);
       for (const id of ids) {
         const allItems = {
@@ -159,8 +132,8 @@ it('reads as much for large lots and full pallets as for small ones, however man
     const reader = readerAfter(
       ...warehouse(size),
       commission(1, [SERIAL('apple')]),
-      transform(2, [SERIAL('apple')], range(size).map(String).map(crate)),
-      recall(SERIAL('apple')),
+      transform(2, [SERIAL('apple')], range(size).map(crate)),
+      recallOf(SERIAL('apple')),
     );
     expect(nearest(reader, [PALLET(0), PALLET(1), LOT('A')])).toEqual(['none', 'none', 'none']);
     return reader.reads;
@@ -169,13 +142,13 @@ it('reads as much for large lots and full pallets as for small ones, however man
 });
 
 it('does not read the history of reused crates, except for the pallets that are recalled', () => {
-  const crates = range(20).map(String).map(crate);
+  const crates = range(20).map(crate);
   const reader = readerAfter(
     commission(0, crates, { quantityList: [amount(LOT('A'), 20)] }),
     ...range(20).flatMap(i => [pack(2 * i + 1, PALLET(i), crates), unpack(2 * i + 2, PALLET(i), [])]),
     ...crates.map(each => pack(41, each, [], { childQuantityList: [amount(LOT('A'), 1)] })),
     pack(42, PALLET(99), crates.slice(-1)),
-    ...[3, 99].map(PALLET).map(recall),
+    ...[3, 99].map(PALLET).map(recallOf),
   );
   const get = vi.spyOn(reader, 'get');
   const { items } = runToCompletion(recallsOf(reader, idIn(LOT('A'))).page(null, 50))!;
@@ -184,7 +157,7 @@ it('does not read the history of reused crates, except for the pallets that are 
 });
 
 it('opens only the case that has the recalled item', () => {
-  const reader = readerAfter(...warehouse(40), recall(ofLot(41, 'A')));
+  const reader = readerAfter(...warehouse(40), recallOf(ofLot(41, 'A')));
   expect(nearest(reader, [PALLET(0), PALLET(1)])).toEqual(['contains', 'none']);
   const { unconcerned } = runToCompletion(findRecallCandidates(reader, [idIn(PALLET(0)).uri], 0));
   expect([...unconcerned]).toEqual([idIn(PALLET(10)).uri]);
@@ -196,19 +169,19 @@ it.each([
     [
       commission(1, [], { quantityList: [amount(LOT('BAD'))] }),
       pack(4, ofLot(7, 'A'), [], { childQuantityList: [amount(LOT('BAD'))] }),
-      recall(LOT('BAD')),
+      recallOf(LOT('BAD')),
     ],
   ],
   [
     'was in a crate of a recalled class, of which another crate is recalled too',
-    [commission(1, [crate('-1')]), pack(4, crate('1'), [PALLET(0)]), recall(crate('-1')), recall(CRATES)],
+    [commission(1, [crate('-1')]), pack(4, crate('1'), [PALLET(0)]), recallOf(crate('-1')), recallOf(CRATES)],
   ],
 ])('finds an item of a large lot that %s', (_, events) => {
   expect(nearest(readerAfter(...warehouse(40), ...events), [LOT('A')])).toEqual(['itemsOfIt']);
 });
 
 it('checks things one by one if the recalls lead to too much', () => {
-  const reader = readerAfter(...warehouse(40), recall(ofLot(41, 'A')));
+  const reader = readerAfter(...warehouse(40), recallOf(ofLot(41, 'A')));
   const row = { key: `supply/recalled/00~040123450000009996/0/${'0'.repeat(64)}`, value: new Uint8Array() };
   const endless: Reader = {
     ...reader,
@@ -232,7 +205,7 @@ it.each([1, 9])('finds admitted items that their maker has put into another lot,
       1,
       range(count).map(i => ofLot(i, `B${i}`)),
     ),
-    ...range(count).map(i => recall(LOT(`B${i}`))),
+    ...range(count).map(i => recallOf(LOT(`B${i}`))),
     commission(
       1,
       range(150, 200).map(serial => ofLot(serial, 'C')),
@@ -256,7 +229,7 @@ it('finds an unknown amount of a recalled lot in one case of a full pallet', () 
     commission(1, [], { quantityList: [amount(LOT('BAD'))] }),
     pack(4, crate('1'), [], { childQuantityList: [amount(LOT('BAD'))] }),
     pack(5, PALLET(0), [crate('1')]),
-    recall(LOT('BAD')),
+    recallOf(LOT('BAD')),
   );
   expect(nearest(reader, [PALLET(0), PALLET(1)])).toEqual(['contains', 'none']);
 });
@@ -267,14 +240,14 @@ it('does not rule out a container that it came upon at the end of a long chain',
     unpack(2 * hour + 2, PALLET(i), []),
   ]);
   const pallets = range(13, 100).map(PALLET);
-  const reader = readerAfter(commission(0, pallets), ...chain, recall(PALLET(112)));
+  const reader = readerAfter(commission(0, pallets), ...chain, recallOf(PALLET(112)));
   const { unconcerned } = runToCompletion(findRecallCandidates(reader, [idIn(PALLET(100)).uri], 0));
   expect([...unconcerned]).toEqual([]);
 });
 
 it('leaves out items that only their own recall concerns', () => {
   const { uri } = idIn(LOT('A'));
-  const search = findRecallCandidates(readerAfter(...warehouse(40), recall(ofLot(41, 'A'))), [uri]);
+  const search = findRecallCandidates(readerAfter(...warehouse(40), recallOf(ofLot(41, 'A'))), [uri]);
   expect(runToCompletion(search).itemsByLot.get(uri)).toEqual([]);
 });
 
@@ -283,7 +256,7 @@ it('reports an uncertain recall of a lot with more candidates than can be checke
   const reader = readerAfter(
     commission(1, [crate('1'), ofLot(1, 'A')]),
     transform(2, [], [], { inputQuantityList: [amount(CRATES, 1)], outputQuantityList: [amount(LOT('A'), 1)] }),
-    recall(crate('1')),
+    recallOf(crate('1')),
   );
   const search = given({ [lot.uri]: new Array(50_000).fill(idIn(ofLot(1, 'A')).uri) });
   expect(runToCompletion(recallsOf(reader, lot, search).page(null, 50))?.items).toMatchObject([{ concern: 'perhaps' }]);

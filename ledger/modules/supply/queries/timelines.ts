@@ -1,0 +1,175 @@
+/**
+ * The containments of reused containers by time (docs/decisions/0053-timelines-of-containers.md). Each node derives
+ * these keys from the state. They only tell queries which entries to leave unread.
+ *
+ * Containments are grouped by the number of digits of their duration, their scale, and ordered by their beginning. One
+ * that overlaps a period begins at most 10^scale ms before it, so each scale has one range of keys to read.
+ */
+import type { Bytes } from '../../../types/bytes.ts';
+import { decodeTrusted } from '../../../types/codec.ts';
+import type { Coroutine } from '../../../types/coroutine.ts';
+import { type ContainmentEntry, containmentEntry } from '../containers.ts';
+import { sortableTime } from '../record.ts';
+import { segment } from '../state-keys.ts';
+import { ALL_TIME, FOR_EVER, type Period, periodBetween, periodsWithin } from './periods.ts';
+import { keysUnder, LAST, type Reader, SKIPPED_PER_STEP, segmentAfter } from './reader.ts';
+
+/** The key family for what was inside a thing, and that for the containers around it. */
+export type Family = 'guest' | 'stay';
+
+/** A container counts as reused once more events than this have put something into it. */
+const PACKINGS_FEW = 8;
+/** Bounds the keys that are kept and sorted for one look-up. */
+const FOUND_MAX = 10_000;
+
+/** Followed by `<scale>/<from>/<duration>/`, and by what follows the id in the key of the entry. */
+const timelinePrefix = (family: Family, idSegment: string): string => `timeline/${family}/${idSegment}/`;
+/** Followed by `<container>/<hash>/<thing>` for the containments that an event has ended. */
+const endedPrefix = (event: string): string => `timeline/ended/${event}/`;
+
+function periodPath([from, until]: Period): string {
+  const duration = String(until - from);
+  return `${duration.length.toString(36)}/${sortableTime(from)}/${duration}/`;
+}
+
+/** Includes the period of a containment, whoever has declared its end an error, and with whatever effect. */
+export function widestPeriod(reader: Reader, { from, until }: ContainmentEntry): Period {
+  const period = periodBetween(from, until?.at ?? FOR_EVER);
+  const isDisputed = until !== null && reader.list(`supply/declaration/${until.record}/`, null, 1).length > 0;
+  return isDisputed ? [period[0], FOR_EVER] : period;
+}
+
+/** Whether the timeline of a thing has more than `count` containments. */
+export const hasTimeline = (reader: Reader, family: Family, uri: string, count = 0): boolean =>
+  reader.list(timelinePrefix(family, segment(uri)), null, count + 1).length > count;
+
+/** The keys of a timeline that may overlap the periods, after their scale. Yields undefined for each look-up. */
+function* keysNear(reader: Reader, timeline: string, periods: readonly Period[]): Generator<string | undefined, void> {
+  // Longest first: a containment that ends meanwhile moves to a scale that is still to be read.
+  for (let [row] = reader.listBack(timeline, null, 1); row !== undefined; ) {
+    const scale = row.key[timeline.length]!;
+    const prefix = `${timeline}${scale}/`;
+    let unread = 0;
+    for (const [from, until] of periods) {
+      yield;
+      const first = Math.max(unread, from - 10 ** Number.parseInt(scale, 36));
+      for (const key of keysUnder(reader, prefix, prefix + sortableTime(first))) {
+        if (Number.parseInt(key, 10) > until) break;
+        yield key;
+      }
+      unread = until + 1;
+    }
+    [row] = reader.listBack(timeline, prefix, 1);
+  }
+}
+
+/**
+ * What follows the id in the keys of a thing's containments that may overlap the periods, in key order. Null if all
+ * keys have to be read.
+ */
+export function* keysDuring(
+  reader: Reader,
+  family: Family,
+  uri: string,
+  periods: readonly Period[],
+): Coroutine<readonly string[] | null> {
+  if (periods[0] === ALL_TIME || !hasTimeline(reader, family, uri)) return null;
+  const found = new Set<string>();
+  let count = 0;
+  for (const key of keysNear(reader, timelinePrefix(family, segment(uri)), periods)) {
+    if (++count % SKIPPED_PER_STEP === 0) yield;
+    if (key === undefined) continue;
+    const [from, duration, ...rest] = key.split('/');
+    if (periodsWithin(periods, [Number(from), Number(from) + Number(duration)]).length > 0) found.add(rest.join('/'));
+    if (found.size > FOUND_MAX) return null;
+  }
+  return [...found].sort();
+}
+
+type Entries = Iterable<readonly [key: string, value: Bytes | null]>;
+
+/** The reader must list the given entries already. */
+export interface Timelines {
+  /** Takes the next entries of the state, in key order. That puts containments after all that they depend on. */
+  load(entries: Entries): void;
+  /** Takes the changes of a block, whose values the reader must return. */
+  apply(changes: Entries): void;
+}
+
+const STAY = 'supply/stay/';
+const GUEST = 'supply/guest/';
+const DECLARATION = 'supply/declaration/';
+
+/** Keeps the timelines up to date in `keys`, which `reader` lists. Containments are never deleted from the state. */
+export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (key: string) => void>): Timelines {
+  /** As key segments. */
+  const reused = new Set<string>();
+
+  function index(stayKey: string, value: Bytes): void {
+    if (reused.size === 0) return;
+    const thing = stayKey.slice(STAY.length).split('/');
+    const [container, record] = thing.splice(-2) as [string, string];
+    const guest = `${record}/${thing.join('/')}`;
+    const places: (readonly [timeline: string, rest: string])[] = [];
+    if (reused.has(container)) places.push([timelinePrefix('guest', container), guest]);
+    if (reused.has(thing[0]!))
+      places.push([timelinePrefix('stay', thing[0]!), stayKey.slice(`${STAY}${thing[0]}/`.length)]);
+    if (places.length === 0) return;
+    const entry = decodeTrusted(containmentEntry, value);
+    const period = periodPath(widestPeriod(reader, entry));
+    for (const [timeline, rest] of places) {
+      if (entry.until !== null) keys.delete(timeline + periodPath([entry.from, FOR_EVER]) + rest);
+      keys.add(timeline + period + rest);
+    }
+    if (entry.until !== null) keys.add(`${endedPrefix(entry.until.record)}${container}/${guest}`);
+  }
+
+  const indexStored = (stayKey: string): void => index(stayKey, reader.get(stayKey)!);
+
+  /** `path` is `<container>/<hash>/<thing>`. */
+  function indexGuest(path: string): void {
+    const [container, record, ...thing] = path.split('/');
+    indexStored(`${STAY}${thing.join('/')}/${container}/${record}`);
+  }
+
+  function reopen(declaredEvent: string): void {
+    const prefix = endedPrefix(declaredEvent);
+    for (const path of keysUnder(reader, prefix)) {
+      indexGuest(path);
+      // Further declarations of the event are cheap to send, and would change nothing.
+      keys.delete(prefix + path);
+    }
+  }
+
+  function hasManyPackings(container: string): boolean {
+    const prefix = `${GUEST}${container}/`;
+    let after: string | null = null;
+    for (let count = 0; count <= PACKINGS_FEW; count++) {
+      const key: string | undefined = reader.list(prefix, after, 1)[0]?.key;
+      if (key === undefined) return false;
+      after = prefix + segmentAfter(prefix, key) + LAST;
+    }
+    return true;
+  }
+
+  /** Returns the containers that have become reused. */
+  function take(entries: Entries): readonly string[] {
+    const packed = new Set<string>();
+    for (const [key] of entries) if (key.startsWith(GUEST)) packed.add(segmentAfter(GUEST, key));
+    const added = [...packed].filter(container => !reused.has(container) && hasManyPackings(container));
+    for (const container of added) reused.add(container);
+    for (const [key, value] of entries) if (key.startsWith(STAY)) index(key, value!);
+    return added;
+  }
+
+  return {
+    load: take,
+    apply(changes) {
+      for (const container of take(changes)) {
+        for (const rest of keysUnder(reader, `${GUEST}${container}/`)) indexGuest(`${container}/${rest}`);
+        for (const rest of keysUnder(reader, `${STAY}${container}/`)) indexStored(`${STAY}${container}/${rest}`);
+      }
+      for (const [key] of changes) if (key.startsWith(DECLARATION)) reopen(segmentAfter(DECLARATION, key));
+    },
+  };
+}
