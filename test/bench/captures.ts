@@ -40,13 +40,22 @@ export const objectEvent = (time: Millis, fields: object): Uint8Array =>
 export const observation = (time: Millis, note: string): Uint8Array =>
   objectEvent(time, { epcList: [`${ITEM}${serial++}`], 'example:note': note });
 
-/** Signs the capture of an {@link observation} at `time`. */
-export function signCapture(chainId: ChainId, { address, key }: Sender, time: Millis, note: string) {
-  const operations = [operationOf(capture, { type: 'event', event: observation(time, note), ignoreFields: [] })];
+/** Signs a transaction that captures events at `time`. */
+export function signEvents(
+  chainId: ChainId,
+  { address, key }: Pick<Sender, 'address' | 'key'>,
+  events: readonly Uint8Array[],
+  time = Date.now(),
+) {
+  const operations = events.map(event => operationOf(capture, { type: 'event', event, ignoreFields: [] }));
   return signTransaction(createTransactionBody({ chainId, sender: address, validUntil: time + VALID_MS, operations }), [
     key,
   ]);
 }
+
+/** Signs the capture of an {@link observation} at `time`. */
+export const signCapture = (chainId: ChainId, sender: Sender, time: Millis, note: string) =>
+  signEvents(chainId, sender, [observation(time, note)], time);
 
 /** Returns the item that an encoded transaction of {@link packCaptures} observes. */
 export const itemIn = (transaction: Buffer): string =>

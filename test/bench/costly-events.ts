@@ -3,17 +3,14 @@ import { publicKeyOf } from '#crypto';
 import { usageError } from '../../cli/fault.ts';
 import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
 import { submitUntilFinal } from '../../client/submit.ts';
-import { createTransactionBody, operationOf, signTransaction } from '../../client/transaction.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import { capture } from '../../ledger/modules/supply/capture.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { newKey } from '../funded-network.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, watchBlocks } from './blocks.ts';
-import { objectEvent } from './captures.ts';
-import { VALID_MS } from './load.ts';
+import { objectEvent, signEvents } from './captures.ts';
 import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
 import { pack } from './packed-transactions.ts';
 import { packTransfers, steadyPlan } from './packed-transfers.ts';
@@ -69,15 +66,8 @@ const ATTACKS = { 'full containers': fullContainers, 'short ids': newItems(6), '
 
 const accountOf = (key: SecretKey): AccountPlan => ({ keys: [publicKeyOf(key)], roles: ['submit'] });
 
-function signEvent(chainId: ChainId, key: SecretKey, fields: object) {
-  const operations = [
-    operationOf(capture, { type: 'event', event: objectEvent(Date.now(), fields), ignoreFields: [] }),
-  ];
-  const sender = plannedAddress(accountOf(key));
-  return signTransaction(createTransactionBody({ chainId, sender, validUntil: Date.now() + VALID_MS, operations }), [
-    key,
-  ]);
-}
+const signEvent = (chainId: ChainId, key: SecretKey, fields: object) =>
+  signEvents(chainId, { address: plannedAddress(accountOf(key)), key }, [objectEvent(Date.now(), fields)]);
 
 /**
  * Returns the median time from submission to finality for the other member during the worst attack. The limit is that

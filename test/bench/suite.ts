@@ -7,6 +7,7 @@ import { benchApiFlood } from './api-flood.ts';
 import { benchBusyReader } from './busy-reader.ts';
 import { benchClients } from './clients.ts';
 import { benchCostlyEvents } from './costly-events.ts';
+import { benchCrates } from './crates.ts';
 import { benchFailover } from './failover.ts';
 import { benchFault } from './fault.ts';
 import { benchFlood } from './flood.ts';
@@ -131,6 +132,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { validators: VALIDATORS, seconds: 40 },
     short: null,
     run: benchCostlyEvents,
+  }),
+  crates: bench({
+    about: 'time of queries about goods in 200 reused crates, after 10 and 300 trips',
+    defaults: { validators: 1 },
+    short: null,
+    run: benchCrates,
   }),
   uplink: bench({
     about: 'writes of 4 KB committed per second when three times as many are submitted as the lines can carry',
