@@ -24,6 +24,11 @@ import { operationOf, signOperations, VALID_MS } from './transaction.ts';
 export interface LockOptions {
   /** URLs of nodes of the network, at least one. */
   readonly urls: readonly string[];
+  /**
+   * A client for these nodes. By default each lock has its own, and so a connection of its own: share one if a process
+   * takes hundreds of locks at a time.
+   */
+  readonly rpc?: Rpc;
   /** The account that takes the lock, which must need only one signature. The lock belongs to the account's member. */
   readonly holder: { readonly address: Address; readonly key: SecretKey };
   /**
@@ -91,7 +96,7 @@ const LATE_ATTEMPTS_MAX = 3;
  */
 export async function acquireLock(key: string, options: LockOptions): Promise<Result<Lock, Fault>> {
   if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
-  const rpc = rpcClient(options);
+  const rpc = options.rpc ?? rpcClient(options);
   const isFree = await isUncontended(rpc, key, options.signal);
   if (!isFree.ok) return isFree;
   const taken = isFree.value ? await takeNow(rpc, key, options) : null;
@@ -143,7 +148,7 @@ export async function tryAcquireLock(
   options: Omit<LockOptions, 'onWaiting'>,
 ): Promise<Result<Lock | null, Fault>> {
   if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
-  const rpc = rpcClient(options);
+  const rpc = options.rpc ?? rpcClient(options);
   // Reading first is free, whereas a refused transaction stays on the ledger.
   const held = await rpc.call('kv_get', { key }, options.signal && { signal: options.signal });
   if (held.ok) return ok(null);

@@ -320,3 +320,17 @@ it('kv lock runs one command at a time, and the next one after it has ended or i
   expect(parent.output.err).toContain('error: LOCK_LOST: ');
   expect(() => process.kill(Number(parent.output.out), 0)).toThrow('ESRCH');
 });
+
+it('locks that share a client share requests', async context => {
+  const { nodes, senders } = await startTestNetwork(context, { senders: 1, validators: 1 });
+  const urls = [nodes[0]!.url];
+  const fetch = vi.fn(realFetch);
+  const options = { urls, rpc: rpcClient({ urls, fetch }), holder: senders[0]!, ttlMs: 60_000 };
+  for (const take of [acquireLock, tryAcquireLock]) {
+    fetch.mockClear();
+    const locks = await Promise.all(Array.from({ length: 100 }, (_, i) => take(`${take.name}/${i}`, options)));
+    await Promise.all(locks.map(lock => unwrap(lock)!.release()));
+    const calls = fetch.mock.calls.flatMap(([, request]) => JSON.parse(request!.body as string));
+    expect(fetch.mock.calls.length).toBeLessThan(calls.length);
+  }
+});
