@@ -59,15 +59,15 @@ export async function createSupplyIndex(
 
   return {
     apply(changes) {
-      let isChanged = false;
+      const own: (readonly [string, Bytes | null])[] = [];
       for (const [key, value] of changes) {
         if (!key.startsWith(PREFIX)) continue;
-        isChanged = true;
+        own.push([key, value]);
         for (const each of listedKeys(key))
           if (value === null) keys.delete(each);
           else keys.add(each);
       }
-      if (isChanged) timelines.apply(changes);
+      if (own.length > 0) timelines.apply(own);
     },
     newest() {
       const { tree } = chain.final;

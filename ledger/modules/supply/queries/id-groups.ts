@@ -6,9 +6,9 @@ import type { Hash } from '../../../types/ids.ts';
 import { containments } from '../containers.ts';
 import { classUriOf } from '../epcis/epc-id.ts';
 import { segment } from '../state-keys.ts';
-import { ALL_TIME, type Period, periodsWithin } from './periods.ts';
+import { ALL_TIME, type Period } from './periods.ts';
 import { firstIdOf, keysUnder, LAST, type Reader, segmentAfter } from './reader.ts';
-import { hasTimeline, keysDuring, widestPeriod } from './timelines.ts';
+import { circulates, keysDuring, widestPeriod } from './timelines.ts';
 
 /** Ids of one class. An id that belongs to no class, such as an SSCC, is its own. */
 export interface IdGroup {
@@ -16,10 +16,10 @@ export interface IdGroup {
   /** Reads the ids, some of them more than once. */
   ids(): Iterable<string>;
   /**
-   * For the contents of a container: when one of them was there, within the period that was asked about; null: never.
-   * `ALL_TIME` unless it is a container that circulates, as others have few contents from other times.
+   * For the contents of a container: when one of them was there. All time unless it circulates, as other things have few
+   * contents from other times.
    */
-  periodOf(id: string): Period | null;
+  periodOf?(id: string): Period;
 }
 
 /** The ids in the keys under `prefix`, after `skipped` other segments. A class can have several groups. */
@@ -39,7 +39,6 @@ export function* groupsUnder(
     yield {
       kind,
       firstKey: key,
-      periodOf: () => ALL_TIME,
       *ids() {
         yield first;
         if (isSingle) return;
@@ -51,19 +50,15 @@ export function* groupsUnder(
   }
 }
 
-/** A case that was filled bottle by bottle has a timeline too, but has not been packed more often than this. */
-const TRIPS_FEW = 4;
-
 /**
  * Everything that was recorded as directly inside a container during a period, even by a void event, and perhaps more.
  * Yields undefined now and then while it searches.
  */
 export function* guestsOf(reader: Reader, container: string, period = ALL_TIME): Generator<IdGroup | undefined, void> {
   const prefix = `supply/guest/${segment(container)}/`;
-  function periodOf(record: Hash, uri: string): Period | null {
-    if (!hasTimeline(reader, 'stay', uri, TRIPS_FEW)) return ALL_TIME;
-    const entry = containments.get(reader, { type: 'item', uri }, container, record);
-    return entry === null ? ALL_TIME : (periodsWithin([period], widestPeriod(reader, entry))[0] ?? null);
+  function periodOf(record: Hash, uri: string): Period {
+    const entry = circulates(reader, uri) ? containments.get(reader, { type: 'item', uri }, container, record) : null;
+    return entry === null ? ALL_TIME : widestPeriod(reader, entry);
   }
   const keys = yield* keysDuring(reader, 'guest', container, [period]);
   const prefixes = new Set(keys?.map(key => `${prefix}${segmentAfter('', key)}/`) ?? [prefix]);

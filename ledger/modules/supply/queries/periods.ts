@@ -12,6 +12,9 @@ export const ALWAYS: readonly Period[] = [ALL_TIME];
 /** A containment can end before it begins, when a claim takes an item with an event from earlier. */
 export const periodBetween = (a: Millis, b: Millis): Period => (a <= b ? [a, b] : [b, a]);
 
+export const covers = (outer: Period, inner: Period): boolean => outer[0] <= inner[0] && inner[1] <= outer[1];
+export const isAllTime = (period: Period): boolean => covers(period, ALL_TIME);
+
 /** The range of indexes of the periods that share a moment with one that is not empty. */
 const overlapping = (periods: readonly Period[], [from, until]: Period): readonly [start: number, end: number] => [
   lowerBound(periods.length, at => periods[at]![1] < from),

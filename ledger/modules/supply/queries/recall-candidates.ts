@@ -11,7 +11,7 @@ import { items } from '../item.ts';
 import { insideOf, placePath } from '../place.ts';
 import { segment } from '../state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
-import { ALL_TIME } from './periods.ts';
+import { ALL_TIME, covers, isAllTime, type Period } from './periods.ts';
 import { firstIdOf, idAfter, idsOf, isListed, keysUnder, type Reader } from './reader.ts';
 import {
   findRecallReach,
@@ -26,18 +26,23 @@ import {
 import { uncountedPrefix } from './uncounted.ts';
 
 export interface RecallCandidates {
-  /** Containers and lots that no recall concerns, nor anything that ever was inside them. There may be others. */
-  readonly unconcerned: ReadonlySet<string>;
+  /** Containers and lots that no recall concerns, nor anything that was inside them during a period. There may be others. */
+  readonly unconcerned: ReadonlyMap<string, Period>;
   /**
-   * True only if, at the first call, no recall concerned anything for having been inside this container. Learns more with
-   * each call.
+   * True only if, at the first call, no recall concerned anything through this container, input or transformation. Learns
+   * more with each call.
    */
-  readonly isUnreached: (container: string) => boolean;
+  readonly isUnreached: (name: string) => boolean;
   /**
    * Items of a lot, including all that a recall concerns other than one of the item itself or one that concerns the
    * whole lot. A lot is missing if there was too much to read.
    */
   readonly itemsByLot: ReadonlyMap<string, readonly string[]>;
+}
+
+export function isRuledOut(unconcerned: RecallCandidates['unconcerned'], id: string, period = ALL_TIME): boolean {
+  const known = unconcerned.get(id);
+  return known !== undefined && covers(known, period);
 }
 
 /** Steps for one answer. Each reads a few keys, which nodes keep in memory, and one value at most. */
@@ -78,7 +83,7 @@ function mayBeItemOf(reader: Reader, lots: ReadonlySet<string>, id: string): boo
 }
 
 /** `unconcerned` is filled on the way, and is valid whenever the search is given up. */
-function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<string>) {
+function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Map<string, Period>) {
   const opened = new Set<string>();
   const openedInPart = new Set<string>();
 
@@ -92,14 +97,16 @@ function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<s
   function* mayConcern(id: string, depth = 0, period = ALL_TIME): Coroutine<boolean> {
     let isConcerned = yield* isReached(id, yield* reachedIn(classUriOf(id)));
     // Over time, things can have been inside each other, and in chains of any length. Those are left to the caller.
-    if (opened.has(id) || depth > DEPTH_MAX) return !unconcerned.has(id);
+    if (opened.has(id) || depth > DEPTH_MAX) return !isRuledOut(unconcerned, id);
+    const isWhole = isAllTime(period);
+    if (!isWhole) openedInPart.add(id);
     for (const group of contentsOf(reader, id, period)) {
       yield;
-      (period === ALL_TIME ? opened : openedInPart).add(id);
+      if (isWhole) opened.add(id);
       // Goes on after the first, so that callers need not open the other cases on a pallet.
       if (group !== undefined && (yield* mayConcernAny(group, depth + 1))) isConcerned = true;
     }
-    if (period === ALL_TIME && opened.has(id) && !isConcerned) unconcerned.add(id);
+    if (!isConcerned && (!isWhole || opened.has(id))) unconcerned.set(id, period);
     return isConcerned;
   }
 
@@ -107,10 +114,9 @@ function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<s
     if (hasContainers(reader, kind)) {
       let isConcerned = false;
       for (const id of ids()) {
-        // A crate that is met twice is likely to be met again and again, and only a result for all time can be kept.
-        const period = opened.has(id) || openedInPart.has(id) ? ALL_TIME : periodOf(id);
-        if (period === null) yield;
-        else if (yield* mayConcern(id, depth, period)) isConcerned = true;
+        // A crate that is met twice is likely to be met again and again.
+        const period = opened.has(id) || openedInPart.has(id) ? ALL_TIME : periodOf?.(id);
+        if (yield* mayConcern(id, depth, period)) isConcerned = true;
       }
       return isConcerned;
     }
@@ -125,7 +131,7 @@ function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Set<s
   /** Spares callers following a lot into each of its other crates. Recalls of its items would concern it, too. */
   function* ruleOutLot(lot: string, reached: ReachedIds | null): Coroutine<void> {
     if (!unconcerned.has(lot) && !isListed(reader, 'lot', lot) && !(yield* isReached(lot, reached)))
-      unconcerned.add(lot);
+      unconcerned.set(lot, ALL_TIME);
   }
 
   function* candidatesOf(lot: string): Coroutine<readonly string[]> {
@@ -160,30 +166,31 @@ function* containersOf(reader: Reader, kind: string): Generator<string, void> {
   for (const rest of keysUnder(reader, UNCOUNTED_INSIDE + segment(kind))) yield firstIdOf(segment(kind) + rest);
 }
 
-/** So many steps from the recalls take about as long as reading when a thing was in a container. */
-const STEPS_PER_CONTAINER = 5;
+/** So many steps from the recalls take about as long as following one container or input. */
+const STEPS_PER_QUESTION = 5;
 /** Lower than {@link STEPS_MAX}, because what was found stays in memory with an answer that has a next page. */
 const FILTER_STEPS_MAX = 100_000;
 
 /**
- * The crates of a pool have each been on hundreds of pallets, but most things were in few containers. It is not known
- * beforehand which search is shorter, so the one from the recalls advances a little for each container that is asked about.
+ * The crates of a pool have each been on hundreds of pallets, and a blend is made from hundreds of lots, but most things
+ * have a short history. It is not known beforehand which search is shorter, so the one from the recalls advances a little
+ * with each question.
  */
-function createContainerFilter(reader: Reader): RecallCandidates['isUnreached'] {
-  let followed: ReadonlySet<string> | null = null;
+function createFilter(reader: Reader): RecallCandidates['isUnreached'] {
+  let isReached: ((name: string) => boolean) | null = null;
   function* search(): Coroutine<void> {
-    followed = yield* followRecalls(reader);
+    isReached = yield* followRecalls(reader);
   }
   const steps = search().take(FILTER_STEPS_MAX);
-  return container => {
-    for (let i = 0; i < STEPS_PER_CONTAINER && followed === null; i++) steps.next();
-    return followed !== null && !followed.has(container);
+  return name => {
+    for (let i = 0; i < STEPS_PER_QUESTION && isReached === null; i++) steps.next();
+    return isReached !== null && !isReached(name);
   };
 }
 
 /** Searches for all things of one answer. What is not found within the limit is left to the caller. */
 export function* findRecallCandidates(reader: Reader, uris: readonly string[], few = FEW): Coroutine<RecallCandidates> {
-  const unconcerned = new Set<string>();
+  const unconcerned = new Map<string, Period>();
   const itemsByLot = new Map<string, readonly string[]>();
   const largeLots = new Set<string>();
   for (const uri of uris) {
@@ -205,5 +212,5 @@ export function* findRecallCandidates(reader: Reader, uris: readonly string[], f
     const steps = searchAll();
     for (let count = 0; count < STEPS_MAX && !steps.next().done; count++) yield;
   }
-  return { unconcerned, isUnreached: createContainerFilter(reader), itemsByLot };
+  return { unconcerned, isUnreached: createFilter(reader), itemsByLot };
 }

@@ -11,10 +11,10 @@ import { issuerOf } from '../registration.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';
 import { walkContainments } from './containments.ts';
 import { type EventAnswer, eventOf } from './events.ts';
-import { ALWAYS, type Period } from './periods.ts';
+import { ALWAYS, FOR_EVER, type Period } from './periods.ts';
 import { firstIdOf, isListed, keysUnder, type Reader } from './reader.ts';
 import { introducedAt } from './recall.ts';
-import { findRecallCandidates, type RecallCandidates } from './recall-candidates.ts';
+import { findRecallCandidates, isRuledOut, type RecallCandidates } from './recall-candidates.ts';
 import { isItemOf } from './recall-reach.ts';
 import {
   type Findings,
@@ -105,6 +105,8 @@ function* causes(
   { reached, through, around, isUnreached }: Followed,
 ): Generator<Cause | undefined, void> {
   const queue = [first];
+  // A lot may have been made in thousands of runs from the same inputs. Only for a class does the time of use matter.
+  const inputs = new Set<string>();
   for (const cause of queue) {
     yield cause;
     const { id, reach } = cause;
@@ -119,9 +121,11 @@ function* causes(
       if (edge !== undefined) add('itsLot', { id: edge.id, reach });
       yield;
     }
-    for (const edge of transformationEdges(reader, id, 'upstream', 'verified', through)) {
-      if (edge?.event && !edge.void)
+    for (const edge of transformationEdges(reader, id, 'upstream', 'verified', through, isUnreached)) {
+      if (edge?.event && !edge.void && !inputs.has(edge.id)) {
+        if (classUriOf(edge.id) !== edge.id) inputs.add(edge.id);
         add('madeFrom', { id: edge.id, reach: REACH.all }, eventRecords.get(reader, edge.event)!.eventTime);
+      }
       yield;
     }
     // The outer containers of a container were found together with it.
@@ -139,18 +143,19 @@ function* causes(
 
 /**
  * Everything that is inside a container now, at any depth, with lots of which some may be left there. Yields undefined
- * for entries of void events, and for `skipped` containers, which it does not open.
+ * for entries of void events, and for `unconcerned` containers, which it does not open.
  */
 function* contentsNow(
   reader: Reader,
   container: string,
-  skipped: ReadonlySet<string>,
+  unconcerned: RecallCandidates['unconcerned'],
 ): Generator<string | undefined, void> {
   const queue = [container];
   for (const each of queue) {
     for (const { uri } of eachContent(reader, each)) {
-      if (!skipped.has(uri)) queue.push(uri);
-      yield skipped.has(uri) ? undefined : uri;
+      const isSkipped = isRuledOut(unconcerned, uri, [FOR_EVER, FOR_EVER]);
+      if (!isSkipped) queue.push(uri);
+      yield isSkipped ? undefined : uri;
     }
     for (const [, lot] of uncountedUnder(reader, uncountedPrefix(placePath(insideOf(each)))))
       yield lot === null ? undefined : uriOfSegment(lot);
@@ -170,14 +175,14 @@ function* causesOf(
   const from = (id: string, defaultConcern: Concern): Generator<Cause | undefined, void> =>
     causes(reader, { id, concern: concern ?? defaultConcern, reach: REACH.all, usedAt: NEVER_USED }, followed);
   const { unconcerned } = followed;
-  if (unconcerned.has(thing)) return;
+  if (isRuledOut(unconcerned, thing)) return;
   yield* from(thing, 'itself');
   for (const id of contentsNow(reader, thing, unconcerned))
     if (id === undefined) yield;
     else yield* from(id, 'contains');
   // Former parts are skipped: when a faulty part was replaced, the fault went with it.
   for (const containment of walkContainments(reader, new Map([[thing, ALWAYS]]), 'inside', {
-    counts: each => !unconcerned.has(each.thing) && !isPart(reader, each),
+    counts: each => !isRuledOut(unconcerned, each.thing, [each.from, each.until]) && !isPart(reader, each),
   })) {
     if (containment === undefined) yield;
     else yield* from(containment.thing, 'contained');
@@ -278,7 +283,7 @@ function* findings(
       if (usedAt === NEVER_USED || (yield* introducedAt(reader, id)) <= usedAt) yield* recallOf(id, 'perhaps');
     }
   }
-  const classCauses: Cause[] = [];
+  const lastUseByClass = new Map<string, Millis>();
   function* recallsBy(all: Generator<Cause | undefined, void>): Generator<Found | undefined, void> {
     for (const cause of all) {
       yield;
@@ -286,13 +291,14 @@ function* findings(
       const { id, concern } = cause;
       const kind = classUriOf(id);
       yield* recallOf(id, concern);
-      if (kind === id) classCauses.push(cause);
+      if (kind === id) lastUseByClass.set(id, Math.max(cause.usedAt, lastUseByClass.get(id) ?? 0));
       else yield* recallOf(kind, concern === 'itself' ? 'itsClass' : concern);
     }
   }
   /** Runs after the certain relations, so that none of those is reported as `perhaps`. */
   function* uncertainRecalls(): Generator<Found | undefined, void> {
-    for (const { id, usedAt } of classCauses.splice(0)) yield* recallsIn(id, usedAt);
+    for (const [kind, usedAt] of lastUseByClass) yield* recallsIn(kind, usedAt);
+    lastUseByClass.clear();
   }
   /** Items of a lot that were recalled themselves. */
   function* recallsOfItems(lot: string): Generator<Found | undefined, void> {
@@ -324,7 +330,7 @@ function* bounded(found: Generator<Found | undefined, void>): Findings<Found> {
 
 /**
  * How the nearest recall concerns each of several things: `none` if there is no recall, `unknown` if the search had to
- * stop. The things share the read limit of one answer. What one of them does not use is left to those after it.
+ * stop. The things share the read limit of one answer. What one of them does not use is left to the others.
  */
 export function* nearestRecalls(
   reader: Reader,
@@ -344,9 +350,14 @@ export function* nearestRecalls(
     }
     return 'none';
   }
-  const open = [...new Set(uris)].filter(uri => !candidates.unconcerned.has(uri));
+  const open = [...new Set(uris)].filter(uri => !isRuledOut(candidates.unconcerned, uri));
   const concerns = new Map<string, Concern | 'none' | 'unknown'>();
-  for (const [i, uri] of open.entries()) concerns.set(uri, yield* nearest(uri, open.length - 1 - i));
+  function* check(things: readonly string[]): Coroutine<void> {
+    for (const [i, uri] of things.entries()) concerns.set(uri, yield* nearest(uri, things.length - 1 - i));
+  }
+  yield* check(open);
+  // The first things were checked before it was known what recalls lead to, and how little the others would need.
+  yield* check(open.filter(uri => concerns.get(uri) === 'unknown'));
   return uris.map(uri => concerns.get(uri) ?? 'none');
 }
 

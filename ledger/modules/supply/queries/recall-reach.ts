@@ -6,8 +6,9 @@ import type { Coroutine } from '../../../types/coroutine.ts';
 import { classUriOf } from '../epcis/epc-id.ts';
 import { segment } from '../state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
-import { ALL_TIME, addPeriod, type Period } from './periods.ts';
+import { ALL_TIME, isAllTime, type Period } from './periods.ts';
 import { idAfter, idsOf, isListed, type Reader } from './reader.ts';
+import { PERIODS_READ_MAX } from './timelines.ts';
 import { transformationsOf } from './trace.ts';
 
 /** What recalls lead to within one class. */
@@ -60,18 +61,18 @@ export function* itemsAmong(
 }
 
 /**
- * Follows all recalls, and tells `onGroup` what they lead to. The result includes every container whose contents a recall
- * concerns because they were inside it. Yields after every few look-ups.
+ * Follows all recalls, and tells `onGroup` what they lead to. The result is true for every container, input and
+ * transformation through which a recall concerns something else. Yields after every few look-ups.
  */
 export function* followRecalls(
   reader: Reader,
   onGroup?: (group: IdGroup, isRecalled: boolean) => void,
-): Coroutine<ReadonlySet<string>> {
+): Coroutine<(name: string) => boolean> {
   const recalledClasses = new Set<string>();
   const queue = new Set<string>();
   const transformations = new Set<string>();
-  /** For the things of `queue` whose contents are reached only at some times. */
-  const periodsByContainer = new Map<string, Period[]>();
+  /** How often each thing of `queue` was reached, if that was for a period the first time. */
+  const periodCounts = new Map<string, number>();
   const unopened: (readonly [container: string, period: Period])[] = [];
 
   function* add(groups: Iterable<IdGroup | undefined>, isRecalled = false): Coroutine<void> {
@@ -90,18 +91,20 @@ export function* followRecalls(
   function* enqueue(ids: Iterable<string>, periodOf: IdGroup['periodOf'] = () => ALL_TIME): Coroutine<void> {
     for (const id of ids) {
       yield;
-      const period = queue.has(id) && !periodsByContainer.has(id) ? null : periodOf(id);
-      if (period === null) continue;
+      const count = periodCounts.get(id) ?? (queue.has(id) ? Number.POSITIVE_INFINITY : 0);
+      if (count > PERIODS_READ_MAX) continue;
       queue.add(id);
-      const isLimited = period !== ALL_TIME || periodsByContainer.has(id);
-      if (isLimited && addPeriod(periodsByContainer, id, period)) unopened.push([id, period]);
+      const period = count < PERIODS_READ_MAX ? periodOf(id) : ALL_TIME;
+      if (count === 0 && isAllTime(period)) continue;
+      periodCounts.set(id, isAllTime(period) ? Number.POSITIVE_INFINITY : count + 1);
+      unopened.push([id, period]);
     }
   }
 
   yield* add(groupsUnder(reader, 'supply/recalled/'), true);
   for (const kind of recalledClasses) {
     // Things that were made from the class, without a lot number, may have been made from what is recalled of it.
-    yield* add([{ kind, ids: () => [kind], periodOf: () => ALL_TIME }]);
+    yield* add([{ kind, ids: () => [kind] }]);
     if (isListed(reader, 'recalled', kind)) for (const family of FAMILIES) yield* enqueue(idsOf(reader, family, kind));
   }
   for (const id of queue) {
@@ -117,14 +120,14 @@ export function* followRecalls(
       transformations.add(transformation);
       yield* add(groupsUnder(reader, `supply/output/${transformation}/`));
     }
-    if (!periodsByContainer.has(id)) unopened.push([id, ALL_TIME]);
+    if (!periodCounts.has(id)) unopened.push([id, ALL_TIME]);
     while (unopened.length > 0) {
       const [container, period] = unopened.pop()!;
-      if (period !== ALL_TIME) yield;
+      if (periodCounts.has(container)) yield;
       yield* add(guestsOf(reader, container, period));
     }
   }
-  return queue;
+  return name => queue.has(name) || transformations.has(name);
 }
 
 /** Like {@link followRecalls}, but also keeps the things that lead no further. That takes several times the memory. */

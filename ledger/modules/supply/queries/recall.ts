@@ -6,9 +6,9 @@ import { itemLot, items, lots } from '../item.ts';
 import { eventRecords } from '../record.ts';
 import { segment } from '../state-keys.ts';
 import { type Containment, containmentsIn, containmentsOf, walkContainments } from './containments.ts';
-import { ALL_TIME, addPeriod, type Period, periodBetween } from './periods.ts';
+import { ALL_TIME, addPeriod, covers, isAllTime, type Period, periodBetween, periodsWithin } from './periods.ts';
 import { keysUnder, type Reader } from './reader.ts';
-import { hasTimeline } from './timelines.ts';
+import { hasTimelines, PERIODS_READ_MAX } from './timelines.ts';
 import {
   type Findings,
   inputsUntil,
@@ -80,9 +80,6 @@ const BY_RELATION: Readonly<Record<TraceStep['relation'], Reason>> = {
   around: 'contained',
 };
 
-/** After so many periods, a container is read as a whole. Each period could have the same thousand things. */
-const PERIODS_READ_MAX = 8;
-
 /**
  * Reads what was in a container during a period, and perhaps more. It keeps what it has read, without the things that
  * are in the answer by now, because a thousand bad things may have been in the container together.
@@ -91,9 +88,11 @@ function createContentsReader(reader: Reader, isShown: (uri: string) => boolean)
   const known = new Map<string, { period: Period; reads: number; others: Containment[] }>();
   return function* (container: string, period: Period): Coroutine<readonly Containment[]> {
     let contents = known.get(container);
-    if (contents === undefined || period[0] < contents.period[0] || contents.period[1] < period[1]) {
+    if (contents === undefined || !covers(contents.period, period)) {
       const reads = (contents?.reads ?? 0) + 1;
-      const isPartial = period !== ALL_TIME && reads <= PERIODS_READ_MAX && hasTimeline(reader, 'guest', container);
+      // The cases on a pallet have each a period of its own, and much the same neighbours.
+      const overlaps = contents !== undefined && periodsWithin([contents.period], period).length > 0;
+      const isPartial = !isAllTime(period) && !overlaps && reads <= PERIODS_READ_MAX && hasTimelines(reader, container);
       contents = { period: isPartial ? period : ALL_TIME, reads, others: [] };
       for (const other of containmentsIn(reader, container, [contents.period])) {
         if (other !== undefined) contents.others.push(other);

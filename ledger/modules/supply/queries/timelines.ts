@@ -11,7 +11,7 @@ import type { Coroutine } from '../../../types/coroutine.ts';
 import { type ContainmentEntry, containmentEntry } from '../containers.ts';
 import { sortableTime } from '../record.ts';
 import { segment } from '../state-keys.ts';
-import { ALL_TIME, FOR_EVER, type Period, periodBetween, periodsWithin } from './periods.ts';
+import { FOR_EVER, isAllTime, type Period, periodBetween, periodsWithin } from './periods.ts';
 import { keysUnder, LAST, type Reader, SKIPPED_PER_STEP, segmentAfter } from './reader.ts';
 
 /** The key family for what was inside a thing, and that for the containers around it. */
@@ -19,11 +19,17 @@ export type Family = 'guest' | 'stay';
 
 /** A container counts as reused once more events than this have put something into it. */
 const PACKINGS_FEW = 8;
+/** A case that was filled bottle by bottle has timelines too, but has not been packed more often than this. */
+const TRIPS_FEW = 4;
+/** After so many periods, a search reads a container as a whole. Each period could have the same thousand things. */
+export const PERIODS_READ_MAX = 8;
 /** Bounds the keys that are kept and sorted for one look-up. */
 const FOUND_MAX = 10_000;
 
 /** Followed by `<scale>/<from>/<duration>/`, and by what follows the id in the key of the entry. */
 const timelinePrefix = (family: Family, idSegment: string): string => `timeline/${family}/${idSegment}/`;
+/** Listed once both timelines of a thing have all its earlier containments. */
+const completeKey = (idSegment: string): string => `timeline/complete/${idSegment}/`;
 /** Followed by `<container>/<hash>/<thing>` for the containments that an event has ended. */
 const endedPrefix = (event: string): string => `timeline/ended/${event}/`;
 
@@ -39,9 +45,13 @@ export function widestPeriod(reader: Reader, { from, until }: ContainmentEntry):
   return isDisputed ? [period[0], FOR_EVER] : period;
 }
 
-/** Whether the timeline of a thing has more than `count` containments. */
-export const hasTimeline = (reader: Reader, family: Family, uri: string, count = 0): boolean =>
-  reader.list(timelinePrefix(family, segment(uri)), null, count + 1).length > count;
+export const hasTimelines = (reader: Reader, uri: string): boolean =>
+  reader.list(completeKey(segment(uri)), null, 1).length > 0;
+
+/** Whether most of what a container has held is likely to be from other trips than a given one. */
+export const circulates = (reader: Reader, uri: string): boolean =>
+  hasTimelines(reader, uri) &&
+  reader.list(timelinePrefix('stay', segment(uri)), null, TRIPS_FEW + 1).length > TRIPS_FEW;
 
 /** The keys of a timeline that may overlap the periods, after their scale. Yields undefined for each look-up. */
 function* keysNear(reader: Reader, timeline: string, periods: readonly Period[]): Generator<string | undefined, void> {
@@ -73,7 +83,7 @@ export function* keysDuring(
   uri: string,
   periods: readonly Period[],
 ): Coroutine<readonly string[] | null> {
-  if (periods[0] === ALL_TIME || !hasTimeline(reader, family, uri)) return null;
+  if (periods.some(isAllTime) || !hasTimelines(reader, uri)) return null;
   const found = new Set<string>();
   let count = 0;
   for (const key of keysNear(reader, timelinePrefix(family, segment(uri)), periods)) {
@@ -86,13 +96,13 @@ export function* keysDuring(
   return [...found].sort();
 }
 
-type Entries = Iterable<readonly [key: string, value: Bytes | null]>;
+type Entries = readonly (readonly [key: string, value: Bytes | null])[];
 
 /** The reader must list the given entries already. */
 export interface Timelines {
   /** Takes the next entries of the state, in key order. That puts containments after all that they depend on. */
   load(entries: Entries): void;
-  /** Takes the changes of a block, whose values the reader must return. */
+  /** Takes the changes of a block, whose values, or newer ones, the reader must return. */
   apply(changes: Entries): void;
 }
 
@@ -104,6 +114,7 @@ const DECLARATION = 'supply/declaration/';
 export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (key: string) => void>): Timelines {
   /** As key segments. */
   const reused = new Set<string>();
+  const backfills = new Set<Coroutine<void>>();
 
   function index(stayKey: string, value: Bytes): void {
     if (reused.size === 0) return;
@@ -130,6 +141,26 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
   function indexGuest(path: string): void {
     const [container, record, ...thing] = path.split('/');
     indexStored(`${STAY}${thing.join('/')}/${container}/${record}`);
+  }
+
+  function* backfill(container: string): Coroutine<void> {
+    for (const rest of keysUnder(reader, `${GUEST}${container}/`)) {
+      indexGuest(`${container}/${rest}`);
+      yield;
+    }
+    for (const rest of keysUnder(reader, `${STAY}${container}/`)) {
+      indexStored(`${STAY}${container}/${rest}`);
+      yield;
+    }
+    keys.add(completeKey(container));
+  }
+
+  function advanceBackfills(stepsMax: number): void {
+    let steps = 0;
+    for (const each of backfills) {
+      while (!each.next().done) if (++steps >= stepsMax) return;
+      backfills.delete(each);
+    }
   }
 
   function reopen(declaredEvent: string): void {
@@ -163,12 +194,13 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
   }
 
   return {
-    load: take,
+    load(entries) {
+      for (const container of take(entries)) keys.add(completeKey(container));
+    },
     apply(changes) {
-      for (const container of take(changes)) {
-        for (const rest of keysUnder(reader, `${GUEST}${container}/`)) indexGuest(`${container}/${rest}`);
-        for (const rest of keysUnder(reader, `${STAY}${container}/`)) indexStored(`${STAY}${container}/${rest}`);
-      }
+      for (const container of take(changes)) backfills.add(backfill(container));
+      // In proportion to the block: a few small events can make containers with very long histories count as reused.
+      advanceBackfills(changes.length);
       for (const [key] of changes) if (key.startsWith(DECLARATION)) reopen(segmentAfter(DECLARATION, key));
     },
   };

@@ -10,7 +10,7 @@ import { segment, uriOfSegment } from '../state-keys.ts';
 import { transformationOfPath } from '../transformations.ts';
 import { type Containment, walkContainments } from './containments.ts';
 import { ALWAYS } from './periods.ts';
-import { firstIdOf, idsOf, keysUnder, type Page, type Reader } from './reader.ts';
+import { firstIdOf, idsOf, keysUnder, type Page, type Reader, SKIPPED_PER_STEP } from './reader.ts';
 
 export type Direction = 'upstream' | 'downstream';
 
@@ -138,7 +138,8 @@ function* holdersOf(reader: Reader, lot: string): Coroutine<ReadonlySet<string>>
 /**
  * What a thing was made from, or what was made from it. `followed` contains the transformations that this walk has
  * followed, with the `end` up to which it did. A thousand things may have gone through one transformation together, and
- * the first of them has led to everything that the others lead to.
+ * the first of them has led to everything that the others lead to. `isSkipped` names transformations and things to
+ * leave out.
  */
 export function* transformationEdges(
   reader: Reader,
@@ -146,13 +147,19 @@ export function* transformationEdges(
   direction: Direction,
   trust: Trust,
   followed: Map<string, number>,
+  isSkipped?: (name: string) => boolean,
 ): Generator<Edge | undefined> {
   const { near, far, end, start } = FAMILIES[direction];
   const isLot = direction === 'downstream' && lots.get(reader, from) !== null;
   const holders = isLot ? yield* holdersOf(reader, from) : null;
   // Several events can name this thing in one transformation. The one that connects it with the most others counts.
   const endByTransformation = new Map<string, number>();
+  let skipped = 0;
   for (const [transformation, record] of transformationsOf(reader, near, from)) {
+    if (isSkipped?.(transformation)) {
+      if (++skipped % SKIPPED_PER_STEP === 0) yield;
+      continue;
+    }
     yield;
     const isVerified = holders === null || holders.has(ownerOf(reader, transformation, record));
     if (isVerified !== (trust === 'verified')) continue;
@@ -164,6 +171,10 @@ export function* transformationEdges(
     if (before !== undefined && before >= nearEnd) continue;
     followed.set(transformation, nearEnd);
     for (const [id, event] of thingsOf(reader, far, transformation)) {
+      if (isSkipped?.(id)) {
+        if (++skipped % SKIPPED_PER_STEP === 0) yield;
+        continue;
+      }
       yield {
         id,
         reachedFrom: from,
@@ -326,7 +337,10 @@ export function* walk(
       }
       const known = reached.get(edge.id);
       const further = reachOf(edge, reach);
-      if (known !== undefined && reachIn(known) >= further) continue;
+      if (known !== undefined && reachIn(known) >= further) {
+        yield;
+        continue;
+      }
       while (queue.length >= thingsMax) yield TRUNCATED;
       const isShown = known !== undefined && reachIn(known) !== REACH.void;
       const depth = isShown ? depthIn(known) : depthIn(reached.get(edge.reachedFrom)!) + 1;

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { findRecallCandidates } from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
-import { lotEdges } from '../../../../../ledger/modules/supply/queries/trace.ts';
+import { lotEdges, walk } from '../../../../../ledger/modules/supply/queries/trace.ts';
 import { listedKeys } from '../../../../../ledger/modules/supply/queries/uncounted.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
@@ -160,7 +160,7 @@ it('opens only the case that has the recalled item', () => {
   const reader = readerAfter(...warehouse(40), recallOf(ofLot(41, 'A')));
   expect(nearest(reader, [PALLET(0), PALLET(1)])).toEqual(['contains', 'none']);
   const { unconcerned } = runToCompletion(findRecallCandidates(reader, [idIn(PALLET(0)).uri], 0));
-  expect([...unconcerned]).toEqual([idIn(PALLET(10)).uri]);
+  expect([...unconcerned.keys()]).toEqual([idIn(PALLET(10)).uri]);
 });
 
 it.each([
@@ -242,7 +242,7 @@ it('does not rule out a container that it came upon at the end of a long chain',
   const pallets = range(13, 100).map(PALLET);
   const reader = readerAfter(commission(0, pallets), ...chain, recallOf(PALLET(112)));
   const { unconcerned } = runToCompletion(findRecallCandidates(reader, [idIn(PALLET(100)).uri], 0));
-  expect([...unconcerned]).toEqual([]);
+  expect([...unconcerned.keys()]).toEqual([]);
 });
 
 it('leaves out items that only their own recall concerns', () => {
@@ -260,4 +260,58 @@ it('reports an uncertain recall of a lot with more candidates than can be checke
   );
   const search = given({ [lot.uri]: new Array(50_000).fill(idIn(ofLot(1, 'A')).uri) });
   expect(runToCompletion(recallsOf(reader, lot, search).page(null, 50))?.items).toMatchObject([{ concern: 'perhaps' }]);
+});
+
+it('does not rule out a packed lot of which an item is recalled', () => {
+  const reader = readerAfter(
+    commission(1, [ofLot(1, 'A')], { quantityList: [amount(LOT('A'), 1)] }),
+    pack(2, PALLET(0), [], { childQuantityList: [amount(LOT('A'), 1)] }),
+    recallOf(ofLot(1, 'A')),
+  );
+  expect(runToCompletion(fullSearch(reader, [idIn(PALLET(0)).uri])).unconcerned.has(idIn(LOT('A')).uri)).toBe(false);
+});
+
+const make = (hour: number, inputs: readonly string[], output: string): Bytes =>
+  transform(hour, [], [], {
+    inputQuantityList: inputs.map(each => amount(each, 1)),
+    outputQuantityList: [amount(output, 999)],
+  });
+const stockUp = (lots: readonly string[]) =>
+  commission(0, [SERIAL(1)], { quantityList: lots.map(each => amount(each, 999)) });
+
+it.each([
+  [SERIAL(1), 'none'],
+  [LOT('farm99'), 'madeFrom'],
+])('knows the status of 500 products of a large blend after the recall of %s', (recalled, status) => {
+  const farms = range(100).map(i => LOT(`farm${i}`));
+  const products = range(500).map(i => LOT(`loaf${i}`));
+  const baked = products.map(each => make(2, [LOT('blend')], each));
+  const reader = readerAfter(stockUp(farms), make(1, farms, LOT('blend')), ...baked, recallOf(recalled));
+  expect(new Set(nearest(reader, products))).toEqual(new Set([status]));
+});
+
+it('does not follow a chain of reworked batches to which no recall leads', () => {
+  const batch = (i: number) => LOT(`batch${i}`);
+  const reworked = range(200).map(i => make(1, [batch(i)], batch(i + 1)));
+  const reader = readerAfter(stockUp([batch(0)]), ...reworked, recallOf(SERIAL(1)));
+  expect(nearest(reader, [batch(200)])).toEqual(['none']);
+  expect(reader.reads).toBeLessThan(50);
+});
+
+it('checks the recalls of a class once, for the last time that it was used', () => {
+  const runs = range(40).map(i => make(1 + i, [CRATES], LOT('A')));
+  const made = [commission(39.5, [crate(1)]), commission(45, [crate(2)])];
+  const reader = readerAfter(...runs, ...made, ...[1, 2].map(crate).map(recallOf));
+  const get = vi.spyOn(reader, 'get');
+  const { items } = runToCompletion(recallsOf(reader, idIn(LOT('A'))).page(null, 50))!;
+  expect(items).toMatchObject([{ concern: 'perhaps', id: idIn(crate(1)).uri }]);
+  expect(get.mock.calls.filter(([key]) => key.startsWith('supply/item/8003~040123455555542'))).toHaveLength(1);
+});
+
+it('can interrupt a walk among links to things that it has reached already', () => {
+  const reader = readerAfter(stockUp([LOT('flour')]), ...range(100).map(i => make(1 + i, [LOT('flour')], LOT('A'))));
+  for (const _ of walk(reader, idIn(LOT('A')).uri, 'upstream', 10)) {
+    expect(reader.reads).toBeLessThan(100);
+    reader.reads = 0;
+  }
 });

@@ -25,7 +25,7 @@ export const recallOf = (text: string): Bytes =>
 /** A search that rules out no container, and finds these items. */
 export function* given(itemsByLot: Record<string, readonly string[]>): ReturnType<typeof findRecallCandidates> {
   yield;
-  return { unconcerned: new Set(), isUnreached: () => false, itemsByLot: new Map(Object.entries(itemsByLot)) };
+  return { unconcerned: new Map(), isUnreached: () => false, itemsByLot: new Map(Object.entries(itemsByLot)) };
 }
 
 /** A search that rules out as much as it can from the start. */

@@ -1,6 +1,6 @@
 /** Timelines must change how much a query reads, and never what it finds. */
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Chain } from '../../../../../ledger/chain.ts';
 import { walkContainments } from '../../../../../ledger/modules/supply/queries/containments.ts';
 import { eventsOf } from '../../../../../ledger/modules/supply/queries/events.ts';
@@ -8,10 +8,15 @@ import type { Period } from '../../../../../ledger/modules/supply/queries/period
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { recall } from '../../../../../ledger/modules/supply/queries/recall.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
-import type { Bytes } from '../../../../../ledger/types/bytes.ts';
+import { followRecalls } from '../../../../../ledger/modules/supply/queries/recall-reach.ts';
+import { hasTimelines, keysDuring, PERIODS_READ_MAX } from '../../../../../ledger/modules/supply/queries/timelines.ts';
+import { sortableTime } from '../../../../../ledger/modules/supply/record.ts';
+import { segment } from '../../../../../ledger/modules/supply/state-keys.ts';
+import { type Bytes, EMPTY } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
+import { orderedKeys } from '../../../../../node/state/ordered-keys.ts';
 import { createSupplyIndex } from '../../../../../node/state/supply-index.ts';
-import { commission, declared, pack, unpack } from './event-builders.ts';
+import { commission, declared, inspect, pack, unpack } from './event-builders.ts';
 import { at, createSupplyLedger, uriOf } from './harness.ts';
 import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
 import { crate, fullSearch, given, idIn, range, recallOf } from './recall-searches.ts';
@@ -109,7 +114,7 @@ it('answers as without timelines, while they grow and after a restart', async ()
     }),
     { numRuns: 30 },
   );
-}, 120_000);
+});
 
 it('finds a lot in its crate again once the unpacking is declared an error', async () => {
   const { record, reader, restart } = await createIndexedLedger();
@@ -150,8 +155,95 @@ it('reads as much about a trip of old crates as of new ones, beside a recalled p
     const lots = ['L5', 'L7'].map(each => uriOf(LOT(each)));
     expect(runToCompletion(nearestRecalls(counting, lots))).toEqual(['wasIn', 'none']);
     const { unconcerned } = runToCompletion(fullSearch(counting, [uriOf(PALLET(7))]));
-    expect([...unconcerned]).toEqual([lot.uri]);
+    expect([...unconcerned.keys()]).toEqual([lot.uri]);
     return reads;
   }
   expect(await readsAfter(60)).toBe(await readsAfter(20));
-}, 60_000);
+});
+
+const timelineKeys = (reader: Reader) => reader.list('timeline/', null, 10_000).map(row => row.key);
+const concernsOf = (reader: Reader, id: string) =>
+  runToCompletion(recallsOf(reader, idIn(id), fullSearch(reader, [uriOf(id)])).page(null, 50))!.items.map(
+    each => each.concern,
+  );
+
+/** A ledger on which these crates have made ten trips, by hour 240. */
+async function createPool(...crates: readonly string[]) {
+  const ledger = await createIndexedLedger();
+  expect(ledger.record(...range(10).flatMap(day => trip(day, crates)))).toBe(true);
+  return ledger;
+}
+
+it('derives the same keys at a start as block by block', async () => {
+  const { reader, restart } = await createPool(crate(1));
+  expect(timelineKeys(reader)).toHaveLength(1 + 4 * 10);
+  expect(timelineKeys((await restart()).newest())).toEqual(timelineKeys(reader));
+});
+
+it('spreads the reading of a long history over blocks, and answers correctly meanwhile', async () => {
+  const { record, reader } = await createIndexedLedger();
+  const bottles = range(50).map(SERIAL);
+  const history = range(8).flatMap(i => [pack(2 * i + 1, crate(1), bottles), unpack(2 * i + 2, crate(1), [])]);
+  expect(record(commission(0, bottles), ...history, pack(20, crate(1), [SERIAL(0)]))).toBe(true);
+  expect(timelineKeys(reader).length).toBeLessThan(50);
+  for (let hour = 21; hour < 30; hour++) {
+    expect(containments(reader, crate(1), 'inside', hours(0, 19))).toHaveLength(400);
+    expect(record(inspect(hour, bottles))).toBe(true);
+  }
+  expect(hasTimelines(reader, uriOf(crate(1)))).toBe(true);
+});
+
+it.each([
+  ['two pallets', [PALLET(2), PALLET(7)], [2, 7]],
+  ['more pallets than are followed by period', range(10).map(PALLET), range(10)],
+])('finds the lots in a crate after the recall of %s', async (_, pallets, days) => {
+  const { record, reader } = await createPool(crate(1));
+  expect(record(...pallets.map(recallOf))).toBe(true);
+  const { unconcerned } = runToCompletion(fullSearch(reader, [uriOf(crate(1))]));
+  expect(range(10).filter(day => !unconcerned.has(uriOf(LOT(`L${day}`))))).toEqual(days);
+});
+
+it('follows a box that was packed again and again only a few times', async () => {
+  const { record, reader } = await createPool(crate(1));
+  const journeys = range(30).flatMap(i => [pack(300 + i, PALLET(99), [crate(1)]), unpack(300.5 + i, PALLET(99), [])]);
+  expect(
+    record(commission(240, [SERIAL(1)]), pack(241, crate(1), [SERIAL(1)]), ...journeys, recallOf(PALLET(99))),
+  ).toBe(true);
+  const found: string[] = [];
+  runToCompletion(followRecalls(reader, group => found.push(...group.ids())));
+  expect(found.filter(id => id === uriOf(SERIAL(1)))).toHaveLength(PERIODS_READ_MAX + 1);
+});
+
+it('does not open the other crates of a pallet with a recalled bottle', async () => {
+  const { record, reader } = await createPool(crate(1), crate(2));
+  const filled = [1, 2].flatMap(i => [commission(240, [SERIAL(i)]), pack(241, crate(i), [SERIAL(i)])]);
+  expect(record(...filled, pack(242, PALLET(99), [1, 2].map(crate)), recallOf(SERIAL(1)))).toBe(true);
+  const list = vi.spyOn(reader, 'list');
+  expect(concernsOf(reader, PALLET(99))).toEqual(['contains']);
+  const isChecked = (i: number) =>
+    list.mock.calls.some(([prefix]) => prefix === `supply/making/${segment(uriOf(SERIAL(i)))}/`);
+  expect([1, 2].map(isChecked)).toEqual([true, false]);
+});
+
+it('finds what was put into a crate after its removal from a pallet was declared an error', async () => {
+  const { record, reader } = await createPool(crate(1));
+  const removal = unpack(241, PALLET(99), []);
+  const events = [pack(240, PALLET(99), [crate(1)]), removal, declared(removal), fill(250, crate(1), LOT('L0'))];
+  expect(record(...events, recallOf(LOT('L0')))).toBe(true);
+  expect(concernsOf(reader, PALLET(99))).toEqual(['contains']);
+});
+
+it('leaves it to a query to read all keys if a period has very many', () => {
+  const keys = orderedKeys();
+  keys.add('timeline/complete/a:b/');
+  for (const i of range(10_001)) keys.add(`timeline/guest/a:b/1/${sortableTime(i)}/0/${i}`);
+  const rows = (found: string[]) => found.map(key => ({ key, value: EMPTY }));
+  const reader: Reader = {
+    get: () => null,
+    list: (...args) => rows(keys.list(...args)),
+    listBack: (...args) => rows(keys.listBack(...args)),
+  };
+  const during = (...periods: Period[]) => runToCompletion(keysDuring(reader, 'guest', 'a:b', periods));
+  expect(during([1, 2], [3, 3], [5, 5])).toEqual(['1', '2', '3', '5']);
+  expect(during([0, 10_000])).toBeNull();
+});
