@@ -118,7 +118,8 @@ const searchSemaphore = createFairSemaphore(8, 2);
 
 /**
  * Returns a page of the events that match a query, starting after the position `after`, or with the newest event.
- * `present` must not keep the event's `json`, which can take eighty times the memory of its text.
+ * `present` must not keep the event's `json`, which can take eighty times the memory of its text. If it adds much
+ * from the state, `isFullWith` must end the page.
  */
 export const searchEvents = <T>(
   chain: ChainReader,
@@ -127,10 +128,11 @@ export const searchEvents = <T>(
   after: SearchPosition | null,
   present: (event: FoundEvent) => T,
   context: CallContext,
+  isFullWith: (item: T) => boolean = () => false,
 ): Promise<Result<EventsPage<T>, Fault>> =>
   runInTurn(searchSemaphore, context, () =>
     // Without its caller, behind whose other calls the search would keep a permit that others wait for.
-    searchPage(chain, query, limit, after, present, { signal: context.signal }),
+    searchPage(chain, query, limit, after, present, isFullWith, { signal: context.signal }),
   );
 
 async function searchPage<T>(
@@ -139,6 +141,7 @@ async function searchPage<T>(
   limit: number,
   after: SearchPosition | null,
   present: (event: FoundEvent) => T,
+  isFullWith: (item: T) => boolean,
   waiter: Waiter,
 ): Promise<Result<EventsPage<T>, Fault>> {
   const { terms, happened, recorded, heights, declarations } = query;
@@ -174,7 +177,8 @@ async function searchPage<T>(
         if (!(await runForClient(meetsAll(query, event), waiter))) continue;
         items.push(present({ ...event, transaction: transaction.id, recordTime: time }));
         bytes += transaction.body.operations[event.operation]!.payload.length;
-        if (items.length === limit || bytes > PAGE_BYTES_MAX) return pageEndingAt(position);
+        if (items.length === limit || bytes > PAGE_BYTES_MAX || isFullWith(items.at(-1)!))
+          return pageEndingAt(position);
       }
       bytesRead += transaction.size;
       if (++transactionsRead === TRANSACTIONS_READ_MAX || bytesRead > READ_BYTES_MAX)

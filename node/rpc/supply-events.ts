@@ -30,7 +30,7 @@ import {
 } from './event-search.ts';
 import { findMember, memberIdText } from './member.ts';
 import { type Method, method } from './method.ts';
-import { encodeCursor, pageObject, pageParams } from './pagination.ts';
+import { createPageLimiter, encodeCursor, pageObject, pageParams } from './pagination.ts';
 import type { ChainReader, SupplyReader } from './ports.ts';
 import { anyTimeText, countNumber, heightNumber, oneOf, text, type ValueOf } from './schemas.ts';
 import { epcText, eventObject, latestReader, presentEvent, textOrNull, unrecorded } from './supply.ts';
@@ -169,7 +169,7 @@ export function findEvents(chain: ChainReader, supply: SupplyReader): Method {
       if (!eventQuery.ok) return eventQuery;
       const limited = context.charge(SEARCH_COST - 1);
       if (limited) return err(limited);
-      const page = await searchEvents(chain, eventQuery.value, limit, cursor, present, context);
+      const page = await searchEvents(chain, eventQuery.value, limit, cursor, present, context, createPageLimiter());
       if (!page.ok) return page;
       const { items, next } = page.value;
       return ok({ items, next: next && encodeCursor(next.join('.')), oldestHeight: chain.events.from });

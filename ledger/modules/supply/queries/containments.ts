@@ -6,7 +6,7 @@ import { DEPTH_MAX } from '../contents.ts';
 import { isVoid } from '../record.ts';
 import { segment, type Thing, thingOfPath, uriOfSegment } from '../state-keys.ts';
 import { ALWAYS, addPeriod, FOR_EVER, type Period, periodsWithin } from './periods.ts';
-import { keysUnder, type Reader, SKIPPED_PER_STEP } from './reader.ts';
+import { keysUnder, LOOKUPS_PER_STEP, type Reader, SKIPPED_PER_STEP } from './reader.ts';
 import { type Family, keysDuring } from './timelines.ts';
 
 /** A thing in a container, both given by their ids. */
@@ -91,10 +91,12 @@ export function* walkContainments(
   { counts = () => true, isSkipped, followed }: WalkOptions = {},
 ): Generator<Containment | undefined, void> {
   let level = start;
+  let visited = 0;
   // The bound on the depth also ends a walk through things that were recorded inside each other at the same moment.
   for (let depth = 0; depth < DEPTH_MAX; depth++) {
     const nextLevel = new Map<string, Period[]>();
     for (const [uri, periods] of level) {
+      if (++visited % LOOKUPS_PER_STEP === 0) yield;
       const all =
         direction === 'inside' ? containmentsIn(reader, uri, periods) : containmentsOf(reader, uri, periods, isSkipped);
       for (const containment of all) {

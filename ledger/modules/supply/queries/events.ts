@@ -62,7 +62,9 @@ export function* eventsOf(
   }
   yield* findEvents(id.uri, null, 0, Number.MAX_SAFE_INTEGER);
   if (containers) {
-    for (const containment of walkContainments(reader, new Map([[id.uri, ALWAYS]]), 'around')) {
+    for (const containment of walkContainments(reader, new Map([[id.uri, ALWAYS]]), 'around', {
+      followed: new Map(),
+    })) {
       yield;
       if (!containment) continue;
       yield* findEvents(containment.container, containment.container, containment.from, containment.until);
@@ -73,6 +75,7 @@ export function* eventsOf(
   const names = newest();
   const items: EventAnswer[] = [];
   for (const name of names.slice(0, limit)) {
+    yield;
     const event = { ...eventOf(reader, name.split('/')[1] as Hash)!, container: found.get(name)! };
     items.push(event);
     if (isFullWith(event)) break;

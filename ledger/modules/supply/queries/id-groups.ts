@@ -7,8 +7,8 @@ import { containments } from '../containers.ts';
 import { classUriOf } from '../epcis/epc-id.ts';
 import { segment } from '../state-keys.ts';
 import { ALL_TIME, type Period } from './periods.ts';
-import { firstIdOf, keysUnder, LAST, type Reader, segmentAfter } from './reader.ts';
-import { circulates, keysDuring, widestPeriod } from './timelines.ts';
+import { firstIdOf, keysUnder, LAST, type Reader, SKIPPED_PER_STEP, segmentAfter, segmentsUnder } from './reader.ts';
+import { circulates, packingsDuring, widestPeriod } from './timelines.ts';
 
 /** Ids of one class. An id that belongs to no class, such as an SSCC, is its own. */
 export interface IdGroup {
@@ -52,17 +52,30 @@ export function* groupsUnder(
 
 /**
  * Everything that was recorded as directly inside a container during a period, even by a void event, and perhaps more.
- * Yields undefined now and then while it searches.
+ * Yields undefined now and then while it searches. `read` collects the packings of periods, which later calls leave out.
  */
-export function* guestsOf(reader: Reader, container: string, period = ALL_TIME): Generator<IdGroup | undefined, void> {
+export function* guestsOf(
+  reader: Reader,
+  container: string,
+  period = ALL_TIME,
+  read?: Set<string>,
+): Generator<IdGroup | undefined, void> {
   const prefix = `supply/guest/${segment(container)}/`;
   function periodOf(record: Hash, uri: string): Period {
     const entry = circulates(reader, uri) ? containments.get(reader, { type: 'item', uri }, container, record) : null;
     return entry === null ? ALL_TIME : widestPeriod(reader, entry);
   }
-  const keys = yield* keysDuring(reader, 'guest', container, [period]);
-  const prefixes = new Set(keys?.map(key => `${prefix}${segmentAfter('', key)}/`) ?? [prefix]);
-  for (const each of prefixes)
-    for (const { kind, ids, firstKey } of groupsUnder(reader, each, each === prefix ? 1 : 0))
+  function* groupsAt(start: string, skipped: number): Generator<IdGroup, void> {
+    for (const { kind, ids, firstKey } of groupsUnder(reader, start, skipped))
       yield { kind, ids, periodOf: id => periodOf(segmentAfter(prefix, firstKey) as Hash, id) };
+  }
+  const packings = yield* packingsDuring(reader, container, period);
+  if (packings === null && read === undefined) return yield* groupsAt(prefix, 1);
+  let skipped = 0;
+  for (const packing of packings ?? segmentsUnder(reader, prefix)) {
+    const start = `${prefix}${packing}/`;
+    if (!read?.has(start)) yield* groupsAt(start, 0);
+    else if (++skipped % SKIPPED_PER_STEP === 0) yield;
+    if (packings !== null) read?.add(start);
+  }
 }

@@ -31,6 +31,9 @@ export const LAST = '\x7f';
 /** Skipping so many keys takes about as long as reading an entry. */
 export const SKIPPED_PER_STEP = 8;
 
+/** Loops yield after so many look-ups that may find nothing: seldom, as callers count yields against their limits. */
+export const LOOKUPS_PER_STEP = 64;
+
 /** How many entries a query reads at a time when it needs all of them. */
 const CHUNK = 200;
 /** Many callers stop after a key or two. */
@@ -54,6 +57,20 @@ export function* keysUnder(
     for (const { key } of rows) yield key.slice(prefix.length);
     if (rows.length < count) return;
     after = rows.at(-1)!.key;
+  }
+}
+
+/** Like {@link keysUnder}, but yields only the first `count` segments of keys, once. Keys must have more than these. */
+export function* segmentsUnder(
+  reader: Reader,
+  prefix: string,
+  start: string | null = null,
+  count = 1,
+): Generator<string> {
+  for (let [row] = reader.list(prefix, start, 1); row !== undefined; ) {
+    const segments = row.key.slice(prefix.length).split('/', count).join('/');
+    yield segments;
+    [row] = reader.list(prefix, `${prefix}${segments}/${LAST}`, 1);
   }
 }
 

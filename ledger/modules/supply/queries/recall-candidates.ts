@@ -12,7 +12,7 @@ import { insideOf, placePath } from '../place.ts';
 import { segment } from '../state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
 import { ALL_TIME, covers, isAllTime, type Period } from './periods.ts';
-import { firstIdOf, idAfter, idsOf, isListed, keysUnder, type Reader } from './reader.ts';
+import { firstIdOf, idAfter, idsOf, isListed, keysUnder, LOOKUPS_PER_STEP, type Reader } from './reader.ts';
 import {
   findRecallReach,
   followRecalls,
@@ -143,7 +143,12 @@ function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Map<s
     for (const id of yield* itemsAmong(reader, lot, containersOf(reader, kind), isContainer))
       if (yield* mayConcern(id)) found.add(id);
     // No index has all items of two lots: a maker can commission in one lot what others have recorded in another.
-    const others = new Set([...lots].filter(each => each !== lot));
+    const others = new Set<string>();
+    let checked = 0;
+    for (const each of lots) {
+      if (++checked % LOOKUPS_PER_STEP === 0) yield;
+      if (each !== lot && isListed(reader, 'lot', each)) others.add(each);
+    }
     for (const id of yield* itemsAmong(reader, lot, itemsOfLots(reader, others), id => mayBeItemOf(reader, others, id)))
       found.add(id);
     return [...found];

@@ -12,7 +12,7 @@ import { segment, uriOfSegment } from '../state-keys.ts';
 import { walkContainments } from './containments.ts';
 import { type EventAnswer, eventOf } from './events.ts';
 import { ALWAYS, FOR_EVER, type Period } from './periods.ts';
-import { firstIdOf, isListed, keysUnder, type Reader } from './reader.ts';
+import { firstIdOf, isListed, keysUnder, LOOKUPS_PER_STEP, type Reader } from './reader.ts';
 import { introducedAt } from './recall.ts';
 import { findRecallCandidates, isRuledOut, type RecallCandidates } from './recall-candidates.ts';
 import { isItemOf } from './recall-reach.ts';
@@ -151,8 +151,11 @@ function* contentsNow(
   unconcerned: RecallCandidates['unconcerned'],
 ): Generator<string | undefined, void> {
   const queue = [container];
+  let visited = 0;
   for (const each of queue) {
-    for (const { uri } of eachContent(reader, each)) {
+    if (++visited % LOOKUPS_PER_STEP === 0) yield;
+    // Read in one step, because the next block may unpack the container.
+    for (const { uri } of [...eachContent(reader, each)]) {
       const isSkipped = isRuledOut(unconcerned, uri, [FOR_EVER, FOR_EVER]);
       if (!isSkipped) queue.push(uri);
       yield isSkipped ? undefined : uri;

@@ -73,6 +73,7 @@ export function* followRecalls(
   const transformations = new Set<string>();
   /** How often each thing of `queue` was reached, if that was for a period the first time. */
   const periodCounts = new Map<string, number>();
+  const packingsRead = new Set<string>();
   const unopened: (readonly [container: string, period: Period])[] = [];
 
   function* add(groups: Iterable<IdGroup | undefined>, isRecalled = false): Coroutine<void> {
@@ -120,12 +121,12 @@ export function* followRecalls(
       transformations.add(transformation);
       yield* add(groupsUnder(reader, `supply/output/${transformation}/`));
     }
-    if (!periodCounts.has(id)) unopened.push([id, ALL_TIME]);
-    while (unopened.length > 0) {
-      const [container, period] = unopened.pop()!;
-      if (periodCounts.has(container)) yield;
-      yield* add(guestsOf(reader, container, period));
+    if (!periodCounts.has(id)) yield* add(guestsOf(reader, id));
+    for (const [container, period] of unopened) {
+      yield;
+      yield* add(guestsOf(reader, container, period, packingsRead));
     }
+    unopened.length = 0;
   }
   return name => queue.has(name) || transformations.has(name);
 }

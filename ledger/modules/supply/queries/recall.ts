@@ -131,8 +131,9 @@ function* companions(
       yield;
       if (containment === undefined) continue;
       const { container, from, until } = containment;
-      addPeriod(containers, container, [from, until]);
+      const isRepeated = from <= until && !addPeriod(containers, container, [from, until]);
       yield found(container, 'contained', uri, containment.record);
+      if (isRepeated) continue;
       for (const other of yield* othersIn(container, periodBetween(from, until)))
         if (other.thing !== uri && other.from <= until && from <= other.until)
           yield found(other.thing, 'packedWith', uri, other.record);

@@ -12,7 +12,7 @@ import { type ContainmentEntry, containmentEntry } from '../containers.ts';
 import { sortableTime } from '../record.ts';
 import { segment } from '../state-keys.ts';
 import { FOR_EVER, isAllTime, type Period, periodBetween, periodsWithin } from './periods.ts';
-import { keysUnder, LAST, type Reader, SKIPPED_PER_STEP, segmentAfter } from './reader.ts';
+import { keysUnder, type Reader, SKIPPED_PER_STEP, segmentAfter, segmentsUnder } from './reader.ts';
 
 /** The key family for what was inside a thing, and that for the containers around it. */
 export type Family = 'guest' | 'stay';
@@ -53,8 +53,15 @@ export const circulates = (reader: Reader, uri: string): boolean =>
   hasTimelines(reader, uri) &&
   reader.list(timelinePrefix('stay', segment(uri)), null, TRIPS_FEW + 1).length > TRIPS_FEW;
 
+type ListKeys = (reader: Reader, prefix: string, start: string) => Iterable<string>;
+
 /** The keys of a timeline that may overlap the periods, after their scale. Yields undefined for each look-up. */
-function* keysNear(reader: Reader, timeline: string, periods: readonly Period[]): Generator<string | undefined, void> {
+function* keysNear(
+  reader: Reader,
+  timeline: string,
+  periods: readonly Period[],
+  list: ListKeys,
+): Generator<string | undefined, void> {
   // Longest first: a containment that ends meanwhile moves to a scale that is still to be read.
   for (let [row] = reader.listBack(timeline, null, 1); row !== undefined; ) {
     const scale = row.key[timeline.length]!;
@@ -63,7 +70,7 @@ function* keysNear(reader: Reader, timeline: string, periods: readonly Period[])
     for (const [from, until] of periods) {
       yield;
       const first = Math.max(unread, from - 10 ** Number.parseInt(scale, 36));
-      for (const key of keysUnder(reader, prefix, prefix + sortableTime(first))) {
+      for (const key of list(reader, prefix, prefix + sortableTime(first))) {
         if (Number.parseInt(key, 10) > until) break;
         yield key;
       }
@@ -82,11 +89,12 @@ export function* keysDuring(
   family: Family,
   uri: string,
   periods: readonly Period[],
+  list: ListKeys = keysUnder,
 ): Coroutine<readonly string[] | null> {
   if (periods.some(isAllTime) || !hasTimelines(reader, uri)) return null;
   const found = new Set<string>();
   let count = 0;
-  for (const key of keysNear(reader, timelinePrefix(family, segment(uri)), periods)) {
+  for (const key of keysNear(reader, timelinePrefix(family, segment(uri)), periods, list)) {
     if (++count % SKIPPED_PER_STEP === 0) yield;
     if (key === undefined) continue;
     const [from, duration, ...rest] = key.split('/');
@@ -95,6 +103,14 @@ export function* keysDuring(
   }
   return [...found].sort();
 }
+
+/** Like {@link keysDuring}, but only the hashes of the events that filled a container, however much each put in. */
+export const packingsDuring = (
+  reader: Reader,
+  container: string,
+  period: Period,
+): Coroutine<readonly string[] | null> =>
+  keysDuring(reader, 'guest', container, [period], (...range) => segmentsUnder(...range, 3));
 
 type Entries = readonly (readonly [key: string, value: Bytes | null])[];
 
@@ -172,16 +188,8 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
     }
   }
 
-  function hasManyPackings(container: string): boolean {
-    const prefix = `${GUEST}${container}/`;
-    let after: string | null = null;
-    for (let count = 0; count <= PACKINGS_FEW; count++) {
-      const key: string | undefined = reader.list(prefix, after, 1)[0]?.key;
-      if (key === undefined) return false;
-      after = prefix + segmentAfter(prefix, key) + LAST;
-    }
-    return true;
-  }
+  const hasManyPackings = (container: string): boolean =>
+    !segmentsUnder(reader, `${GUEST}${container}/`).drop(PACKINGS_FEW).next().done;
 
   /** Returns the containers that have become reused. */
   function take(entries: Entries): readonly string[] {

@@ -2,11 +2,11 @@ import { decodeTrusted } from '../../../types/codec.ts';
 import type { MemberId } from '../../../types/ids.ts';
 import { total } from '../arrivals.ts';
 import { formatDecimal, isZero } from '../epcis/decimal.ts';
-import { outermostPlace } from '../item.ts';
+import { items, outermostPlace } from '../item.ts';
 import { balance } from '../lot-balances.ts';
-import { custodianOf, insideOf, type Place, placePath } from '../place.ts';
+import { custodianOf, type Place, placePath } from '../place.ts';
 import { segment, thingOfPath, uriOfSegment } from '../state-keys.ts';
-import type { Reader } from './reader.ts';
+import { type Reader, segmentsUnder } from './reader.ts';
 import { uncountedUnder } from './uncounted.ts';
 
 /** Where something is, for display. In a container, `status` is that of the outermost one, which decides custody. */
@@ -48,10 +48,16 @@ export function whereabouts(reader: Reader, place: Place): Whereabouts {
   };
 }
 
-/** The whereabouts of something at a path that {@link placePath} wrote. */
-function whereaboutsOfPath(reader: Reader, path: string): Whereabouts {
+/** The whereabouts of something at a path that {@link placePath} wrote. `known` keeps those of outer containers. */
+function whereaboutsOfPath(reader: Reader, path: string, known: Map<string, Whereabouts>): Whereabouts {
   const [type, first, second] = path.split('/') as [Place['type'], string, string?];
-  if (type === 'inside') return whereabouts(reader, insideOf(uriOfSegment(first)));
+  if (type === 'inside') {
+    const container = uriOfSegment(first);
+    const { place } = items.get(reader, container)!;
+    if (place.type !== 'inside') return { ...whereabouts(reader, place), container };
+    if (!known.has(place.container)) known.set(place.container, whereabouts(reader, place));
+    return { ...known.get(place.container)!, container };
+  }
   if (type === 'transit')
     return { status: type, member: second as MemberId, to: first === '*' ? null : first, container: null };
   const to = type === 'left' && second !== '*' ? uriOfSegment(second!) : null;
@@ -76,22 +82,16 @@ export interface LotStock {
   readonly stockIncomplete: boolean;
 }
 
-function* unitsUnder(reader: Reader, prefix: string): Generator<string, void> {
-  for (let [row] = reader.list(prefix, null, 1); row !== undefined; ) {
-    const unit = row.key.slice(prefix.length).split('/')[0]!;
-    yield unit;
-    [row] = reader.list(prefix, `${prefix}${unit}/~`, 1);
-  }
-}
-
 /** The places to which events moved some of a lot without stating how much. Void events do not count. */
 function uncountedStock(reader: Reader, lot: string): LotStock {
+  const known = new Map<string, Whereabouts>();
   const stock: StockAnswer[] = [];
   let remaining = BALANCES_MAX;
   for (const type of READ_ORDER)
     for (const [, rest] of uncountedUnder(reader, `supply/moved/${segment(lot)}/${type}/`)) {
       if (remaining-- === 0) return { stock, stockIncomplete: true };
-      if (rest !== null) stock.push({ ...whereaboutsOfPath(reader, `${type}/${rest}`), quantity: null, unit: null });
+      if (rest !== null)
+        stock.push({ ...whereaboutsOfPath(reader, `${type}/${rest}`, known), quantity: null, unit: null });
     }
   // Whoever has received some of the lot is listed already.
   const receivers = new Set(stock.filter(each => each.status === 'held').map(each => each.member));
@@ -111,7 +111,8 @@ export function stockOf(reader: Reader, lot: string): LotStock {
 
 function countedStock(reader: Reader, lot: string): LotStock {
   const prefix = `supply/balance/${segment(lot)}/`;
-  const units = [...unitsUnder(reader, prefix).take(BALANCES_MAX + 1)];
+  const known = new Map<string, Whereabouts>();
+  const units = [...segmentsUnder(reader, prefix).take(BALANCES_MAX + 1)];
   const stock: StockAnswer[] = [];
   let remaining = BALANCES_MAX;
   for (const type of READ_ORDER)
@@ -120,7 +121,7 @@ function countedStock(reader: Reader, lot: string): LotStock {
       for (const { key, value } of rows.slice(0, remaining)) {
         const amount = total(decodeTrusted(balance, value).arrivals);
         if (isZero(amount)) continue;
-        const where = whereaboutsOfPath(reader, key.slice(`${prefix}${unit}/`.length));
+        const where = whereaboutsOfPath(reader, key.slice(`${prefix}${unit}/`.length), known);
         stock.push({ ...where, quantity: formatDecimal(amount), unit: unit === '-' ? null : unit });
       }
       if (rows.length > remaining) return { stock, stockIncomplete: true };

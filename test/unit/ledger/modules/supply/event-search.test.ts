@@ -261,3 +261,17 @@ it('tells what went into a transformation from what came out, even if that are t
   expect(foundEventRow(found!)[2]).toMatch(/^\S+\/21\/0 from \S+\/10\/WINE 75 LTR and 99 more$/);
   await ledger.close();
 });
+
+it('ends a page of small events that each have many corrections', async () => {
+  const ledger = await storedEvents(temporaryDirectory());
+  const eventID = 'urn:example:correction';
+  await ledger.capture(Array.from({ length: 100 }, (_, i) => inspect(i, [ITEM], { eventID })));
+  const wrong = Array.from({ length: 200 }, (_, i) => inspect(100 + i, [ITEM]));
+  await ledger.capture(wrong.map(each => [each, declared(each, { correctiveEventIDs: [eventID] })]));
+  const answer = await findEvents(ledger.reader, ledger.supply).call({ void: true, limit: 500 }, unlimited);
+  const { items, next } = unwrap(answer) as { items: FoundEvent[]; next: string | null };
+  expect(items[0]!.correctedBy).toHaveLength(100);
+  expect(items.length).toBeLessThan(wrong.length);
+  expect(next).not.toBeNull();
+  await ledger.close();
+});

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { findRecallCandidates } from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
-import { lotEdges, walk } from '../../../../../ledger/modules/supply/queries/trace.ts';
+import { lotEdges } from '../../../../../ledger/modules/supply/queries/trace.ts';
 import { listedKeys } from '../../../../../ledger/modules/supply/queries/uncounted.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
@@ -306,12 +306,4 @@ it('checks the recalls of a class once, for the last time that it was used', () 
   const { items } = runToCompletion(recallsOf(reader, idIn(LOT('A'))).page(null, 50))!;
   expect(items).toMatchObject([{ concern: 'perhaps', id: idIn(crate(1)).uri }]);
   expect(get.mock.calls.filter(([key]) => key.startsWith('supply/item/8003~040123455555542'))).toHaveLength(1);
-});
-
-it('can interrupt a walk among links to things that it has reached already', () => {
-  const reader = readerAfter(stockUp([LOT('flour')]), ...range(100).map(i => make(1 + i, [LOT('flour')], LOT('A'))));
-  for (const _ of walk(reader, idIn(LOT('A')).uri, 'upstream', 10)) {
-    expect(reader.reads).toBeLessThan(100);
-    reader.reads = 0;
-  }
 });

@@ -9,7 +9,7 @@ import type { Reader } from '../../../../../ledger/modules/supply/queries/reader
 import { recall } from '../../../../../ledger/modules/supply/queries/recall.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
 import { followRecalls } from '../../../../../ledger/modules/supply/queries/recall-reach.ts';
-import { hasTimelines, keysDuring, PERIODS_READ_MAX } from '../../../../../ledger/modules/supply/queries/timelines.ts';
+import { hasTimelines, keysDuring } from '../../../../../ledger/modules/supply/queries/timelines.ts';
 import { sortableTime } from '../../../../../ledger/modules/supply/record.ts';
 import { segment } from '../../../../../ledger/modules/supply/state-keys.ts';
 import { type Bytes, EMPTY } from '../../../../../ledger/types/bytes.ts';
@@ -203,7 +203,7 @@ it.each([
   expect(range(10).filter(day => !unconcerned.has(uriOf(LOT(`L${day}`))))).toEqual(days);
 });
 
-it('follows a box that was packed again and again only a few times', async () => {
+it('follows the contents of a box only once, however often the box was packed', async () => {
   const { record, reader } = await createPool(crate(1));
   const journeys = range(30).flatMap(i => [pack(300 + i, PALLET(99), [crate(1)]), unpack(300.5 + i, PALLET(99), [])]);
   expect(
@@ -211,7 +211,7 @@ it('follows a box that was packed again and again only a few times', async () =>
   ).toBe(true);
   const found: string[] = [];
   runToCompletion(followRecalls(reader, group => found.push(...group.ids())));
-  expect(found.filter(id => id === uriOf(SERIAL(1)))).toHaveLength(PERIODS_READ_MAX + 1);
+  expect(found.filter(id => id === uriOf(SERIAL(1)))).toHaveLength(1);
 });
 
 it('does not open the other crates of a pallet with a recalled bottle', async () => {
