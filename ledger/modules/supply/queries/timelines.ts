@@ -132,7 +132,8 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
   const reused = new Set<string>();
   const backfills = new Set<Coroutine<void>>();
 
-  function index(stayKey: string, value: Bytes): void {
+  /** `isChange`: the containment may be listed already, as one that has not ended. */
+  function index(stayKey: string, value: Bytes, isChange = false): void {
     if (reused.size === 0) return;
     const thing = stayKey.slice(STAY.length).split('/');
     const [container, record] = thing.splice(-2) as [string, string];
@@ -145,7 +146,7 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
     const entry = decodeTrusted(containmentEntry, value);
     const period = periodPath(widestPeriod(reader, entry));
     for (const [timeline, rest] of places) {
-      if (entry.until !== null) keys.delete(timeline + periodPath([entry.from, FOR_EVER]) + rest);
+      if (isChange && entry.until !== null) keys.delete(timeline + periodPath([entry.from, FOR_EVER]) + rest);
       keys.add(timeline + period + rest);
     }
     if (entry.until !== null) keys.add(`${endedPrefix(entry.until.record)}${container}/${guest}`);
@@ -192,21 +193,22 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
     !segmentsUnder(reader, `${GUEST}${container}/`).drop(PACKINGS_FEW).next().done;
 
   /** Returns the containers that have become reused. */
-  function take(entries: Entries): readonly string[] {
+  function markReused(entries: Entries): readonly string[] {
     const packed = new Set<string>();
     for (const [key] of entries) if (key.startsWith(GUEST)) packed.add(segmentAfter(GUEST, key));
     const added = [...packed].filter(container => !reused.has(container) && hasManyPackings(container));
     for (const container of added) reused.add(container);
-    for (const [key, value] of entries) if (key.startsWith(STAY)) index(key, value!);
     return added;
   }
 
   return {
     load(entries) {
-      for (const container of take(entries)) keys.add(completeKey(container));
+      for (const container of markReused(entries)) keys.add(completeKey(container));
+      for (const [key, value] of entries) if (key.startsWith(STAY)) index(key, value!);
     },
     apply(changes) {
-      for (const container of take(changes)) backfills.add(backfill(container));
+      for (const container of markReused(changes)) backfills.add(backfill(container));
+      for (const [key, value] of changes) if (key.startsWith(STAY)) index(key, value!, true);
       // In proportion to the block: a few small events can make containers with very long histories count as reused.
       advanceBackfills(changes.length);
       for (const [key] of changes) if (key.startsWith(DECLARATION)) reopen(segmentAfter(DECLARATION, key));

@@ -1,3 +1,4 @@
+import { assert } from '../../../types/assert.ts';
 import { decodeTrusted } from '../../../types/codec.ts';
 import type { MemberId } from '../../../types/ids.ts';
 import { total } from '../arrivals.ts';
@@ -53,7 +54,8 @@ function whereaboutsOfPath(reader: Reader, path: string, known: Map<string, Wher
   const [type, first, second] = path.split('/') as [Place['type'], string, string?];
   if (type === 'inside') {
     const container = uriOfSegment(first);
-    const { place } = items.get(reader, container)!;
+    const place = items.get(reader, container)?.place;
+    assert(place !== undefined, 'inside a container that is not known');
     if (place.type !== 'inside') return { ...whereabouts(reader, place), container };
     if (!known.has(place.container)) known.set(place.container, whereabouts(reader, place));
     return { ...known.get(place.container)!, container };
@@ -83,8 +85,7 @@ export interface LotStock {
 }
 
 /** The places to which events moved some of a lot without stating how much. Void events do not count. */
-function uncountedStock(reader: Reader, lot: string): LotStock {
-  const known = new Map<string, Whereabouts>();
+function uncountedStock(reader: Reader, lot: string, known: Map<string, Whereabouts>): LotStock {
   const stock: StockAnswer[] = [];
   let remaining = BALANCES_MAX;
   for (const type of READ_ORDER)
@@ -102,16 +103,16 @@ function uncountedStock(reader: Reader, lot: string): LotStock {
 }
 
 export function stockOf(reader: Reader, lot: string): LotStock {
-  const [counted, uncounted] = [countedStock(reader, lot), uncountedStock(reader, lot)];
+  const known = new Map<string, Whereabouts>();
+  const [counted, uncounted] = [countedStock(reader, lot, known), uncountedStock(reader, lot, known)];
   return {
     stock: [...counted.stock, ...uncounted.stock],
     stockIncomplete: counted.stockIncomplete || uncounted.stockIncomplete,
   };
 }
 
-function countedStock(reader: Reader, lot: string): LotStock {
+function countedStock(reader: Reader, lot: string, known: Map<string, Whereabouts>): LotStock {
   const prefix = `supply/balance/${segment(lot)}/`;
-  const known = new Map<string, Whereabouts>();
   const units = [...segmentsUnder(reader, prefix).take(BALANCES_MAX + 1)];
   const stock: StockAnswer[] = [];
   let remaining = BALANCES_MAX;

@@ -9,22 +9,13 @@ import { stockOf } from '../../../../../ledger/modules/supply/queries/whereabout
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
 import { commission, inspect, pack, transform, unpack } from './event-builders.ts';
-import { captureAll, createSupplyLedger, uriOf } from './harness.ts';
-import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
-import { idIn, range, recallOf } from './recall-searches.ts';
-
-function ledgerAfter(events: readonly Bytes[]) {
-  const ledger = createSupplyLedger(PREFIXES, 100_000);
-  captureAll(
-    ledger,
-    events.map(bytes => ['acme', bytes]),
-  );
-  return ledger;
-}
+import { captureAll, uriOf } from './harness.ts';
+import { amount, LOT, PALLET, SERIAL } from './ids.ts';
+import { idIn, ledgerWith, range, recallOf } from './recall-searches.ts';
 
 /** The number of look-ups in each step of a query. */
 function stepsOf(events: readonly Bytes[], query: (reader: Reader) => Iterable<unknown>): number[] {
-  const { reader } = ledgerAfter(events);
+  const { reader } = ledgerWith(...events);
   const steps = [0];
   const counted =
     <A extends unknown[], R>(read: (...args: A) => R) =>
@@ -87,7 +78,7 @@ it('looks up where a pallet is once for all cases of a lot', () => {
 it('finds a recall in a container that is unpacked after any step', () => {
   const few = bottles.slice(0, 3);
   for (let steps = 0; ; steps++) {
-    const ledger = ledgerAfter([commission(0, few), pack(1, PALLET(0), few), recallOf(SERIAL(0))]);
+    const ledger = ledgerWith(commission(0, few), pack(1, PALLET(0), few), recallOf(SERIAL(0)));
     const search = nearestRecalls(ledger.reader, [uriOf(PALLET(0))]);
     if (range(steps).some(() => search.next().done)) return;
     captureAll(ledger, [['acme', unpack(60, PALLET(0), [])]]);

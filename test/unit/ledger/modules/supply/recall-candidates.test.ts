@@ -12,7 +12,7 @@ import { orderedKeys } from '../../../../../node/state/ordered-keys.ts';
 import { attach, commission, declared, inspect, pack, transform, unpack } from './event-builders.ts';
 import { captureAll, createSupplyLedger, type Ledger } from './harness.ts';
 import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
-import { crate, fullSearch, given, idIn, range, recallOf } from './recall-searches.ts';
+import { crate, fullSearch, given, idIn, ledgerWith, range, recallOf } from './recall-searches.ts';
 
 const CLASS = 'urn:epc:idpat:sgtin:4012345.022222.*';
 const CRATES = 'urn:epc:idpat:grai:4012345.55555.*';
@@ -34,14 +34,7 @@ function readerOf(ledger: Ledger): Reader & { reads: number } {
   return reader;
 }
 
-function readerAfter(...events: readonly Bytes[]) {
-  const ledger = createSupplyLedger(PREFIXES);
-  captureAll(
-    ledger,
-    events.map(bytes => ['acme', bytes]),
-  );
-  return readerOf(ledger);
-}
+const readerAfter = (...events: readonly Bytes[]) => readerOf(ledgerWith(...events));
 
 const nearest = (reader: Reader, texts: readonly string[]) =>
   runToCompletion(

@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import { type Id, parseId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { nearestRecalls, recallsOf } from '../../../../../ledger/modules/supply/queries/recall-lookup.ts';
-import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
 import { attach, commission, declared, detach, inspect, pack, transform, unpack } from './event-builders.ts';
-import { captureAll, createSupplyLedger, event, hashOf, type Ledger } from './harness.ts';
-import { amount, CRATE, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
+import { captureAll, event, hashOf, type Ledger } from './harness.ts';
+import { amount, CRATE, LOT, PALLET, SERIAL } from './ids.ts';
+import { ledgerWith } from './recall-searches.ts';
 
 const RECALLED = { disposition: 'recalled' };
 const CLASS = 'urn:epc:idpat:sgtin:4012345.022222.*';
@@ -23,14 +23,6 @@ const recalls = (ledger: Pick<Ledger, 'reader'>, text: string, limit = 50) =>
 const concerns = (ledger: Ledger, text: string): readonly string[] =>
   recalls(ledger, text)!.items.map(each => `${each.concern} ${each.id.replace('https://id.gs1.org/', '')}`);
 
-function ledgerWith(...steps: readonly Bytes[]): Ledger {
-  const ledger = createSupplyLedger(PREFIXES);
-  captureAll(
-    ledger,
-    steps.map(bytes => ['acme', bytes]),
-  );
-  return ledger;
-}
 const recallLot = (hour: number, epcClass: string, quantity?: number) =>
   event(hour, { bizStep: 'holding', ...RECALLED, quantityList: [amount(epcClass, quantity)] });
 

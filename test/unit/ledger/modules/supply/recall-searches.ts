@@ -4,8 +4,8 @@ import { parseId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../../ledger/modules/supply/queries/reader.ts';
 import { findRecallCandidates } from '../../../../../ledger/modules/supply/queries/recall-candidates.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
-import { event } from './harness.ts';
-import { amount } from './ids.ts';
+import { captureAll, createSupplyLedger, event, type Ledger } from './harness.ts';
+import { amount, PREFIXES } from './ids.ts';
 
 export const range = (length: number, from = 0) => Array.from({ length }, (_, i) => from + i);
 
@@ -14,6 +14,15 @@ export const crate = (serial: number | string) => `urn:epc:id:grai:4012345.55555
 export function idIn(text: string) {
   const id = parseId(text);
   return id.ok ? id.value : expect.fail(text);
+}
+
+export function ledgerWith(...steps: readonly Bytes[]): Ledger {
+  const ledger = createSupplyLedger(PREFIXES);
+  captureAll(
+    ledger,
+    steps.map(bytes => ['acme', bytes]),
+  );
+  return ledger;
 }
 
 export const recallOf = (text: string): Bytes =>
