@@ -164,8 +164,14 @@ it('wrong clocks and false responses never yield a lock that the caller does not
 
   hidden = true;
   submitted = 0;
-  await expect(take('long', { signal: AbortSignal.timeout(4_000) })).rejects.toThrow('timeout');
-  expect(submitted).toBeLessThanOrEqual(6);
+  const misled = new AbortController();
+  const misledAt = performance.now();
+  const retrying = take('long', { signal: misled.signal });
+  // One attempt at once, the ticket, and five attempts in turn with pauses of 0.25, 0.5, 1 and 2 seconds between them.
+  await eventually('the caller has tried again and again', () => submitted >= 7);
+  expect(performance.now() - misledAt).toBeGreaterThan(3_700);
+  misled.abort(new Error('enough'));
+  await expect(retrying).rejects.toThrow('enough');
   expect(long.lost.aborted).toBe(false);
 
   clockOffsetMs = -60_000;

@@ -160,6 +160,8 @@ describe('block sync', () => {
     // Only the dishonest peer should have the height, so it is asked first.
     sync.syncTo(600, [keys[0]!]);
     await eventually('the ledger has reached the target height', () => height() === 600 + SYNC_EXTRA_BLOCKS);
+    // An endless response is invalid only after its last block, and the server may yield before it goes on.
+    await eventually('a peer is reported', () => failures.length > 0);
     expect(failures).toEqual([`${name} lied`]);
   });
 
