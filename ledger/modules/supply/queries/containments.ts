@@ -14,7 +14,7 @@ export interface Containment {
   readonly thing: string;
   readonly container: string;
   readonly from: Millis;
-  /** `Number.MAX_SAFE_INTEGER` while the thing is still inside. */
+  /** Not before `from`. `Number.MAX_SAFE_INTEGER` while the thing is still inside. */
   readonly until: Millis;
   /** The event that put the thing into the container. */
   readonly record: Hash;
@@ -24,7 +24,8 @@ function readContainment(reader: Reader, thing: Thing, container: string, record
   const entry = isVoid(reader, record) ? null : containments.get(reader, thing, container, record);
   if (entry === null) return undefined;
   const until = entry.until === null || isVoid(reader, entry.until.record) ? FOR_EVER : entry.until.at;
-  return { thing: thing.uri, container, from: entry.from, until, record };
+  // A claim can take an item with an event from before it was packed. That must not hide the packing from recalls.
+  return { thing: thing.uri, container, from: entry.from, until: Math.max(entry.from, until), record };
 }
 
 function* keysOf(reader: Reader, family: Family, uri: string, periods: readonly Period[]): Coroutine<Iterable<string>> {

@@ -9,9 +9,6 @@ export const FOR_EVER = Number.MAX_SAFE_INTEGER;
 export const ALL_TIME: Period = [0, FOR_EVER];
 export const ALWAYS: readonly Period[] = [ALL_TIME];
 
-/** A containment can end before it begins, when a claim takes an item with an event from earlier. */
-export const periodBetween = (a: Millis, b: Millis): Period => (a <= b ? [a, b] : [b, a]);
-
 export const covers = (outer: Period, inner: Period): boolean => outer[0] <= inner[0] && inner[1] <= outer[1];
 export const isAllTime = (period: Period): boolean => covers(period, ALL_TIME);
 

@@ -6,7 +6,7 @@ import { itemLot, items, lots } from '../item.ts';
 import { eventRecords } from '../record.ts';
 import { segment } from '../state-keys.ts';
 import { type Containment, containmentsIn, containmentsOf, walkContainments } from './containments.ts';
-import { ALL_TIME, addPeriod, covers, isAllTime, type Period, periodBetween, periodsWithin } from './periods.ts';
+import { ALL_TIME, addPeriod, covers, isAllTime, type Period, periodsWithin } from './periods.ts';
 import { keysUnder, type Reader } from './reader.ts';
 import { hasTimelines, PERIODS_READ_MAX } from './timelines.ts';
 import {
@@ -131,10 +131,10 @@ function* companions(
       yield;
       if (containment === undefined) continue;
       const { container, from, until } = containment;
-      const isRepeated = from <= until && !addPeriod(containers, container, [from, until]);
+      const isRepeated = !addPeriod(containers, container, [from, until]);
       yield found(container, 'contained', uri, containment.record);
       if (isRepeated) continue;
-      for (const other of yield* othersIn(container, periodBetween(from, until)))
+      for (const other of yield* othersIn(container, [from, until]))
         if (other.thing !== uri && other.from <= until && from <= other.until)
           yield found(other.thing, 'packedWith', uri, other.record);
     }

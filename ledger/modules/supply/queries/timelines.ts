@@ -11,7 +11,7 @@ import type { Coroutine } from '../../../types/coroutine.ts';
 import { type ContainmentEntry, containmentEntry } from '../containers.ts';
 import { sortableTime } from '../record.ts';
 import { segment } from '../state-keys.ts';
-import { FOR_EVER, isAllTime, type Period, periodBetween, periodsWithin } from './periods.ts';
+import { FOR_EVER, isAllTime, type Period, periodsWithin } from './periods.ts';
 import { keysUnder, type Reader, SKIPPED_PER_STEP, segmentAfter, segmentsUnder } from './reader.ts';
 
 /** The key family for what was inside a thing, and that for the containers around it. */
@@ -40,9 +40,8 @@ function periodPath([from, until]: Period): string {
 
 /** Includes the period of a containment, whoever has declared its end an error, and with whatever effect. */
 export function widestPeriod(reader: Reader, { from, until }: ContainmentEntry): Period {
-  const period = periodBetween(from, until?.at ?? FOR_EVER);
-  const isDisputed = until !== null && reader.list(`supply/declaration/${until.record}/`, null, 1).length > 0;
-  return isDisputed ? [period[0], FOR_EVER] : period;
+  const isOpen = until === null || reader.list(`supply/declaration/${until.record}/`, null, 1).length > 0;
+  return [from, isOpen ? FOR_EVER : Math.max(from, until.at)];
 }
 
 export const hasTimelines = (reader: Reader, uri: string): boolean =>

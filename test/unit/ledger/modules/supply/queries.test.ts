@@ -30,7 +30,21 @@ import {
   unpack,
 } from './event-builders.ts';
 import { captureAll, code, createSupplyLedger, event, hashOf, type Ledger } from './harness.ts';
-import { amount, BETA, BETAS, CRATE, FOREIGN_LOT, GAMMAS, LOT, OUTSIDER, PALLET, PREFIXES, SERIAL, to } from './ids.ts';
+import {
+  amount,
+  BETA,
+  BETAS,
+  CRATE,
+  FOREIGN,
+  FOREIGN_LOT,
+  GAMMAS,
+  LOT,
+  OUTSIDER,
+  PALLET,
+  PREFIXES,
+  SERIAL,
+  to,
+} from './ids.ts';
 
 const id = (text: string) => {
   const result = parseId(text);
@@ -525,6 +539,18 @@ describe('a recall', () => {
       return reasons(ledger, CRATE).filter(each => each.includes('packedWith'));
     });
     expect(found).toEqual(Array(2).fill(['04012345111118/21/9 packedWith 04012345111118/21/2']));
+  });
+
+  it('finds a packed thing, although another member claims to have shipped it before', () => {
+    const ledger = createSupplyLedger(PREFIXES);
+    captureAll(ledger, [
+      ['acme', commission(1, [SERIAL(1)])],
+      ['acme', pack(6, CRATE, [SERIAL(1), FOREIGN(1)])],
+      ['beta', receive(2, [FOREIGN(1)])],
+      ['beta', ship(3, [FOREIGN(1)], to(BETA))],
+    ]);
+    expect(reasons(ledger, SERIAL(1))).toContain(`${short(id(FOREIGN(1)).uri)} packedWith 04012345111118/21/1`);
+    expect(reasons(ledger, CRATE)).toContain(`${short(id(FOREIGN(1)).uri)} wasIn ${short(id(CRATE).uri)}`);
   });
 
   it('lists unverified claims last, but follows them', () => {
