@@ -322,6 +322,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     peersAnswer: () => peerExchange.answer(),
     binding: () => signer?.binding ?? null,
     areUnconnectedDown,
+    isReplaying: () => networkHeight.isReplaying(chain.final.header.height),
     peerUp(peer) {
       outages.peerUp(peer);
       claimHeight(peer.key, peer.hello.height);

@@ -18,6 +18,11 @@ export interface NetworkHeight {
   heightOf(peer: PublicKey): Height | null;
   /** The greatest height that is credibly final on other nodes; 0 if none is known. */
   height(): Height;
+  /**
+   * Whether peers are delivering blocks to this node, which is at `height`, and many more are to come. One that delivers
+   * is not believed by itself here.
+   */
+  isReplaying(height: Height): boolean;
 }
 
 /** The blocks that a peer has delivered in a row. */
@@ -31,6 +36,8 @@ interface Delivery {
 
 /** Deliveries count for this long. Longer than the time until the next block arrives. */
 const DELIVERY_MS = 5_000;
+/** More blocks than a node that keeps up is behind, and than a transaction usually waits for. */
+const FAR_BLOCKS = 32;
 
 /**
  * A height counts if validators with at least a weak quorum claim it. In addition, a peer that delivers blocks is
@@ -48,6 +55,7 @@ export function createNetworkHeight(
   const trustedHeight = ([peer, each]: [PublicKey, Delivery]): Height =>
     isRecent(each) ? Math.min(heights.get(peer) ?? 0, each.height + each.blocks) : 0;
   let highest: Height = 0;
+  const agreedHeight = (): Height => Math.max(highest, weakQuorumMax(({ key }) => heights.get(key)) ?? 0);
   return {
     proven(height) {
       highest = Math.max(highest, height);
@@ -62,7 +70,7 @@ export function createNetworkHeight(
       deliveries.delete(peer);
     },
     heightOf: peer => heights.get(peer) ?? null,
-    height: () =>
-      Math.max(highest, weakQuorumMax(({ key }) => heights.get(key)) ?? 0, ...[...deliveries].map(trustedHeight)),
+    height: () => Math.max(agreedHeight(), ...[...deliveries].map(trustedHeight)),
+    isReplaying: height => deliveries.values().some(isRecent) && agreedHeight() > height + FAR_BLOCKS,
   };
 }

@@ -39,6 +39,8 @@ export interface NetworkBindings {
   /** The validator's authorisation of this node; null for an observer, or while the signer has not given it. */
   binding(): Hello['validator'];
   areUnconnectedDown(): boolean;
+  /** Whether this node is far behind and gets blocks. */
+  isReplaying(): boolean;
   peerUp(peer: Peer): void;
   peerDown(peer: Peer): void;
 }
@@ -76,9 +78,9 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
   async function handleMessage(kind: Channel, bytes: Bytes, from: Peer, publisher: Publisher): Promise<Verdict> {
     try {
       if (kind === 'vote') return await bindings.receiveVote(bytes, from.key, publisher);
-      return kind === 'transactions'
-        ? await ports.intake.takeBatch(bytes, from.key)
-        : bindings.receiveBlock(bytes, from, publisher);
+      if (kind !== 'transactions') return bindings.receiveBlock(bytes, from, publisher);
+      // They will come again in certified blocks, whose signatures need no verification.
+      return bindings.isReplaying() ? 'ignore' : await ports.intake.takeBatch(bytes, from.key);
     } catch (error) {
       fatal(error);
       return 'ignore';

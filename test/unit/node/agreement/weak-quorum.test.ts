@@ -81,6 +81,21 @@ describe('the height that peers claim', () => {
     expect(networkHeight.height()).toBe(0);
   });
 
+  it('makes a node count as replaying only while it gets blocks, and a weak quorum is far ahead', () => {
+    let now = 0;
+    const { noteClaim, blockDelivered, isReplaying } = createNetworkHeight(
+      numberOf => weakQuorumMax(FOUR, BYZANTINE_COMMIT, [peer(2), peer(3)], numberOf, () => []),
+      () => now,
+    );
+    noteClaim(nodeKey(2), LIE);
+    for (let height = 1; height <= 100; height++) blockDelivered(nodeKey(2), height);
+    expect(isReplaying(100)).toBe(false);
+    noteClaim(nodeKey(3), 200);
+    expect([100, 190].map(isReplaying)).toEqual([true, false]);
+    now = 5_000;
+    expect(isReplaying(100)).toBe(false);
+  });
+
   it('counts in addition to the proven height, and only while the peers are connected', () => {
     const networkHeight = createNetworkHeight(numberOf =>
       weakQuorumMax(FOUR, BYZANTINE_COMMIT, [peer(2), peer(3)], numberOf, () => []),
