@@ -19,8 +19,8 @@ export interface NetworkHeight {
   /** The greatest height that is credibly final on other nodes; 0 if none is known. */
   height(): Height;
   /**
-   * Whether peers are delivering blocks to this node, which is at `height`, and many more are to come. One that delivers
-   * is not believed by itself here.
+   * Whether a peer is delivering many blocks to this node, which is at `height`, and many more are to come: by the claim of
+   * that peer, and also by a proof or the claims of a weak quorum.
    */
   isReplaying(height: Height): boolean;
 }
@@ -56,6 +56,7 @@ export function createNetworkHeight(
     isRecent(each) ? Math.min(heights.get(peer) ?? 0, each.height + each.blocks) : 0;
   let highest: Height = 0;
   const agreedHeight = (): Height => Math.max(highest, weakQuorumMax(({ key }) => heights.get(key)) ?? 0);
+  const deliverersHeight = (): Height => Math.max(0, ...[...deliveries].map(trustedHeight));
   return {
     proven(height) {
       highest = Math.max(highest, height);
@@ -70,7 +71,7 @@ export function createNetworkHeight(
       deliveries.delete(peer);
     },
     heightOf: peer => heights.get(peer) ?? null,
-    height: () => Math.max(agreedHeight(), ...[...deliveries].map(trustedHeight)),
-    isReplaying: height => deliveries.values().some(isRecent) && agreedHeight() > height + FAR_BLOCKS,
+    height: () => Math.max(agreedHeight(), deliverersHeight()),
+    isReplaying: height => deliverersHeight() > height + FAR_BLOCKS && agreedHeight() > height + FAR_BLOCKS,
   };
 }

@@ -79,7 +79,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
     try {
       if (kind === 'vote') return await bindings.receiveVote(bytes, from.key, publisher);
       if (kind !== 'transactions') return bindings.receiveBlock(bytes, from, publisher);
-      // They will come again in certified blocks, whose signatures need no verification.
+      // They come again: in certified blocks, without the need to verify them, or else in a rebroadcast.
       return bindings.isReplaying() ? 'ignore' : await ports.intake.takeBatch(bytes, from.key);
     } catch (error) {
       fatal(error);
