@@ -61,6 +61,11 @@ export interface Waiter {
    * bounded only by a quota that ends with their connection.
    */
   readonly signal?: AbortSignal;
+  /**
+   * Background work has a queue of its own, which goes first in every other slice. Each block wakes up all subscribers,
+   * and a call would otherwise wait for the turns of hundreds.
+   */
+  readonly isBackground?: boolean;
 }
 
 /** Use it directly before each piece of work: `while (scheduler.shouldYield()) await scheduler.nextSlice();` */
@@ -74,14 +79,18 @@ export interface Scheduler {
 /** The place of a caller in the queue, with the functions that resume its work. It has at least one. */
 type Place = Link<LinkedList<Link<() => void>>>;
 
+const createQueue = () => ({
+  queue: { first: null, last: null } as LinkedList<Place>,
+  places: new Map<unknown, Place>(),
+});
+
 /**
  * Creates a scheduler whose callers take turns, so that one with much work delays the others no more than one with
  * little (docs/decisions/0050-callers-take-turns.md). The work of each caller runs in order of arrival. `pause` comes
  * before each slice, with the length of the previous one if work was left after that, and otherwise with 0.
  */
 export function createScheduler(pause: (usedMs: number) => Promise<void> = () => setImmediate()): Scheduler {
-  const queue: LinkedList<Place> = { first: null, last: null };
-  const places = new Map<unknown, Place>();
+  const [foreground, background] = [createQueue(), createQueue()];
   let began = performance.now();
   let isPause = false;
   let isServing = false;
@@ -90,17 +99,21 @@ export function createScheduler(pause: (usedMs: number) => Promise<void> = () =>
 
   async function serve(): Promise<void> {
     isServing = true;
-    for (let usedMs = 0; queue.first !== null; usedMs = performance.now() - began) {
+    // They change places before each slice, so calls have the first.
+    let [queue, other] = [background.queue, foreground.queue];
+    const nextPlace = (): Place | null => queue.first ?? other.first;
+    for (let usedMs = 0; nextPlace() !== null; usedMs = performance.now() - began) {
       isPause = true;
       await pause(usedMs);
       isPause = false;
       began = performance.now();
+      if (other.first !== null) [queue, other] = [other, queue];
       const opener: Place | null = queue.first;
       // At least one, however late it is.
       do {
-        queue.first?.member.first?.member();
+        nextPlace()?.member.first?.member();
         await endOfTick();
-      } while (queue.first !== null && !shouldYield());
+      } while (nextPlace() !== null && !shouldYield());
       // A caller that had only the rest of this slice keeps its place. It might otherwise never get more than that.
       if (opener !== null && queue.first === opener) moveToEnd(queue, opener);
     }
@@ -109,7 +122,8 @@ export function createScheduler(pause: (usedMs: number) => Promise<void> = () =>
 
   return {
     shouldYield,
-    nextSlice({ caller, signal } = {}) {
+    nextSlice({ caller, signal, isBackground } = {}) {
+      const { queue, places } = isBackground ? background : foreground;
       const { promise, resolve } = Promise.withResolvers<void>();
       const place = places.get(caller) ?? appendLink(queue, { first: null, last: null });
       if (caller !== undefined) places.set(caller, place);

@@ -24,6 +24,11 @@ export interface Quota {
   readonly address: string;
   /** Counts calls against the rate limit. Returns a fault if it is exceeded. */
   charge(calls: number): Fault | null;
+  /**
+   * Counts the work that a subscription has done, in calls, and returns the caller's debt in ms. Subscriptions have a
+   * rate limit of their own, so that one that catches up does not have the caller's calls refused.
+   */
+  chargeSubscription(calls: number): number;
   /** Reserves memory until it is released. Returns false if the caller has used up its share. */
   tryReserve(bytes: number): boolean;
   release(bytes: number): void;
@@ -47,6 +52,7 @@ export function createQuotas(
   const { callsPerSecond, limitLoopback } = options;
   const proxies = trustProxies(options.proxies);
   const limiter = rateLimiter({ callsPerSecond, addressesMax: ADDRESSES_MAX });
+  const subscriptionLimiter = rateLimiter({ callsPerSecond, addressesMax: ADDRESSES_MAX });
   const reserved = createFairShare();
   const connections = new WeakMap<Socket, { readonly quota: Quota; readonly isProxy: boolean }>();
 
@@ -65,6 +71,11 @@ export function createQuotas(
         return fault('RATE_LIMITED', `more than ${callsPerSecond} calls per second from one address`, {
           data: { retryAfterMs },
         });
+      },
+      chargeSubscription(calls) {
+        const debtMs = isLimited ? subscriptionLimiter.borrow(from.address, calls, performance.now()) : 0;
+        if (debtMs > 0) throttled('rate');
+        return debtMs;
       },
       tryReserve(bytes) {
         const fits = bytes <= reserved.availableTo(caller, RESERVED_BYTES_MAX);

@@ -15,6 +15,8 @@ export interface RateLimiter {
    * ms. `now` is a monotonic time in ms.
    */
   take(address: string, calls: number, now: number): number;
+  /** Counts `calls` that have been made already. Returns how long the address is in debt from now on, in ms. */
+  borrow(address: string, calls: number, now: number): number;
 }
 
 /**
@@ -42,6 +44,12 @@ export function rateLimiter({ callsPerSecond, addressesMax }: RateLimitOptions):
       if (bucket.left(now) <= 0) return Math.ceil(bucket.nextTokenMs());
       bucket.take(calls);
       return 0;
+    },
+    borrow(address, calls, now) {
+      const bucket = bucketOf(address, now);
+      const debt = Math.max(0, calls - bucket.left(now));
+      bucket.take(calls);
+      return Math.ceil((1_000 * debt) / callsPerSecond);
     },
   };
 }

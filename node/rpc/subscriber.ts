@@ -1,6 +1,9 @@
 /** The subscriptions of a WebSocket connection. */
-import { createFairMutex } from '../fair-semaphore.ts';
+import { createFairSemaphore } from '../fair-semaphore.ts';
 import type { Quota } from './quota.ts';
+
+/** Readers of old blocks can have a long wait, which must not hold up those of recent ones. */
+export type BlockAge = 'recent' | 'old';
 
 /** The connection of a subscription, as the subscription uses it. */
 export interface Subscriber extends Quota {
@@ -11,10 +14,10 @@ export interface Subscriber extends Quota {
   /** Closes the connection, because this node no longer has the next blocks. Another node may have them. */
   disconnect(): void;
   /**
-   * Runs `work` when no other subscription of the connection is sending, so that only one holds data in memory at a
-   * time. Resolves without it as soon as the subscription ends.
+   * Runs `work` when no other subscription of the connection is sending blocks of this age, so that only two hold data in
+   * memory at a time. Resolves without it as soon as the subscription ends.
    */
-  runExclusive(work: () => Promise<void>): Promise<void>;
+  runExclusive(age: BlockAge, work: () => Promise<void>): Promise<void>;
 }
 
 /** Sends the items of a subscription until it ends. */
@@ -43,7 +46,7 @@ export function createSubscriptions(
 ): (answered: Promise<void>) => Subscriptions {
   const running = new Map<number, AbortController>();
   let count = 0;
-  const mutex = createFairMutex();
+  const oneOfEachAge = createFairSemaphore(2, 1);
   const endAll = (): void => {
     for (const each of running.values()) each.abort();
   };
@@ -56,7 +59,8 @@ export function createSubscriptions(
       running.set(subscription, controller);
       if (connection.signal.aborted) endAll();
       const { signal } = controller;
-      const runExclusive: Subscriber['runExclusive'] = async work => void (await mutex({ caller: null, signal }, work));
+      const runExclusive: Subscriber['runExclusive'] = async (age, work) =>
+        void (await oneOfEachAge({ caller: age, signal }, work));
       answered.then(() => feed(subscription, { ...connection, signal, runExclusive })).catch(failed);
       return subscription;
     },

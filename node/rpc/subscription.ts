@@ -3,7 +3,6 @@
  * receives their items. A slow client costs no more than its cursor, and a client that was away for a month still gets
  * everything.
  */
-import { setTimeout } from 'node:timers/promises';
 import * as v from 'valibot';
 import { EVENT_KINDS } from '../../ledger/modules/event-kinds.ts';
 import { operationKinds } from '../../ledger/modules/registry.ts';
@@ -11,9 +10,11 @@ import { CANONICAL_DOMAIN } from '../../ledger/modules/supply/epcis/epc-id.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { didYouMean } from '../../ledger/types/edit-distance.ts';
 import { err, type Fault, ok } from '../../ledger/types/errors.ts';
-import { clientScheduler } from '../scheduler.ts';
+import { onAbort } from '../../ledger/types/on-abort.ts';
+import { clientScheduler, type Waiter } from '../scheduler.ts';
 import type { TransactionPosition } from '../storage/block-store.ts';
 import { badAddress } from './account.ts';
+import { type CatchUpQueue, createCatchUpQueue } from './catch-up-queue.ts';
 import { noBlock } from './chain.ts';
 import { type ConcernsFilter, concernsFilter } from './concerns-filter.ts';
 import { fault } from './errors.ts';
@@ -21,7 +22,7 @@ import { parseEpcId } from './event-filters.ts';
 import { LARGE_BYTES, type Method, method } from './method.ts';
 import type { ChainReader, NodeReader, SupplyReader } from './ports.ts';
 import { countNumber, oneOf, text } from './schemas.ts';
-import type { Subscriber } from './subscriber.ts';
+import type { BlockAge, Subscriber } from './subscriber.ts';
 import { type Filter, filterObject, TOPICS, type TopicName } from './topics.ts';
 
 /**
@@ -31,6 +32,17 @@ import { type Filter, filterObject, TOPICS, type TopicName } from './topics.ts';
 const HEARTBEAT_MS = 3_000;
 /** Headers, or transactions, that count as one call when a subscription reads them. */
 const READS_PER_CALL = 10;
+/** Blocks that count as one call if nothing has to be read of them, because other subscriptions have done that. */
+const BLOCKS_PER_CALL = 100;
+/** A subscription waits for its caller's debt only after so much work, so that busy ones rarely hold up a quiet one. */
+const CALLS_BETWEEN_PAUSES = 5;
+/** So many of the newest blocks are read without waiting for subscriptions that catch up. */
+const RECENT_BLOCKS = 16;
+/**
+ * A subscription reads on until it has an item, or has passed so many transactions: taking turns costs more than passing a
+ * small block. With many more, those who catch up together would drift apart.
+ */
+const TRANSACTIONS_PER_TURN = 256;
 /** Bytes of notifications that count as one call, if that is more. One transaction can write a hundred long values. */
 const SENT_BYTES_PER_CALL = 8 * 1024;
 /**
@@ -53,6 +65,7 @@ export const subscriptionMethods = (chain: ChainReader, node: NodeReader, supply
 ];
 
 function subscribe(chain: ChainReader, node: NodeReader, supply: SupplyReader): Method {
+  const catchUp = createCatchUpQueue();
   return method({
     name: 'subscribe',
     summary:
@@ -77,7 +90,7 @@ function subscribe(chain: ChainReader, node: NodeReader, supply: SupplyReader): 
       const concern = filter.concerns ?? filter.sender;
       const concernFilter = concern === undefined ? null : concernsFilter(concern, supply);
       const subscription = subscriptions.add((id, to) =>
-        runSubscription(chain, node, { id, topic, filter, concernFilter, from: next }, to),
+        runSubscription(chain, node, catchUp, { id, topic, filter, concernFilter, from: next }, to),
       );
       return subscription === null
         ? err(fault('TOO_MANY_SUBSCRIPTIONS', 'this connection has the maximum number of subscriptions'))
@@ -147,13 +160,15 @@ interface Subscription {
 async function runSubscription(
   chain: ChainReader,
   node: NodeReader,
+  catchUp: CatchUpQueue,
   { id, topic, filter, concernFilter, from }: Subscription,
   to: Subscriber,
 ): Promise<void> {
   const { signal, caller } = to;
   let next = from;
-  /** The cost of the last block that was read, in calls that have yet to be charged. */
-  let calls = 0;
+  let callsSincePause = 0;
+  /** Resolves once the items of the last block are written to the connection; undefined if it had none. */
+  let written: Promise<void> | undefined;
   let lastSentAt = performance.now();
 
   const notification = (content: { readonly result?: unknown; readonly ready?: false }): string => {
@@ -165,22 +180,16 @@ async function runSubscription(
   /** Whether this node no longer has the next block. Headers are always kept. */
   const isPruned = (): boolean => topic !== 'blocks' && next.height < chain.oldestHeight;
 
-  /**
-   * Sends the items of the next block, or as many as there is memory for. Resolves once they are written to the
-   * connection.
-   */
-  async function sendBlock(): Promise<void> {
-    while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
-    if (signal.aborted || isPruned()) return;
+  /** Sends the items of the next block, or as many as there is memory for. Does not wait for the client. */
+  async function readBlock(waiter: Waiter): Promise<void> {
     const { height, index: first } = next;
-    calls = 1 / READS_PER_CALL;
-    let [bytes, reserved] = [0, 0];
+    let [reads, bytes, reserved] = [0, 0, 0];
     let lastSent: Promise<void> | null = null;
     let isComplete = true;
     for (const item of TOPICS[topic].read(chain, height, first, filter, concernFilter)) {
       if (item === undefined) {
-        calls += 1 / READS_PER_CALL;
-        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
+        reads++;
+        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
         isComplete = !signal.aborted && !isPruned();
         if (!isComplete) break;
         continue;
@@ -197,26 +206,83 @@ async function runSubscription(
       lastSent = to.send(text);
     }
     if (isComplete) next = { height: height + 1, index: 0 };
-    calls = Math.max(calls, Math.floor(bytes / SENT_BYTES_PER_CALL));
-    await lastSent;
-    to.release(reserved);
+    const calls = Math.max(1 / BLOCKS_PER_CALL, reads / READS_PER_CALL, bytes / SENT_BYTES_PER_CALL);
+    to.chargeSubscription(calls);
+    callsSincePause += calls;
+    written = lastSent?.then(() => to.release(reserved));
   }
 
-  while (!signal.aborted) {
-    if (isPruned()) return to.disconnect();
-    const idleMs = performance.now() - lastSentAt;
-    if (idleMs >= HEARTBEAT_MS)
-      await to.runExclusive(() => to.send(notification(node.unreadyReasons().length === 0 ? {} : { ready: false })));
-    else if (next.height > chain.finalHeight) {
-      const waited = await chain.waitForBlock(next.height, HEARTBEAT_MS - idleMs, signal, caller);
-      if (waited === 'busy') await sleep(HEARTBEAT_MS - idleMs, signal);
-    } else {
-      const limited = to.charge(calls);
-      if (limited) await sleep(Math.min(Number(limited.data!.retryAfterMs), HEARTBEAT_MS - idleMs), signal);
-      else await to.runExclusive(sendBlock);
+  async function readBlocks(waiter: Waiter): Promise<void> {
+    for (let passed = 0; passed < TRANSACTIONS_PER_TURN && callsSincePause < CALLS_BETWEEN_PAUSES; ) {
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
+      if (signal.aborted || isPruned()) return;
+      if (topic !== 'blocks') passed += chain.receipts(next.height)?.length || 1;
+      await readBlock(waiter);
+      if (written || next.height > chain.finalHeight) return;
     }
   }
+
+  async function pauseForDebt(): Promise<void> {
+    callsSincePause = 0;
+    const debtMs = to.chargeSubscription(0);
+    if (debtMs > 0) await sleep(debtMs, signal);
+  }
+
+  const throttle = async (): Promise<void> => (callsSincePause < CALLS_BETWEEN_PAUSES ? undefined : pauseForDebt());
+
+  /** Headers are small, and never count as old. */
+  const nextAge = (): BlockAge =>
+    topic === 'blocks' || next.height > chain.finalHeight - RECENT_BLOCKS ? 'recent' : 'old';
+
+  async function sendRecent(): Promise<void> {
+    await to.runExclusive('recent', async () => {
+      // The client may have kept it waiting for long.
+      if (nextAge() === 'recent') await readBlocks({ caller, isBackground: true });
+      await written;
+    });
+    await throttle();
+  }
+
+  const sendOld = (): Promise<void> =>
+    to.runExclusive('old', async () => {
+      // Other callers wait for the lane, so it must not wait behind the other work of this one.
+      const read = () => readBlocks({ isBackground: true });
+      await catchUp({ height: next.height, caller, signal, read, throttle });
+      await written;
+    });
+
+  async function sendItems(): Promise<void> {
+    // Otherwise a client could escape its debt by subscribing again.
+    await pauseForDebt();
+    while (!signal.aborted) {
+      if (isPruned()) return to.disconnect();
+      if (next.height <= chain.finalHeight) await (nextAge() === 'recent' ? sendRecent() : sendOld());
+      else if ((await chain.waitForBlock(next.height, HEARTBEAT_MS, signal, caller)) === 'busy')
+        await sleep(HEARTBEAT_MS, signal);
+    }
+  }
+
+  async function sendHeartbeats(): Promise<void> {
+    while (!signal.aborted) {
+      const leftMs = lastSentAt + HEARTBEAT_MS - performance.now();
+      if (leftMs > 0) await sleep(leftMs, signal);
+      else await to.send(notification(node.unreadyReasons().length === 0 ? {} : { ready: false }));
+    }
+  }
+
+  await Promise.all([sendItems(), sendHeartbeats()]);
 }
 
 /** Resolves after `ms`, or as soon as `signal` is aborted. */
-const sleep = (ms: number, signal: AbortSignal): Promise<void> => setTimeout(ms, undefined, { signal }).catch(() => {});
+function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise(resolve => {
+    if (signal.aborted) return resolve();
+    const wake = (): void => {
+      clearTimeout(timer);
+      stopListening();
+      resolve();
+    };
+    const timer = setTimeout(wake, ms);
+    const stopListening = onAbort(signal, wake);
+  });
+}

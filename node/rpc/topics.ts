@@ -12,6 +12,7 @@ import type { JsonOf } from './method.ts';
 import type { ChainReader } from './ports.ts';
 import { formatTimestamp, presentHeader } from './presentation.ts';
 import { addressText, countNumber, hashText, headerObject, heightNumber, timeText } from './schemas.ts';
+import { transactionsByKindOrOutcome } from './transaction-kinds.ts';
 
 /** Each of them is compared with every text of a block. */
 const PREFIXES_MAX = 4;
@@ -73,8 +74,8 @@ export interface Topic<R = unknown> {
   readonly filter: readonly (keyof Filter)[];
   /**
    * Yields the items of a final block, from `index` on, that match the filter. The block must stay stored on this node.
-   * `concernFilter` is that of `filter.concerns`, or else of `filter.sender`. Also yields undefined for each transaction
-   * that it reads: the caller can count them, and let other work run before it continues.
+   * `concernFilter` is that of `filter.concerns`, or else of `filter.sender`. Also yields undefined for each header or
+   * transaction that it reads: the caller can count them, and let other work run before it continues.
    */
   read(
     chain: ChainReader,
@@ -87,12 +88,14 @@ export interface Topic<R = unknown> {
 
 const blocks: Topic<ItemOf<'blocks'>> = {
   filter: [],
-  read(chain, height, index) {
+  *read(chain, height, index) {
+    yield undefined;
     const { id, header } = chain.header(height)!;
-    return index > 0 ? [] : [{ index, result: { id, header: presentHeader(header) } }];
+    if (index === 0) yield { index, result: { id, header: presentHeader(header) } };
   },
 };
 
+const listOf = (texts: string | readonly string[]) => (typeof texts === 'string' ? [texts] : texts);
 const transactionsOf = (chain: ChainReader, height: Height) => chain.block(height)!.block.transactions;
 
 const transactions: Topic<ItemOf<'transactions'>> = {
@@ -100,11 +103,13 @@ const transactions: Topic<ItemOf<'transactions'>> = {
   *read(chain, height, from, filter, concernFilter) {
     const receipts = chain.receipts(height) ?? [];
     const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
-    if (matches?.indexes.size === 0) return;
+    const candidates =
+      matches?.indexes ?? (yield* transactionsByKindOrOutcome(receipts, () => transactionsOf(chain, height), filter));
+    if (candidates?.size === 0) return;
     const transactions = matches?.transactions ?? transactionsOf(chain, height);
     const time = formatTimestamp(chain.header(height)!.header.time);
     for (let index = 0; index < receipts.length; index++) {
-      if (matches?.indexes.has(index) === false) continue;
+      if (candidates?.has(index) === false) continue;
       yield undefined;
       if (index < from) continue;
       const transaction = transactions[index]!;
@@ -126,7 +131,7 @@ const events: Topic<ItemOf<'events'>> = {
     const receipts = chain.receipts(height) ?? [];
     const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
     if (matches?.events.size === 0) return;
-    const prefixes = [prefix ?? kind ?? []].flat();
+    const prefixes = listOf(prefix ?? kind ?? []);
     const candidates =
       matches?.indexes ?? (prefixes.length === 0 ? null : yield* transactionsWithText(receipts, prefixes));
     if (candidates?.size === 0) return;
@@ -151,7 +156,7 @@ const keys: Topic<ItemOf<'keys'>> = {
   filter: ['prefix'],
   *read(chain, height, from, { prefix }) {
     const receipts = chain.receipts(height) ?? [];
-    const prefixes = [prefix ?? ''].flat();
+    const prefixes = listOf(prefix ?? '');
     // Every text begins with the empty prefix, so look for the kinds of the events instead.
     const candidates = yield* transactionsWithText(receipts, prefixes.includes('') ? ['kv.'] : prefixes);
     if (candidates.size === 0) return;

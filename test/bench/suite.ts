@@ -32,6 +32,7 @@ import { benchProfile } from './profile.ts';
 import { benchRaft3 } from './raft3.ts';
 import { benchRejoin } from './rejoin.ts';
 import type { Bench, BenchSizes } from './result.ts';
+import { benchResume } from './resume.ts';
 import { benchRetention } from './retention.ts';
 import { benchRpc } from './rpc.ts';
 import { benchSlowDisk } from './slow-disk.ts';
@@ -295,6 +296,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { clients: 400, seconds: 8 },
     short: null,
     run: ({ clients, seconds }, progress) => benchSubscribers({ subscribers: clients, seconds }, progress),
+  }),
+  resume: bench({
+    about: 'latency of transfers while subscribers catch up, each from another cursor',
+    defaults: { clients: 400, seconds: 15 },
+    short: null,
+    run: ({ clients, seconds }, progress) => benchResume({ subscribers: clients, seconds }, progress),
   }),
   library: bench({
     about: 'writes per second of one application that uses the client library; the delay is that to its node',

@@ -237,3 +237,17 @@ describe('work on a block', () => {
     expect(pieces).toBe(2);
   });
 });
+
+test('background work gets every other slice, however many callers it has, and all slices that are left', async () => {
+  const scheduler = createScheduler();
+  let order = '';
+  async function work(caller: string, pieces: number): Promise<void> {
+    for (let piece = 0; piece < pieces; piece++) {
+      await scheduler.nextSlice({ caller, isBackground: caller !== 'X' });
+      order += caller;
+      busyFor(6);
+    }
+  }
+  await Promise.all([work('a', 2), work('b', 2), work('c', 2), work('X', 3)]);
+  expect(order).toBe('XaXbXcabc');
+});

@@ -8,7 +8,14 @@ import { HttpContext } from '../../../../node/rpc/http-context.ts';
 /** Two requests of one connection. Nothing closes their responses, as with pipelined requests on Node 24.11. */
 function pipelinedRequests() {
   const [socket, closing] = [new Socket(), new AbortController()];
-  const quota = { caller: null, address: '', charge: () => null, tryReserve: () => true, release: vi.fn() };
+  const quota = {
+    caller: null,
+    address: '',
+    charge: () => null,
+    chargeSubscription: () => 0,
+    tryReserve: () => true,
+    release: vi.fn(),
+  };
   const signalOf = createConnectionSignals(closing.signal);
   const [response, next] = [0, 1].map(() => new ServerResponse(new IncomingMessage(socket)));
   const [first, second] = [response!, next!].map(each => new HttpContext(quota, each, signalOf(socket)));

@@ -436,6 +436,12 @@ describe('the rate limit', () => {
     expect(limiter.take('a', 1, 0), 'evicted for c').toBe(0);
   });
 
+  test('lends calls that have been made, and forgives none', () => {
+    const { borrow } = rateLimiter({ callsPerSecond: 10, addressesMax: 2 });
+    expect([10, 5, 25, 100].map(calls => borrow('a', calls, 0))).toEqual([0, 500, 3_000, 13_000]);
+    expect([borrow('a', 0, 2_000), borrow('b', 1, 2_000)]).toEqual([11_000, 0]);
+  });
+
   test('never admits more than the rate, a full bucket and one more request', () => {
     const steps = fc.array(fc.record({ wait: fc.nat(2_000), calls: fc.integer({ min: 1, max: 50 }) }), {
       maxLength: 100,

@@ -11,7 +11,7 @@ function stalledConnection() {
   const { add, remove } = createSubscriptions(connection, error => steps.push(String(error)))(Promise.resolve());
   const subscribe = () =>
     add(async (id, to) => {
-      await to.runExclusive(async () => {
+      await to.runExclusive('recent', async () => {
         steps.push(`${id} sends`);
         await wasRead;
       });

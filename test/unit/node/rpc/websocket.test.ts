@@ -5,6 +5,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { subscribe } from '../../../../client/subscribe.ts';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import { SUBSCRIPTIONS_MAX } from '../../../../node/rpc/subscriber.ts';
+import { TOPICS } from '../../../../node/rpc/topics.ts';
 import { WEBSOCKET_MESSAGE_BYTES_MAX } from '../../../../node/rpc/websocket.ts';
 import { clientScheduler } from '../../../../node/scheduler.ts';
 import { waitUntil } from '../../../wait-until.ts';
@@ -352,19 +353,23 @@ test('a block that is sent in parts arrives completely, in order and once', asyn
   socket.close();
 });
 
-test('what a subscription reads counts against the rate limit, and it waits when that is exceeded', async () => {
+test('a subscription waits for its rate limit, also if it is made again, and does not use up that of calls', async () => {
   const harness = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
-  const height = 300;
-  const read = longChain(harness.ledger, height, 0);
-  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-  onTestFinished(() => clock.mockRestore());
+  longChain(harness.ledger, 300, 0);
   const { call, notifications, socket } = await openSocket(harness.url);
+  const began = performance.now();
   await call('subscribe', ['blocks', {}, '0:0']);
-  await waitUntil(() => notifications.length >= 90);
-  expect((await harness.post('{"jsonrpc":"2.0","id":1,"method":"chain_getStatus"}')).status).toBe(429);
-  expect(read()).toBeLessThan(100);
-  clock.mockRestore();
-  await waitUntil(() => notifications.some(each => each.result?.header.height === height));
+  await waitUntil(() => notifications.filter(each => each.result).length >= 150);
+  await harness.call('chain_getStatus');
+  await call('unsubscribe', [1]);
+  await call('subscribe', ['blocks', {}, '150:0']);
+  const msUntil = (height: number) =>
+    waitUntil(() => notifications.some(each => each.result?.header.height === height)).then(
+      () => performance.now() - began,
+    );
+  // A hundred headers are free, and a hundred more each second. It pauses after every fifty.
+  expect(await msUntil(160)).toBeGreaterThan(450);
+  expect(await msUntil(300)).toBeGreaterThan(1_450);
   socket.close();
 });
 
@@ -383,20 +388,21 @@ test('more subscriptions than waiting places all get the next block', async () =
 });
 
 test.each([
-  ['transactions that a subscription reads', 200, []],
-  ['bytes that a subscription sends', 1, [{ kind: 'kv.changed', attributes: { key: 'k'.repeat(200_000) } }]],
-])('the %s count against the rate limit', async (_, length, events) => {
+  ['transactions that a subscription reads', 200, [], 2],
+  ['transactions of an old block', 200, [], 20],
+  ['bytes that a subscription sends', 1, [{ kind: 'kv.changed', attributes: { key: 'k'.repeat(200_000) } }], 2],
+])('the %s count against the rate limit', async (_, length, events, height) => {
   const harness = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
   const { chain } = harness.ledger;
-  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-  onTestFinished(() => clock.mockRestore());
+  longChain(harness.ledger, height, 0);
+  const began = performance.now();
   const [receipt] = chain.receipts(1)!;
   const costly = Array.from({ length }, () => ({ ...receipt!, events }));
   vi.spyOn(chain, 'receipts').mockImplementation(at => (at === 1 ? costly : [receipt!]));
   const { call, notifications, socket } = await openSocket(harness.url);
   await call('subscribe', ['events', {}, '1:0']);
   await waitUntil(() => notifications.length > events.length);
-  expect((await harness.post('{"jsonrpc":"2.0","id":1,"method":"chain_getStatus"}')).status).toBe(429);
+  expect(performance.now() - began, 'the pause for ten calls too many').toBeGreaterThan(950);
   socket.close();
 });
 
@@ -414,4 +420,49 @@ test('a sender filter leaves out transactions that only name the account', async
   await waitUntil(() => items().length >= receipts.length);
   expect(items().map(each => each.subscription)).toEqual(receipts.map(() => 2));
   socket.close();
+});
+
+test('only a few subscriptions read old blocks at a time, while the others get heartbeats and recent blocks', async () => {
+  const harness = await rpcServer();
+  longChain(harness.ledger, 1_000, 0);
+  const { promise: turn, resolve: begin } = Promise.withResolvers<void>();
+  const { nextSlice } = clientScheduler;
+  const shouldYield = vi.spyOn(clientScheduler, 'shouldYield').mockReturnValue(false);
+  vi.spyOn(clientScheduler, 'nextSlice').mockImplementation(waiter =>
+    waiter?.isBackground && !waiter.caller ? turn : nextSlice(waiter),
+  );
+  onTestFinished(() => void vi.restoreAllMocks());
+  const receipts = harness.ledger.chain.receipts(1);
+  const heights = new Set<number>();
+  vi.spyOn(harness.ledger.chain, 'receipts').mockImplementation(height => {
+    // The slice of a subscription ends within its first block.
+    if (!heights.has(height)) shouldYield.mockReturnValueOnce(true);
+    heights.add(height);
+    return receipts;
+  });
+  const clients = await Promise.all(Array.from({ length: 10 }, () => openSocket(harness.url)));
+  for (const [i, { call }] of clients.entries()) await call('subscribe', ['events', {}, `${900 + i}:0`]);
+  await waitUntil(() => clients.every(each => each.notifications.length > 0));
+  expect([...heights]).toEqual([900, 901, 902, 903]);
+  const last = clients.at(-1)!;
+  await last.call('subscribe', ['events', { kind: 'tokens.burnt' }, '1000:0']);
+  await waitUntil(() => heights.has(1_000));
+  expect(clientScheduler.nextSlice).toHaveBeenCalledWith({ caller: expect.anything(), isBackground: true });
+  begin();
+  await waitUntil(() => clients.every(each => each.notifications.some(({ next }) => next === '1000:2')));
+  expect(clients.map(each => each.notifications.filter(({ result }) => result).length)).toEqual(
+    clients.map((_, i) => 2 * (101 - i)),
+  );
+});
+
+test.each([
+  [{ succeeded: false }, [1]],
+  [{ succeeded: false, kind: 'tokens.transfer' }, [1]],
+  [{ kind: 'tokens.mint' }, []],
+])('only the first subscription with the filter %j reads all transactions of a block', (filter, indexes) => {
+  const receipts = rpc.ledger.chain.receipts(1)!.map((each, i) => ({ ...each, succeeded: i === 0 }));
+  const chain = { ...rpc.ledger.chain, receipts: () => receipts };
+  const read = () => [...TOPICS.transactions.read(chain, 1, 0, filter, null)].map(each => each?.index ?? 'read');
+  const matches = indexes.flatMap(index => ['read', index]);
+  expect([read(), read()]).toEqual([['read', 'read', ...matches], matches]);
 });
