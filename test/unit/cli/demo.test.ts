@@ -108,8 +108,8 @@ describe('the directory of the demo', () => {
 describe('the ports of the demo', () => {
   it('are checked before anything is written; the error names the first one in use', async () => {
     const server = createServer();
-    // Not a port of the system's choice: outgoing connections often use those just below it.
-    const { metrics: port } = (await choosePorts(0, 1))[0]!;
+    // The twelve ports below it have to be free.
+    const { peer: port } = (await choosePorts(0, 5))[4]!;
     await new Promise<void>(resolve => server.listen(port, '127.0.0.1', resolve));
     try {
       // The metrics port of node1.

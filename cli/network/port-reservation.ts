@@ -1,0 +1,51 @@
+/**
+ * The ports of a node that is not running look free. So processes that create networks, such as tests that run in
+ * parallel, hand out ports in rotation. Their shared counter is the size of a file: appending is atomic, and there is no
+ * lock that a killed process could leave behind.
+ */
+import { randomInt } from 'node:crypto';
+import { closeSync, constants, fstatSync, openSync, writeSync } from 'node:fs';
+
+/**
+ * Below the range that systems use for outgoing connections, so that none of these takes the port of a node while it
+ * restarts. Above 10080, the highest of the ports to which browsers and `fetch` refuse to connect.
+ */
+export const FREE_PORT_MIN = 10_081;
+export const FREE_PORT_MAX = 32_000;
+const RANGE = FREE_PORT_MAX - FREE_PORT_MIN + 1;
+
+/** Not in TMPDIR, which differs between processes that share the ports. */
+const COUNTER = `/tmp/quorate-ports-${process.getuid?.()}`;
+const ATTEMPTS_MAX = 100;
+
+/**
+ * Returns the first of `count` adjacent ports that no process of this user gets again before the rotation comes round.
+ * Other programs may be using them. If the file `counter` cannot be written, the ports are random.
+ */
+export function reservePorts(count: number, counter = COUNTER): number {
+  return FREE_PORT_MIN + (advance(counter, count) ?? randomInt(RANGE - count));
+}
+
+function advance(counter: string, count: number): number | null {
+  const { O_WRONLY, O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
+  let file: number | undefined;
+  try {
+    // Another user may have put a link or a pipe there.
+    file = openSync(counter, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0o600);
+    const { size, nlink } = fstatSync(file);
+    if (nlink !== 1) return null;
+    // Other users have counters of their own, and networks outlive this one.
+    if (size === 0) writeSync(file, new Uint8Array(randomInt(RANGE)));
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const before = fstatSync(file).size;
+      writeSync(file, new Uint8Array(count));
+      const wasAlone = fstatSync(file).size === before + count;
+      if (wasAlone && (before % RANGE) + count <= RANGE) return before % RANGE;
+    }
+    return null;
+  } catch {
+    return null;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
