@@ -26,6 +26,24 @@ export function endOfTurn(): Promise<void> {
   return turnEnd;
 }
 
+/**
+ * The time of one slice in each turn of the event loop, for work that is usually too short to be worth a wait. Once it
+ * is spent, that work must use a scheduler.
+ */
+export function createTurnBudget() {
+  let spentMs: number | null = null;
+  const renew = (): void => {
+    spentMs = null;
+  };
+  return {
+    isSpent: (): boolean => spentMs !== null && spentMs > SLICE_MS,
+    spend(ms: number): void {
+      if (spentMs === null) void endOfTurn().then(renew);
+      spentMs = (spentMs ?? 0) + ms;
+    },
+  };
+}
+
 /** Resolves once the work that was just started or resumed has run up to its next asynchronous wait. */
 const endOfTick = (): Promise<void> => new Promise(resolve => process.nextTick(resolve));
 

@@ -9,7 +9,7 @@
 
 import { didYouMean } from '../../ledger/types/edit-distance.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
-import { createGroupScheduler, type Scheduler } from '../scheduler.ts';
+import { createGroupScheduler, createTurnBudget, type Scheduler } from '../scheduler.ts';
 import { cancelled, ERRORS, errorObject, fault, publicFault } from './errors.ts';
 import { type CallContext, LARGE_BYTES, LARGE_REQUEST_BYTES, type Method, type Params, VALUE_BYTES } from './method.ts';
 import type { Reporter } from './ports.ts';
@@ -158,6 +158,9 @@ async function respondToCall(request: unknown, dispatcher: Dispatcher, context: 
   return result.ok ? resultText(call.id, result.value) : errorText(call.id, result.error);
 }
 
+/** For presenting results that were waited for. One block can end thousands of waits, each with a large receipt. */
+const lateResults = createTurnBudget();
+
 /**
  * Calls a method once it is its turn. `present` converts the result to what is sent, and can return a fault instead.
  */
@@ -177,9 +180,16 @@ export async function invokeMethod<T>(
   let result: Result<T, Fault>;
   try {
     const answer = method.call(params, context);
-    // Do not wait without need: the other calls of a batch would start, and all results be presented at once.
-    const called = answer instanceof Promise ? await answer : answer;
-    result = called.ok ? present(called.value) : called;
+    if (answer instanceof Promise) {
+      let called = await answer;
+      while (called.ok && lateResults.isSpent() && scheduler.shouldYield()) {
+        await scheduler.nextSlice(context);
+        if (context.isCancelled) called = err(afterExecution(cancelled()));
+      }
+      const since = performance.now();
+      result = called.ok ? present(called.value) : called;
+      lateResults.spend(performance.now() - since);
+    } else result = answer.ok ? present(answer.value) : answer;
   } catch (error) {
     recordError(method.name, error);
     result = err(publicFault(error));

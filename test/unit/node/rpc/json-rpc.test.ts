@@ -12,6 +12,7 @@ import { integer } from '../../../../node/rpc/schemas.ts';
 import { createScheduler } from '../../../../node/scheduler.ts';
 import { diskFault, storeDamaged } from '../../../../node/storage/fault.ts';
 import { waitUntil } from '../../../wait-until.ts';
+import { useFastClock } from '../fast-clock.ts';
 import { unlimited } from './context.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -89,6 +90,53 @@ const dispatcher: Dispatcher = {
 const raw = async (text: string, context: CallContext = unlimited) => (await respond(text, dispatcher, context)).text;
 const request = async (request: unknown) => JSON.parse((await raw(JSON.stringify(request)))!);
 const call = (name: string, params?: unknown, id: unknown = 1) => ({ jsonrpc: '2.0', method: name, params, id });
+
+describe('a hundred calls whose wait ends at the same time', () => {
+  /** Ends their wait. Presenting a result takes `presentMs`. */
+  async function endWaits(presentMs: number, context = unlimited) {
+    const counts = { waiting: 0, presented: 0 };
+    useFastClock(() => counts.presented * presentMs);
+    const end = Promise.withResolvers<void>();
+    const wait = method({
+      ...{ name: 'test_wait', summary: 'Waits.', params: {}, result: v.unknown() },
+      async handler() {
+        counts.waiting++;
+        await end.promise;
+        return ok({ toJSON: () => ++counts.presented });
+      },
+    });
+    const own = { ...dispatcher, methods: new Map([[wait.name, wait]]), scheduler: createScheduler() };
+    const response = respond(JSON.stringify(new Array(100).fill(call('test_wait'))), own, context);
+    await nextTurn();
+    expect(counts.waiting).toBe(100);
+    // Other work is queued.
+    void own.scheduler.nextSlice();
+    end.resolve();
+    await new Promise(resolve => process.nextTick(resolve));
+    return { counts, answers: response.then(({ text }) => JSON.parse(text!)) };
+  }
+
+  test('are answered at once if their results are small', async () => {
+    expect((await endWaits(0.01)).counts.presented).toBe(100);
+  });
+
+  test('are answered over many turns of the event loop if their results are large', async () => {
+    const { counts, answers } = await endWaits(4);
+    for (let before = 0; before < 100; await nextTurn()) {
+      expect(counts.presented - before).toBeLessThanOrEqual(4);
+      before = counts.presented;
+    }
+    expect(await answers).toMatchObject(Array.from({ length: 100 }, (_, i) => ({ result: i + 1 })));
+  });
+
+  test('cost nothing more once they are cancelled, and say that they were executed', async () => {
+    const context = { ...unlimited };
+    const { counts, answers } = await endWaits(4, context);
+    context.isCancelled = true;
+    expect((await answers).at(-1).error.data).toMatchObject({ code: 'BUSY', executed: true });
+    expect(counts.presented).toBe(2);
+  });
+});
 
 describe('an invalid request is answered with an error', () => {
   test.each([
