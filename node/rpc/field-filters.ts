@@ -112,23 +112,22 @@ const EXTENSIBLE: ReadonlyMap<string, Part> = new Map([
 ]);
 const EXTENSION = new RegExp(`^(INNER_)?(${[...EXTENSIBLE.keys()].filter(Boolean).join('|')}|)(.+)$`, 's');
 
-/** All objects in a value, at any depth. */
-function* objectsIn(value: Json): Generator<JsonObject> {
-  for (const each of listOf(value)) {
-    if (!isJsonObject(each)) continue;
-    yield each;
-    for (const inner of each.values()) yield* objectsIn(inner);
-  }
-}
-
 /** The values of the extension field `iri` in some objects, or in the objects inside their extension fields. */
 function extensionValues(objects: readonly JsonObject[], iri: string, isInner: boolean, context: Terms) {
-  const values = (object: JsonObject, matches: (found: string) => boolean): readonly Json[] =>
-    [...object].filter(([name]) => matches(fieldIri(name, context))).flatMap(([, value]) => listOf(value));
-  const searched = isInner
-    ? objects.flatMap(each => values(each, found => found.includes(':'))).flatMap(each => [...objectsIn(each)])
-    : objects;
-  return searched.flatMap(each => values(each, found => found === iri));
+  const found: Json[] = [];
+  function searchInside(value: Json): void {
+    for (const each of listOf(value)) if (isJsonObject(each)) search(each);
+  }
+  function search(object: JsonObject): void {
+    for (const [name, value] of object) {
+      if (fieldIri(name, context) === iri) for (const each of listOf(value)) found.push(each);
+      if (isInner) searchInside(value);
+    }
+  }
+  for (const object of objects)
+    if (!isInner) search(object);
+    else for (const [name, value] of object) if (fieldIri(name, context).includes(':')) searchInside(value);
+  return found;
 }
 
 /** What a parameter compares. */

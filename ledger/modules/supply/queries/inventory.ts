@@ -65,13 +65,13 @@ const uncounted = <T>(reader: Reader, prefix: string, present: (rest: string) =>
  * Reads a page of several sections, one after the other. The cursor is the last key that was read. Keys without a line
  * count, too, so that a page takes a bounded time: it can be short or empty without being the last.
  */
-function page<T>(sections: readonly Section<T>[], cursor: string | null, limit: number): Page<T> {
+function page<T>(sections: readonly Section<T>[], cursor: string | null, limit: number, isFull = () => false): Page<T> {
   const items: T[] = [];
   let [keysRead, last] = [0, cursor];
   const start = sections.findIndex(({ prefix }) => cursor?.startsWith(prefix));
   for (const { prefix, read } of sections.slice(Math.max(start, 0)))
     for (const [key, item] of read(cursor?.startsWith(prefix) ? cursor : null)) {
-      if (keysRead === limit) return { items, next: last };
+      if (keysRead === limit || isFull()) return { items, next: last };
       if (item !== null) items.push(item);
       keysRead += 1;
       last = key;
@@ -104,11 +104,8 @@ export const contentsPage = (
 /** Void receipts that are read of one lot. A member that declared more of them errors may see the lot in both lists. */
 const VOID_READ_MAX = 10;
 
-/** Whether a member has received some of a lot, given by its key segment, without stating how much. */
-const hasReceived = (reader: Reader, member: MemberId, lot: string): boolean =>
-  uncountedUnder(reader, uncountedPrefix(`${placePath(heldBy(member))}/${lot}`))
-    .take(VOID_READ_MAX)
-    .some(([, found]) => found !== null);
+/** Receipts after which a page ends. More than {@link VOID_READ_MAX}, so that each page gets past its first lot. */
+const RECEIPTS_READ_MAX = 500;
 
 /**
  * What was shipped to the member, then what was shipped without a destination. Lots with an unknown amount come last,
@@ -119,6 +116,15 @@ export function inbound(reader: Reader, member: MemberId, cursor: string | null,
     const slash = rest.indexOf('/');
     return [rest.slice(0, slash) as MemberId, rest.slice(slash + 1)];
   };
+  let receiptsRead = 0;
+  /** Whether the member has received some of a lot, given by its key segment, without stating how much. */
+  const hasReceived = (lot: string): boolean =>
+    uncountedUnder(reader, uncountedPrefix(`${placePath(heldBy(member))}/${lot}`))
+      .take(VOID_READ_MAX)
+      .some(([, found]) => {
+        receiptsRead++;
+        return found !== null;
+      });
   const receivers = [member, null];
   return page(
     [
@@ -131,11 +137,12 @@ export function inbound(reader: Reader, member: MemberId, cursor: string | null,
       ...receivers.map(to =>
         uncounted(reader, uncountedPrefix(`transit/${to ?? '*'}`), rest => {
           const [from, lot] = split(rest);
-          return hasReceived(reader, member, lot) ? null : { ...uncountedLine(lot), from, to };
+          return hasReceived(lot) ? null : { ...uncountedLine(lot), from, to };
         }),
       ),
     ],
     cursor,
     limit,
+    () => receiptsRead > RECEIPTS_READ_MAX,
   );
 }
