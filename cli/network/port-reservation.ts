@@ -4,7 +4,7 @@
  * lock that a killed process could leave behind.
  */
 import { randomInt } from 'node:crypto';
-import { closeSync, constants, fstatSync, openSync, writeSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync, writeSync } from 'node:fs';
 
 /**
  * Below the range that systems use for outgoing connections, so that none of these takes the port of a node while it
@@ -27,25 +27,35 @@ export function reservePorts(count: number, counter = COUNTER): number {
 }
 
 function advance(counter: string, count: number): number | null {
-  const { O_WRONLY, O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
+  const { O_RDWR, O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
   let file: number | undefined;
   try {
     // Another user may have put a link or a pipe there.
-    file = openSync(counter, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0o600);
-    const { size, nlink } = fstatSync(file);
-    if (nlink !== 1) return null;
+    file = openSync(counter, O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0o600);
+    const stats = fstatSync(file);
+    if (!stats.isFile() || stats.nlink !== 1) return null;
     // Other users have counters of their own, and networks outlive this one.
-    if (size === 0) writeSync(file, new Uint8Array(randomInt(RANGE)));
+    if (stats.size === 0) writeSync(file, new Uint8Array(randomInt(RANGE)));
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const before = fstatSync(file).size;
       writeSync(file, new Uint8Array(count));
-      const wasAlone = fstatSync(file).size === before + count;
-      if (wasAlone && (before % RANGE) + count <= RANGE) return before % RANGE;
+      const first = (positionIn(file) - count) % RANGE;
+      if (first >= 0 && first + count <= RANGE) return first;
     }
     return null;
   } catch {
     return null;
   } finally {
     if (file !== undefined) closeSync(file);
+  }
+}
+
+/** Where the last write has ended. Node has no `lseek`, so this counts what others have appended since. */
+function positionIn(file: number): number {
+  const buffer = new Uint8Array(4_096);
+  for (let appended = 0; ; ) {
+    const { size } = fstatSync(file);
+    const read = readSync(file, buffer);
+    if (read === 0) return size - appended;
+    appended += read;
   }
 }
