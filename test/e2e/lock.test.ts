@@ -111,13 +111,18 @@ it('a lock has one holder at a time, fences its transactions, and notifies a hol
 });
 
 /** Passes all responses of nodes through `change`, until the test ends. */
-function interceptResponses({ onTestFinished }: TestContext, change: (method: string, body: Body) => void): void {
+function interceptResponses({ onTestFinished }: TestContext, change: (call: Call, body: Body) => void): void {
   const spy = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
     const body = (await (await realFetch(url, init)).json()) as Body;
-    change(JSON.parse(String(init?.body)).method, body);
+    change(JSON.parse(String(init?.body)), body);
     return Response.json(body);
   });
   onTestFinished(() => spy.mockRestore());
+}
+
+interface Call {
+  readonly method: string;
+  readonly params: { readonly tx?: string };
 }
 
 interface Body {
@@ -133,13 +138,14 @@ it('wrong clocks and false responses never yield a lock that the caller does not
   let clockOffsetMs = 0;
   let hidden = false;
   let hasNoQuorum = false;
-  let submitted = 0;
-  interceptResponses(context, (method, body) => {
+  // A transaction that is not final within a fraction of a second is submitted again, which is no new attempt.
+  const submitted = new Set<string>();
+  interceptResponses(context, ({ method, params }, body) => {
     if (hasNoQuorum && method.startsWith('tx_')) {
       delete body.result;
       body.error = { code: -32010, message: 'not yet', data: { code: 'NOT_FINAL_YET' } };
     }
-    if (method.startsWith('tx_submit')) submitted++;
+    if (method.startsWith('tx_submit')) submitted.add(params.tx!);
     if (method === 'chain_getStatus')
       body.result!.now = new Date(Date.parse(body.result!.now) + clockOffsetMs).toISOString();
     if (method !== 'kv_get' || !hidden) return;
@@ -163,12 +169,12 @@ it('wrong clocks and false responses never yield a lock that the caller does not
   hasNoQuorum = false;
 
   hidden = true;
-  submitted = 0;
+  submitted.clear();
   const misled = new AbortController();
   const misledAt = performance.now();
   const retrying = take('long', { signal: misled.signal });
   // One attempt at once, the ticket, and five attempts in turn with pauses of 0.25, 0.5, 1 and 2 seconds between them.
-  await eventually('the caller has tried again and again', () => submitted >= 7);
+  await eventually('the caller has tried again and again', () => submitted.size >= 7);
   expect(performance.now() - misledAt).toBeGreaterThan(3_700);
   misled.abort(new Error('enough'));
   await expect(retrying).rejects.toThrow('enough');
