@@ -82,7 +82,9 @@ it('a lock has one holder at a time, fences its transactions, and notifies a hol
   const late = new AbortController();
   const submitted = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
     const response = await realFetch(url, init);
-    if (String(init?.body).includes('tx_submitAndWait')) late.abort(new Error('too late'));
+    // The other lock is being renewed meanwhile.
+    const calls: Call[] = [JSON.parse(String(init?.body))].flat();
+    if (calls.some(({ params }) => atob(params.tx ?? '').includes('jobs/weekly'))) late.abort(new Error('too late'));
     return response;
   });
   context.onTestFinished(() => submitted.mockRestore());
