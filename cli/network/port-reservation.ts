@@ -16,7 +16,8 @@ const RANGE = FREE_PORT_MAX - FREE_PORT_MIN + 1;
 
 /** Not in TMPDIR, which differs between processes that share the ports. */
 const COUNTER = `/tmp/quorate-ports-${process.getuid?.()}`;
-const ATTEMPTS_MAX = 100;
+/** Another attempt is needed if the ports would pass the end of the range. */
+const ATTEMPTS_MAX = 3;
 
 /**
  * Returns the first of `count` adjacent ports that no process of this user gets again before the rotation comes round.
