@@ -5,7 +5,13 @@
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { err, ok, type Result } from '../../ledger/types/errors.ts';
 import { createFairShare } from '../fair-share.ts';
-import { NETWORK_MESSAGE_BYTES_MAX, REQUESTS_MAX, RESPONSE_BYTES_MAX, STREAM_TIMEOUT_MS } from '../limits.ts';
+import {
+  NETWORK_MESSAGE_BYTES_MAX,
+  REQUESTS_MAX,
+  RESPONSE_BYTES_MAX,
+  STREAM_TIMEOUT_MS,
+  STREAM_WINDOW_BYTES_MAX,
+} from '../limits.ts';
 import { createFrameReader, encodeFrames } from './framing.ts';
 import type { SendWindow } from './send-window.ts';
 import type { Connection, Stream } from './transport.ts';
@@ -43,8 +49,8 @@ interface ResponseReader {
 }
 
 /**
- * Reads the frames of a response. While a frame has not been consumed, the stream is paused, so that the peer has to
- * wait (backpressure).
+ * Reads the frames of a response, up to a window ahead of the consumer. Then the stream is paused, so that the peer has
+ * to wait (backpressure). Resuming takes a round trip, during which the consumer works on what was read ahead.
  */
 function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: number) => void): ResponseReader {
   const reader = createFrameReader(NETWORK_MESSAGE_BYTES_MAX);
@@ -66,13 +72,15 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
     return waiting !== null;
   }
 
+  const isFull = (): boolean => fillWaiting() && reader.bufferedBytes >= STREAM_WINDOW_BYTES_MAX;
+
   stream.read({
     bytes(chunk) {
       received += chunk.length;
       onBytes(chunk.length);
       if (received > RESPONSE_BYTES_MAX) fail('RESPONSE_TOO_LARGE');
       else reader.push(chunk);
-      if (fillWaiting()) stream.pause();
+      if (isFull()) stream.pause();
       notify();
     },
     end: () => fail('REQUEST_CUT'),
@@ -92,7 +100,7 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
       if (waiting) {
         const frame = waiting;
         waiting = null;
-        if (!fillWaiting()) stream.resume();
+        if (!isFull()) stream.resume();
         if (frame.length > 0) return ok(frame);
         finished = true;
         return null;

@@ -8,6 +8,7 @@ import {
   REQUESTS_PER_PEER_MAX,
   RESPONSE_BYTES_MAX,
   SNAPSHOT_FETCHES,
+  STREAM_WINDOW_BYTES_MAX,
 } from '../../../../node/limits.ts';
 import { encodeFrames } from '../../../../node/network/framing.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
@@ -142,6 +143,20 @@ describe('requests', () => {
       }
     }
     expect(read).toBe(150);
+  });
+
+  it('go on arriving while the client works on a frame', async () => {
+    const { server, client } = await startPair(async function* () {
+      for (let i = 0; i < 50; i++) yield new Uint8Array(100_000);
+    });
+    let received = 0;
+    const count = (bytes: number): void => {
+      received += bytes;
+    };
+    for await (const item of client.network.request(server.key, utf8('?'), live, count)) {
+      expect(item.ok).toBe(true);
+      await eventually('a window has been read ahead', () => received >= STREAM_WINDOW_BYTES_MAX);
+    }
   });
 
   it('are complete even if the client always reads more slowly than the server sends', async () => {
