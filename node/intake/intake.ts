@@ -19,13 +19,14 @@ import {
   type TransactionBody,
   transaction,
 } from '../../ledger/types/transaction.ts';
-import { fault, refusalFault } from '../rpc/errors.ts';
+import type { FinalReceipt } from '../finality-waiters.ts';
+import { fault, type LedgerRefusal, refusalFault } from '../rpc/errors.ts';
 import type { Admission } from '../rpc/ports.ts';
 import { toBase64 } from '../rpc/presentation.ts';
 import { clientScheduler } from '../scheduler.ts';
 import { type Bottleneck, busy } from './bottleneck.ts';
 import { verifyTransactions } from './client-signatures.ts';
-import { createOutcomes, type OutcomePorts, type Outcomes } from './outcomes.ts';
+import { createOutcomes, type OutcomePorts, type Outcomes, type ReceiptLookup } from './outcomes.ts';
 import { countWithin, type Pacer } from './pacer.ts';
 import { isUrgent } from './urgent-transactions.ts';
 import type { SignatureVerdict, Verifier } from './verifier.ts';
@@ -69,6 +70,11 @@ const badSignature = ({ id, body }: IdentifiedTransaction): Fault =>
 const notVerified = (candidate: IdentifiedTransaction, verdict: SignatureVerdict = null): Fault =>
   verdict === null ? busy('signatures') : badSignature(candidate);
 
+const noRoomForReceipt = (): Fault =>
+  fault('BUSY', 'the transaction may be final already, but the response has no room for more receipts', {
+    hint: 'submit it again, without the transactions whose receipts you have',
+  });
+
 const malformed = ({ reason, offset }: DecodeError): Fault =>
   fault('MALFORMED_TRANSACTION', `not the canonical encoding of a transaction: ${reason}, after ${offset} bytes`);
 
@@ -82,12 +88,15 @@ function packEach(encodings: readonly Bytes[]): readonly (IdentifiedTransaction 
 export function createIntake(ports: IntakePorts): Intake {
   const { rules, pool, verifier, pacer } = ports;
   const { shares } = verifier;
-  const { finalOf, refusalOf, forgottenDependency, explain, outcomeOf } = createOutcomes(ports);
+  const { createReceiptLookup, refusalOf, forgottenDependency, explain, outcomeOf } = createOutcomes(ports);
 
   const refused = (reason: Fault, transactions = 1): Admission => {
     ports.rejected(reason, transactions);
     return { type: 'refused', fault: reason };
   };
+
+  const answerWith = (final: FinalReceipt | 'full'): Admission =>
+    final === 'full' ? refused(noRoomForReceipt()) : { type: 'final', final };
 
   /** Decides what can be decided before the signatures are verified. Returns null if only they are left to check. */
   function checkBeforeSignatures(
@@ -95,11 +104,12 @@ export function createIntake(ports: IntakePorts): Intake {
     context: AdmissionContext,
     backlogMax: number,
     isAlone: boolean,
+    finalOf: ReceiptLookup,
   ): Admission | null {
     const { id } = candidate;
     const sender = checkAgainstState(rules, context, candidate);
     const final = sender.ok ? null : finalOf(id, sender.error);
-    if (final !== null) return { type: 'final', final };
+    if (final !== null) return answerWith(final);
     if (pool.isSigned(context, id)) return outcomeOf(id, candidate);
     const form = checkForm(rules, candidate);
     if (!form.ok) return refused(refusalFault(form.error));
@@ -154,19 +164,16 @@ export function createIntake(ports: IntakePorts): Intake {
   const dependencyFault = (candidate: IdentifiedTransaction, previous?: IdentifiedTransaction): Fault | null =>
     summaryOf(candidate).after === previous?.id ? null : forgottenDependency(candidate);
 
+  /** Adds a transaction to the pool. Returns null if it is in there afterwards. */
   function admit(
     candidate: IdentifiedTransaction,
     now: Millis,
     context: AdmissionContext,
     checkedIn: AdmissionContext,
-  ): Admission {
-    const { id } = candidate;
+  ): LedgerRefusal | null {
     const outcome = pool.admit(now, context, candidate, checkedIn);
     if (outcome.ok) ports.broadcast(encodeTransaction(candidate));
-    if (outcome.ok || outcome.error.code === 'ALREADY_WAITING') return { type: 'admitted', id };
-    // It became final while its signatures were being verified.
-    const final = finalOf(id, outcome.error);
-    return final ? { type: 'final', final } : refused(refusalOf(candidate, outcome.error));
+    return outcome.ok || outcome.error.code === 'ALREADY_WAITING' ? null : outcome.error;
   }
 
   const longerQueue = (): Bottleneck => (verifier.waiting() > pool.backlog ? 'signatures' : 'blocks');
@@ -201,6 +208,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const answers = new Array<Admission | undefined>(transactions.length);
     const candidates = packEach(transactions);
     const pending: IdentifiedTransaction[] = [];
+    const finalOf = createReceiptLookup();
     let extraCost = 0;
     let sliceBytes = 0;
     for (let at = 0; at < candidates.length; at++) {
@@ -213,7 +221,7 @@ export function createIntake(ports: IntakePorts): Intake {
         answers[at] = refused(malformed(candidate));
         continue;
       }
-      const decided = checkBeforeSignatures(candidate, before, backlogMax, candidates.length === 1);
+      const decided = checkBeforeSignatures(candidate, before, backlogMax, candidates.length === 1, finalOf);
       if (decided === null) {
         pending.push(candidate);
         extraCost += summaryOf(candidate).signatureCost - 1;
@@ -238,6 +246,7 @@ export function createIntake(ports: IntakePorts): Intake {
         if (verdict) while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
       }
     }
+    const unpooled: (readonly [at: number, IdentifiedTransaction, LedgerRefusal])[] = [];
     // The valid transactions belong to the missing answers, in order.
     for (let at = 0, since = performance.now(); valid.length > 0; ) {
       const count = pacer.fitting(valid) || (await pacer.waitForRoom(caller, valid, since));
@@ -248,9 +257,18 @@ export function createIntake(ports: IntakePorts): Intake {
       valid = valid.slice(count);
       for (const candidate of sent) {
         while (answers[at] !== undefined) at++;
-        answers[at] = admit(candidate, now, context, before);
+        const refusal = admit(candidate, now, context, before);
+        if (refusal === null) answers[at] = { type: 'admitted', id: candidate.id };
+        else unpooled.push([at, candidate, refusal]);
+        at++;
       }
       ports.arrived(sent);
+    }
+    for (const [at, candidate, refusal] of unpooled) {
+      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
+      // It may have become final while its signatures were being verified.
+      const final = finalOf(candidate.id, refusal);
+      answers[at] = final === null ? refused(refusalOf(candidate, refusal)) : answerWith(final);
     }
     if (valid.length === 0) return answers as Admission[];
     const late = refused(busy('line'), valid.length);

@@ -26,12 +26,15 @@ export interface OutcomePorts {
   isSyncing(): boolean;
 }
 
+/**
+ * Returns the receipt of a transaction that was refused because it is final; null if there is another reason, or no
+ * receipt here. `full`: it was not looked up, because the response has no room for it.
+ */
+export type ReceiptLookup = (id: TransactionId, refusal: LedgerRefusal) => FinalReceipt | 'full' | null;
+
 export interface Outcomes {
-  /**
-   * Returns the receipt of a transaction that was refused because it is final; null if there is another reason, or no
-   * receipt here.
-   */
-  finalOf(id: TransactionId, refusal: LedgerRefusal): FinalReceipt | null;
+  /** For the transactions of one request. */
+  createReceiptLookup(): ReceiptLookup;
   /** Returns the fault for a refused transaction that has no receipt here. */
   refusalOf(transaction: IdentifiedTransaction, refusal: LedgerRefusal): Fault;
   /**
@@ -48,6 +51,12 @@ export interface Outcomes {
    */
   outcomeOf(id: TransactionId, taken: IdentifiedTransaction | null): Admission;
 }
+
+/**
+ * The length in JSON at which a response takes no more receipts. A receipt can be twenty times as long as its
+ * transaction, and anyone can submit copies of a final one.
+ */
+export const RECEIPTS_LENGTH_MAX = 1024 * 1024;
 
 /** Refusals that may mean that the transaction is final. */
 const MAYBE_FINAL: readonly string[] = ['DUPLICATE', 'EXPIRED'];
@@ -67,6 +76,16 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
 
   const finalOf = (id: TransactionId, { code }: LedgerRefusal): FinalReceipt | null =>
     MAYBE_FINAL.includes(code) ? ports.finalReceipt(id) : null;
+
+  function createReceiptLookup(): ReceiptLookup {
+    let length = 0;
+    return (id, refusal) => {
+      if (length >= RECEIPTS_LENGTH_MAX && MAYBE_FINAL.includes(refusal.code)) return 'full';
+      const final = finalOf(id, refusal);
+      if (final !== null) length += JSON.stringify(final).length;
+      return final;
+    };
+  }
 
   function refusalOf({ id, body }: IdentifiedTransaction, refusal: LedgerRefusal): Fault {
     if (MAYBE_FINAL.includes(refusal.code) && wasRecorded(rules, ports.admissionContext(), id))
@@ -125,5 +144,5 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
     return sender.ok ? pendingOutcome(id, taken) : { type: 'refused', fault: refusalOf(taken, sender.error) };
   }
 
-  return { finalOf, refusalOf, forgottenDependency, explain, outcomeOf };
+  return { createReceiptLookup, refusalOf, forgottenDependency, explain, outcomeOf };
 }

@@ -10,8 +10,15 @@ import { BINARY_BODY_BYTES_MAX, splitTransactions } from './binary-submit.ts';
 import { cancelled, fault } from './errors.ts';
 import { finalHeightHeader } from './health.ts';
 import { isPipelined, sendError, sendJson } from './http-response.ts';
-import { type Dispatcher, errorText, respond, tooManyLargeRequests } from './json-rpc.ts';
-import { type CallContext, LARGE_REQUEST_BYTES } from './method.ts';
+import {
+  afterExecution,
+  type Dispatcher,
+  errorText,
+  respond,
+  responseBacklogFull,
+  tooManyLargeRequests,
+} from './json-rpc.ts';
+import { type CallContext, createReservation, LARGE_REQUEST_BYTES } from './method.ts';
 import type { Admission, ChainReader, NodeReader, Submitter } from './ports.ts';
 import { presentAdmission } from './tx.ts';
 
@@ -77,7 +84,10 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     const admissions = await submitter.submit(transactions.value, context.caller);
     const busy = busyForAll(admissions);
     dispatcher.recordCall('v1_transactions', busy?.code ?? null, performance.now() - began);
-    return busy ? sendError(reply, busy) : sendJson(reply, admissionsText(admissions));
+    if (busy) return sendError(reply, busy);
+    const text = admissionsText(admissions);
+    const hasRoom = createReservation(context)(text.length);
+    return hasRoom ? sendJson(reply, text) : sendError(reply, afterExecution(responseBacklogFull()));
   });
 }
 

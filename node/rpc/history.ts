@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
+import { createFairSemaphore } from '../fair-semaphore.ts';
 import { heightAtTime } from '../height-at-time.ts';
 import type { TransactionPosition } from '../storage/block-store.ts';
 import type { HistoryId } from '../storage/history-entries.ts';
@@ -30,17 +31,21 @@ type HistoryPage<T> = Page<T> & { readonly oldestHeight: Height };
 
 export const HISTORY_ERRORS: readonly ErrorCode[] = ['HISTORY_NOT_KEPT', 'NOT_FINAL_YET', 'RATE_LIMITED'];
 
+/** A page keeps its items while it waits to read the next block. Without this bound, such pages fill the memory. */
+const pageSemaphore = createFairSemaphore(8, 2);
+
 /** Reads the transactions at the given positions, block by block. */
 async function* readTransactions(
   chain: ChainReader,
   blocks: ReadonlyMap<Height, readonly TransactionPosition[]>,
-  context: CallContext,
+  signal: AbortSignal,
 ): AsyncGenerator<RecordedTransaction, void> {
   for (const [height, positions] of blocks)
     yield* await chain.transactionsAt(
       height,
       positions.map(each => each.index),
-      context,
+      // Without its caller, behind whose other calls the page would keep a permit that others wait for.
+      { signal },
     );
 }
 
@@ -76,11 +81,13 @@ export async function historyPage<T>(
   if (limited) return err(limited);
   const items: T[] = [];
   const isFullWith = createPageLimiter();
-  for await (const each of readTransactions(chain, blocks, context)) {
-    const item = present(each);
-    items.push(item);
-    if (isFullWith(item)) break;
-  }
+  await pageSemaphore(context, async () => {
+    for await (const each of readTransactions(chain, blocks, context.signal)) {
+      const item = present(each);
+      items.push(item);
+      if (isFullWith(item)) break;
+    }
+  });
   if (context.isCancelled) return err(cancelled());
   // Undefined if retention has deleted the blocks meanwhile. Everything after them is older, and deleted too.
   const lastShown = shown[items.length - 1];

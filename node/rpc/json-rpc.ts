@@ -213,7 +213,7 @@ export const responseBacklogFull = (): Fault =>
   fault('BUSY', 'too many large responses are waiting to be read by their callers');
 
 /** Tells the caller that only the result is missing: a transaction may have been accepted. */
-const afterExecution = (reason: Fault): Fault => ({ ...reason, data: { ...reason.data, executed: true } });
+export const afterExecution = (reason: Fault): Fault => ({ ...reason, data: { ...reason.data, executed: true } });
 
 function methodNotFound(name: string, dispatcher: Dispatcher): Fault {
   const shown = name.slice(0, METHOD_LENGTH_SHOWN);

@@ -10,6 +10,7 @@ import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
 import { createIntake, SLICE_BYTES } from '../../../../node/intake/intake.ts';
+import { type OutcomePorts, RECEIPTS_LENGTH_MAX } from '../../../../node/intake/outcomes.ts';
 import { createPeerIntake } from '../../../../node/intake/peer-intake.ts';
 import { createVerifier } from '../../../../node/intake/verifier.ts';
 import { transactionBatch } from '../../../../node/network/transaction-batches.ts';
@@ -31,7 +32,7 @@ import { unpaced } from './unpaced.ts';
 const pay = [op(transfer, { token: 'QRT', to: bob.address, amount: 1n })];
 
 /** A node that does not lead, and takes every signature for valid. */
-function node(engine = 'pbft') {
+function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () => null) {
   const { rules, start } = createTestLedger();
   let state = start;
   const pool = createMempool(rules);
@@ -43,7 +44,7 @@ function node(engine = 'pbft') {
   };
   const clients = createIntake({
     ...{ ...ports, backlogMax: () => 1_000, pacer: unpaced(), rejected() {}, isSyncing: () => false },
-    ...{ finalReceipt: () => null, blockTimeRange: () => ({ from: 0, until: state.header.time }) },
+    ...{ finalReceipt, blockTimeRange: () => ({ from: 0, until: state.header.time }) },
     broadcast: bytes => broadcasts.push(bytes),
   });
   const { certificate } = engines.get(engine)!.spec;
@@ -102,6 +103,24 @@ describe('a waiting transaction that is signed again', () => {
     expect([pool.hasVerified(first), broadcasts.length]).toEqual([true, 1]);
   });
 });
+
+test.each(['before', 'during'])(
+  'copies of a transaction that became final %s a request get a bounded length of receipts',
+  async when => {
+    const [copy, fresh] = [transaction(clerk, pay), transaction(alice, pay)];
+    const events = [{ kind: 'kv.put', attributes: { key: 'x'.repeat(RECEIPTS_LENGTH_MAX / 2) } }];
+    const receipt = { transaction: copy.id, succeeded: true, operation: 0, code: '', concerns: '', events };
+    const finalReceipt = vi.fn(() => ({ receipt, height: 1, index: 0 }));
+    const { submit, record } = node('pbft', finalReceipt);
+    if (when === 'before') record(copy);
+    const answers = submit(copy, copy, copy, fresh, copy);
+    if (when === 'during') record(copy);
+    const [final, busy] = [{ type: 'final' }, { fault: { code: 'BUSY' } }];
+    expect(await answers).toMatchObject([final, final, busy, { type: 'admitted', id: fresh.id }, busy]);
+    expect(finalReceipt).toHaveBeenCalledTimes(2);
+    expect(await submit(copy)).toMatchObject([final]);
+  },
+);
 
 test('the payloads of a large request are decoded in slices, between which other work runs', async () => {
   const { pool, submit } = node();

@@ -495,6 +495,24 @@ describe('accounts, tokens, members and validators', () => {
     rpc.ledger.condition.manyTokens = false;
   });
 
+  test('account_getHistory reads few pages of a caller at a time', async () => {
+    const own = await rpcServer();
+    const { chain } = own.ledger;
+    const { transactionsAt } = chain;
+    let [reading, most] = [0, 0];
+    vi.spyOn(chain, 'transactionsAt').mockImplementation(async (...position) => {
+      most = Math.max(most, ++reading);
+      await new Promise(setImmediate);
+      reading--;
+      return transactionsAt(...position);
+    });
+    const call = { jsonrpc: '2.0', id: 1, method: 'account_getHistory', params: [addressOf('alice')] };
+    const response = await fetch(own.url, { method: 'POST', body: JSON.stringify(new Array(50).fill(call)) });
+    const result = await own.call(call.method, call.params);
+    expect(await response.json()).toMatchObject(new Array(50).fill({ result }));
+    expect(most).toBeOneOf([1, 2]);
+  });
+
   test('account_getHistory returns the same items, newest first, with pages of any size', async () => {
     for (const [amount, count] of [
       [700n, 3],
