@@ -26,7 +26,7 @@ import { toBase64 } from '../rpc/presentation.ts';
 import { clientScheduler } from '../scheduler.ts';
 import { type Bottleneck, busy } from './bottleneck.ts';
 import { verifyTransactions } from './client-signatures.ts';
-import { createOutcomes, type OutcomePorts, type Outcomes, type ReceiptLookup } from './outcomes.ts';
+import { createOutcomes, mayMeanFinal, type OutcomePorts, type Outcomes, type ReceiptLookup } from './outcomes.ts';
 import { countWithin, type Pacer } from './pacer.ts';
 import { isUrgent } from './urgent-transactions.ts';
 import type { SignatureVerdict, Verifier } from './verifier.ts';
@@ -104,11 +104,11 @@ export function createIntake(ports: IntakePorts): Intake {
     context: AdmissionContext,
     backlogMax: number,
     isAlone: boolean,
-    finalOf: ReceiptLookup,
+    lookUpReceipt: ReceiptLookup,
   ): Admission | null {
     const { id } = candidate;
     const sender = checkAgainstState(rules, context, candidate);
-    const final = sender.ok ? null : finalOf(id, sender.error);
+    const final = sender.ok ? null : lookUpReceipt(id, sender.error);
     if (final !== null) return answerWith(final);
     if (pool.isSigned(context, id)) return outcomeOf(id, candidate);
     const form = checkForm(rules, candidate);
@@ -208,7 +208,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const answers = new Array<Admission | undefined>(transactions.length);
     const candidates = packEach(transactions);
     const pending: IdentifiedTransaction[] = [];
-    const finalOf = createReceiptLookup();
+    const lookUpReceipt = createReceiptLookup();
     let extraCost = 0;
     let sliceBytes = 0;
     for (let at = 0; at < candidates.length; at++) {
@@ -221,7 +221,7 @@ export function createIntake(ports: IntakePorts): Intake {
         answers[at] = refused(malformed(candidate));
         continue;
       }
-      const decided = checkBeforeSignatures(candidate, before, backlogMax, candidates.length === 1, finalOf);
+      const decided = checkBeforeSignatures(candidate, before, backlogMax, candidates.length === 1, lookUpReceipt);
       if (decided === null) {
         pending.push(candidate);
         extraCost += summaryOf(candidate).signatureCost - 1;
@@ -233,7 +233,7 @@ export function createIntake(ports: IntakePorts): Intake {
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
     }
     const verdicts = await verifyTransactions(verifier, pending, 'client', undefined, caller);
-    let valid: IdentifiedTransaction[] = [];
+    const valid: IdentifiedTransaction[] = [];
     for (let at = 0, next = 0; at < answers.length; at++) {
       if (answers[at] !== undefined) continue;
       const candidate = pending[next]!;
@@ -246,28 +246,39 @@ export function createIntake(ports: IntakePorts): Intake {
         if (verdict) while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
       }
     }
-    const unpooled: (readonly [at: number, IdentifiedTransaction, LedgerRefusal])[] = [];
-    // The valid transactions belong to the missing answers, in order.
+    return addToPool(valid, answers, before, lookUpReceipt, caller);
+  }
+
+  /** Admits `valid` as fast as they can be sent on, and completes `answers`: they belong to the missing ones, in order. */
+  async function addToPool(
+    valid: readonly IdentifiedTransaction[],
+    answers: (Admission | undefined)[],
+    checkedIn: AdmissionContext,
+    lookUpReceipt: ReceiptLookup,
+    caller: unknown,
+  ): Promise<readonly Admission[]> {
+    /** Those that may have become final while their signatures were being verified. */
+    const maybeFinal: (readonly [at: number, IdentifiedTransaction, LedgerRefusal])[] = [];
     for (let at = 0, since = performance.now(); valid.length > 0; ) {
       const count = pacer.fitting(valid) || (await pacer.waitForRoom(caller, valid, since));
       if (count === 0) break;
-      const context = refreshContext(before, ports.admissionContext());
+      const context = refreshContext(checkedIn, ports.admissionContext());
       const now = ports.now();
       const sent = valid.slice(0, count);
       valid = valid.slice(count);
       for (const candidate of sent) {
         while (answers[at] !== undefined) at++;
-        const refusal = admit(candidate, now, context, before);
+        const refusal = admit(candidate, now, context, checkedIn);
         if (refusal === null) answers[at] = { type: 'admitted', id: candidate.id };
-        else unpooled.push([at, candidate, refusal]);
+        else if (mayMeanFinal(refusal)) maybeFinal.push([at, candidate, refusal]);
+        else answers[at] = refused(refusalOf(candidate, refusal));
         at++;
       }
       ports.arrived(sent);
     }
-    for (const [at, candidate, refusal] of unpooled) {
+    for (const [at, candidate, refusal] of maybeFinal) {
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
-      // It may have become final while its signatures were being verified.
-      const final = finalOf(candidate.id, refusal);
+      const final = lookUpReceipt(candidate.id, refusal);
       answers[at] = final === null ? refused(refusalOf(candidate, refusal)) : answerWith(final);
     }
     if (valid.length === 0) return answers as Admission[];

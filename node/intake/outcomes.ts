@@ -58,8 +58,7 @@ export interface Outcomes {
  */
 export const RECEIPTS_LENGTH_MAX = 1024 * 1024;
 
-/** Refusals that may mean that the transaction is final. */
-const MAYBE_FINAL: readonly string[] = ['DUPLICATE', 'EXPIRED'];
+export const mayMeanFinal = ({ code }: LedgerRefusal): boolean => code === 'DUPLICATE' || code === 'EXPIRED';
 
 /**
  * The fault for a recorded transaction whose block is older than the first one that this node has with its
@@ -74,13 +73,13 @@ const withoutReceipt = (id: TransactionId): Fault =>
 export function createOutcomes(ports: OutcomePorts): Outcomes {
   const { rules, pool } = ports;
 
-  const finalOf = (id: TransactionId, { code }: LedgerRefusal): FinalReceipt | null =>
-    MAYBE_FINAL.includes(code) ? ports.finalReceipt(id) : null;
+  const finalOf = (id: TransactionId, refusal: LedgerRefusal): FinalReceipt | null =>
+    mayMeanFinal(refusal) ? ports.finalReceipt(id) : null;
 
   function createReceiptLookup(): ReceiptLookup {
     let length = 0;
     return (id, refusal) => {
-      if (length >= RECEIPTS_LENGTH_MAX && MAYBE_FINAL.includes(refusal.code)) return 'full';
+      if (length >= RECEIPTS_LENGTH_MAX && mayMeanFinal(refusal)) return 'full';
       const final = finalOf(id, refusal);
       if (final !== null) length += JSON.stringify(final).length;
       return final;
@@ -88,8 +87,7 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
   }
 
   function refusalOf({ id, body }: IdentifiedTransaction, refusal: LedgerRefusal): Fault {
-    if (MAYBE_FINAL.includes(refusal.code) && wasRecorded(rules, ports.admissionContext(), id))
-      return withoutReceipt(id);
+    if (mayMeanFinal(refusal) && wasRecorded(rules, ports.admissionContext(), id)) return withoutReceipt(id);
     if (refusal.code === 'DUPLICATE')
       return fault('NOT_FINAL_YET', `transaction ${id} is in a block that is not final yet`);
     if (refusal.code !== 'EXPIRED') return refusalFault(refusal);

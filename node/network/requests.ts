@@ -65,14 +65,13 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
     notify();
   }
 
-  /** Reads the next frame into `waiting`, unless there is one. Returns whether a frame is waiting. */
-  function fillWaiting(): boolean {
+  /** Reads the next frame into `waiting`, unless there is one. */
+  function fillWaiting(): void {
     waiting ??= reader.next();
     if (reader.isTooLarge) fail('RESPONSE_TOO_LARGE');
-    return waiting !== null;
   }
 
-  const isFull = (): boolean => fillWaiting() && reader.bufferedBytes >= STREAM_WINDOW_BYTES_MAX;
+  const isWindowAhead = (): boolean => waiting !== null && reader.bufferedBytes >= STREAM_WINDOW_BYTES_MAX;
 
   stream.read({
     bytes(chunk) {
@@ -80,7 +79,8 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
       onBytes(chunk.length);
       if (received > RESPONSE_BYTES_MAX) fail('RESPONSE_TOO_LARGE');
       else reader.push(chunk);
-      if (isFull()) stream.pause();
+      fillWaiting();
+      if (isWindowAhead()) stream.pause();
       notify();
     },
     end: () => fail('REQUEST_CUT'),
@@ -100,7 +100,8 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
       if (waiting) {
         const frame = waiting;
         waiting = null;
-        if (!isFull()) stream.resume();
+        fillWaiting();
+        if (!isWindowAhead()) stream.resume();
         if (frame.length > 0) return ok(frame);
         finished = true;
         return null;

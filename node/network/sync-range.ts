@@ -40,7 +40,7 @@ export const SYNC_HEDGE_MS = 2_000;
 export const SYNC_HEDGE_MS_MAX = 60_000;
 /**
  * Concurrent requests for one range: as many as hedging starts in the first minute. Each may hold one block in memory,
- * with another in transit.
+ * with another, or a few megabytes of small ones, read ahead.
  */
 const SYNC_RANGES_MAX = 6;
 /**

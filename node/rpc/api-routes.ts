@@ -83,11 +83,10 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     if (context.isCancelled) return sendError(reply, cancelled());
     const admissions = await submitter.submit(transactions.value, context.caller);
     const busy = busyForAll(admissions);
-    dispatcher.recordCall('v1_transactions', busy?.code ?? null, performance.now() - began);
-    if (busy) return sendError(reply, busy);
-    const text = admissionsText(admissions);
-    const hasRoom = createReservation(context)(text.length);
-    return hasRoom ? sendJson(reply, text) : sendError(reply, afterExecution(responseBacklogFull()));
+    const text = busy ? '' : admissionsText(admissions);
+    const failure = createReservation(context)(text.length) ? busy : afterExecution(responseBacklogFull());
+    dispatcher.recordCall('v1_transactions', failure?.code ?? null, performance.now() - began);
+    return failure ? sendError(reply, failure) : sendJson(reply, text);
   });
 }
 

@@ -44,7 +44,7 @@ async function* readTransactions(
     yield* await chain.transactionsAt(
       height,
       positions.map(each => each.index),
-      // Without its caller, behind whose other calls the page would keep a permit that others wait for.
+      // Others wait for the permit, so the page must not queue behind the other calls of its caller.
       { signal },
     );
 }

@@ -1,6 +1,6 @@
 /** Submissions that the intake must not take at face value: new signatures for a known id, and costly payloads. */
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, it, test, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
 import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { createMempool } from '../../../../ledger/mempool.ts';
@@ -14,6 +14,7 @@ import { type OutcomePorts, RECEIPTS_LENGTH_MAX } from '../../../../node/intake/
 import { createPeerIntake } from '../../../../node/intake/peer-intake.ts';
 import { createVerifier } from '../../../../node/intake/verifier.ts';
 import { transactionBatch } from '../../../../node/network/transaction-batches.ts';
+import { clientScheduler } from '../../../../node/scheduler.ts';
 import {
   alice,
   applyTransactions,
@@ -121,6 +122,16 @@ test.each(['before', 'during'])(
     expect(await submit(copy)).toMatchObject([final]);
   },
 );
+
+test('a late refusal that needs no receipt does not wait for other callers', async () => {
+  const { submit, record } = node();
+  const shouldYield = vi.spyOn(clientScheduler, 'shouldYield');
+  onTestFinished(() => shouldYield.mockRestore());
+  const answers = submit(transaction(clerk, pay));
+  record(transaction(clerk, [op(rotateKeys, { holders: { threshold: 1, keys: [key(77)] } })]));
+  expect(await answers).toMatchObject([{ fault: { code: 'WRONG_KEYS' } }]);
+  expect(shouldYield).not.toHaveBeenCalled();
+});
 
 test('the payloads of a large request are decoded in slices, between which other work runs', async () => {
   const { pool, submit } = node();

@@ -11,7 +11,8 @@ import { listenFault } from '../../../../node/listen-fault.ts';
 import { BODY_BYTES_MAX } from '../../../../node/rpc/api-routes.ts';
 import { BINARY_BODY_BYTES_MAX } from '../../../../node/rpc/binary-submit.ts';
 import { callerOf } from '../../../../node/rpc/caller.ts';
-import { LARGE_REQUEST_BYTES } from '../../../../node/rpc/method.ts';
+import { HttpContext } from '../../../../node/rpc/http-context.ts';
+import { LARGE_BYTES, LARGE_REQUEST_BYTES } from '../../../../node/rpc/method.ts';
 import { checkOrigin, hostName } from '../../../../node/rpc/origin-check.ts';
 import { PIECE_BYTES } from '../../../../node/rpc/scheduled-socket.ts';
 import { clientScheduler, createScheduler } from '../../../../node/scheduler.ts';
@@ -510,6 +511,13 @@ describe('binary submission', () => {
     const { status, body } = await submit(frame(encodeTransaction(fresh), old, Uint8Array.of(1)));
     expect(status).toBe(200);
     expect(body).toMatchObject([{ id: fresh.id }, { error: { code: -32001 } }, { error: { code: -32602 } }]);
+  });
+
+  test('says that it was executed if there is no memory for a large response', async () => {
+    const tryReserve = vi.spyOn(HttpContext.prototype, 'tryReserve').mockImplementation(bytes => bytes < LARGE_BYTES);
+    onTestFinished(() => tryReserve.mockRestore());
+    const answer = await submit(frame(...new Array(1_000).fill(Uint8Array.of(1))));
+    expect(answer).toMatchObject({ status: 503, body: { error: { data: { code: 'BUSY', executed: true } } } });
   });
 
   test('waits for its turn, and is dropped if the server closes meanwhile', async () => {
