@@ -126,7 +126,9 @@ function extensionValues(objects: readonly JsonObject[], iri: string, isInner: b
   }
   for (const object of objects)
     if (!isInner) search(object);
-    else for (const [name, value] of object) if (fieldIri(name, context).includes(':')) searchInside(value);
+    else
+      for (const [name, value] of object)
+        if (fieldIri(name, context).includes(':')) listOf(value).forEach(searchInside);
   return found;
 }
 

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { capture } from '../../../../ledger/modules/supply/capture.ts';
 import { splitDocument } from '../../../../ledger/modules/supply/epcis/document.ts';
 import { readRecorded } from '../../../../ledger/modules/supply/epcis/event.ts';
 import type { CapturedEvent } from '../../../../ledger/modules/supply/queries/captured-events.ts';
@@ -8,7 +9,7 @@ import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
 import { parametersOf, parseQuery } from '../../../../node/rpc/epcis-query.ts';
 import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../../../shared-vectors.ts';
-import { alice, transaction } from '../../ledger/fixtures.ts';
+import { alice, op, transaction } from '../../ledger/fixtures.ts';
 import { inspect } from '../../ledger/modules/supply/event-builders.ts';
 import { at, EXAMPLE_CONTEXT } from '../../ledger/modules/supply/harness.ts';
 import { FOREIGN } from '../../ledger/modules/supply/ids.ts';
@@ -212,6 +213,13 @@ it('resolves prefixes with the context of the event, and with the header of the 
   expect(await times('EQ_bizStep=x:ripening')).toEqual([at(1)]);
   const { status, json } = await get('/epcis/events', 'cbvmda=https://dairy.example/');
   expect([status, json.title]).toEqual([400, expect.stringContaining('cbvmda has two meanings')]);
+});
+
+it('finds inner fields in a list in a list, which a field outside the hash may have', async () => {
+  const { ledger, queryEvents } = await repository();
+  const event = inspect(1, [ITEM], { 'example:grid': [[{ 'example:cell': 4 }]] });
+  await ledger.record([transaction(alice, [op(capture, { type: 'event', event, ignoreFields: ['example:grid'] })])]);
+  expect(await queryEvents('EQ_INNER_example:cell=4', 'example=https://ns.example.com/epcis/')).toHaveLength(1);
 });
 
 it('compares extension fields of places, numbers and texts', async () => {
