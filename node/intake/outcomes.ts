@@ -10,6 +10,7 @@ import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../finality-waiters.ts';
 import { duplicateFault, fault, type LedgerRefusal, refusalFault } from '../rpc/errors.ts';
+import { createPageLimiter } from '../rpc/pagination.ts';
 import type { Admission } from '../rpc/ports.ts';
 import { formatTimestamp } from '../rpc/presentation.ts';
 
@@ -77,11 +78,12 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
     mayMeanFinal(refusal) ? ports.finalReceipt(id) : null;
 
   function createReceiptLookup(): ReceiptLookup {
-    let length = 0;
+    const isFullWith = createPageLimiter(RECEIPTS_LENGTH_MAX);
+    let isFull = false;
     return (id, refusal) => {
-      if (length >= RECEIPTS_LENGTH_MAX && mayMeanFinal(refusal)) return 'full';
+      if (isFull && mayMeanFinal(refusal)) return 'full';
       const final = finalOf(id, refusal);
-      if (final !== null) length += JSON.stringify(final).length;
+      if (final !== null) isFull = isFullWith(final);
       return final;
     };
   }

@@ -50,11 +50,11 @@ export function numericCursor(count: number) {
 const PAGE_LENGTH_MAX = 1024 * 1024;
 
 /** Returns a function that takes the items of a page one by one, and returns true once the page is full. */
-export function createPageLimiter(): (item: unknown) => boolean {
+export function createPageLimiter(lengthMax = PAGE_LENGTH_MAX): (item: unknown) => boolean {
   let length = 0;
   return item => {
     length += JSON.stringify(item).length;
-    return length >= PAGE_LENGTH_MAX;
+    return length >= lengthMax;
   };
 }
 
