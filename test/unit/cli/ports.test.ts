@@ -23,10 +23,18 @@ it('reserves different ports for processes that ask at the same time', async () 
   expect(new Set(outputs.flatMap(({ stdout }) => JSON.parse(stdout))).size).toBe(1_500);
 });
 
-it('reserves no port to which `fetch` refuses to connect, and none of those for outgoing connections', () => {
+it('reserves no port to which `fetch` refuses to connect, and none of those for outgoing connections', async () => {
   const counter = join(temporaryDirectory(), 'counter');
   const ports = Array.from({ length: 22_000 }, () => reservePorts(3, counter));
   expect([Math.min(...ports), Math.max(...ports) + 2]).toEqual([10_081, 32_000]);
+  const lowest = [...new Set(ports)].sort((a, b) => a - b).slice(0, 90);
+  // Not 127.0.0.1, where the nodes of other tests may have these ports.
+  const failures = await Promise.all(
+    lowest.map(port =>
+      fetch(`http://127.0.0.99:${port}/`, { signal: AbortSignal.timeout(1_000) }).catch(error => error.cause?.message),
+    ),
+  );
+  expect(failures).not.toContain('bad port');
 });
 
 it.each([

@@ -93,6 +93,7 @@ describe('the height that peers claim', () => {
     noteClaim(nodeKey(3), 200);
     expect([100, 190].map(isReplaying)).toEqual([true, false]);
     now = 5_000;
+    expect(isReplaying(100)).toBe(false);
     blockDelivered(nodeKey(2), 101);
     expect(isReplaying(101)).toBe(false);
   });
