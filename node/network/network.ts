@@ -18,7 +18,14 @@ import type { Hello } from './hello.ts';
 import { createLibp2pTransport } from './libp2p.ts';
 import { DIRECT_BURST_MAX, DIRECT_MESSAGES_PER_SECOND_MAX } from './message-throttle.ts';
 import { addressKey, withoutKey } from './multiaddr.ts';
-import { type Answerer, createRequestServer, REQUEST_PROTOCOL, type RequestFailure, sendRequest } from './requests.ts';
+import {
+  type Answerer,
+  createRequestServer,
+  type OnBytes,
+  REQUEST_PROTOCOL,
+  type RequestFailure,
+  sendRequest,
+} from './requests.ts';
 import {
   BAN_REASONS,
   CHANNELS,
@@ -133,15 +140,12 @@ export interface Network {
    * false if the message is too large. Delivery is not guaranteed.
    */
   publish(topic: Topic, bytes: Bytes): boolean;
-  /**
-   * Sends a request and yields the frames of the response. A failure is the last item. Never throws. `onBytes` is
-   * called with the number of bytes received.
-   */
+  /** Sends a request and yields the frames of the response. A failure is the last item. Never throws. */
   request(
     node: PublicKey,
     question: Bytes,
     signal: AbortSignal,
-    onBytes?: (bytes: number) => void,
+    onBytes?: OnBytes,
   ): AsyncIterable<Result<Bytes, RequestFailure>>;
   disconnect(node: PublicKey, reason: DisconnectReason): void;
   /** Dials a multiaddr with a peer id, unless that node is connected. Failures are ignored. */
@@ -468,9 +472,9 @@ export function createNetwork(options: NetworkOptions): Network {
       }
       link.requestsSent += 1;
       try {
-        yield* sendRequest(link.session.connection, question, signal, bytes => {
+        yield* sendRequest(link.session.connection, question, signal, (bytes, frameCount) => {
           count('bytesReceived', bytes);
-          onBytes(bytes);
+          onBytes(bytes, frameCount);
         });
       } finally {
         link.requestsSent -= 1;

@@ -11,6 +11,7 @@ import {
   RESPONSE_BYTES_MAX,
   STREAM_TIMEOUT_MS,
   STREAM_WINDOW_BYTES_MAX,
+  SYNC_RANGE_BLOCKS_MAX,
 } from '../limits.ts';
 import { createFrameReader, encodeFrames } from './framing.ts';
 import type { SendWindow } from './send-window.ts';
@@ -43,6 +44,15 @@ export type RequestFailure =
 
 const END = new Uint8Array(0);
 
+/** Frames that are read ahead: a range of blocks and its end. Tiny ones take many times their size in memory. */
+const FRAMES_AHEAD_MAX = SYNC_RANGE_BLOCKS_MAX + 1;
+
+/**
+ * Called when `bytes` more of a response have arrived. `frameCount` is the number of frames in the whole response once
+ * its end has been read ahead, and undefined before.
+ */
+export type OnBytes = (bytes: number, frameCount?: number) => void;
+
 interface ResponseReader {
   /** The next frame or the failure; null at the end of the response. */
   next(): Promise<Result<Bytes, RequestFailure> | null>;
@@ -52,11 +62,13 @@ interface ResponseReader {
  * Reads the frames of a response, up to a window ahead of the consumer. Then the stream is paused, so that the peer has
  * to wait (backpressure). Resuming takes a round trip, during which the consumer works on what was read ahead.
  */
-function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: number) => void): ResponseReader {
+function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes): ResponseReader {
   const reader = createFrameReader(NETWORK_MESSAGE_BYTES_MAX);
-  let waiting: Bytes | null = null;
+  const waiting: Bytes[] = [];
+  let waitingBytes = 0;
+  let frameCount = 0;
+  let isComplete = false;
   let failure: RequestFailure | null = null;
-  let finished = false;
   let received = 0;
   let notify: () => void = () => {};
 
@@ -65,22 +77,30 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
     notify();
   }
 
-  /** Reads the next frame into `waiting`, unless there is one. */
   function fillWaiting(): void {
-    waiting ??= reader.next();
-    if (reader.isTooLarge) fail('RESPONSE_TOO_LARGE');
+    while (!isComplete && waiting.length < FRAMES_AHEAD_MAX) {
+      const frame = reader.next();
+      if (reader.isTooLarge) fail('RESPONSE_TOO_LARGE');
+      isComplete = frame?.length === 0;
+      if (frame === null || isComplete) return;
+      waiting.push(frame);
+      waitingBytes += frame.length;
+      frameCount += 1;
+    }
   }
 
-  const isWindowAhead = (): boolean => waiting !== null && reader.bufferedBytes >= STREAM_WINDOW_BYTES_MAX;
+  const isWindowAhead = (): boolean =>
+    waiting.length > 0 && waitingBytes - waiting[0]!.length + reader.bufferedBytes >= STREAM_WINDOW_BYTES_MAX;
+  const shouldPause = (): boolean => failure !== null || isWindowAhead();
 
   stream.read({
     bytes(chunk) {
       received += chunk.length;
-      onBytes(chunk.length);
       if (received > RESPONSE_BYTES_MAX) fail('RESPONSE_TOO_LARGE');
       else reader.push(chunk);
       fillWaiting();
-      if (isWindowAhead()) stream.pause();
+      if (shouldPause()) stream.pause();
+      onBytes(chunk.length, isComplete ? frameCount : undefined);
       notify();
     },
     end: () => fail('REQUEST_CUT'),
@@ -96,16 +116,15 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
 
   async function next(): Promise<Result<Bytes, RequestFailure> | null> {
     for (;;) {
-      if (finished || failure === 'REQUEST_ABORTED') return finished ? null : err(failure!);
-      if (waiting) {
-        const frame = waiting;
-        waiting = null;
+      if (failure === 'REQUEST_ABORTED') return err(failure);
+      const frame = waiting.shift();
+      if (frame) {
+        waitingBytes -= frame.length;
         fillWaiting();
-        if (!isWindowAhead()) stream.resume();
-        if (frame.length > 0) return ok(frame);
-        finished = true;
-        return null;
+        if (!shouldPause()) stream.resume();
+        return ok(frame);
       }
+      if (isComplete) return null;
       if (failure) return err(failure);
       await changed();
     }
@@ -116,14 +135,13 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: (bytes: numb
 
 /**
  * Sends a request and yields the frames of the response. A failure is the last item. Never throws. There is no timeout,
- * because only the caller knows how long a response may take: abort `signal` to give up. `onBytes` is called with the
- * number of bytes received.
+ * because only the caller knows how long a response may take: abort `signal` to give up.
  */
 export async function* sendRequest(
   connection: Connection,
   question: Bytes,
   signal: AbortSignal,
-  onBytes: (bytes: number) => void,
+  onBytes: OnBytes,
 ): AsyncGenerator<Result<Bytes, RequestFailure>, void> {
   let stream: Stream;
   try {

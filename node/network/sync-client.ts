@@ -9,7 +9,7 @@ import type { Result } from '../../ledger/types/errors.ts';
 import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { Network } from './network.ts';
 import type { MemberOf } from './peer-scores.ts';
-import type { RequestFailure } from './requests.ts';
+import type { OnBytes, RequestFailure } from './requests.ts';
 import { type ApplyVerdict, createSync, type RequestId, type SyncEffect, type SyncEvent } from './sync.ts';
 import { type CertifiedBlock, type SyncQuestion, syncQuestion } from './sync-messages.ts';
 import { SYNC_FRAME_TIMEOUT_MS } from './sync-request.ts';
@@ -134,7 +134,7 @@ export function createSyncClient(options: SyncClientOptions): SyncClient {
 
   function ask({ request: id, peer, question }: EffectOf<'ask'>): void {
     const abort = new AbortController();
-    const onBytes = (bytes: number): void => post({ type: 'received', request: id, bytes });
+    const onBytes: OnBytes = (bytes, frameCount) => post({ type: 'received', request: id, bytes, frameCount });
     const frames = request(peer, encode(syncQuestion, question), abort.signal, onBytes)[Symbol.asyncIterator]();
     responses.set(id, { frames, abort });
     read(id);

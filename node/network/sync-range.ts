@@ -7,14 +7,17 @@
  * A slow connection cannot be told from a peer that sends slowly on purpose. A request that has not timed out is
  * therefore cancelled only when another peer has delivered a new block first. Nothing is lost then but blocks that this
  * node already has.
+ *
+ * Nothing arrives during the first two round trips of a request. So the next range is requested as soon as a long
+ * response has arrived in full, while its last blocks are still being applied (prefetch).
  */
 import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
-import { SYNC_RANGE_BLOCKS_MAX, SYNC_SHORT_RANGE_BLOCKS_MAX } from '../limits.ts';
+import { SYNC_RANGE_BLOCKS_MAX, SYNC_RANGE_BYTES, SYNC_SHORT_RANGE_BLOCKS_MAX } from '../limits.ts';
 import type { RequestFailure } from './requests.ts';
-import type { ApplyVerdict, Range, SyncState } from './sync.ts';
+import type { ApplyVerdict, Range, SyncEvent, SyncState } from './sync.ts';
 import { expectedCertifiedBlock } from './sync-messages.ts';
 import {
   availablePeers,
@@ -23,6 +26,7 @@ import {
   failureOutcome,
   type Outcome,
   recordOutcome,
+  recordReceived,
   requestNextFrame,
   startRequest,
   stopWaiting,
@@ -72,20 +76,58 @@ export function targetOf({ provenHeight, claimedHeights }: SyncState, height: He
 /** Requests the next range, or the current range from another peer as well, if that is due. */
 export function requestRanges(state: SyncState): void {
   const { view, tried } = state;
+  if (state.ranges.length === 0) adoptPrefetch(state);
+  if (state.ranges.length === 1) prefetchAfter(state, state.ranges[0]!);
   if (view.now < nextRequestAt(state)) return;
-  const isProbe = state.ranges.length === 0 && state.waitedSinceProbeMs >= HEDGE_WAITS_PER_PROBE * hedgeMs(state, 1);
+  const isProbe = state.ranges.length === 0 && isProbeDue(state);
   if (isProbe) state.waitedSinceProbeMs = 0;
-  const peer = choosePeer(state, isProbe);
+  const from = view.height + 1;
+  const peer = choosePeer(state, from, state.ranges, isProbe);
   if (peer === null) {
     tried.clear();
     state.retryAt = view.now + SYNC_RETRY_MS;
     return;
   }
-  const from = view.height + 1;
+  state.ranges = [...state.ranges, startRange(state, peer, from)];
+}
+
+const isProbeDue = (state: SyncState): boolean => state.waitedSinceProbeMs >= HEDGE_WAITS_PER_PROBE * hedgeMs(state, 1);
+
+/** `from` must not be above the target. */
+function startRange(state: SyncState, peer: PublicKey, from: Height): Range {
   const countMax = state.shortRangePeers.has(peer) ? SYNC_SHORT_RANGE_BLOCKS_MAX : SYNC_RANGE_BLOCKS_MAX;
-  const count = Math.min(targetOf(state, view.height)! - view.height + SYNC_EXTRA_BLOCKS, countMax);
+  const count = Math.min(targetOf(state, from - 1)! - from + 1 + SYNC_EXTRA_BLOCKS, countMax);
   const request = startRequest(state, peer, { type: 'range', from, count });
-  state.ranges = [...state.ranges, { request, from, count, delivered: 0, block: null }];
+  return { request, from, count, delivered: 0, block: null, hasPrefetched: false };
+}
+
+function prefetchAfter(state: SyncState, range: Range): void {
+  const { request, count, frameCount } = range;
+  if (!frameCount || range.hasPrefetched || state.prefetch !== null) return;
+  range.hasPrefetched = true;
+  const last = range.from + frameCount - 1;
+  // A short response ends at the head of the chain. Consensus is about to bring the blocks after it.
+  const isLong = frameCount === count || request.bytes >= SYNC_RANGE_BYTES;
+  if (!isLong || state.paused || isProbeDue(state) || targetOf(state, last) === null) return;
+  state.peerScores.recordLatency(request.peer, totalWaitMs(state, request) / frameCount);
+  const peer = choosePeer(state, last + 1, [], false);
+  if (peer !== null) state.prefetch = { range: startRange(state, peer, last + 1), firstFrame: null };
+}
+
+/** Makes the prefetched range the current one, as if it were requested now, or cancels it if it would not be. */
+function adoptPrefetch(state: SyncState): void {
+  const { prefetch, view, peerScores } = state;
+  if (prefetch === null) return;
+  state.prefetch = null;
+  const { range, firstFrame } = prefetch;
+  const isNeeded = !state.paused && range.from === view.height + 1 && targetOf(state, view.height) !== null;
+  if (!isNeeded || !peerScores.canRequest(range.request.peer, view.now)) {
+    cancel(state, range.request);
+    return;
+  }
+  range.request.waitingSince = view.now;
+  state.ranges = [range];
+  if (firstFrame !== null) handleRangeFrame(state, range, firstFrame);
 }
 
 /**
@@ -107,7 +149,8 @@ export function nextRequestAt(state: SyncState): Millis {
 }
 
 /**
- * The peer to ask next; null if there is none. The order of preference, except for a probe:
+ * The peer to ask for the blocks from `next`, beside those that are sending `ranges`; null if there is none. The order
+ * of preference, except for a probe:
  * 1. peers whose member is not marked as slow
  * 2. peers that should have the next block
  * 3. peers with the fewest offences
@@ -115,9 +158,8 @@ export function nextRequestAt(state: SyncState): Millis {
  *
  * Without the last rule a peer that delivers valid blocks one by one could keep this node behind for ever.
  */
-function choosePeer(state: SyncState, isProbe: boolean): PublicKey | null {
-  const { view, peerScores, claimedHeights, provenHeight, holders, tried, ranges } = state;
-  const next = view.height + 1;
+function choosePeer(state: SyncState, next: Height, ranges: readonly Range[], isProbe: boolean): PublicKey | null {
+  const { peerScores, claimedHeights, provenHeight, holders, tried } = state;
   const rank = (peer: PublicKey): number =>
     (claimedHeights.get(peer) ?? 0) >= next || (provenHeight >= next && holders.includes(peer)) ? 0 : 1;
   const available = availablePeers(state, { tried, requests: ranges.map(each => each.request) });
@@ -129,6 +171,15 @@ function choosePeer(state: SyncState, isProbe: boolean): PublicKey | null {
 }
 
 const nextHeight = ({ from, delivered }: Range): Height => from + delivered;
+
+export function handleRangeBytes(
+  state: SyncState,
+  range: Range,
+  event: Extract<SyncEvent, { type: 'received' }>,
+): void {
+  recordReceived(range.request, event.bytes, state.ranges.length);
+  range.frameCount = event.frameCount;
+}
 
 export function handleRangeFrame(state: SyncState, range: Range, bytes: Bytes): void {
   stopWaiting(state, range.request);
@@ -262,5 +313,7 @@ function remove(state: SyncState, range: Range): void {
 
 export function stopRanges(state: SyncState): void {
   for (const { request } of state.ranges) cancel(state, request);
+  if (state.prefetch !== null) cancel(state, state.prefetch.range.request);
   state.ranges = [];
+  state.prefetch = null;
 }

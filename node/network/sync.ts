@@ -19,6 +19,7 @@ import { expireFetches, fetchBlocks, fetchDueAt, handleFetchEnd, handleFetchFram
 import type { CertifiedBlock, SyncQuestion } from './sync-messages.ts';
 import {
   expireRanges,
+  handleRangeBytes,
   handleRangeEnd,
   handleRangeFrame,
   handleRangeVerdict,
@@ -61,9 +62,14 @@ export type SyncEvent =
   | { readonly type: 'frame'; readonly request: RequestId; readonly bytes: Bytes }
   /**
    * `bytes` more of the response have arrived. A host that does not post this event makes peers on slow connections
-   * time out.
+   * time out. `frameCount`: all of the response has arrived, and it has so many frames.
    */
-  | { readonly type: 'received'; readonly request: RequestId; readonly bytes: number }
+  | {
+      readonly type: 'received';
+      readonly request: RequestId;
+      readonly bytes: number;
+      readonly frameCount?: number | undefined;
+    }
   /** The response is complete (`failure` is null) or failed. */
   | { readonly type: 'ended'; readonly request: RequestId; readonly failure: RequestFailure | null }
   /** The result of an `apply` effect. */
@@ -118,6 +124,16 @@ export interface Range {
   delivered: number;
   /** The next block, if it arrived while a block of another range was being applied. */
   block: CertifiedBlock | null;
+  /** How many frames the response has; undefined until all of it has arrived. */
+  frameCount?: number | undefined;
+  /** Whether the range after this one has been considered for a {@link Prefetch}, which happens once. */
+  hasPrefetched: boolean;
+}
+
+/** A range that was requested while the one before it is being applied. It is not judged before its turn has come. */
+interface Prefetch {
+  readonly range: Range;
+  firstFrame: Bytes | null;
 }
 
 /**
@@ -148,6 +164,7 @@ export interface SyncState {
   holders: readonly PublicKey[];
   /** Ranges being downloaded, in the order in which they were requested. */
   ranges: readonly Range[];
+  prefetch: Prefetch | null;
   /** The range whose block is being applied. */
   applying: Range | null;
   /** How long this node waited for the last range that was delivered. */
@@ -173,7 +190,7 @@ export function createSync(memberOf: MemberOf, limits: BlockLimits = HIGHEST_BLO
   const state: SyncState = {
     limits,
     ...{ memberOf, peerScores: createPeerScores(memberOf), claimedHeights: new Map(), provenHeight: 0, holders: [] },
-    ...{ ranges: [], applying: null, lastRangeMs: 0, waitedSinceProbeMs: 0 },
+    ...{ ranges: [], prefetch: null, applying: null, lastRangeMs: 0, waitedSinceProbeMs: 0 },
     ...{ tried: new Set(), shortRangePeers: new Set() },
     ...{ retryAt: 0, fetches: new Map(), lastRequestId: 0, paused: false, stopped: false },
     ...{ view: { now: 0, height: 0, peers: [] }, effects: [] },
@@ -258,10 +275,17 @@ function handleEvent(state: SyncState, event: SyncEvent): void {
 }
 
 function handleResponse(state: SyncState, event: Extract<SyncEvent, { readonly request: RequestId }>): void {
-  const { ranges, fetches } = state;
+  const { ranges, prefetch, fetches } = state;
+  if (prefetch?.range.request.id === event.request) {
+    if (event.type === 'received') handleRangeBytes(state, prefetch.range, event);
+    else if (event.type === 'frame') prefetch.firstFrame = event.bytes;
+    // The peer may have the blocks, or room for the request, by the time they are needed.
+    else state.prefetch = null;
+    return;
+  }
   const range = ranges.find(each => each.request.id === event.request);
   if (range !== undefined) {
-    if (event.type === 'received') recordReceived(range.request, event.bytes, ranges.length);
+    if (event.type === 'received') handleRangeBytes(state, range, event);
     else if (event.type === 'frame') handleRangeFrame(state, range, event.bytes);
     else handleRangeEnd(state, range, event.failure);
     return;

@@ -5,7 +5,7 @@ import { type Block, HIGHEST_BLOCK_LIMITS } from '../../../../ledger/types/block
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { decode, decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
 import { err, ok, type Result } from '../../../../ledger/types/errors.ts';
-import type { Height, PublicKey } from '../../../../ledger/types/ids.ts';
+import type { Height } from '../../../../ledger/types/ids.ts';
 import { SYNC_BRANCH_BLOCKS_MAX, SYNC_RANGE_BLOCKS_MAX, SYNC_RANGE_MS } from '../../../../node/limits.ts';
 import type { RequestFailure } from '../../../../node/network/requests.ts';
 import { createSyncClient, type SyncClient, type SyncClientOptions } from '../../../../node/network/sync-client.ts';
@@ -403,22 +403,28 @@ describe('over the network', () => {
     const client = await startNode('client', { peers: [server.address] });
     await eventually('connected', () => client.network.peers().length === 1);
     const state: { head: Block } = { head: CHAIN_BLOCKS[0]! };
+    const requestedAt: Height[] = [];
     const sync = createSyncClient({
       peers: () => client.network.peers().map(peer => peer.key),
       memberOf: peer => peer,
       limits: HIGHEST_BLOCK_LIMITS,
-      request: (node: PublicKey, question, signal) => client.network.request(node, question, signal),
+      request(...request) {
+        requestedAt.push(state.head.header.height);
+        return client.network.request(...request);
+      },
       height: () => state.head.header.height,
       async apply({ block: next }) {
         if (next.header.parent !== blockId(state.head.header)) return 'bad';
+        if (next.header.height === 1) await eventually('the next range is prefetched', () => requestedAt.length === 2);
         state.head = next;
         return 'ok';
       },
       fatal,
     });
     running.push(sync);
-    sync.setPeerHeight(server.key, 1_199);
-    await eventually('synced', () => state.head.header.height === 1_199 + SYNC_EXTRA_BLOCKS);
+    sync.setPeerHeight(server.key, HEAD);
+    await eventually('synced', () => state.head.header.height === HEAD);
+    expect(requestedAt).toEqual([0, 0]);
     expect(await sync.fetch(blockId(CHAIN_BLOCKS[7]!.header), [server.key])).toEqual([identified(CHAIN_BLOCKS[7]!)]);
   });
 });

@@ -5,7 +5,7 @@ import type { Block } from '../../../../ledger/types/block.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
-import { SYNC_RANGE_BLOCKS_MAX, SYNC_SHORT_RANGE_BLOCKS_MAX } from '../../../../node/limits.ts';
+import { SYNC_RANGE_BLOCKS_MAX, SYNC_RANGE_BYTES, SYNC_SHORT_RANGE_BLOCKS_MAX } from '../../../../node/limits.ts';
 import { SYNC_BAN_MS, SYNC_STALL_BAN_MS } from '../../../../node/network/peer-scores.ts';
 import type { RequestFailure } from '../../../../node/network/requests.ts';
 import { type ApplyVerdict, createSync, type SyncEffect, type SyncEvent } from '../../../../node/network/sync.ts';
@@ -89,7 +89,7 @@ function harness(...names: string[]) {
     },
     wanted: (each: Block, ...from: string[]) =>
       post({ type: 'wanted', id: blockId(each.header), from: from.map(keyOf), count: 1 }),
-    received: (bytes: number) => post({ type: 'received', request: last, bytes }),
+    received: (bytes: number, frameCount?: number) => post({ type: 'received', request: last, bytes, frameCount }),
     frame: (bytes: Bytes, request = last) => post({ type: 'frame', request, bytes }),
     ended: (failure: RequestFailure | null = null, request = last) => post({ type: 'ended', request, failure }),
     verdict(verdict: ApplyVerdict) {
@@ -112,6 +112,73 @@ function harness(...names: string[]) {
   };
   return driver;
 }
+
+describe('a prefetch', () => {
+  /** Request 1 has arrived with one large block, which is being applied. Request 2 is the prefetch. */
+  function prefetching() {
+    const sync = harness('a', 'b');
+    sync.proven(10, 'a', 'b');
+    sync.wait(100);
+    expect(sync.received(SYNC_RANGE_BYTES)).toEqual([]);
+    expect(sync.frame(frameOf(BLOCKS[1]!))).toEqual(['apply 1']);
+    expect(sync.received(4, 1)).toEqual(['ask b 2+9']);
+    return sync;
+  }
+
+  function finishFirst(sync: ReturnType<typeof harness>): string[] {
+    expect(sync.verdict('ok')).toEqual(['progress 1/10', 'next']);
+    return sync.ended(null, 1);
+  }
+
+  it('is applied after the range before it, and only then followed by another', () => {
+    const sync = prefetching();
+    expect(sync.received(SYNC_RANGE_BYTES, 3)).toEqual([]);
+    expect(sync.frame(frameOf(BLOCKS[2]!))).toEqual([]);
+    expect(finishFirst(sync)).toEqual(['apply 2', 'ask b 5+6']);
+  });
+
+  it('is hedged and times out by how long this node has needed it', () => {
+    const sync = prefetching();
+    expect(sync.wait(SYNC_RANGE_TIMEOUT_MS)).toEqual([]);
+    expect(finishFirst(sync)).toEqual([]);
+    expect(sync.wait(SYNC_HEDGE_MS - 1)).toEqual([]);
+    expect(sync.wait(1)).toEqual(['ask a 2+9']);
+    expect(sync.wait(SYNC_FRAME_TIMEOUT_MS - SYNC_HEDGE_MS)).toEqual(['cancel', 'b stalled']);
+  });
+
+  it.each([null, 'REQUEST_CUT'] as const)('that ends with %s is repeated when its turn has come', failure => {
+    const sync = prefetching();
+    expect(sync.ended(failure)).toEqual([]);
+    expect(finishFirst(sync)).toEqual(['ask b 2+9']);
+  });
+
+  it('is checked like any range', () => {
+    const sync = prefetching();
+    sync.frame(frameOf(BLOCKS[3]!));
+    expect(finishFirst(sync)).toEqual(['cancel', 'b lied', 'ask a 2+9']);
+  });
+
+  it('is cancelled if the range before it was invalid', () => {
+    expect(prefetching().verdict('bad')).toEqual(['cancel', 'a lied', 'cancel', 'ask b 1+10']);
+  });
+
+  it('is cancelled if sync pauses or stops', () => {
+    const sync = prefetching();
+    sync.step({ type: 'paused' });
+    expect(finishFirst(sync)).toEqual(['cancel']);
+    expect(prefetching().step({ type: 'stopped' })).toEqual(['cancel', 'cancel', 'timer off']);
+  });
+
+  it.each([
+    ['a response with all blocks that were requested', 1_000, SYNC_RANGE_BLOCKS_MAX, 5_000, ['ask a 4097+904']],
+    ['no short response', SYNC_RANGE_BYTES - 1, 5, 10, []],
+    ['no response that reaches the target', SYNC_RANGE_BYTES, 10, 10, []],
+  ])('follows %s', (_, bytes, frameCount, target, effects) => {
+    const sync = harness('a');
+    sync.proven(target, 'a');
+    expect(sync.received(bytes, frameCount)).toEqual(effects);
+  });
+});
 
 describe('the choice of the peer to request a range from', () => {
   it('prefers peers that should have a proven height', () => {
