@@ -5,11 +5,11 @@ import { encodeTransaction, type IdentifiedTransaction } from '../ledger/types/t
 import type { FinalReceipt } from './api.ts';
 import { faultOf } from './node-faults.ts';
 import type { Rpc } from './rpc.ts';
-import { duplicateReceipt, LONG_POLL_MS, submitUntilFinal } from './submit.ts';
+import { duplicateReceipt, LONG_POLL_MS, type SubmitOptions, submitUntilFinal } from './submit.ts';
 import { pause, withTimeout } from './timer.ts';
 import { toBase64 } from './transaction-file.ts';
 
-export interface SubmitManyOptions {
+export interface SubmitManyOptions extends Pick<SubmitOptions, 'wasSent'> {
   /** Transactions per batch, at most 1000; 250 by default. A function is called at the beginning of each batch. */
   readonly batchSize?: number | (() => number);
   /** Batches in flight over all nodes together; 4 by default. */
@@ -63,7 +63,7 @@ export async function submitMany(
   options: SubmitManyOptions = {},
 ): Promise<SubmitManyResult> {
   assert(nodes.length > 0, 'no node to submit to');
-  const { batchSize = BATCH_SIZE, concurrency = CONCURRENCY, signal } = options;
+  const { batchSize = BATCH_SIZE, concurrency = CONCURRENCY, wasSent = false, signal } = options;
   signal?.throwIfAborted();
   const counts = { succeeded: 0, failed: 0, refused: 0 };
   const submission = new AbortController();
@@ -100,7 +100,8 @@ export async function submitMany(
       const controller = new AbortController();
       inFlight.add(controller);
       const sentAt = performance.now();
-      await submitBatch(nodes[nodeIndex++ % nodes.length]!, next.value, controller.signal, report).catch(abandon);
+      const node = nodes[nodeIndex++ % nodes.length]!;
+      await submitBatch(node, next.value, controller.signal, report, { mayHaveArrived: wasSent }).catch(abandon);
       lastBatchMs = performance.now() - sentAt;
       inFlight.delete(controller);
     }
@@ -211,7 +212,7 @@ async function submitBatch(
 interface Unsettled {
   readonly pending: readonly IdentifiedTransaction[];
   readonly refused: readonly IdentifiedTransaction[];
-  /** Whether a response was lost, so that a node may have accepted the others, too. */
+  /** Whether a node may have accepted the others, too: a response was lost, or the caller has sent them before. */
   readonly mayHaveArrived: boolean;
 }
 

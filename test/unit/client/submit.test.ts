@@ -586,6 +586,15 @@ describe('submitMany', () => {
     },
   );
 
+  it.each([
+    [true, 'OUTCOME_UNKNOWN'],
+    [false, 'UNKNOWN_SENDER'],
+  ])('with wasSent: %s, reports the refusal of a node as %s', async (wasSent, code) => {
+    const [tx, onOutcome] = [payment(), vi.fn()];
+    await submitMany([await clientOf(() => failure('UNKNOWN_SENDER', -32007))], [tx], { wasSent, onOutcome });
+    expect(onOutcome.mock.calls).toMatchObject([[tx, { error: { code } }]]);
+  });
+
   it('counts failed and refused transactions separately', async () => {
     const [good, poor, unsigned] = [payment(), payment(), payment()];
     const rpc = await clientOf((method, params) => {
