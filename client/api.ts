@@ -388,6 +388,8 @@ export interface Methods {
   readonly supply_trace: Method<{ epc: string; direction: 'upstream' | 'downstream' } & PageRequest, Page<TraceStep>>;
   readonly supply_recall: Method<{ epc: string } & PageRequest, Page<RecallStep>>;
   readonly supply_getRecalls: Method<{ epc: string } & PageRequest, Page<Recall>>;
+  /** At most 500 ids. */
+  readonly supply_checkRecalls: Method<{ epcs: readonly string[] }, readonly NonNullable<StockLine['recall']>[]>;
   readonly supply_listItems: Method<
     { holder?: string; addressee?: string; container?: string; includeRecalls?: boolean } & PageRequest,
     Page<StockLine>

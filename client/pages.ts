@@ -1,6 +1,6 @@
 /** Reads lists that nodes return in pages. */
 import { err, type Fault, FaultError, ok, type Result, unwrap } from '../ledger/types/errors.ts';
-import type { MethodName, Methods, PageRequest } from './api.ts';
+import type { MethodName, Methods, Page, PageRequest } from './api.ts';
 import type { Rpc } from './rpc.ts';
 
 /** The RPC methods that return pages. */
@@ -16,6 +16,8 @@ type Item<M extends PagedMethod> = Methods[M]['result']['items'][number];
 const PAGE_ITEMS = 500;
 /** Without this bound, a faulty node could keep a client reading for ever. */
 const PAGES_MAX = 10_000;
+/** How often a list is begun again after LIST_CHANGED. */
+const RESTARTS_MAX = 2;
 
 /**
  * Fetches all items of a paged list, in order. Returns the fault of the first call that fails, or BAD_ANSWER if the
@@ -45,11 +47,21 @@ export async function firstItems<M extends PagedMethod>(
 
 /**
  * Joins the pages that `read` returns into a single one with the first `itemsMax` items. Returns the fault of the first
- * call that fails, or BAD_ANSWER if the pages do not end.
+ * call that fails, or BAD_ANSWER if the pages do not end. Begins again up to twice after LIST_CHANGED.
  */
-export async function joinPages<P extends { readonly items: readonly unknown[]; readonly next: string | null }>(
+export async function joinPages<P extends Page<unknown>>(
   read: (page: PageRequest) => Promise<Result<P, Fault>>,
   itemsMax: number = Number.POSITIVE_INFINITY,
+): Promise<Result<P, Fault>> {
+  for (let restarts = 0; ; restarts++) {
+    const joined = await joinOnce(read, itemsMax);
+    if (joined.ok || joined.error.code !== 'LIST_CHANGED' || restarts === RESTARTS_MAX) return joined;
+  }
+}
+
+async function joinOnce<P extends Page<unknown>>(
+  read: (page: PageRequest) => Promise<Result<P, Fault>>,
+  itemsMax: number,
 ): Promise<Result<P, Fault>> {
   const items: P['items'][number][] = [];
   const isRepeated = createCycleCheck();

@@ -67,6 +67,7 @@ const CHECKS: Partial<Record<MethodName, Check>> = {
     ),
     setAside: list(object({ ...numberedPayment, decider: text, until: time })),
   }),
+  supply_checkRecalls: list(text),
   deal_listLedgers: page(object({ ledger: text, genesisId: text, successions })),
 };
 

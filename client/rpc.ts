@@ -332,16 +332,15 @@ export function rpcClient(options: RpcOptions): Rpc {
     ) {
       if (params.length === 1) return [await callWithRetries(singleCall(method, params[0]), callOptions)];
       const results: Result<Methods[M]['result'], Fault>[] = [];
+      const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
+      const withTimeLeft = () => ({ ...callOptions, totalTimeoutMs: endsAt - performance.now() });
       for (let from = 0; from < params.length; from += BATCH_CALLS_MAX) {
         const batch = params.slice(from, from + BATCH_CALLS_MAX);
-        const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
-        const answers = await callWithRetries(batchCall(method, batch), callOptions);
+        const isOver = performance.now() >= endsAt;
+        const answers = isOver ? err(NOT_SENT) : await callWithRetries(batchCall(method, batch), withTimeLeft());
         if (answers.ok && callOptions.longPollMs === undefined)
           await repeatUnserved(answers.value, nodes.length > 1, i =>
-            callWithRetries(singleCall(method, batch[i]), {
-              ...callOptions,
-              totalTimeoutMs: endsAt - performance.now(),
-            }),
+            callWithRetries(singleCall(method, batch[i]), withTimeLeft()),
           );
         results.push(...(answers.ok ? answers.value : batch.map(() => answers)));
       }

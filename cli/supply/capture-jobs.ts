@@ -304,7 +304,7 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
     if (!isDeepStrictEqual(errors, job.errors)) onResult(waiting, captured, null);
     // What was recorded of it need not be reported again.
     const rest = { ...captured, events: [], notices: [] };
-    keep({ ...tried, job: waiting, captured: rest, things, firstTriedAt, lastTriedAt });
+    keep({ ...tried, job: waiting, events: [], captured: rest, things, firstTriedAt, lastTriedAt });
   }
 
   function fail(error: unknown): void {
@@ -370,7 +370,7 @@ export function createCaptureJobs(ports: JobPorts): CaptureJobs {
         const isOver = Date.now() >= Date.parse(each.job.retriedUntil!);
         if (Date.now() >= each.lastTriedAt + pauseMs || (isOver && (hasChanged || states === null))) {
           refused.delete(each);
-          enqueue({ ...each, events: [], states });
+          enqueue({ ...each, states });
         } else if (isOver) giveUp(each);
       }
     }

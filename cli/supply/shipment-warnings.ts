@@ -1,7 +1,7 @@
 /** Warns of shipments that the ledger records as they are, but that may be mistakes. */
 import type { Methods } from '../../client/api.ts';
 import { isUnanswered } from '../../client/node-faults.ts';
-import type { Rpc } from '../../client/rpc.ts';
+import { type Rpc, withTimeLimit } from '../../client/rpc.ts';
 import type { Recall } from '../../client/supply-api.ts';
 import type { EpcisEvent } from '../../ledger/modules/supply/epcis/event.ts';
 import { shipping } from '../../ledger/modules/supply/epcis/vocabulary.ts';
@@ -11,6 +11,8 @@ import { recallLine } from './format.ts';
 const CHECKED_MAX = 20;
 /** A lookup of recalls counts as many calls. A node that limits their rate must not hold up the next documents for long. */
 const LOOKUP_MS_MAX = 10_000;
+/** The most things in one call of `supply_checkRecalls`. */
+const CHECKED_TOGETHER_MAX = 500;
 const WARNED_OF: readonly Recall['concern'][] = ['madeFrom', 'contains', 'wasIn'];
 
 type Lookup = 'supply_getItem' | 'supply_getRecalls';
@@ -26,15 +28,16 @@ export async function shipmentWarnings(
   documents: readonly (readonly EpcisEvent[])[],
 ): Promise<readonly (readonly string[])[]> {
   const shipments = documents.map(events => events.filter(({ bizStep }) => bizStep === shipping));
+  const endsAt = performance.now() + LOOKUP_MS_MAX;
+  const limited = withTimeLimit(rpc, () => endsAt - performance.now());
   const [items, recalls] = await Promise.all([
     lookUp(
-      rpc,
+      limited,
       'supply_getItem',
       shipments.flatMap(departuresOf).map(([, epc]) => epc),
     ),
-    lookUp(
-      rpc,
-      'supply_getRecalls',
+    lookUpRecalls(
+      limited,
       shipments.flatMap(each => shippedIn(each).slice(0, CHECKED_MAX)),
     ),
   ]);
@@ -44,12 +47,25 @@ export async function shipmentWarnings(
 /** Returns the answers about things, without those that the node does not give. */
 async function lookUp<M extends Lookup>(rpc: Rpc, method: M, epcs: readonly string[]): Promise<Answers<M>> {
   const params = [...new Set(epcs)].map(epc => ({ epc }));
-  const answers = await rpc.callMany(method, params, { totalTimeoutMs: LOOKUP_MS_MAX });
+  const answers = await rpc.callMany(method, params);
   return new Map(
     answers.flatMap((each, i) =>
       !each.ok && isUnanswered(each.error) ? [] : [[params[i]!.epc, each.ok ? each.value : null]],
     ),
   );
+}
+
+/** Asks for the recalls only of those things that a check of all together does not clear. Earlier builds clear none. */
+async function lookUpRecalls(rpc: Rpc, shipped: readonly string[]): Promise<Answers<'supply_getRecalls'>> {
+  const cleared = new Map<string, Methods['supply_getRecalls']['result']>();
+  for (const left = [...new Set(shipped)]; left.length > 0; ) {
+    const epcs = left.splice(0, CHECKED_TOGETHER_MAX);
+    const checked = await rpc.call('supply_checkRecalls', { epcs });
+    if (!checked.ok) break;
+    for (const [i, epc] of epcs.entries()) if (checked.value[i] === 'none') cleared.set(epc, { items: [], next: null });
+  }
+  const others = shipped.filter(epc => !cleared.has(epc));
+  return new Map([...cleared, ...(await lookUp(rpc, 'supply_getRecalls', others))]);
 }
 
 /** Returns the destinations, each with one of the things that were shipped there. */

@@ -128,6 +128,7 @@ export const ERRORS = {
     status: 410,
     hint: 'ask a node that keeps it, or set storage.accountHistory in config.toml',
   },
+  LIST_CHANGED: { number: -32009, status: 410, hint: 'read the list again from its first page' },
   PRUNED: { number: -32009, status: 410, hint: 'ask for data.oldestHeight or later' },
 
   BAD_ID: {

@@ -8,10 +8,11 @@ import { err, ok } from '../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { kvHistoryId } from '../storage/history-entries.ts';
+import type { StateEntry } from '../storage/state-store.ts';
 import { fault } from './errors.ts';
 import { HISTORY_ERRORS, historyPage, historyParams } from './history.ts';
-import { type Method, method } from './method.ts';
-import { entriesPage, pageObject, pageParams } from './pagination.ts';
+import { type Method, method, runInTurn } from './method.ts';
+import { listPage, listSemaphore, pageObject, pageParams, presentPage } from './pagination.ts';
 import type { ChainReader, RecordedTransaction, StateReader } from './ports.ts';
 import { formatTimestamp, toBase64 } from './presentation.ts';
 import {
@@ -127,13 +128,20 @@ export function kvMethods(state: StateReader, chain: ChainReader): Method[] {
             }),
           );
         const cursor = request.cursor ?? after?.slice(prefix.length);
-        return entriesPage(state, PREFIX + prefix, { ...request, cursor }, context, view => {
-          const { now } = chain.status();
-          return rest => {
-            const key = prefix + rest;
-            const found = keyValues.get(view, key);
+        const page = { ...request, cursor };
+        const [{ newest: minHeight }, { now: calledAt }] = [state.range(), chain.status()];
+        return runInTurn(listSemaphore, context, async () => {
+          const entries = await listPage(state, PREFIX + prefix, page, minHeight);
+          const [newest, { now }] = [state.newest(), chain.status()];
+          // Only the listed values go with the listed keys. Those of a later block would show half of a transaction.
+          const present = ([path, bytes]: StateEntry) => {
+            const key = path.slice(PREFIX.length);
+            const listed = keyValues.get({ get: () => bytes }, key);
+            // But a lease that was renewed in time must never appear to have expired.
+            const found = isLive(listed, calledAt) && !isLive(listed, now) ? keyValues.get(newest, key) : listed;
             return found !== null && isLive(found, now) !== expired ? presentKeyValue(key, found) : null;
           };
+          return ok(await presentPage(entries, PREFIX + prefix, page, context, present));
         });
       },
     }),

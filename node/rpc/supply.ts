@@ -17,13 +17,21 @@ import {
   recallsOf,
 } from '../../ledger/modules/supply/queries/recall-lookup.ts';
 import { issuerOf } from '../../ledger/modules/supply/registration.ts';
+import type { Coroutine } from '../../ledger/types/coroutine.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { createFairMutex, type FairSemaphore } from '../fair-semaphore.ts';
 import { runForClient } from '../scheduler.ts';
 import { cancelled, fault, refusalFault } from './errors.ts';
 import { findMember, memberIdText } from './member.ts';
 import { type CallContext, type Method, method, runInTurn } from './method.ts';
-import { createPageLimiter, encodeCursor, type PageRequest, pageObject, pageParams } from './pagination.ts';
+import {
+  createPageLimiter,
+  encodeCursor,
+  PAGE_ITEMS_MAX,
+  type PageRequest,
+  pageObject,
+  pageParams,
+} from './pagination.ts';
 import type { SupplyReader } from './ports.ts';
 import { formatTimestamp } from './presentation.ts';
 import { countNumber, hashText, heightNumber, nullable, oneOf, text, timeText, type ValueOf } from './schemas.ts';
@@ -119,6 +127,8 @@ const recallObject = v.object({
   event: v.omit(eventObject, ['container']),
 });
 
+const nearestRecall = oneOf('none', 'unknown', ...CONCERNS);
+
 const stockLine = v.object({
   id: v.string(),
   type: oneOf('item', 'lot'),
@@ -127,12 +137,12 @@ const stockLine = v.object({
   contents: countNumber,
   from: v.optional(v.string()),
   to: v.optional(textOrNull),
-  recall: v.optional(oneOf('none', 'unknown', ...CONCERNS)),
+  recall: v.optional(nearestRecall),
 });
 
 export function supplyMethods(supply: SupplyReader): Method[] {
-  // Both methods look up recalls. Doing that for all things in a list takes as long as a full answer about one of them,
-  // so they share a mutex.
+  // Looking up the recalls of all things in a list takes as long as a full answer about one of them, so these methods share
+  // a mutex.
   const runExclusive = createFairMutex();
   const walks = createWalkPorts(latestReader(supply), epc => parseRecordedEpc(supply.newest(), epc));
   return [
@@ -141,6 +151,7 @@ export function supplyMethods(supply: SupplyReader): Method[] {
     traceItem(supply, walks),
     recallItem(walks),
     getRecalls(walks, runExclusive),
+    checkRecalls(supply, runExclusive),
     listItems(supply, runExclusive),
     findLots(supply),
     findItems(supply),
@@ -297,6 +308,43 @@ function getRecalls(walks: WalkPorts, runExclusive: FairSemaphore): Method {
   });
 }
 
+/** Charges the caller for a look-up of recalls, and runs that in its turn. */
+async function runLookup<T>(
+  steps: Coroutine<T>,
+  runExclusive: FairSemaphore,
+  context: CallContext,
+): Promise<Result<T, Fault>> {
+  const limited = context.charge(WALK_COST - 1);
+  if (limited) return err(limited);
+  return runInTurn(runExclusive, context, async () => {
+    const found = await runForClient(untilCancelled(steps, context));
+    return found === 'cancelled' ? err(cancelled()) : ok(found);
+  });
+}
+
+function checkRecalls(supply: SupplyReader, runExclusive: FairSemaphore): Method {
+  function* check(epcs: readonly string[]): Coroutine<ValueOf<typeof nearestRecall>[]> {
+    const reader = latestReader(supply);
+    const uris: (string | null)[] = [];
+    for (const epc of epcs) {
+      const id = parseRecordedEpc(reader, epc);
+      uris.push(id.ok ? id.value.uri : null);
+      yield;
+    }
+    const recorded = uris.filter(uri => uri !== null);
+    const nearest = (yield* nearestRecalls(reader, recorded)).values();
+    return uris.map(uri => (uri === null ? 'unknown' : nearest.next().value!));
+  }
+  return method({
+    name: 'supply_checkRecalls',
+    summary: 'Says for each of up to 500 items or lots how the most direct recall concerns it, in the order of `epcs`.',
+    params: { epcs: v.pipe(v.array(epcText), v.maxLength(PAGE_ITEMS_MAX), v.description('a list of at most 500 ids')) },
+    result: v.array(nearestRecall),
+    errors: ['RATE_LIMITED'],
+    handler: ({ epcs }, context) => runLookup(check(epcs), runExclusive, context),
+  });
+}
+
 function listItems(supply: SupplyReader, runExclusive: FairSemaphore): Method {
   return method({
     name: 'supply_listItems',
@@ -323,15 +371,11 @@ function listItems(supply: SupplyReader, runExclusive: FairSemaphore): Method {
       const { items } = page.value;
       const next = page.value.next && encodeCursor(page.value.next);
       if (!includeRecalls || items.length === 0) return ok({ items, next });
-      const limited = context.charge(WALK_COST - 1);
-      if (limited) return err(limited);
       const ids = items.map(each => each.id);
-      return runInTurn(runExclusive, context, async () => {
-        const nearest = await runForClient(untilCancelled(nearestRecalls(latestReader(supply), ids), context));
-        return nearest === 'cancelled'
-          ? err(cancelled())
-          : ok({ items: items.map((each, i) => ({ ...each, recall: nearest[i]! })), next });
-      });
+      const nearest = await runLookup(nearestRecalls(latestReader(supply), ids), runExclusive, context);
+      return nearest.ok
+        ? ok({ items: items.map((each, i) => ({ ...each, recall: nearest.value[i]! })), next })
+        : nearest;
     },
   });
 }

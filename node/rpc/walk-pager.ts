@@ -71,12 +71,16 @@ export const WALK_ERRORS: readonly ErrorCode[] = [
   'BAD_CHECK_DIGIT',
   'RATE_LIMITED',
   'RESPONSE_TOO_LARGE',
+  'LIST_CHANGED',
 ];
 
 /**
  * Returns a handler that answers with pages of the walks that `begin` creates. Each pager needs a different `name`.
  * Its walks run one after the other, because of the memory that each takes. A page can end after `pageMsMax` without any
  * item.
+ *
+ * A walk that is not kept begins again on the newest state, and skips as many things as the caller has read. If those are
+ * not the same things, the caller would miss some: it gets LIST_CHANGED.
  */
 export function createWalkPager<T, U>(
   { reader, parse, kept }: WalkPorts,
@@ -93,16 +97,21 @@ export function createWalkPager<T, U>(
   ): Promise<Result<Page<U>, Fault>> {
     const nameAt = (at: string) => `${name} ${at} ${id.uri}`;
     const walk = (kept.take(nameAt(cursor ?? '')) as Walk<T> | undefined) ?? begin(reader, id);
-    const [from = null, readerId = newReaderId()] = cursor?.split('.') ?? [];
+    const [from = null, readerId = newReaderId(), expected = ''] = cursor?.split('.') ?? [];
     const endsAt = performance.now() + pageMsMax;
     const isDue = () => performance.now() > endsAt;
     const page = walk.page(from, limit, createPageLimiter(), isDue);
     const found = await runForClient(untilCancelled(page, context));
     if (found === 'cancelled') return err(cancelled());
     if (found === null) return err(walkTooLarge(id));
-    const { items, next } = found;
+    const { items, next, checksumBefore, checksumAfter } = found;
+    const isSkipping = checksumBefore === null && next !== null;
+    // The cursors of earlier builds have no checksum.
+    if (!isSkipping && expected !== '' && expected !== String(checksumBefore))
+      return err(fault('LIST_CHANGED', `what is recorded of ${id.uri} has changed since the pages before were read`));
     // Clients give up on a node that repeats a cursor.
-    const after = next && `${next}.${next === from ? newReaderId() : readerId}`;
+    const after =
+      next && `${next}.${next === from ? newReaderId() : readerId}.${isSkipping ? expected : checksumAfter}`;
     if (after !== null) kept.keep(nameAt(after), walk, Number(next));
     return ok({ items: items.map(present), next: after && encodeCursor(after) });
   }

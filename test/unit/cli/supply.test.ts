@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { type ChainInfo, chainInfoFromNode } from '../../../cli/chain-info.ts';
 import { parseStock } from '../../../cli/commands/supply-admit.ts';
@@ -793,8 +793,10 @@ describe('capture', () => {
     const limited = rpcClient({
       urls: [url],
       async fetch(input, init) {
-        const calls: { id: number; method: string }[] = JSON.parse(String(init!.body));
-        if (calls[0]?.method !== 'supply_getRecalls') return fetch(input, init);
+        // Like an earlier build, the node does not know this method.
+        const body = String(init!.body).replace('supply_checkRecalls', 'supply_unknown');
+        const calls: { id: number; method: string }[] = JSON.parse(body);
+        if (calls[0]?.method !== 'supply_getRecalls') return fetch(input, { ...init, body });
         const error = errorObject(fault('RATE_LIMITED', 'too many calls'));
         return Response.json(calls.map(({ id }) => ({ jsonrpc: '2.0', id, error })));
       },
@@ -806,6 +808,18 @@ describe('capture', () => {
       [],
       [expect.stringMatching(/9521999.* have left the network, because no member/)],
     ]);
+  });
+
+  it('checks the things of a shipment for recalls in one call', async () => {
+    const epcList = ['7771', '7772', '7773'].map(serial => `urn:epc:id:sgtin:9521001.000101.${serial}`);
+    const shipped = { ...observed(epcList[0]!, '2026-01-07T08:00:00Z'), bizStep: 'shipping', epcList };
+    const document = await parse(documentOf({ ...commissioned, epcList, quantityList: undefined }, shipped));
+    const watched = vi.fn(fetch);
+    expect(await captureAll([document], key, {}, rpcClient({ urls: [url], fetch: watched }))).toMatchObject([
+      { notices: [] },
+    ]);
+    const lookups = watched.mock.calls.flatMap(([, init]) => String(init!.body).match(/supply_\w+Recalls/g) ?? []);
+    expect(lookups).toEqual(['supply_checkRecalls']);
   });
 
   it('reports alerts, and what it could not check, if the node fails after the events are recorded', async () => {

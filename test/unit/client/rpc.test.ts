@@ -5,6 +5,7 @@ import { readAccount } from '../../../client/account-stream.ts';
 import { everyItem } from '../../../client/pages.ts';
 import { BATCH_CALLS_MAX, type CallOptions, rpcClient } from '../../../client/rpc.ts';
 import { subscribe } from '../../../client/subscribe.ts';
+import { pause } from '../../../client/timer.ts';
 import { settings } from '../../../node/settings.ts';
 import { timeoutsOf } from '../../timers.ts';
 import { waitUntil } from '../../wait-until.ts';
@@ -466,6 +467,17 @@ describe('callMany', () => {
     const answers = await rpcClient({ urls: [url], fetch: counting }).callMany('token_get', tokens);
     expect(answers.map(each => each.ok && each.value)).toEqual(tokens.map(each => each.token));
     expect(sizes).toEqual([BATCH_CALLS_MAX, 2]);
+  });
+
+  it('has one time limit for all of its requests', async () => {
+    const { url } = await startNode(() => ({ result: 1 }));
+    const slow = vi.fn<typeof fetch>((input, init) => pause(600).then(() => fetch(input, init)));
+    const tokens = Array(BATCH_CALLS_MAX + 2).fill(token);
+    const answers = await rpcClient({ urls: [url], fetch: slow }).callMany('token_get', tokens, {
+      totalTimeoutMs: 500,
+    });
+    expect(answers.map(each => each.ok || each.error.code)).toEqual(tokens.map(() => 'UNREACHABLE'));
+    expect(slow).toHaveBeenCalledOnce();
   });
 
   it('does not report that data is deleted while another node is only busy', async () => {

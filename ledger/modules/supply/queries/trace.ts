@@ -1,5 +1,6 @@
 /** Provenance: what a thing was made from, and what was made from it, by which traces and recalls find things. */
 
+import { sha256Text } from '#crypto';
 import type { Coroutine } from '../../../types/coroutine.ts';
 import type { Hash, MemberId } from '../../../types/ids.ts';
 import { isClass } from '../epcis/epc-id.ts';
@@ -353,6 +354,24 @@ export function* walk(
   for (const step of voidSteps) yield reachIn(reached.get(step.id)!) === REACH.void ? step : undefined;
 }
 
+/** Its checksums tell whether another walk, perhaps of another state, has found the same things up to a cursor. */
+interface WalkPage<T> extends Page<T> {
+  /** Of the things before the page; null if the walk has not found that many. */
+  readonly checksumBefore: number | null;
+  /** Of all things found so far. */
+  readonly checksumAfter: number;
+}
+
+const CHECKSUM_BYTES = 6;
+
+/** The order of the ids does not matter: whoever has read the same things in another order has missed none. */
+function addToChecksum(checksum: number, id: string): number {
+  const digest = sha256Text(id);
+  let sum = checksum;
+  for (let i = 0; i < CHECKSUM_BYTES; i++) sum += digest.charCodeAt(i) * 256 ** i;
+  return sum % 256 ** CHECKSUM_BYTES;
+}
+
 /** An answer that continues from page to page instead of starting again for each. */
 export interface Walk<T> {
   /**
@@ -366,34 +385,39 @@ export interface Walk<T> {
     limit: number,
     isFullWith?: (item: T) => boolean,
     isDue?: () => boolean,
-  ): Coroutine<Page<T> | null>;
+  ): Coroutine<WalkPage<T> | null>;
 }
 
 /** Splits a walk into pages. The cursor is a number of steps. `present` is called only for steps on a page. */
-export function pagedWalk<S extends object, T>(steps: Findings<S>, present: (step: S) => T): Walk<T> {
+export function pagedWalk<S extends { readonly id: string }, T>(steps: Findings<S>, present: (step: S) => T): Walk<T> {
   let position = 0;
+  let checksum = 0;
   let next = steps.next();
   return {
     *page(cursor, limit, isFullWith = () => false, isDue = () => false) {
       const start = cursor !== null && /^\d{1,7}$/.test(cursor) ? Number(cursor) : 0;
       let end = start + limit;
       const items: T[] = [];
+      let checksumBefore = position === start ? checksum : null;
+      const pageUntil = (after: string | null) => ({ items, next: after, checksumBefore, checksumAfter: checksum });
       for (; next.done !== true; next = steps.next()) {
         yield;
         if (next.value === undefined) {
           if (!isDue()) continue;
           next = steps.next();
-          return { items, next: String(Math.max(position, start)) };
+          return pageUntil(String(Math.max(position, start)));
         }
-        if (next.value === TRUNCATED) return items.length === 0 ? null : { items, next: String(position) };
-        if (position === end) return { items, next: String(end) };
+        if (next.value === TRUNCATED) return items.length === 0 ? null : pageUntil(String(position));
+        if (position === end) return pageUntil(String(end));
         position += 1;
+        checksum = addToChecksum(checksum, next.value.id);
+        if (position === start) checksumBefore = checksum;
         if (position <= start) continue;
         const item = present(next.value);
         items.push(item);
         if (isFullWith(item)) end = position;
       }
-      return { items, next: null };
+      return pageUntil(null);
     },
   };
 }

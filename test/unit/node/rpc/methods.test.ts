@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
+import { keyValues } from '../../../../ledger/modules/kv/key-value.ts';
 import { ERRORS } from '../../../../node/rpc/errors.ts';
 import { isRequired } from '../../../../node/rpc/method.ts';
 import { itemObjects } from '../../../../node/rpc/topics.ts';
@@ -418,6 +419,27 @@ describe('state', () => {
     expect(get).not.toHaveBeenCalled();
   });
 
+  test('kv_list shows nothing of a block that becomes final during the call, except for a renewal', async () => {
+    const { ledger, call } = await rpcServer();
+    const status = ledger.chain.status();
+    function entriesOf(untils: Record<string, number | null>) {
+      const entries = new Map<string, Uint8Array>();
+      const state = { get: () => null, set: (key: string, value: Uint8Array | null) => void entries.set(key, value!) };
+      for (const [key, until] of Object.entries(untils))
+        keyValues.set(state, { value: Uint8Array.of(1), member: 'acme' as never, created: 1, changed: 1, until }, key);
+      return entries;
+    }
+    const clock = vi.spyOn(ledger.chain, 'status').mockReturnValue(status);
+    vi.spyOn(ledger.state, 'list').mockImplementation(() => {
+      ledger.record();
+      const later = entriesOf({ 'job/2': null, lapsed: status.now + 5, renewed: status.now + 100 });
+      vi.spyOn(ledger.state, 'newest').mockReturnValue({ get: key => later.get(key) ?? null });
+      clock.mockReturnValue({ ...status, now: status.now + 10 });
+      return [...entriesOf({ 'job/1': null, lapsed: status.now + 5, renewed: status.now + 5 })];
+    });
+    expect((await call('kv_list')).items).toMatchObject([{ key: 'job/1' }, { key: 'renewed' }]);
+  });
+
   test('a list lets other work run between slow look-ups', async () => {
     const { ledger, call } = await rpcServer();
     const view = ledger.state.newest();
@@ -827,6 +849,13 @@ describe('supply', () => {
     };
     await Promise.all([ask('full', { holder: 'acme' }), ask('empty', { container: SERIAL(3) })]);
     expect(done).toEqual(['empty', 'full']);
+  });
+
+  test('checkRecalls clears only things that are recorded, and at most 500', async () => {
+    const epcs = ['no id', SERIAL(3), SERIAL(987_654), SERIAL(3)];
+    expect(await rpc.call('supply_checkRecalls', { epcs })).toEqual(['unknown', 'none', 'unknown', 'none']);
+    const refused = await rpc.refused('supply_checkRecalls', { epcs: Array(501).fill(SERIAL(3)) });
+    expect(refused.message).toContain('a list of at most 500 ids');
   });
 
   test('findItems finds an item by its serial number', async () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { joinPages } from '../../../../client/pages.ts';
 import { parseId } from '../../../../ledger/modules/supply/epcis/epc-id.ts';
 import type { Reader } from '../../../../ledger/modules/supply/queries/reader.ts';
 import { type Findings, pagedWalk } from '../../../../ledger/modules/supply/queries/trace.ts';
@@ -18,7 +19,7 @@ test.each([
     return {
       *page() {
         yield;
-        return { items: [], next: String(thingsFound) };
+        return { items: [], next: String(thingsFound), checksumBefore: 0, checksumAfter: 0 };
       },
     };
   };
@@ -71,10 +72,50 @@ test('a walk goes on however often others begin the same one', async () => {
   expect(found).toEqual(['a']);
 });
 
+/** A node whose walk finds these letters. A page ends at each space. */
+function nodeFinding(letters: string) {
+  function* steps(): Findings<{ id: string }> {
+    for (const id of letters) yield id === ' ' ? undefined : { id };
+  }
+  const begin = () => pagedWalk(steps(), ({ id }) => id);
+  const pages = createWalkPager(
+    createWalkPorts({} as Reader, parseId as never),
+    'test',
+    begin,
+    id => id,
+    undefined,
+    -1,
+  );
+  return (cursor?: string) =>
+    pages({ epc: SERIAL(1), limit: 2, cursor: cursor && Buffer.from(cursor, 'base64url').toString() }, unlimited);
+}
+
+test.each([
+  ['abcd', 'cd'],
+  ['baxcd', 'xcd'],
+  [' a b cd', 'cd'],
+  ['acd', 'LIST_CHANGED'],
+  ['axbcd', 'LIST_CHANGED'],
+  [' a c d', 'LIST_CHANGED'],
+  ['d', 'LIST_CHANGED'],
+])('after a and b were read elsewhere, a walk that finds "%s" goes on with %s', async (letters, expected) => {
+  const { next } = unwrap(await nodeFinding('abcd')());
+  const other = nodeFinding(letters);
+  const rest = await joinPages(({ cursor = next! }) => other(cursor));
+  expect(rest.ok ? rest.value.items.join('') : rest.error.code).toBe(expected);
+});
+
+test('a client reads a list again that has changed', async () => {
+  const [first, second] = [nodeFinding('abcd'), nodeFinding('acd')];
+  let calls = 0;
+  const { items } = unwrap(await joinPages(({ cursor }) => (calls++ === 0 ? first : second)(cursor)));
+  expect(items.join('')).toBe('acd');
+});
+
 test('readers that take turns each continue their own walk', async () => {
   let begun = 0;
-  function* steps(walk: number): Findings<{ walk: number }> {
-    for (;;) yield { walk };
+  function* steps(walk: number): Findings<{ id: string; walk: number }> {
+    for (;;) yield { id: '', walk };
   }
   const begin = () => pagedWalk(steps(++begun), ({ walk }) => walk);
   const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), 'test', begin, step => step);
