@@ -24,6 +24,7 @@ import { createLogThrottle, PEER_LINES_MAX } from '../log-throttle.ts';
 import { runInSlices } from '../scheduler.ts';
 import { selectWithin } from './build-budget.ts';
 import type { HostEffect } from './driver.ts';
+import { createLateBlocks } from './late-blocks.ts';
 import { withLongOnesLast } from './long-transactions.ts';
 import type { PerformPorts } from './perform.ts';
 import { withinSignatureBudget } from './signature-budget.ts';
@@ -55,10 +56,12 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
   // builds and measures only its share of the blocks, so the members' quota is divided.
   const builders = () => (trustsMembers ? 1 : chain.head.validators.length);
   const share = () => MEMBER_EXECUTION_SHARE / builders();
+  const { watch, isRepeated } = createLateBlocks(params.viewTimeoutMs);
   const eligible = withLongOnesLast(
-    withinQuota(withinSignatureBudget(pool, { params, certificate }), chain, share, createWorkTimer(cache)),
+    withinQuota(withinSignatureBudget(pool, { params, certificate }), chain, share, createWorkTimer(cache), isRepeated),
     createTimeShare(chain, share),
     createWorkTimer(cache),
+    isRepeated,
   );
 
   /** `emptyFrom`: the time from which the block may be empty although transactions are waiting. */
@@ -76,7 +79,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
-        isFull = yield* selectWithin(budget.ms(), eligible, take);
+        isFull = yield* selectWithin(budget.ms(), watch(parent, eligible), take);
       },
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);

@@ -12,9 +12,15 @@ import { BUILD_MS_MIN } from './build-budget.ts';
 
 /**
  * Wraps a transaction source, and charges the time by which single transactions exceed the budget of a block. The large
- * transactions of a member over its share get only blocks that would be empty otherwise. Those cost it nothing.
+ * transactions of a member over its share get only blocks that would be empty otherwise. Those cost it nothing. A
+ * transaction that `isExempt` is charged, but does not wait.
  */
-export const withLongOnesLast = (source: TransactionSource, share: TimeShare, timer: WorkTimer): TransactionSource => ({
+export const withLongOnesLast = (
+  source: TransactionSource,
+  share: TimeShare,
+  timer: WorkTimer,
+  isExempt: (transaction: IdentifiedTransaction) => boolean,
+): TransactionSource => ({
   *selectTransactions(take) {
     let hasPostponed = false;
     let isEmpty = true;
@@ -23,7 +29,7 @@ export const withLongOnesLast = (source: TransactionSource, share: TimeShare, ti
       const freeMs = freeMsOf(transaction.size);
       if (freeMs <= BUILD_MS_MIN) return take(transaction);
       const { sender } = summaryOf(transaction);
-      if (share.pauseMs(sender) > 0) {
+      if (share.pauseMs(sender) > 0 && !isExempt(transaction)) {
         hasPostponed = true;
         return { type: 'postponed' };
       }

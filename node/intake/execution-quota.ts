@@ -9,7 +9,7 @@ import { cachedSenderState } from '../../ledger/sender-cache.ts';
 import type { Work } from '../../ledger/state/meter.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import { type IdentifiedTransaction, summaryOf, type TransactionSummary } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { createTimeShare } from './time-share.ts';
 import { isUrgent } from './urgent-transactions.ts';
 import type { WorkTimer } from './work-timer.ts';
@@ -74,19 +74,21 @@ export function createExecutionQuota(
 
 /**
  * Wraps a transaction source: postpones transactions of members over their quota, and charges the others. For urgent
- * transactions, such a member has a reserve of the same size.
+ * transactions, such a member has a reserve of the same size. One that `isExempt` is charged, but does not wait.
  */
 export function withinQuota(
   source: TransactionSource,
   chain: Pick<Chain, 'head'>,
   share: () => number,
   timer: WorkTimer,
+  isExempt: (transaction: IdentifiedTransaction) => boolean,
 ): TransactionSource {
   const ordinary = createExecutionQuota(chain, share, timer);
   const reserve = createExecutionQuota(chain, share, timer);
 
-  function quotaFor(summary: TransactionSummary): ExecutionQuota | null {
-    if (ordinary.pauseMs(summary.sender) === 0) return ordinary;
+  function quotaFor(transaction: IdentifiedTransaction): ExecutionQuota | null {
+    const summary = summaryOf(transaction);
+    if (ordinary.pauseMs(summary.sender) === 0 || isExempt(transaction)) return ordinary;
     if (summary.operationCount > 1 || reserve.pauseMs(summary.sender) > 0) return null;
     const known = cachedSenderState(chain.head.senders, chain.head.tree, summary.sender);
     return known !== null && isUrgent(known.sender, summary) ? reserve : null;
@@ -95,7 +97,7 @@ export function withinQuota(
   return {
     selectTransactions: take =>
       source.selectTransactions(
-        each => quotaFor(summaryOf(each))?.runMetered(each, take, workOfSelected) ?? { type: 'postponed' },
+        each => quotaFor(each)?.runMetered(each, take, workOfSelected) ?? { type: 'postponed' },
       ),
   };
 }

@@ -56,8 +56,8 @@ beforeEach(() => {
 });
 afterEach(() => void vi.restoreAllMocks());
 
-/** A validator that builds blocks on top of genesis. None of them becomes final. */
-function builder(params = ENGINE_PARAMS_DEFAULT) {
+/** A validator that builds blocks on top of genesis. None of them becomes final, and by default none is too slow for that. */
+function builder(params = { ...ENGINE_PARAMS_DEFAULT, viewTimeoutMs: 60_000 }) {
   const { chain, rules, start } = createTestLedger();
   const pool = createMempool(rules);
   const held = createHeldBlocks();
@@ -176,6 +176,22 @@ test('long transactions that are not slow for their size get their share, and th
   expect(new Set(await built(...short))).toEqual(new Set(short.map(each => each.id)));
   clock += 3_000;
   expect(await built()).toEqual([long.id]);
+});
+
+test('a transaction that was too slow for its view is built into two more blocks, at the cost of its member', async () => {
+  const { built } = builder(ENGINE_PARAMS_DEFAULT);
+  vi.spyOn(capture, 'apply').mockImplementation(() => {
+    clock += 1_500;
+    return done;
+  });
+  const event = receive(1, ids(2_000, 'urn:epc:id:sgtin:7777777.011111.'));
+  const slow = transaction(clerk, [op(capture, { type: 'event', event, ignoreFields: [] })]);
+  const other = pay(alice, 1n);
+  for (const waiting of [[slow], [other], []]) expect(await built(...waiting)).toContain(slow.id);
+  expect(await built()).toEqual([other.id]);
+  // More than the pause for two attempts.
+  clock += 90_000;
+  expect(await built()).toEqual([other.id]);
 });
 
 test('the quota covers all accounts of a member', async () => {

@@ -1,0 +1,46 @@
+/**
+ * Gives the transactions of a block that took too long for its view another chance in the next, which is longer. They
+ * have used up the time of their members. In a network of one or two validators the same one builds again: it would leave
+ * them out, and try them again in a short view at a later height, until they expire.
+ */
+import type { TransactionSource } from '../../ledger/build.ts';
+import type { BlockId, Millis } from '../../ledger/types/ids.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+
+/** A block whose transactions took less than this part of the view timeout has failed for another reason. */
+const SLOW_SHARE = 1 / 10;
+/** At one height. Without this bound, a transaction that fits into no view would stop the network. */
+const REPEATS_MAX = 2;
+
+export interface LateBlocks {
+  /** Wraps the source for one block on `parent`. */
+  watch(parent: BlockId, source: TransactionSource): TransactionSource;
+  /** Whether that block may have the transaction although its member is over its share. It must be charged again. */
+  isRepeated(transaction: IdentifiedTransaction): boolean;
+}
+
+export function createLateBlocks(viewTimeoutMs: Millis): LateBlocks {
+  /** The last slow block. `count`: how many there were on its parent. */
+  let slow: { readonly parent: BlockId; readonly ids: readonly string[]; readonly count: number } | null = null;
+  let repeated = new Set<string>();
+  return {
+    watch(parent, source) {
+      if (slow?.parent !== parent) slow = null;
+      const count = slow?.count ?? 0;
+      repeated = new Set(count <= REPEATS_MAX ? slow?.ids : []);
+      const ids: string[] = [];
+      const slowAt = performance.now() + SLOW_SHARE * viewTimeoutMs;
+      return {
+        selectTransactions: take =>
+          source.selectTransactions(transaction => {
+            const result = take(transaction);
+            if (result.type !== 'taken') return result;
+            ids.push(transaction.id);
+            if (performance.now() >= slowAt) slow = { parent, ids, count: count + 1 };
+            return result;
+          }),
+      };
+    },
+    isRepeated: ({ id }) => repeated.has(id),
+  };
+}
