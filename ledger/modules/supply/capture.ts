@@ -101,7 +101,8 @@ function captureAgain(context: Context, event: EpcisEvent, first: RecordMetadata
   if (isOwn || declaredBefore(state, hash, sender.member) !== null) return reportRecorded(context, event, first);
   if (isVoidedByRecorder(state, hash)) return takeOver(context, event, null);
   if (attestations.get(state, hash, null, sender.member) !== null) return reportRecorded(context, event, first);
-  const hadNoEffect = !isVoid(state, hash) && journalEntries.get(state, hash) === null;
+  // The journal is not decoded: it can have megabytes.
+  const hadNoEffect = !isVoid(state, hash) && state.get(journalEntries.path(hash)) === null;
   if (hadNoEffect && wouldHaveEffect(context, event)) return takeOver(context, event, first);
   applyRepeatedReceipt(createSupplyContext(context, hash, event.time), event);
   storeStatements(context, event);

@@ -50,9 +50,22 @@ const LINK = /^[^:]+:\/\/(?:[^/?#@]*@)?([^/?#:]*)[^/?#]*(\/[^?#]*)?/;
  */
 const DOT_SEGMENT = /^[^:]+:\/\/[^?#]*\/(?:\.|%2e){1,2}(?:[/?#]|$)/i;
 
+const ESCAPED = /[^A-Za-z0-9'\-.;=_]/;
+const encodedChar = (code: number): string =>
+  String.fromCharCode(code).replace(ESCAPED, `%${code.toString(16).toUpperCase().padStart(2, '0')}`);
+/** Without a table, an event full of escapes would take twice as long. */
+const ENCODED_ASCII = Array.from({ length: 128 }, (_, code) => encodedChar(code));
+
 /** Percent-encodes a value for the canonical link: everything except letters, digits and `' - . ; = _`. */
-const encoded = (value: string): string =>
-  value.replace(/[^A-Za-z0-9'\-.;=_]/g, c => `%${c.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
+function encoded(value: string): string {
+  if (!ESCAPED.test(value)) return value;
+  let text = '';
+  for (let i = 0; i < value.length; i++) {
+    const code = value.charCodeAt(i);
+    text += ENCODED_ASCII[code] ?? encodedChar(code);
+  }
+  return text;
+}
 
 const linkOf = (...path: string[]): string =>
   CANONICAL_DOMAIN + path.map((part, i) => (i % 2 === 0 ? part : encoded(part))).join('/');

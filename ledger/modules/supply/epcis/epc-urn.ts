@@ -145,10 +145,8 @@ const KINDS: ReadonlyMap<string, ReadonlyMap<string, Reader>> = new Map([
  * ASCII.
  */
 export function decode(text: string): string | null {
-  if (/%(?![0-9A-Fa-f]{2})/.test(text)) return null;
-  const decoded = text.includes('%')
-    ? text.replace(/%(..)/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)))
-    : text;
+  if (/%(?![2-7][0-9A-Fa-f])/.test(text)) return null;
+  const decoded = text.includes('%') ? decodeURIComponent(text) : text;
   return /^[\x21-\x7e]*$/.test(decoded) ? decoded : null;
 }
 
