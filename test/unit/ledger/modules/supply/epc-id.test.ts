@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { canonicalUri, lotOf, readId } from '../../../../../ledger/modules/supply/epcis/epc-id.ts';
+import { decode } from '../../../../../ledger/modules/supply/epcis/epc-urn.ts';
 import { checkDigit } from '../../../../../ledger/modules/supply/epcis/gs1-keys.ts';
 import { tryParse } from '../../../../../ledger/modules/supply/epcis/parse-error.ts';
 import { segment, thingOfPath, thingPath, uriOfSegment } from '../../../../../ledger/modules/supply/state-keys.ts';
@@ -164,4 +165,13 @@ describe('ids', () => {
   it('never cause an exception, whatever the text', () => {
     fc.assert(fc.property(fc.oneof(fc.string(), fc.webUrl({ withQueryParameters: true })), text => void read(text)));
   });
+});
+
+it('decodes the escapes of printable ASCII in a link, and no others', () => {
+  for (let code = 0; code < 256; code++) {
+    const digits = code.toString(16).padStart(2, '0');
+    const expected = code > 0x20 && code < 0x7f ? `a${String.fromCharCode(code)}41` : null;
+    for (const each of [digits, digits.toUpperCase()]) expect(decode(`a%${each}41`)).toBe(expected);
+  }
+  expect(['%', '%4', '%4G', '%C3%BC'].map(decode)).toEqual([null, null, null, null]);
 });
