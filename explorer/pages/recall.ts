@@ -19,6 +19,7 @@ import { fetchNames, type Names } from '../names.ts';
 import { type PageHandler, page, type RpcCall, withinRateLimit } from '../page-handler.ts';
 import { recallWords } from '../recalls.ts';
 import { whereWords } from '../whereabouts.ts';
+import { changedListPage } from './changed-list.ts';
 
 /** As many as a node returns at once. Whoever contacts the holders needs all of them, on few pages. */
 const STEPS = 500;
@@ -34,7 +35,8 @@ type Steps = Listed<RecallStep>;
 export const recall: PageHandler = async (call, { id: wanted = '', cursor }) => {
   const endsAt = performance.now() + SUMMING_MS_MAX;
   const first = await call('supply_recall', { epc: wanted, limit: STEPS, cursor });
-  if (!first.ok) return first;
+  if (!first.ok)
+    return first.error.code === 'LIST_CHANGED' ? changedListPage(pageUrl('/recall', { id: wanted })) : first;
   const { items, next } = first.value;
   const isFirstPage = cursor === undefined;
   const id = (isFirstPage && items[0]?.id) || wanted;
@@ -79,7 +81,9 @@ async function overviewOf(call: RpcCall, epc: string, first: Steps, isDue: () =>
   const sum = createRecallSum();
   let things = 0;
   let cursor: string | null = null;
-  let steps: Result<Steps, Fault> = ok(first);
+  // The sum needs a walk of its own. A node continues that of `first` only once, which is for the link to the next page.
+  const again = first.next === null ? null : await call('supply_recall', { epc, limit: STEPS });
+  let steps: Result<Steps, Fault> = again?.ok ? again : ok(first);
   for (let pages = 1; steps.ok; pages++) {
     const { items, next }: Steps = steps.value;
     sum.add(items);

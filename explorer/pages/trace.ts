@@ -6,6 +6,7 @@ import { itemLabelOf } from '../labels.ts';
 import { itemLink, pageUrl } from '../links.ts';
 import { type PageHandler, page } from '../page-handler.ts';
 import { traceTitle } from '../trace-graph.ts';
+import { changedListPage } from './changed-list.ts';
 
 /** How a thing is related to the one that led to it, upstream and downstream. */
 const RELATIONS: Readonly<Record<Exclude<TraceStep['relation'], 'start'>, readonly [up: string, down: string]>> = {
@@ -18,7 +19,8 @@ const RELATIONS: Readonly<Record<Exclude<TraceStep['relation'], 'start'>, readon
 export const trace: PageHandler = async (call, { id = '', direction: wanted, cursor }) => {
   const direction = wanted === 'upstream' ? 'upstream' : 'downstream';
   const found = await call('supply_trace', { epc: id, direction, cursor });
-  if (!found.ok) return found;
+  if (!found.ok)
+    return found.error.code === 'LIST_CHANGED' ? changedListPage(pageUrl('/trace', { id, direction })) : found;
   const { items, next } = found.value;
   const title = traceTitle(direction, items);
   const relation = ({ reachedFrom, relation }: TraceStep): Part => {

@@ -10,7 +10,7 @@ import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 /** A block whose transactions took less than this part of the view timeout has failed for another reason. */
 const SLOW_SHARE = 1 / 10;
 /** At one height. Without this bound, a transaction that fits into no view would stop the network. */
-const REPEATS_MAX = 2;
+const REPEATS_MAX = 1;
 
 export interface LateBlocks {
   /** Wraps the source for one block on `parent`. */

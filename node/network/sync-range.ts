@@ -98,17 +98,19 @@ function startRange(state: SyncState, peer: PublicKey, from: Height): Range {
   const countMax = state.shortRangePeers.has(peer) ? SYNC_SHORT_RANGE_BLOCKS_MAX : SYNC_RANGE_BLOCKS_MAX;
   const count = Math.min(targetOf(state, from - 1)! - from + 1 + SYNC_EXTRA_BLOCKS, countMax);
   const request = startRequest(state, peer, { type: 'range', from, count });
-  return { request, from, count, delivered: 0, block: null, hasPrefetched: false };
+  return { request, from, count, delivered: 0, block: null, isPrefetchDecided: false };
 }
 
 function prefetchAfter(state: SyncState, range: Range): void {
   const { request, count, frameCount } = range;
-  if (!frameCount || range.hasPrefetched || state.prefetch !== null) return;
-  range.hasPrefetched = true;
+  if (!frameCount || range.isPrefetchDecided || state.prefetch !== null) return;
+  range.isPrefetchDecided = true;
   const last = range.from + frameCount - 1;
   // A short response ends at the head of the chain. Consensus is about to bring the blocks after it.
   const isLong = frameCount === count || request.bytes >= SYNC_RANGE_BYTES;
-  if (!isLong || state.paused || isProbeDue(state) || targetOf(state, last) === null) return;
+  const isNeeded = last >= state.view.height && targetOf(state, last) !== null;
+  if (!isLong || !isNeeded || state.paused || isProbeDue(state)) return;
+  // The choice must know how this peer did, although its range has not ended yet.
   state.peerScores.recordLatency(request.peer, totalWaitMs(state, request) / frameCount);
   const peer = choosePeer(state, last + 1, [], false);
   if (peer !== null) state.prefetch = { range: startRange(state, peer, last + 1), firstFrame: null };

@@ -127,7 +127,7 @@ export interface Range {
   /** How many frames the response has; undefined until all of it has arrived. */
   frameCount?: number | undefined;
   /** Whether the range after this one has been considered for a {@link Prefetch}, which happens once. */
-  hasPrefetched: boolean;
+  isPrefetchDecided: boolean;
 }
 
 /** A range that was requested while the one before it is being applied. It is not judged before its turn has come. */

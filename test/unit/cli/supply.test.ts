@@ -781,6 +781,8 @@ describe('capture', () => {
         /\/10\/CHEESE was shipped, and a recall concerns it\. Made from what was recalled: .*\/10\/MILK, by orchard/,
       ),
     ]);
+    const checked = await rpc.call('supply_checkRecalls', { epcs: ['no id', cheese!, milk!] });
+    expect(checked).toMatchObject({ value: ['unknown', 'madeFrom', 'itself'] });
   });
 
   it('warns if goods are shipped to somebody outside the network, also if the node limits lookups', async () => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HtmlPage, RpcCall } from '../../../explorer/page-handler.ts';
 import { recall } from '../../../explorer/pages/recall.ts';
+import { trace } from '../../../explorer/pages/trace.ts';
 import { err, ok, unwrap } from '../../../ledger/types/errors.ts';
 import { LOT, SERIAL } from '../ledger/modules/supply/ids.ts';
 import { useFastClock } from '../node/fast-clock.ts';
@@ -41,4 +42,24 @@ test('the summary does not grow with the number of lots and holders, and says wh
   const [large, larger] = [await withLots(2_000), await withLots(4_000)];
   expect(larger.length).toBe(large.length);
   for (const what of ['lots', 'contacts']) expect(larger).toContain(`only 1000 of 4001 ${what}`);
+});
+
+test('the summary leaves the walk of the first page to the link to the next one', async () => {
+  let walks = 0;
+  const continued: string[] = [];
+  const counting: RpcCall = async (method, params) => {
+    if (method !== 'supply_recall') return call(method, params);
+    const { cursor } = params as { cursor?: string };
+    if (cursor) continued.push(cursor);
+    return ok({ items: [START], next: cursor ? null : `walk${++walks}` }) as never;
+  };
+  expect((unwrap(await recall(counting, { id: SERIAL(9) })) as HtmlPage).body.markup).toContain('cursor=walk1');
+  expect(continued).toEqual(['walk2']);
+});
+
+test.each([recall, trace])('a list that has changed links to its first page', async handler => {
+  const changed: RpcCall = async () => err({ code: 'LIST_CHANGED', message: 'changed', hint: '' });
+  const { markup } = (unwrap(await handler(changed, { id: SERIAL(9), cursor: 'MQ' })) as HtmlPage).body;
+  expect(markup).toMatch(new RegExp(`href="/${handler.name}\\?id=.*Begin again`));
+  expect(markup).not.toContain('cursor');
 });

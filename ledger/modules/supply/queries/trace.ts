@@ -364,9 +364,16 @@ interface WalkPage<T> extends Page<T> {
 
 const CHECKSUM_BYTES = 6;
 
-/** The order of the ids does not matter: whoever has read the same things in another order has missed none. */
-function addToChecksum(checksum: number, id: string): number {
-  const digest = sha256Text(id);
+/** What a caller that has read a step relies on: the thing, and whether it is affected. */
+interface Identified {
+  readonly id: string;
+  readonly reason?: string;
+  readonly void?: boolean;
+}
+
+/** The order of the steps does not matter: whoever has read the same things in another order has missed none. */
+function addToChecksum(checksum: number, step: Identified): number {
+  const digest = sha256Text(`${step.id} ${step.reason} ${step.void}`);
   let sum = checksum;
   for (let i = 0; i < CHECKSUM_BYTES; i++) sum += digest.charCodeAt(i) * 256 ** i;
   return sum % 256 ** CHECKSUM_BYTES;
@@ -389,7 +396,7 @@ export interface Walk<T> {
 }
 
 /** Splits a walk into pages. The cursor is a number of steps. `present` is called only for steps on a page. */
-export function pagedWalk<S extends { readonly id: string }, T>(steps: Findings<S>, present: (step: S) => T): Walk<T> {
+export function pagedWalk<S extends Identified, T>(steps: Findings<S>, present: (step: S) => T): Walk<T> {
   let position = 0;
   let checksum = 0;
   let next = steps.next();
@@ -410,7 +417,7 @@ export function pagedWalk<S extends { readonly id: string }, T>(steps: Findings<
         if (next.value === TRUNCATED) return items.length === 0 ? null : pageUntil(String(position));
         if (position === end) return pageUntil(String(end));
         position += 1;
-        checksum = addToChecksum(checksum, next.value.id);
+        checksum = addToChecksum(checksum, next.value);
         if (position === start) checksumBefore = checksum;
         if (position <= start) continue;
         const item = present(next.value);

@@ -178,7 +178,7 @@ test('long transactions that are not slow for their size get their share, and th
   expect(await built()).toEqual([long.id]);
 });
 
-test('a transaction that was too slow for its view is built into two more blocks, at the cost of its member', async () => {
+test('a transaction that was too slow for its view is built into one more block, at the cost of its member', async () => {
   const { built } = builder(ENGINE_PARAMS_DEFAULT);
   vi.spyOn(capture, 'apply').mockImplementation(() => {
     clock += 1_500;
@@ -187,10 +187,10 @@ test('a transaction that was too slow for its view is built into two more blocks
   const event = receive(1, ids(2_000, 'urn:epc:id:sgtin:7777777.011111.'));
   const slow = transaction(clerk, [op(capture, { type: 'event', event, ignoreFields: [] })]);
   const other = pay(alice, 1n);
-  for (const waiting of [[slow], [other], []]) expect(await built(...waiting)).toContain(slow.id);
+  for (const waiting of [[slow], [other]]) expect(await built(...waiting)).toContain(slow.id);
   expect(await built()).toEqual([other.id]);
-  // More than the pause for two attempts.
-  clock += 90_000;
+  // More than the pause for one attempt.
+  clock += 50_000;
   expect(await built()).toEqual([other.id]);
 });
 

@@ -9,6 +9,7 @@ import {
   RESPONSE_BYTES_MAX,
   SNAPSHOT_FETCHES,
   STREAM_WINDOW_BYTES_MAX,
+  SYNC_RANGE_BLOCKS_MAX,
 } from '../../../../node/limits.ts';
 import { encodeFrames } from '../../../../node/network/framing.ts';
 import type { NetworkHandlers } from '../../../../node/network/network.ts';
@@ -169,6 +170,25 @@ describe('requests', () => {
       await wait(30);
     }
     expect(results).toEqual(new Array(30).fill(true));
+  });
+
+  it.each([
+    [SYNC_RANGE_BLOCKS_MAX, SYNC_RANGE_BLOCKS_MAX],
+    [2 * SYNC_RANGE_BLOCKS_MAX, undefined],
+  ])('of %i tiny frames are read ahead only as far as a range of blocks goes', async (count, reported) => {
+    const { server, client } = await startPair(async function* () {
+      for (let i = 0; i < count; i++) yield Uint8Array.of(1);
+    });
+    let received = 0;
+    let frameCount: number | undefined;
+    const response = client.network.request(server.key, utf8('?'), live, (bytes, frames) => {
+      received += bytes;
+      frameCount = frames;
+    });
+    let read = 0;
+    for await (const _ of response)
+      if (read++ === 0) await eventually('all has arrived', () => received === 5 * count + 4);
+    expect([read, frameCount]).toEqual([count, reported]);
   });
 
   it('fail if the response is too large', async () => {

@@ -162,6 +162,33 @@ describe('a prefetch', () => {
     expect(prefetching().verdict('bad')).toEqual(['cancel', 'a lied', 'cancel', 'ask b 1+10']);
   });
 
+  it('is cancelled if its peer has been banned meanwhile', () => {
+    const sync = prefetching();
+    sync.wanted(BLOCKS[9]!, 'b');
+    expect(sync.frame(Uint8Array.of(7))).toContain('b lied');
+    expect(finishFirst(sync)).toEqual(['cancel', 'ask a 2+9']);
+  });
+
+  it('is not made while a probe is due', () => {
+    const sync = harness('a');
+    sync.proven(100, 'a');
+    const prefetched = Array.from({ length: 33 }, (_, i) => {
+      const request = sync.last;
+      sync.deliver(i + 1, SYNC_HEDGE_MS / 2);
+      const effects = sync.received(SYNC_RANGE_BYTES, 1);
+      sync.ended(null, request);
+      return effects.length;
+    });
+    expect(prefetched.join('')).toBe(`${'1'.repeat(30)}011`);
+  });
+
+  it('is not made of blocks that the ledger has', () => {
+    const sync = harness('a');
+    sync.proven(10, 'a');
+    sync.view.height = 3;
+    expect(sync.received(SYNC_RANGE_BYTES, 2)).toEqual([]);
+  });
+
   it('is cancelled if sync pauses or stops', () => {
     const sync = prefetching();
     sync.step({ type: 'paused' });

@@ -72,10 +72,10 @@ test('a walk goes on however often others begin the same one', async () => {
   expect(found).toEqual(['a']);
 });
 
-/** A node whose walk finds these letters. A page ends at each space. */
+/** A node whose walk finds these letters; capitals are void. A page ends at each space. */
 function nodeFinding(letters: string) {
-  function* steps(): Findings<{ id: string }> {
-    for (const id of letters) yield id === ' ' ? undefined : { id };
+  function* steps(): Findings<{ id: string; void: boolean }> {
+    for (const id of letters) yield id === ' ' ? undefined : { id: id.toLowerCase(), void: id < 'a' };
   }
   const begin = () => pagedWalk(steps(), ({ id }) => id);
   const pages = createWalkPager(
@@ -97,6 +97,7 @@ test.each([
   ['acd', 'LIST_CHANGED'],
   ['axbcd', 'LIST_CHANGED'],
   [' a c d', 'LIST_CHANGED'],
+  ['aBcd', 'LIST_CHANGED'],
   ['d', 'LIST_CHANGED'],
 ])('after a and b were read elsewhere, a walk that finds "%s" goes on with %s', async (letters, expected) => {
   const { next } = unwrap(await nodeFinding('abcd')());
