@@ -53,7 +53,7 @@ const DOT_SEGMENT = /^[^:]+:\/\/[^?#]*\/(?:\.|%2e){1,2}(?:[/?#]|$)/i;
 const ESCAPED = /[^A-Za-z0-9'\-.;=_]/;
 const encodedChar = (code: number): string =>
   String.fromCharCode(code).replace(ESCAPED, `%${code.toString(16).toUpperCase().padStart(2, '0')}`);
-/** Without a table, an event full of escapes would take twice as long. */
+/** A table, because one event can have hundreds of thousands of escapes. */
 const ENCODED_ASCII = Array.from({ length: 128 }, (_, code) => encodedChar(code));
 
 /** Percent-encodes a value for the canonical link: everything except letters, digits and `' - . ; = _`. */

@@ -419,6 +419,14 @@ describe('state', () => {
     expect(get).not.toHaveBeenCalled();
   });
 
+  test('token_list does not look up the entries that it has listed', async () => {
+    const { ledger, call } = await rpcServer();
+    const get = vi.fn(ledger.state.newest().get);
+    vi.spyOn(ledger.state, 'newest').mockReturnValue({ get });
+    expect((await call('token_list')).items).not.toEqual([]);
+    expect(get).not.toHaveBeenCalledWith(expect.stringContaining('tokens/token/'));
+  });
+
   test('kv_list shows nothing of a block that becomes final during the call, except for a renewal', async () => {
     const { ledger, call } = await rpcServer();
     const status = ledger.chain.status();
