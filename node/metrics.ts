@@ -236,6 +236,11 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     ({ cache }) => cache.bytes,
   );
   gauge(
+    'quorate_ledger_supply_index_memory_bytes',
+    'Estimate of the memory that the ordered keys of the supply chain take',
+    ({ cache }) => cache.keyPages.bytes,
+  );
+  gauge(
     'quorate_ledger_state_pages',
     'Parts of the state that are swapped out to the disk',
     ({ cache }) => cache.pages,

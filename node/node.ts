@@ -119,7 +119,7 @@ async function compose(
   onStop(() => cache.close());
   const chain = await resumeChain(genesis, store, cache, progressLog(log));
   await applySuccessions(chain, spec.certificate, store, cache);
-  const supply = await createSupplyIndex(chain, store);
+  const supply = await createSupplyIndex(chain, store, cache.keyPages);
   const tokenNames = await createTokenNames(store);
   const clock = createNetworkClock(genesis.consensus.params.driftMs, chain.rules.quorum, log);
   const now = () => agreement.now();

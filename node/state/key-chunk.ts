@@ -26,16 +26,22 @@ interface Place {
 }
 
 export class KeyChunk {
-  /** No key of the chunk is before this one. */
-  readonly start: string;
   private bytes: Bytes;
   /** How many of the bytes are in use. */
   private end: number;
 
-  constructor(start: string, bytes: Bytes = new Uint8Array(0)) {
-    this.start = start;
+  constructor(bytes: Bytes = new Uint8Array(0)) {
     this.bytes = bytes;
     this.end = bytes.length;
+  }
+
+  /** What the constructor takes. It is valid until the next change. */
+  get encoded(): Bytes {
+    return this.bytes.subarray(0, this.end);
+  }
+
+  get memoryBytes(): number {
+    return this.bytes.length;
   }
 
   get isEmpty(): boolean {
@@ -84,7 +90,7 @@ export class KeyChunk {
   }
 
   /** Moves the last keys to a new chunk. */
-  split(): KeyChunk {
+  split(): readonly [start: string, last: KeyChunk] {
     // Keys are often added in ascending order. Then the first chunk is complete, so it keeps more of them than the other.
     const offsets = this.offsets((this.end * 3) / 4);
     const at = offsets.at(-1)!;
@@ -93,11 +99,11 @@ export class KeyChunk {
     const bytes = new Uint8Array(HEADER_BYTES + length + others.length);
     bytes.set(code.subarray(0, length), HEADER_BYTES);
     bytes.set(others, HEADER_BYTES + length);
-    const last = new KeyChunk(decodeKey(code, length), bytes);
+    const last = new KeyChunk(bytes);
     last.writeHeader(0, 0, length);
     this.bytes = this.bytes.slice(0, at);
     this.end = at;
-    return last;
+    return [decodeKey(code, length), last];
   }
 
   /** Visits the keys from `first` on, until `visit` returns false. Returns whether it never did. */

@@ -1,12 +1,13 @@
 /**
- * An ordered set of state keys in memory. With it a query of the supply module can read many keys in one synchronous
- * step, during which the state does not change; the database can list keys only asynchronously. There are a few keys
- * for each recorded event, so they are compressed, and outside of the JavaScript heap.
+ * An ordered set of state keys. With it a query of the supply module can read many keys in one synchronous step, during
+ * which the state does not change; the database can list keys only asynchronously. It is a B+ tree whose pages are freed
+ * when they are empty, and never merged (Johnson and Shasha, 1993).
  */
-import { lowerBound } from '../../ledger/types/lower-bound.ts';
+import { type Child, KeyBranch } from './key-branch.ts';
 import { KeyChunk } from './key-chunk.ts';
+import type { KeyPage, KeyPages } from './key-pages.ts';
 
-/** Keys are ASCII text. Those that only limit a list can be any text. */
+/** Keys are ASCII text. Those that only limit a list can be any text. All methods can throw SWAP_READ_FAILED. */
 export interface OrderedKeys {
   readonly size: number;
   /** Adding a key that is there, or deleting one that is not, changes nothing. */
@@ -18,50 +19,80 @@ export interface OrderedKeys {
   listBack(prefix: string, before: string | null, limit: number): string[];
 }
 
-export function orderedKeys(): OrderedKeys {
-  const chunks = [new KeyChunk('')];
+type Change = 'add' | 'delete';
+type Direction = 'ascend' | 'descend';
+
+export function orderedKeys(pages: KeyPages): OrderedKeys {
+  let root = pages.create(new KeyChunk());
   let size = 0;
 
-  /** The index of the chunk to which a key belongs. */
-  const chunkOf = (key: string): number => lowerBound(chunks.length, i => chunks[i]!.start <= key) - 1;
+  /** Returns what takes the place of a child that has become full or empty; null if it is neither. */
+  function rebalance(child: Child<KeyPage>): Child<KeyPage>[] | null {
+    const node = pages.read(child.page);
+    if (node.isEmpty) {
+      pages.free(child.page);
+      return [];
+    }
+    if (!node.isFull) return null;
+    const [start, last] = node.split();
+    pages.markChanged(child.page);
+    return [child, { start, page: pages.create(last) }];
+  }
+
+  /** Returns whether anything has changed. The caller then has to rebalance the page. */
+  function changePage(page: KeyPage, change: Change, key: string): boolean {
+    const node = pages.read(page);
+    const hasChanged = node instanceof KeyChunk ? node[change](key) : changeBranch(node, change, key);
+    if (hasChanged) pages.markChanged(page);
+    return hasChanged;
+  }
+
+  function changeBranch(branch: KeyBranch<KeyPage>, change: Change, key: string): boolean {
+    const at = branch.indexOf(key);
+    const child = branch.children[at]!;
+    if (!changePage(child.page, change, key)) return false;
+    const replacement = rebalance(child);
+    if (replacement !== null) branch.splice(at, 1, ...replacement);
+    return true;
+  }
+
+  function changeTree(change: Change, key: string): void {
+    if (changePage(root, change, key)) {
+      size += change === 'add' ? 1 : -1;
+      const children = rebalance({ start: '', page: root });
+      if (children !== null) root = pages.create(children.length === 0 ? new KeyChunk() : new KeyBranch(children));
+    }
+    pages.evict();
+  }
+
+  /** Like {@link KeyChunk.ascend} and {@link KeyChunk.descend}. */
+  function walk(page: KeyPage, direction: Direction, from: string, visit: (key: string) => boolean): boolean {
+    const node = pages.read(page);
+    if (node instanceof KeyChunk) return node[direction](from, visit);
+    const { children } = node;
+    for (let at = node.indexOf(from); at >= 0 && at < children.length; at += direction === 'ascend' ? 1 : -1)
+      if (!walk(children[at]!.page, direction, from, visit)) return false;
+    return true;
+  }
+
+  function collect(direction: Direction, from: string, prefix: string, limit: number): string[] {
+    const found: string[] = [];
+    walk(root, direction, from, key => key.startsWith(prefix) && found.push(key) < limit);
+    pages.evict();
+    return found;
+  }
 
   return {
     get size() {
       return size;
     },
-    add(key) {
-      const at = chunkOf(key);
-      const chunk = chunks[at]!;
-      if (!chunk.add(key)) return;
-      size += 1;
-      if (chunk.isFull) chunks.splice(at + 1, 0, chunk.split());
-    },
-    delete(key) {
-      const at = chunkOf(key);
-      const chunk = chunks[at]!;
-      if (!chunk.delete(key)) return;
-      size -= 1;
-      if (chunk.isEmpty && at > 0) chunks.splice(at, 1);
-    },
-    list(prefix, after, limit) {
-      const { found, visit } = collector(prefix, limit);
-      const first = after !== null && after >= prefix ? `${after}\0` : prefix;
-      for (let at = chunkOf(first); at < chunks.length && chunks[at]!.ascend(first, visit); ) at++;
-      return found;
-    },
+    add: key => changeTree('add', key),
+    delete: key => changeTree('delete', key),
+    list: (prefix, after, limit) =>
+      collect('ascend', after !== null && after >= prefix ? `${after}\0` : prefix, prefix, limit),
     listBack(prefix, before, limit) {
-      const { found, visit } = collector(prefix, limit);
       const prefixEnd = `${prefix}\uffff`;
-      const end = before !== null && before < prefixEnd ? before : prefixEnd;
-      for (let at = chunkOf(end); at >= 0 && chunks[at]!.descend(end, visit); ) at--;
-      return found;
+      return collect('descend', before !== null && before < prefixEnd ? before : prefixEnd, prefix, limit);
     },
   };
-}
-
-/** Collects up to `limit` keys. `visit` returns whether there may be more. */
-function collector(prefix: string, limit: number) {
-  const found: string[] = [];
-  const visit = (key: string): boolean => key.startsWith(prefix) && found.push(key) < limit;
-  return { found, visit };
 }

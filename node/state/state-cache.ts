@@ -10,6 +10,7 @@ import { flattenBranch, leafBytesOf, memoryOf, pageChanges, pageIn, pageOut } fr
 import type { Tree } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { openSwap, type Swap } from '../storage/swap.ts';
+import { createKeyPages, type KeyPages } from './key-pages.ts';
 import { createPageStore, type StoredPage } from './page-store.ts';
 import { swapChunks } from './swapped-ids.ts';
 
@@ -23,6 +24,8 @@ const STATE_SLICE_BRANCHES = 2_000;
  */
 const STATE_FREE_BYTES = 64 * 1024 * 1024;
 const STATE_FREE_SHARE = 1 / 4;
+/** Ordered keys get this share of the limit in addition. Most of it is outside of the JavaScript heap. */
+const ORDERED_KEYS_SHARE = 1 / 4;
 
 export interface StateCache {
   readonly bytesMax: number;
@@ -32,8 +35,10 @@ export interface StateCache {
   readonly pages: number;
   /** Size of the swap file, including freed space. */
   readonly diskBytes: number;
-  /** Branches and long values read from the disk since the start. */
+  /** Branches, long values and pages of ordered keys read from the disk since the start. */
   readonly reads: number;
+  /** Keeps ordered keys in the same swap file. */
+  readonly keyPages: KeyPages;
   /** Keeps the ids of the deduplication window in the same swap file. */
   readonly idChunks: ChunkStore;
   /** Chunks of ids read from the disk since the start. */
@@ -84,7 +89,8 @@ export async function openStateCache(
     if (!closed) fatal(error);
   }
 
-  const pages = createPageStore(swap, { failed, didRead: () => reads++ });
+  const events = { failed, didRead: () => reads++ };
+  const pages = createPageStore(swap, events);
 
   class SwappedPage implements Page {
     readonly stored: StoredPage;
@@ -230,6 +236,7 @@ export async function openStateCache(
     get reads() {
       return reads;
     },
+    keyPages: createKeyPages(swap, events, ORDERED_KEYS_SHARE * bytesMax),
     idChunks: swapChunks(swap, { failed, didRead: () => idChunkReads++ }),
     get idChunkReads() {
       return idChunkReads;

@@ -1,6 +1,6 @@
 /**
  * Gives queries of the supply module access to the newest final state. A query reads many keys in one synchronous step,
- * so the keys that queries list are kept in order in memory; the values come from the state tree.
+ * so the keys that queries list are kept in order beside the database; the values come from the state tree.
  */
 import type { Chain } from '../../ledger/chain.ts';
 import type { Reader, Row } from '../../ledger/modules/supply/queries/reader.ts';
@@ -9,6 +9,7 @@ import { listedKeys } from '../../ledger/modules/supply/queries/uncounted.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { SupplyReader } from '../rpc/ports.ts';
 import type { Store } from '../storage/store.ts';
+import type { KeyPages } from './key-pages.ts';
 import { orderedKeys } from './ordered-keys.ts';
 
 const PREFIX = 'supply/';
@@ -25,8 +26,9 @@ export interface SupplyIndex extends SupplyReader {
 export async function createSupplyIndex(
   chain: Pick<Chain, 'final'>,
   store: Pick<Store, 'listState'>,
+  pages: KeyPages,
 ): Promise<SupplyIndex> {
-  const keys = orderedKeys();
+  const keys = orderedKeys(pages);
 
   function readerOf(get: Reader['get']): Reader {
     // Reads the value on access, as most queries need only the keys.

@@ -28,6 +28,8 @@ const FOUND_MAX = 10_000;
 
 /** Followed by `<scale>/<from>/<duration>/`, and by what follows the id in the key of the entry. */
 const timelinePrefix = (family: Family, idSegment: string): string => `timeline/${family}/${idSegment}/`;
+/** Listed once new containments of a thing go into its timelines. */
+const reusedKey = (idSegment: string): string => `timeline/reused/${idSegment}/`;
 /** Listed once both timelines of a thing have all its earlier containments. */
 const completeKey = (idSegment: string): string => `timeline/complete/${idSegment}/`;
 /** Followed by `<container>/<hash>/<thing>` for the containments that an event has ended. */
@@ -127,19 +129,19 @@ const DECLARATION = 'supply/declaration/';
 
 /** Keeps the timelines up to date in `keys`, which `reader` lists. Containments are never deleted from the state. */
 export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (key: string) => void>): Timelines {
-  /** As key segments. */
-  const reused = new Set<string>();
+  let isAnyReused = false;
+  const isReused = (idSegment: string): boolean => reader.list(reusedKey(idSegment), null, 1).length > 0;
   const backfills = new Set<Coroutine<void>>();
 
   /** `isChange`: the containment may be listed already, as one that has not ended. */
   function index(stayKey: string, value: Bytes, isChange = false): void {
-    if (reused.size === 0) return;
+    if (!isAnyReused) return;
     const thing = stayKey.slice(STAY.length).split('/');
     const [container, record] = thing.splice(-2) as [string, string];
     const guest = `${record}/${thing.join('/')}`;
     const places: (readonly [timeline: string, rest: string])[] = [];
-    if (reused.has(container)) places.push([timelinePrefix('guest', container), guest]);
-    if (reused.has(thing[0]!))
+    if (isReused(container)) places.push([timelinePrefix('guest', container), guest]);
+    if (isReused(thing[0]!))
       places.push([timelinePrefix('stay', thing[0]!), stayKey.slice(`${STAY}${thing[0]}/`.length)]);
     if (places.length === 0) return;
     const entry = decodeTrusted(containmentEntry, value);
@@ -195,8 +197,9 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
   function markReused(entries: Entries): readonly string[] {
     const packed = new Set<string>();
     for (const [key] of entries) if (key.startsWith(GUEST)) packed.add(segmentAfter(GUEST, key));
-    const added = [...packed].filter(container => !reused.has(container) && hasManyPackings(container));
-    for (const container of added) reused.add(container);
+    const added = [...packed].filter(container => !isReused(container) && hasManyPackings(container));
+    for (const container of added) keys.add(reusedKey(container));
+    isAnyReused ||= added.length > 0;
     return added;
   }
 

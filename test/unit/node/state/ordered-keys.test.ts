@@ -3,9 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { sha256Hex } from '#crypto';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { type OrderedKeys, orderedKeys } from '../../../../node/state/ordered-keys.ts';
+import { keyPagesInMemory } from './memory-swap.ts';
 
-function keysOf(initial: Iterable<string>): OrderedKeys {
-  const keys = orderedKeys();
+function keysOf(initial: Iterable<string>, bytesMax?: number): OrderedKeys {
+  const keys = orderedKeys(keyPagesInMemory(bytesMax));
   for (const each of initial) keys.add(each);
   return keys;
 }
@@ -24,7 +25,7 @@ const listedBack = (keys: Iterable<string>, prefix: string, before: string | nul
 
 describe('ordered keys', () => {
   test('an empty set can grow and shrink again', () => {
-    const keys = orderedKeys();
+    const keys = orderedKeys(keyPagesInMemory());
     keys.delete('a');
     expect([keys.size, keys.list('', null, 10)]).toEqual([0, []]);
     keys.add('a');
@@ -46,11 +47,15 @@ describe('ordered keys', () => {
     expect(seen).toEqual(all);
   });
 
-  test('equal a plain set after any changes', () => {
+  test.for([
+    { bytesMax: Number.POSITIVE_INFINITY, padding: 0, numRuns: 100 },
+    { bytesMax: 0, padding: 0, numRuns: 20 },
+    { bytesMax: 64 * 1024, padding: 950, numRuns: 30 },
+  ])('equal a plain set after any changes, in $bytesMax bytes of memory', ({ bytesMax, padding, numRuns }) => {
     // Many keys end with a hash, so that they fill several chunks.
     const key = fc
       .tuple(fc.stringMatching(/^[ab]\/[a-d]{0,4}$/), fc.constantFrom('', '/', '/~'))
-      .map(([name, end]) => (end === '/' ? `${name}/${sha256Hex(utf8(name))}` : name + end));
+      .map(([name, end]) => (end === '/' ? `${name}/${sha256Hex(utf8(name))}${'x'.repeat(padding)}` : name + end));
     const change = fc.record({ key, present: fc.boolean() });
     const query = fc.record({
       prefix: fc.constantFrom('', 'a', 'a/', 'b/a', 'c', 'a/abc'),
@@ -64,7 +69,7 @@ describe('ordered keys', () => {
         fc.array(query),
         (initial, changes, questions) => {
           const model = new Set(initial);
-          const keys = keysOf(initial);
+          const keys = keysOf(initial, bytesMax);
           for (const each of changes) {
             if (each.present) model.add(each.key);
             else model.delete(each.key);
@@ -78,12 +83,13 @@ describe('ordered keys', () => {
           }
         },
       ),
+      { numRuns },
     );
   });
 
   test('many keys can be added in any order and deleted again', () => {
     const all = Array.from({ length: 20_000 }, (_, i) => `k/${(i * 7_919) % 20_000}`);
-    const keys = orderedKeys();
+    const keys = orderedKeys(keyPagesInMemory());
     for (const each of all) keys.add(each);
     expect(keys.list('k/', 'k/19', 3)).toEqual(listed(all, 'k/', 'k/19', 3));
     for (const each of all.slice(0, 15_000)) keys.delete(each);

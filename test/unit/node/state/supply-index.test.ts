@@ -5,7 +5,8 @@ import { uncountedPrefix } from '../../../../ledger/modules/supply/queries/uncou
 import { emptyTree, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { createSupplyIndex } from '../../../../node/state/supply-index.ts';
-import { collectGarbage } from '../../../garbage-collection.ts';
+import { memoryInUse } from '../../../garbage-collection.ts';
+import { keyPagesInMemory } from './memory-swap.ts';
 
 test('queries see the newest final state, at the start and after each block', async () => {
   const stored = Array.from({ length: 2_500 }, (_, i) => `supply/class/${String(i).padStart(4, '0')}`);
@@ -18,7 +19,7 @@ test('queries see the newest final state, at the start and after each block', as
       return page.map(key => [key, utf8(key)] as const);
     },
   };
-  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store);
+  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
   expect(pages).toEqual([1_000, 1_000, 500]);
   expect(
     index
@@ -56,7 +57,7 @@ test('entries that queries never list are not in the lists, and are skipped at t
     },
   };
   const chain = { final: { tree: emptyTree } };
-  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store);
+  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
   index.apply(new Map([['supply/item/new', utf8('')]]));
   const families = index
     .newest()
@@ -70,7 +71,7 @@ test('queries find lots without a quantity by place, at the start and after each
   const key = (lot: string) => `supply/moved/${lot}/transit/beta/acme/${'0'.repeat(64)}`;
   const store = { listState: async () => [[key('A'), utf8('')]] as const };
   const chain = { final: { tree: update(emptyTree, new Map([[key('A'), utf8('')]])) } };
-  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store);
+  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
   const prefix = uncountedPrefix('transit/beta');
   const lots = () =>
     index
@@ -86,7 +87,8 @@ test('queries find lots without a quantity by place, at the start and after each
 
 test('an event that names one item takes less than 64 bytes of memory', async () => {
   const none = { listState: async () => [] };
-  const index = await createSupplyIndex({ final: { tree: emptyTree } } as Pick<Chain, 'final'>, none);
+  const pages = keyPagesInMemory(Number.POSITIVE_INFINITY);
+  const index = await createSupplyIndex({ final: { tree: emptyTree } } as Pick<Chain, 'final'>, none, pages);
   const keysOf = (event: number): readonly string[] => {
     const hash = sha256Hex(utf8(String(event)));
     const time = String(1_769_860_795_000 + event * 37).padStart(15, '0');
@@ -95,11 +97,7 @@ test('an event that names one item takes less than 64 bytes of memory', async ()
   /** Returns the memory in use after these events. */
   const record = (from: number, until: number): number => {
     for (let event = from; event < until; event++) index.apply(new Map(keysOf(event).map(key => [key, utf8('')])));
-    // Arrays that the first collection finds are released during the second.
-    collectGarbage();
-    collectGarbage();
-    const { heapUsed, arrayBuffers } = process.memoryUsage();
-    return heapUsed + arrayBuffers;
+    return memoryInUse();
   };
   const before = record(0, 20_000);
   expect((record(20_000, 80_000) - before) / 60_000).toBeLessThan(64);

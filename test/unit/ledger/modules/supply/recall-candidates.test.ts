@@ -9,6 +9,7 @@ import { listedKeys } from '../../../../../ledger/modules/supply/queries/uncount
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
 import { orderedKeys } from '../../../../../node/state/ordered-keys.ts';
+import { keyPagesInMemory } from '../../../node/state/memory-swap.ts';
 import { attach, commission, declared, inspect, pack, transform, unpack } from './event-builders.ts';
 import { captureAll, createSupplyLedger, type Ledger } from './harness.ts';
 import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
@@ -19,7 +20,7 @@ const CRATES = 'urn:epc:idpat:grai:4012345.55555.*';
 const ofLot = (serial: number | string, lot: string) => `https://id.gs1.org/01/04012345222227/10/${lot}/21/${serial}`;
 /** Lists keys as a node does, and counts the keys and values that are read. */
 function readerOf(ledger: Ledger): Reader & { reads: number } {
-  const keys = orderedKeys();
+  const keys = orderedKeys(keyPagesInMemory());
   for (const key of Object.keys(ledger.dump(/^supply\//)).flatMap(listedKeys)) keys.add(key);
   function rows(found: readonly string[]) {
     reader.reads += found.length;

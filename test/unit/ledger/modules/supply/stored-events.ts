@@ -13,6 +13,7 @@ import type { ChainReader, SupplyReader } from '../../../../../node/rpc/ports.ts
 import { chainReader } from '../../../../../node/rpc-adapters.ts';
 import { createSupplyIndex } from '../../../../../node/state/supply-index.ts';
 import type { Store } from '../../../../../node/storage/store.ts';
+import { keyPagesInMemory } from '../../../node/state/memory-swap.ts';
 import { open } from '../../../node/storage/fixtures.ts';
 import { alice, applyTransactions, op, readGenesis, type TestAccount, transaction } from '../../fixtures.ts';
 
@@ -69,7 +70,7 @@ export async function storedEvents(directory: string, from?: StoredEvents): Prom
     waiters: {},
     now: Date.now,
   };
-  const supply = await createSupplyIndex(chain, store);
+  const supply = await createSupplyIndex(chain, store, keyPagesInMemory());
   const record: StoredEvents['record'] = async (transactions, time = state.header.time + 1_000) => {
     const next = applyTransactions(rulesOf(genesis), state, transactions, time);
     state = next.state;

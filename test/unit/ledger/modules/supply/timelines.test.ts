@@ -16,6 +16,7 @@ import { type Bytes, EMPTY } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
 import { orderedKeys } from '../../../../../node/state/ordered-keys.ts';
 import { createSupplyIndex } from '../../../../../node/state/supply-index.ts';
+import { keyPagesInMemory } from '../../../node/state/memory-swap.ts';
 import { commission, declared, inspect, pack, unpack } from './event-builders.ts';
 import { at, createSupplyLedger, uriOf } from './harness.ts';
 import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
@@ -32,13 +33,13 @@ async function createIndexedLedger() {
   };
   function restart() {
     const keys = Object.keys(dump(/^supply\//));
-    return createSupplyIndex({ final: { tree: { get: state.get } } } as Pick<Chain, 'final'>, {
-      listState: async (_, after, limit) =>
-        keys
-          .filter(key => key > (after ?? ''))
-          .slice(0, limit)
-          .map(key => [key, state.get(key)!] as const),
-    });
+    const chain = { final: { tree: { get: state.get } } } as Pick<Chain, 'final'>;
+    const listState = async (_: string, after: string | null, limit: number) =>
+      keys
+        .filter(key => key > (after ?? ''))
+        .slice(0, limit)
+        .map(key => [key, state.get(key)!] as const);
+    return createSupplyIndex(chain, { listState }, keyPagesInMemory());
   }
   const index = await restart();
   return {
@@ -176,7 +177,7 @@ async function createPool(...crates: readonly string[]) {
 
 it('derives the same keys at a start as block by block', async () => {
   const { reader, restart } = await createPool(crate(1));
-  expect(timelineKeys(reader)).toHaveLength(1 + 4 * 10);
+  expect(timelineKeys(reader)).toHaveLength(2 + 4 * 10);
   expect(timelineKeys((await restart()).newest())).toEqual(timelineKeys(reader));
 });
 
@@ -234,7 +235,7 @@ it('finds what was put into a crate after its removal from a pallet was declared
 });
 
 it('leaves it to a query to read all keys if a period has very many', () => {
-  const keys = orderedKeys();
+  const keys = orderedKeys(keyPagesInMemory());
   keys.add('timeline/complete/a:b/');
   for (const i of range(10_001)) keys.add(`timeline/guest/a:b/1/${sortableTime(i)}/0/${i}`);
   const rows = (found: string[]) => found.map(key => ({ key, value: EMPTY }));
