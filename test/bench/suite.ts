@@ -41,6 +41,7 @@ import { benchSoak } from './soak.ts';
 import { benchState } from './state.ts';
 import { benchStateCache } from './state-cache.ts';
 import { benchSubscribers } from './subscribers.ts';
+import { benchSupplyIndex } from './supply-index.ts';
 import { benchSync } from './sync.ts';
 import { benchEvents, benchTps } from './tps.ts';
 import { benchUplink } from './uplink.ts';
@@ -251,6 +252,12 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { keys: 1_000_000, blocks: 100, valueBytes: 0 },
     short: null,
     run: benchStateCache,
+  }),
+  'supply-index': bench({
+    about: 'time to add a key to an index of the supply chain that is ten times larger than its memory',
+    defaults: { keys: 1_000_000 },
+    short: null,
+    run: benchSupplyIndex,
   }),
   rpc: bench({
     about: 'transactions that a node accepts per second in batches, and single calls per second',

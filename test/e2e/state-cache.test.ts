@@ -2,13 +2,16 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { stopNode } from '../../cli/network/process.ts';
+import { submitUntilFinal } from '../../client/submit.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { loadConfig } from '../../node/config.ts';
+import { objectEvent, signEvents } from '../bench/captures.ts';
 import { TOKEN } from '../funded-network.ts';
 import { eventually } from '../wait-until.ts';
 import { expectVerified } from './kill.ts';
 import { expectApplied, startLoad } from './load.ts';
 import {
+  callNode,
   createTestNetwork,
   expectNoEvidence,
   start,
@@ -59,4 +62,34 @@ it('a validator whose cache holds only a part of the state computes the same sta
   await expectNoEvidence(network.nodes);
   await stopAll(network);
   await expectVerified(small.home, chain);
+});
+
+it('a node finds the events of all items although their keys exceed its memory, also after a restart', async context => {
+  const network = await createTestNetwork(context, { validators: 1, senders: 1 });
+  const node = network.nodes[0]!;
+  appendFileSync(join(node.home, 'config.toml'), '\n[storage]\nstateCacheMb = 1\n');
+  await startAll(network);
+  const lists = Array.from({ length: 20 }, (_, event) =>
+    Array.from({ length: 200 }, (_, i) => `urn:example:${i}:${event}:${'x'.repeat(200)}`),
+  );
+  const ids: string[] = [];
+  for (const epcList of lists) {
+    const signed = signEvents(network.genesis.chainId, network.senders[0]!, [objectEvent(Date.now(), { epcList })]);
+    expect(unwrap(await submitUntilFinal(node.rpc, signed)).succeeded).toBe(true);
+    ids.push(signed.id);
+  }
+
+  async function expectFound(): Promise<void> {
+    for (const [i, epcList] of lists.entries()) {
+      const { items } = await callNode(node, 'supply_getEvents', { epc: epcList[10 * i]! });
+      expect(items).toMatchObject([{ transaction: ids[i] }]);
+    }
+    const bytes = await metric(node, 'quorate_ledger_supply_index_memory_bytes');
+    expect(bytes).toBeGreaterThan(200 * 1024);
+    expect(bytes).toBeLessThanOrEqual(256 * 1024);
+  }
+  await expectFound();
+  expect(await stopNode(node.home)).toBe('stopped');
+  await start(node);
+  await expectFound();
 });

@@ -8,7 +8,7 @@ import { proveState, stateProof, verifyStateProof } from '../../../../ledger/sta
 import { type Tree, treeFrom, treeRoot, treeSize, update } from '../../../../ledger/state/tree.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
-import { collectGarbage } from '../../../garbage-collection.ts';
+import { memoryInUse } from '../../../garbage-collection.ts';
 
 const keyOf = (i: number): string => `tokens/balance/QRT/qr1${i.toString(16).padStart(61, '0')}`;
 
@@ -20,12 +20,6 @@ function numbered(i: number): Bytes {
 
 function* entries(count: number): Generator<[string, Bytes]> {
   for (let i = 0; i < count; i++) yield [keyOf(i), numbered(i)];
-}
-
-function heap(): number {
-  collectGarbage();
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return heapUsed + arrayBuffers;
 }
 
 function blockTimes(tree: Tree, count: number): number[] {
@@ -42,11 +36,11 @@ function blockTimes(tree: Tree, count: number): number[] {
 
 describe.each([100_000, 1_000_000])('a state of %i keys', count => {
   test('updates fast, and has proofs of at most 4 KB', () => {
-    const before = heap();
+    const before = memoryInUse();
     const start = process.threadCpuUsage().user;
     const tree = treeFrom(entries(count));
     const buildMs = (process.threadCpuUsage().user - start) / 1000;
-    const keyBytes = (heap() - before) / count;
+    const keyBytes = (memoryInUse() - before) / count;
     expect(treeSize(tree)).toBe(count);
     const times = blockTimes(tree, count);
     const root = treeRoot(tree);
