@@ -10,6 +10,7 @@ import {
 import type { Change } from '../../ledger/modules/validators/change.ts';
 import { findOpenProposal } from '../../ledger/modules/validators/proposal.ts';
 import { tallyOf } from '../../ledger/modules/validators/tally.ts';
+import { Overlay } from '../../ledger/state/overlay.ts';
 import { quorumForEngine } from '../../ledger/types/certificate.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { Height, TransactionId } from '../../ledger/types/ids.ts';
@@ -51,28 +52,25 @@ export function validatorsAt(state: StateVersion): readonly RegisteredValidator[
   return activeSet.get(state)?.validators ?? [];
 }
 
-/** Heights that are searched at first for a former validator set, and keys that are read at a time. */
-const SEARCH_SPAN = 1_000;
-
 /**
  * The validators that decided the block after `height`. The newest state contains every validator set that ever
- * existed, by the height of the block that created it. Searches backwards in growing steps.
+ * existed, by the height of the block that created it. Searches by bisection.
  */
 export async function formerValidators(
   state: Pick<StateReader, 'list' | 'newest'>,
   height: Height,
 ): Promise<readonly RegisteredValidator[]> {
-  for (let [end, span] = [height, SEARCH_SPAN]; end >= 0; [end, span] = [end - span, 2 * span]) {
-    let last: Height | null = null;
-    for (let after = Math.max(-1, end - span); ; after = last) {
-      const sets = await state.list(SET_HISTORY_PREFIX, after < 0 ? null : setHistory.path(after), SEARCH_SPAN, height);
-      const found = sets.map(([key]) => formerSetHeight(key)).filter(since => since <= end);
-      last = found.at(-1) ?? last;
-      if (found.length < SEARCH_SPAN || last === null) break;
-    }
-    if (last !== null) return setHistory.get(state.newest(), last)!.validators;
+  const current = activeSet.get(state.newest());
+  if (current !== null && current.since <= height) return current.validators;
+  // A set was created at `found`, and none after `end` up to `height`.
+  let [found, end] = [0, height];
+  while (found < end) {
+    const middle = Math.floor((found + end) / 2);
+    const [next] = await state.list(SET_HISTORY_PREFIX, setHistory.path(middle), 1, height);
+    if (next !== undefined && formerSetHeight(next[0]) <= end) found = formerSetHeight(next[0]);
+    else end = middle;
   }
-  return [];
+  return setHistory.get(state.newest(), found)?.validators ?? [];
 }
 
 export function validatorMethods(state: StateReader, chain: ChainReader): Method[] {
@@ -121,11 +119,13 @@ function listProposals(state: StateReader, chain: ChainReader): Method {
       return entriesPage(state, 'validators/proposal/', request, context, view => {
         const { engine, now } = chain.status();
         const quorum = quorumForEngine(engine);
+        // An overlay decodes the validator set once, not for each vote.
+        const decoded = new Overlay(view);
         return id => {
           const proposal = findOpenProposal(view, id as TransactionId, now);
           if (proposal === null) return null;
           const { change, proposer, expires } = proposal;
-          const { votes, inFavour, needed } = tallyOf(view, quorum, proposal.votes);
+          const { votes, inFavour, needed } = tallyOf(decoded, quorum, proposal.votes);
           return {
             ...{ id, change: presentChange(change), proposer, until: formatTimestamp(expires) },
             ...{ votes, inFavour, needed },

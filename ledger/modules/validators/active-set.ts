@@ -1,5 +1,5 @@
-import { compareText } from '../../types/bytes.ts';
-import { ascending, type Codec, mapped, struct, uint } from '../../types/codec.ts';
+import { type Bytes, compareText } from '../../types/bytes.ts';
+import { ascending, type Codec, encode, mapped, struct, uint } from '../../types/codec.ts';
 import { type Height, height, type MemberId, memberId, type NodeId, publicKey } from '../../types/ids.ts';
 import { TOTAL_POWER_MAX, VALIDATORS_MAX, type Validator, type ValidatorSet } from '../../types/validator.ts';
 import { name } from '../names.ts';
@@ -27,9 +27,19 @@ export const power: Codec<number> = mapped(
 
 export const registeredValidator = struct<RegisteredValidator>({ key: publicKey, power, member: memberId, name });
 
+/** Each bond writes the whole set twice, but changes only one validator. Checking the names takes the longest. */
+const encodings = new WeakMap<RegisteredValidator, Bytes>();
+const encodedOnce: Codec<RegisteredValidator> = {
+  read: registeredValidator.read,
+  write(writer, value) {
+    if (!encodings.has(value)) encodings.set(value, encode(registeredValidator, value));
+    writer.raw(encodings.get(value)!);
+  },
+};
+
 const activeSetCodec = struct<ActiveSet>({
   since: height,
-  validators: ascending(registeredValidator, VALIDATORS_MAX, (a, b) => compareText(a.key, b.key)),
+  validators: ascending(encodedOnce, VALIDATORS_MAX, (a, b) => compareText(a.key, b.key)),
 });
 
 export const activeSet = entry(activeSetCodec, () => 'validators/set');

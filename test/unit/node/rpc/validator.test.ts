@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { putActiveSet } from '../../../../ledger/modules/validators/active-set.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { formerValidators } from '../../../../node/rpc/validator.ts';
@@ -25,4 +25,15 @@ test('finds the validators of any former height, however often or seldom they ch
     expect((await formerValidators(reader, height))[0]!.power, `${height}`).toBe(
       sinces.findLast(since => since <= height)! + 1,
     );
+  const list = vi.spyOn(reader, 'list');
+  await formerValidators(reader, 25_000);
+  expect(list.mock.results.flatMap(each => each.value).length).toBeLessThanOrEqual(Math.ceil(Math.log2(25_000)));
+});
+
+test('checks the names of unchanged validators only once, however often the set is written', () => {
+  const state = { get: () => null, set() {} };
+  putActiveSet(state, { since: 1, validators });
+  using checks = vi.spyOn(String.prototype, 'normalize');
+  putActiveSet(state, { since: 2, validators: validators.with(0, { ...validators[0]!, power: 99 }) });
+  expect(checks).toHaveBeenCalledTimes(1);
 });
