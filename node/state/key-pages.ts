@@ -6,12 +6,14 @@
 import { type Bytes, utf8 } from '../../ledger/types/bytes.ts';
 import { type DiskEvents, readAndReport, type Swap, type SwapPointer } from '../storage/swap.ts';
 import { KeyBranch } from './key-branch.ts';
-import { KeyChunk } from './key-chunk.ts';
+import { KeyLeaf } from './key-leaf.ts';
 
 /** The objects around the keys or children of a page in memory. */
 const PAGE_MEMORY = 320;
+/** A branch takes several times as long to read and write as a leaf. */
+const BRANCH_CHANCES = 16;
 
-export type KeyNode = KeyChunk | KeyBranch<KeyPage>;
+export type KeyNode = KeyLeaf | KeyBranch<KeyPage>;
 
 /** The fields are only for this file. */
 export interface KeyPage {
@@ -20,7 +22,8 @@ export interface KeyPage {
   node: KeyNode | null;
   /** Null: the disk has no current copy of it, nor of the pages above it. */
   stored: SwapPointer | null;
-  isUsed: boolean;
+  /** How often the hand of the clock passes it before it is swapped out. */
+  chances: number;
   /** Its position among the pages in memory, and the bytes for which it counts there. */
   slot: number;
   bytes: number;
@@ -34,7 +37,7 @@ export interface KeyPages {
   read(page: KeyPage): KeyNode;
   /** Must be called after a change of the page, or of any below it. */
   markChanged(page: KeyPage): void;
-  /** The page must have been read, and be empty. */
+  /** The page must be empty, and marked as changed. */
   free(page: KeyPage): void;
   /** Swaps out what exceeds the limit. Nodes that were read before, and their children, must not be used afterwards. */
   evict(): void;
@@ -73,11 +76,6 @@ export function createKeyPages(
     recount(page);
   }
 
-  function dropCopy(page: KeyPage): void {
-    if (page.stored !== null) swap.free(page.stored);
-    page.stored = null;
-  }
-
   const load = ({ isLeaf, stored }: KeyPage): KeyNode =>
     readAndReport(events, () => decodeNode(swap.readBytes(stored!), isLeaf));
 
@@ -97,27 +95,25 @@ export function createKeyPages(
       return bytes;
     },
     create(node) {
-      const page = detachedPage(node instanceof KeyChunk, null);
+      const page = detachedPage(node instanceof KeyLeaf, null);
       attach(page, node);
       return page;
     },
     read(page) {
-      page.isUsed = true;
+      page.chances = page.isLeaf ? 1 : BRANCH_CHANCES;
       return page.node ?? attach(page, load(page));
     },
     markChanged(page) {
-      dropCopy(page);
+      if (page.stored !== null) swap.free(page.stored);
+      page.stored = null;
       recount(page);
     },
-    free(page) {
-      dropCopy(page);
-      detach(page);
-    },
+    free: detach,
     evict() {
       while (bytes > bytesMax && !hasWriteFailed) {
         hand = (hand + 1) % resident.length;
         const page = resident[hand]!;
-        if (page.isUsed) page.isUsed = false;
+        if (page.chances > 0) page.chances--;
         else if (!hasResidentChild(page)) swapOut(page);
       }
     },
@@ -125,7 +121,7 @@ export function createKeyPages(
 }
 
 function detachedPage(isLeaf: boolean, stored: SwapPointer | null): KeyPage {
-  return { isLeaf, node: null, stored, isUsed: true, slot: -1, bytes: 0 };
+  return { isLeaf, node: null, stored, chances: 1, slot: -1, bytes: 0 };
 }
 
 const hasResidentChild = ({ node }: KeyPage): boolean =>
@@ -134,12 +130,14 @@ const hasResidentChild = ({ node }: KeyPage): boolean =>
 type StoredChild = readonly [start: string, isLeaf: boolean, stored: SwapPointer];
 
 function encodeNode(node: KeyNode): Bytes {
-  if (node instanceof KeyChunk) return node.encoded;
+  if (node instanceof KeyLeaf) return node.encoded;
   return utf8(JSON.stringify(node.children.map(({ start, page }): StoredChild => [start, page.isLeaf, page.stored!])));
 }
 
 function decodeNode(bytes: Bytes, isLeaf: boolean): KeyNode {
-  if (isLeaf) return new KeyChunk(bytes);
+  if (isLeaf) return new KeyLeaf(bytes);
   const children: readonly StoredChild[] = JSON.parse(new TextDecoder().decode(bytes));
-  return new KeyBranch(children.map(([start, ...page]) => ({ start, page: detachedPage(...page) })));
+  return new KeyBranch(
+    children.map(([start, isChildLeaf, stored]) => ({ start, page: detachedPage(isChildLeaf, stored) })),
+  );
 }

@@ -4,7 +4,7 @@
  * when they are empty, and never merged (Johnson and Shasha, 1993).
  */
 import { type Child, KeyBranch } from './key-branch.ts';
-import { KeyChunk } from './key-chunk.ts';
+import { KeyLeaf } from './key-leaf.ts';
 import type { KeyPage, KeyPages } from './key-pages.ts';
 
 /** Keys are ASCII text. Those that only limit a list can be any text. All methods can throw SWAP_READ_FAILED. */
@@ -23,11 +23,11 @@ type Change = 'add' | 'delete';
 type Direction = 'ascend' | 'descend';
 
 export function orderedKeys(pages: KeyPages): OrderedKeys {
-  let root = pages.create(new KeyChunk());
+  let root = pages.create(new KeyLeaf());
   let size = 0;
 
   /** Returns what takes the place of a child that has become full or empty; null if it is neither. */
-  function rebalance(child: Child<KeyPage>): Child<KeyPage>[] | null {
+  function splitOrFree(child: Child<KeyPage>): Child<KeyPage>[] | null {
     const node = pages.read(child.page);
     if (node.isEmpty) {
       pages.free(child.page);
@@ -39,10 +39,10 @@ export function orderedKeys(pages: KeyPages): OrderedKeys {
     return [child, { start, page: pages.create(last) }];
   }
 
-  /** Returns whether anything has changed. The caller then has to rebalance the page. */
+  /** Returns whether anything has changed. The caller then has to split or free the page if necessary. */
   function changePage(page: KeyPage, change: Change, key: string): boolean {
     const node = pages.read(page);
-    const hasChanged = node instanceof KeyChunk ? node[change](key) : changeBranch(node, change, key);
+    const hasChanged = node instanceof KeyLeaf ? node[change](key) : changeBranch(node, change, key);
     if (hasChanged) pages.markChanged(page);
     return hasChanged;
   }
@@ -51,7 +51,7 @@ export function orderedKeys(pages: KeyPages): OrderedKeys {
     const at = branch.indexOf(key);
     const child = branch.children[at]!;
     if (!changePage(child.page, change, key)) return false;
-    const replacement = rebalance(child);
+    const replacement = splitOrFree(child);
     if (replacement !== null) branch.splice(at, 1, ...replacement);
     return true;
   }
@@ -59,16 +59,16 @@ export function orderedKeys(pages: KeyPages): OrderedKeys {
   function changeTree(change: Change, key: string): void {
     if (changePage(root, change, key)) {
       size += change === 'add' ? 1 : -1;
-      const children = rebalance({ start: '', page: root });
-      if (children !== null) root = pages.create(children.length === 0 ? new KeyChunk() : new KeyBranch(children));
+      const children = splitOrFree({ start: '', page: root });
+      if (children !== null) root = pages.create(children.length === 0 ? new KeyLeaf() : new KeyBranch(children));
     }
     pages.evict();
   }
 
-  /** Like {@link KeyChunk.ascend} and {@link KeyChunk.descend}. */
+  /** Like {@link KeyLeaf.ascend} and {@link KeyLeaf.descend}. */
   function walk(page: KeyPage, direction: Direction, from: string, visit: (key: string) => boolean): boolean {
     const node = pages.read(page);
-    if (node instanceof KeyChunk) return node[direction](from, visit);
+    if (node instanceof KeyLeaf) return node[direction](from, visit);
     const { children } = node;
     for (let at = node.indexOf(from); at >= 0 && at < children.length; at += direction === 'ascend' ? 1 : -1)
       if (!walk(children[at]!.page, direction, from, visit)) return false;

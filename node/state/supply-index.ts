@@ -3,11 +3,12 @@
  * so the keys that queries list are kept in order beside the database; the values come from the state tree.
  */
 import type { Chain } from '../../ledger/chain.ts';
-import type { Reader, Row } from '../../ledger/modules/supply/queries/reader.ts';
+import { LAST, type Reader, type Row, segmentAfter } from '../../ledger/modules/supply/queries/reader.ts';
 import { createTimelines } from '../../ledger/modules/supply/queries/timelines.ts';
 import { listedKeys } from '../../ledger/modules/supply/queries/uncounted.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { SupplyReader } from '../rpc/ports.ts';
+import type { StateEntry } from '../storage/state-store.ts';
 import type { Store } from '../storage/store.ts';
 import type { KeyPages } from './key-pages.ts';
 import { orderedKeys } from './ordered-keys.ts';
@@ -20,6 +21,16 @@ export interface SupplyIndex extends SupplyReader {
    * Must be called with the changes of each final block, right after the chain has moved to it, in the same synchronous step.
    */
   apply(changes: ReadonlyMap<string, Bytes | null>): void;
+}
+
+/** Yields the entries of the listed families in key order. Reads only one of each other: a journal can have megabytes. */
+async function* readListed(store: Pick<Store, 'listState'>): AsyncGenerator<readonly StateEntry[]> {
+  for (let [first] = await store.listState(PREFIX, null, 1); first !== undefined; ) {
+    const family = `${PREFIX}${segmentAfter(PREFIX, first[0])}/`;
+    let entries: readonly StateEntry[] = listedKeys(first[0]).length > 0 ? [first] : [];
+    for (; entries.length > 0; entries = await store.listState(family, entries.at(-1)![0], PAGE_ENTRIES)) yield entries;
+    [first] = await store.listState(PREFIX, family + LAST, 1);
+  }
 }
 
 /** Must be called while no block becomes final. */
@@ -49,14 +60,9 @@ export async function createSupplyIndex(
     readerOf(key => chain.final.tree.get(key)),
     keys,
   );
-  for (let last: string | null = null; ; ) {
-    const entries: readonly (readonly [string, Bytes])[] = await store.listState(PREFIX, last, PAGE_ENTRIES);
+  for await (const entries of readListed(store)) {
     for (const [key] of entries) for (const each of listedKeys(key)) keys.add(each);
     timelines.load(entries);
-    if (entries.length < PAGE_ENTRIES) break;
-    last = entries.at(-1)![0];
-    // Skips the other entries of a family that is not listed. No key has a `~` here.
-    if (listedKeys(last).length === 0) last = `${last.split('/', 2).join('/')}/~`;
   }
 
   return {

@@ -32,7 +32,7 @@ const timelinePrefix = (family: Family, idSegment: string): string => `timeline/
 const reusedKey = (idSegment: string): string => `timeline/reused/${idSegment}/`;
 /** Listed once both timelines of a thing have all its earlier containments. */
 const completeKey = (idSegment: string): string => `timeline/complete/${idSegment}/`;
-/** Followed by `<container>/<hash>/<thing>` for the containments that an event has ended. */
+/** Followed by `<container>/<hash>/<thing>` for the containments that an event has ended, until it is declared an error. */
 const endedPrefix = (event: string): string => `timeline/ended/${event}/`;
 
 function periodPath([from, until]: Period): string {
@@ -129,6 +129,7 @@ const DECLARATION = 'supply/declaration/';
 
 /** Keeps the timelines up to date in `keys`, which `reader` lists. Containments are never deleted from the state. */
 export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (key: string) => void>): Timelines {
+  /** Saves two look-ups for each containment on most ledgers. */
   let isAnyReused = false;
   const isReused = (idSegment: string): boolean => reader.list(reusedKey(idSegment), null, 1).length > 0;
   const backfills = new Set<Coroutine<void>>();
@@ -145,12 +146,14 @@ export function createTimelines(reader: Reader, keys: Record<'add' | 'delete', (
       places.push([timelinePrefix('stay', thing[0]!), stayKey.slice(`${STAY}${thing[0]}/`.length)]);
     if (places.length === 0) return;
     const entry = decodeTrusted(containmentEntry, value);
-    const period = periodPath(widestPeriod(reader, entry));
+    const widest = widestPeriod(reader, entry);
+    const period = periodPath(widest);
     for (const [timeline, rest] of places) {
       if (isChange && entry.until !== null) keys.delete(timeline + periodPath([entry.from, FOR_EVER]) + rest);
       keys.add(timeline + period + rest);
     }
-    if (entry.until !== null) keys.add(`${endedPrefix(entry.until.record)}${container}/${guest}`);
+    if (entry.until !== null && widest[1] !== FOR_EVER)
+      keys.add(`${endedPrefix(entry.until.record)}${container}/${guest}`);
   }
 
   const indexStored = (stayKey: string): void => index(stayKey, reader.get(stayKey)!);

@@ -23,7 +23,7 @@ async function setUp(bytesMax: number, initial: readonly string[] = []) {
 }
 
 it('leaves the disk alone while all keys fit', async () => {
-  const { swap } = await setUp(4_096 * KIB, longKeys(1_000));
+  const { swap } = await setUp(2_560 * KIB, longKeys(1_000).sort());
   expect(swap.bytes).toBe(0);
 });
 
@@ -39,13 +39,14 @@ it('keeps 25 MB of keys in little more memory than its limit', async () => {
 
 it('keeps the pages that are in use, and writes none again that was only read', async () => {
   const all = longKeys(1_000);
-  const { keys, disk, swap } = await setUp(256 * KIB, all);
+  const { keys, disk, swap, pages } = await setUp(256 * KIB, all);
   const find = (key: string) => expect(keys.list(key, null, 1)).toEqual([key]);
   for (const key of [...all, ...all, all[0]!]) find(key);
   const writes = vi.spyOn(swap, 'writeBytes');
   let misses = 0;
   for (const key of all) {
     keys.add(key);
+    expect(pages.bytes).toBeLessThanOrEqual(256 * KIB);
     const before = disk.reads;
     find(all[0]!);
     misses += disk.reads - before;

@@ -35,7 +35,7 @@ describe('ordered keys', () => {
     expect([keys.size, keys.list('a', null, 10)]).toEqual([0, []]);
   });
 
-  test('pages continue after the last key of the previous page, across chunks', () => {
+  test('pages continue after the last key of the previous page, across leaves', () => {
     const all = Array.from({ length: 5_000 }, (_, i) => `k/${String(i).padStart(5, '0')}`);
     const keys = keysOf([...all.toReversed(), 'j', 'l']);
     const seen: string[] = [];
@@ -52,7 +52,7 @@ describe('ordered keys', () => {
     { bytesMax: 0, padding: 0, numRuns: 20 },
     { bytesMax: 64 * 1024, padding: 950, numRuns: 30 },
   ])('equal a plain set after any changes, in $bytesMax bytes of memory', ({ bytesMax, padding, numRuns }) => {
-    // Many keys end with a hash, so that they fill several chunks.
+    // Many keys end with a hash, so that they fill several leaves.
     const key = fc
       .tuple(fc.stringMatching(/^[ab]\/[a-d]{0,4}$/), fc.constantFrom('', '/', '/~'))
       .map(([name, end]) => (end === '/' ? `${name}/${sha256Hex(utf8(name))}${'x'.repeat(padding)}` : name + end));

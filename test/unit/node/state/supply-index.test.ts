@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { sha256Hex } from '#crypto';
 import type { Chain } from '../../../../ledger/chain.ts';
 import { uncountedPrefix } from '../../../../ledger/modules/supply/queries/uncounted.ts';
@@ -6,21 +6,16 @@ import { emptyTree, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { createSupplyIndex } from '../../../../node/state/supply-index.ts';
 import { memoryInUse } from '../../../garbage-collection.ts';
+import { entryLister } from './entry-lister.ts';
 import { keyPagesInMemory } from './memory-swap.ts';
 
 test('queries see the newest final state, at the start and after each block', async () => {
   const stored = Array.from({ length: 2_500 }, (_, i) => `supply/class/${String(i).padStart(4, '0')}`);
   const chain = { final: { tree: update(emptyTree, new Map(stored.map(key => [key, utf8(key)]))) } };
-  const pages: number[] = [];
-  const store = {
-    async listState(prefix: string, after: string | null, limit: number) {
-      const page = stored.filter(key => key.startsWith(prefix) && key > (after ?? '')).slice(0, limit);
-      pages.push(page.length);
-      return page.map(key => [key, utf8(key)] as const);
-    },
-  };
+  const store = entryLister(stored, utf8);
+  const lists = vi.spyOn(store, 'listState');
   const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
-  expect(pages).toEqual([1_000, 1_000, 500]);
+  expect(lists.mock.settledResults.map(each => each.value.length)).toEqual([1, 1_000, 1_000, 499, 0, 0]);
   expect(
     index
       .newest()
@@ -48,14 +43,8 @@ test('entries that queries never list are not in the lists, and are skipped at t
   const stored = ['alias', 'effects', 'event', 'history', 'item', 'stay'].flatMap(family =>
     Array.from({ length: 3_000 }, (_, i) => `supply/${family}/${String(i).padStart(4, '0')}`),
   );
-  let pages = 0;
-  const store = {
-    async listState(_: string, after: string | null, limit: number) {
-      pages += 1;
-      const from = stored.findIndex(key => key > (after ?? ''));
-      return stored.slice(from, from + limit).map(key => [key, utf8('')] as const);
-    },
-  };
+  const get = vi.fn(utf8);
+  const store = entryLister(stored, get);
   const chain = { final: { tree: emptyTree } };
   const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
   index.apply(new Map([['supply/item/new', utf8('')]]));
@@ -64,12 +53,12 @@ test('entries that queries never list are not in the lists, and are skipped at t
     .list('supply/', null, stored.length)
     .map(row => row.key.split('/')[1]);
   expect(families).toEqual(['alias', 'history', 'stay'].flatMap(family => new Array(3_000).fill(family)));
-  expect(pages).toBeLessThan(stored.length / 1_000);
+  expect(get).toHaveBeenCalledTimes(families.length + 3);
 });
 
 test('queries find lots without a quantity by place, at the start and after each block', async () => {
   const key = (lot: string) => `supply/moved/${lot}/transit/beta/acme/${'0'.repeat(64)}`;
-  const store = { listState: async () => [[key('A'), utf8('')]] as const };
+  const store = entryLister([key('A')]);
   const chain = { final: { tree: update(emptyTree, new Map([[key('A'), utf8('')]])) } };
   const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
   const prefix = uncountedPrefix('transit/beta');

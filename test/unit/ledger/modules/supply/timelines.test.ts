@@ -16,6 +16,7 @@ import { type Bytes, EMPTY } from '../../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../../ledger/types/coroutine.ts';
 import { orderedKeys } from '../../../../../node/state/ordered-keys.ts';
 import { createSupplyIndex } from '../../../../../node/state/supply-index.ts';
+import { entryLister } from '../../../node/state/entry-lister.ts';
 import { keyPagesInMemory } from '../../../node/state/memory-swap.ts';
 import { commission, declared, inspect, pack, unpack } from './event-builders.ts';
 import { at, createSupplyLedger, uriOf } from './harness.ts';
@@ -34,12 +35,7 @@ async function createIndexedLedger() {
   function restart() {
     const keys = Object.keys(dump(/^supply\//));
     const chain = { final: { tree: { get: state.get } } } as Pick<Chain, 'final'>;
-    const listState = async (_: string, after: string | null, limit: number) =>
-      keys
-        .filter(key => key > (after ?? ''))
-        .slice(0, limit)
-        .map(key => [key, state.get(key)!] as const);
-    return createSupplyIndex(chain, { listState }, keyPagesInMemory());
+    return createSupplyIndex(chain, entryLister(keys, state.get), keyPagesInMemory());
   }
   const index = await restart();
   return {
@@ -179,6 +175,15 @@ it('derives the same keys at a start as block by block', async () => {
   const { reader, restart } = await createPool(crate(1));
   expect(timelineKeys(reader)).toHaveLength(2 + 4 * 10);
   expect(timelineKeys((await restart()).newest())).toEqual(timelineKeys(reader));
+});
+
+it('leaves nothing to do for a second declaration of an event, not even after a start', async () => {
+  const { record, reader, restart } = await createPool(crate(1));
+  const removal = unpack(241, PALLET(99), []);
+  const ended = (index: Reader) => index.list('timeline/ended/', null, 99).length;
+  const before = ended(reader);
+  expect(record(pack(240, PALLET(99), [crate(1)]), removal, declared(removal))).toBe(true);
+  expect([reader, (await restart()).newest()].map(ended)).toEqual([before, before]);
 });
 
 it('spreads the reading of a long history over blocks, and answers correctly meanwhile', async () => {

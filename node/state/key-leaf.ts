@@ -6,8 +6,8 @@
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { CODE_BYTES_MAX, decodeKey, encodeKey } from './key-code.ts';
 
-/** Larger chunks take longer to search and to change. In smaller ones, the overhead of each array matters more. */
-const CHUNK_BYTES_MAX = 4 * 1024;
+/** Larger leaves take longer to search and to change. In smaller ones, the overhead of each array matters more. */
+const LEAF_BYTES_MAX = 4 * 1024;
 /** Room in an array for the next keys, so that not each of them needs a new array. */
 const SPARE_BYTES = 512;
 /** Two numbers of 12 bits. */
@@ -25,7 +25,7 @@ interface Place {
   readonly sharedAt: number;
 }
 
-export class KeyChunk {
+export class KeyLeaf {
   private bytes: Bytes;
   /** How many of the bytes are in use. */
   private end: number;
@@ -49,7 +49,7 @@ export class KeyChunk {
   }
 
   get isFull(): boolean {
-    return this.end > CHUNK_BYTES_MAX;
+    return this.end > LEAF_BYTES_MAX;
   }
 
   /** Returns whether the key was not there yet. */
@@ -89,9 +89,9 @@ export class KeyChunk {
     return true;
   }
 
-  /** Moves the last keys to a new chunk. */
-  split(): readonly [start: string, last: KeyChunk] {
-    // Keys are often added in ascending order. Then the first chunk is complete, so it keeps more of them than the other.
+  /** Moves the last keys to a new leaf. */
+  split(): readonly [start: string, last: KeyLeaf] {
+    // Keys are often added in ascending order. Then the first leaf is complete, so it keeps more of them than the other.
     const offsets = this.offsets((this.end * 3) / 4);
     const at = offsets.at(-1)!;
     const length = this.unpack(offsets);
@@ -99,7 +99,7 @@ export class KeyChunk {
     const bytes = new Uint8Array(HEADER_BYTES + length + others.length);
     bytes.set(code.subarray(0, length), HEADER_BYTES);
     bytes.set(others, HEADER_BYTES + length);
-    const last = new KeyChunk(bytes);
+    const last = new KeyLeaf(bytes);
     last.writeHeader(0, 0, length);
     this.bytes = this.bytes.slice(0, at);
     this.end = at;
