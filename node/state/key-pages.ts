@@ -10,8 +10,6 @@ import { KeyLeaf } from './key-leaf.ts';
 
 /** The objects around the keys or children of a page in memory. */
 const PAGE_MEMORY = 320;
-/** A branch takes several times as long to read and write as a leaf. */
-const BRANCH_CHANCES = 16;
 
 export type KeyNode = KeyLeaf | KeyBranch<KeyPage>;
 
@@ -22,8 +20,8 @@ export interface KeyPage {
   node: KeyNode | null;
   /** Null: the disk has no current copy of it, nor of the pages above it. */
   stored: SwapPointer | null;
-  /** How often the hand of the clock passes it before it is swapped out. */
-  chances: number;
+  /** Since the hand of the clock has last passed it. */
+  wasUsed: boolean;
   /** Its position among the pages in memory, and the bytes for which it counts there. */
   slot: number;
   bytes: number;
@@ -100,7 +98,7 @@ export function createKeyPages(
       return page;
     },
     read(page) {
-      page.chances = page.isLeaf ? 1 : BRANCH_CHANCES;
+      page.wasUsed = true;
       return page.node ?? attach(page, load(page));
     },
     markChanged(page) {
@@ -113,7 +111,7 @@ export function createKeyPages(
       while (bytes > bytesMax && !hasWriteFailed) {
         hand = (hand + 1) % resident.length;
         const page = resident[hand]!;
-        if (page.chances > 0) page.chances--;
+        if (page.wasUsed) page.wasUsed = false;
         else if (!hasResidentChild(page)) swapOut(page);
       }
     },
@@ -121,7 +119,7 @@ export function createKeyPages(
 }
 
 function detachedPage(isLeaf: boolean, stored: SwapPointer | null): KeyPage {
-  return { isLeaf, node: null, stored, chances: 1, slot: -1, bytes: 0 };
+  return { isLeaf, node: null, stored, wasUsed: true, slot: -1, bytes: 0 };
 }
 
 const hasResidentChild = ({ node }: KeyPage): boolean =>
