@@ -50,7 +50,7 @@ export interface Queues {
   countOut(queue: Queue, sender: Address, size: number, cost: number): void;
   /** Moves a sender and its member to the end of the order, so that none always comes after the same others. */
   endTurn(queue: Queue): void;
-  /** `first` and its member come before all others. Those continue the pauses that the previous block has cut short. */
+  /** `first` and its member come before all others. */
   beginTurns(first?: Queue): Turns;
 }
 
@@ -60,7 +60,6 @@ export function createQueues(): Queues {
   const byMember = new Map<MemberId | null, MemberQueue>();
   /** The same members, in the order in which they take turns. */
   const turnOrder: LinkedList<MemberQueue> = { first: null, last: null };
-  let pauses: Pauses = new Map();
 
   const memberQueueOf = (member: MemberId | null): MemberQueue =>
     byMember.get(member) ?? { ...NO_LOAD, member, first: null, last: null, previous: null, next: null };
@@ -123,9 +122,7 @@ export function createQueues(): Queues {
   }
 
   function beginTurns(first?: Queue): Turns {
-    if (first !== undefined) pauses.delete(first.owner.member);
-    const turns = new Turns(pauses);
-    pauses = turns.pauses;
+    const turns = new Turns();
     if (first?.first) turns.add(first.first);
     for (let member = turnOrder.first; member !== null; member = member.next)
       for (let queue = member.first; queue !== null; queue = queue.next)
@@ -146,16 +143,9 @@ interface SenderTurn extends Linked<SenderTurn> {
 /** The senders of one member that have more to offer to a block. */
 interface MemberTurn extends LinkedList<SenderTurn>, Linked<MemberTurn> {
   isInLine: boolean;
-  readonly pause: Pause;
+  /** How many turns the member has to let pass. */
+  pause: number;
 }
-
-/** How many turns a member has to let pass. */
-interface Pause {
-  turns: number;
-}
-
-/** By id, because a member that sends one transaction at a time has a new queue for each. */
-type Pauses = Map<MemberId | null, Pause>;
 
 /**
  * A transaction costs its member one more turn for each time that it has this many bytes. The room that it takes in a
@@ -167,29 +157,18 @@ export const TURN_BYTES = 512;
  * but fills the block.
  */
 export const TURN_WEIGHT = 100;
-/** Of a pause that goes on in the next block. A much longer one would look like censorship on a busy network. */
-export const CARRIED_TURNS_MAX = 256;
 
 /** The turns of members and senders while one block is filled. */
 class Turns {
   readonly #members = new Map<MemberQueue, MemberTurn>();
   readonly #line: LinkedList<MemberTurn> = { first: null, last: null };
-  readonly #carried: Pauses;
-  /** Of the members that have something to offer to this block. */
-  readonly pauses: Pauses = new Map();
-
-  constructor(carried: Pauses) {
-    this.#carried = carried;
-  }
 
   /** Gives a transaction a turn of its own, after the other senders of its member. */
   add(waiting: Waiting): void {
     const { owner } = waiting.queue;
     let member = this.#members.get(owner);
     if (member === undefined) {
-      const pause = { turns: Math.min(this.#carried.get(owner.member)?.turns ?? 0, CARRIED_TURNS_MAX) };
-      this.pauses.set(owner.member, pause);
-      member = { first: null, last: null, previous: null, next: null, isInLine: false, pause };
+      member = { first: null, last: null, previous: null, next: null, isInLine: false, pause: 0 };
       this.#members.set(owner, member);
     }
     this.again({ member, waiting, skipped: 0, previous: null, next: null });
@@ -205,7 +184,7 @@ class Turns {
 
   /** Charges the member of a sender for a transaction of `bytes` and `weight`. */
   charge({ member }: SenderTurn, bytes: number, weight: number): void {
-    member.pause.turns = Math.floor(Math.max(bytes / TURN_BYTES, weight / TURN_WEIGHT));
+    member.pause = Math.floor(Math.max(bytes / TURN_BYTES, weight / TURN_WEIGHT));
   }
 
   /** Returns the sender whose turn it is, and takes it out of the line. Returns null if none is left. */
@@ -217,7 +196,7 @@ class Turns {
       member.isInLine = sender !== null;
       if (sender === null) continue;
       append(line, member);
-      if (member.pause.turns > 0) member.pause.turns--;
+      if (member.pause > 0) member.pause--;
       else {
         remove(member, sender);
         return sender;

@@ -398,12 +398,11 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
         const { transaction, next } = turn.waiting;
         const result = offer(transaction);
         if (result.type === 'full') return;
-        // Before the yield, at which the caller stops if this transaction has used up the time for the block.
-        if (result.type !== 'postponed') turns.charge(turn, transaction.size, workOfSelected(result).weight);
         // Any transaction may be dropped while this is suspended. If that is a sender's next one, it is still offered,
         // so the caller has to check it, and then the sender's turn is over.
         yield;
         if (result.type === 'postponed') continue;
+        turns.charge(turn, transaction.size, workOfSelected(result).weight);
         // The transaction is recorded already on the branch that this block extends, above the final block. That is not
         // the sender's fault.
         const isRepeated = result.type === 'skipped' && result.reason.code === 'DUPLICATE';

@@ -22,6 +22,12 @@ export const BUILD_MS_MAX = 200;
  * state tree as their execution, so a client could make a round far longer than the ones that were timed.
  */
 export const EXTENDED_OPERATIONS_MAX = 3_000;
+/**
+ * If a block with a larger transaction uses up its budget, those up to this size get further time. Otherwise a member whose
+ * transactions each take the whole budget would leave another one place in a block.
+ */
+export const SMALL_BYTES_MAX = 2_048;
+export const SMALL_EXTRA_MS = 10;
 /** The part of the base view timeout that a round should take. The rest is for pauses of the validators. */
 const ROUND_SHARE = 0.6;
 /** A validator that lacks more final blocks does not keep up. */
@@ -86,7 +92,7 @@ export function createBuildBudget({ viewTimeoutMs, roundTripMs, measureLag }: Bu
   };
 }
 
-/** Offers the transactions of `source` for `budgetMs` at most. Returns whether that time was used up. */
+/** Offers the transactions of `source` for `budgetMs`, and maybe {@link SMALL_EXTRA_MS}. Returns whether the budget was used up. */
 export function* selectWithin(
   budgetMs: Millis,
   source: TransactionSource,
@@ -94,14 +100,22 @@ export function* selectWithin(
 ): Coroutine<boolean> {
   let operations = 0;
   let operationsMax = Number.POSITIVE_INFINITY;
+  let hasLarge = false;
+  let isUsedUp = false;
   const steps = source.selectTransactions(transaction => {
     if (operations >= operationsMax) return { type: 'full' };
+    if (transaction.size > SMALL_BYTES_MAX) {
+      if (isUsedUp) return { type: 'postponed' };
+      hasLarge = true;
+    }
     operations += summaryOf(transaction).operationCount;
     return take(transaction);
   });
   if (yield* withTimeLimit(steps, BUILD_MS_MIN)) return false;
   operationsMax = EXTENDED_OPERATIONS_MAX;
-  return !(yield* withTimeLimit(steps, budgetMs - BUILD_MS_MIN));
+  isUsedUp = !(yield* withTimeLimit(steps, budgetMs - BUILD_MS_MIN));
+  if (isUsedUp && hasLarge) yield* withTimeLimit(steps, SMALL_EXTRA_MS);
+  return isUsedUp;
 }
 
 /**

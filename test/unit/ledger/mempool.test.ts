@@ -5,7 +5,7 @@ import type { SelectionResult } from '../../../ledger/build.ts';
 import { identify, pack } from '../../../ledger/crypto/ids.ts';
 import { createMempool, HELD_REVIEWS_MAX, type Mempool } from '../../../ledger/mempool.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../ledger/mempool-limits.ts';
-import { CARRIED_TURNS_MAX, TURN_BYTES, TURN_WEIGHT } from '../../../ledger/mempool-queues.ts';
+import { TURN_BYTES, TURN_WEIGHT } from '../../../ledger/mempool-queues.ts';
 import { moveAccount } from '../../../ledger/modules/members/move-account.ts';
 import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
 import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
@@ -324,42 +324,6 @@ describe('the order in which transactions are offered', () => {
       }),
     );
     expect(sendersOf(ids, lists)).toEqual([0, 1, 1, 1, 0, 1, 1, 1, 0]);
-  });
-
-  describe('after a heavy transaction has used up the time for a block', () => {
-    /** Records a block that ends with the first transaction of `clerk`, and returns how many come before that. */
-    function lightOnesInBlock(waiting: Mempool, turns: number): number {
-      const heavy = pay(clerk);
-      admit(waiting, heavy);
-      const ids: TransactionId[] = [];
-      const steps = waiting.selectTransactions(({ id }) => {
-        ids.push(id);
-        return { type: 'taken', work: { accesses: 1, weight: id === heavy.id ? turns * TURN_WEIGHT : 0, changes: 0 } };
-      });
-      while (!steps.next().done && ids.at(-1) !== heavy.id);
-      waiting.onBlockFinal(0, context, ids);
-      return ids.indexOf(heavy.id);
-    }
-
-    function busyPool(turns: number): Mempool {
-      const waiting = pool();
-      for (let i = 0; i < CARRIED_TURNS_MAX + 10; i++) admit(waiting, pay(alice));
-      expect(lightOnesInBlock(waiting, turns)).toBe(1);
-      return waiting;
-    }
-
-    it.each([
-      [50, 51],
-      [2_000, CARRIED_TURNS_MAX + 1],
-    ])('and cost %i turns, another member gets %i in the next block', (turns, expected) => {
-      expect(lightOnesInBlock(busyPool(turns), turns)).toBe(expected);
-    });
-
-    it('its member owes nothing once it has left a whole block to the others', () => {
-      const waiting = busyPool(50);
-      waiting.selectTransactions(() => ({ type: 'full' })).next();
-      expect(lightOnesInBlock(waiting, 50)).toBe(1);
-    });
   });
 
   it.each([

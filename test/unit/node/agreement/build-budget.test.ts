@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
+import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
 import {
   BUILD_MS_MAX,
@@ -9,6 +10,8 @@ import {
   createBuildBudget,
   EXTENDED_OPERATIONS_MAX,
   quorumRoundTripMs,
+  SMALL_BYTES_MAX,
+  SMALL_EXTRA_MS,
   selectWithin,
 } from '../../../../node/agreement/build-budget.ts';
 import type { Peer } from '../../../../node/network/network.ts';
@@ -95,6 +98,22 @@ it.each([
   let step = steps.next();
   while (!step.done) step = steps.next();
   expect([now, step.value]).toEqual([expected, isFull]);
+});
+
+it.each([0, 1])('gives only small transactions further time after a large one has left %d ms of the budget', leftMs => {
+  let now = 0;
+  using _ = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  const sized = (size: number) =>
+    ({ size, body: { operations: [] }, signatures: [] }) as unknown as IdentifiedTransaction;
+  const [large, small] = [sized(SMALL_BYTES_MAX + 1), sized(SMALL_BYTES_MAX)];
+  const taken: IdentifiedTransaction[] = [];
+  const steps = selectWithin(BUILD_MS_MIN, sourceOf(Array(50).fill([large, small]).flat()), each => {
+    now += each === large ? BUILD_MS_MIN - leftMs : 1;
+    taken.push(each);
+    return { type: 'taken' };
+  });
+  expect(runToCompletion(steps)).toBe(true);
+  expect(taken).toEqual([large, ...Array(leftMs + SMALL_EXTRA_MS).fill(small)]);
 });
 
 it.each([
