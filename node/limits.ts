@@ -3,6 +3,7 @@
  * it. All others are next to their only user. Times are in ms. The assertions at the end state how limits depend on
  * each other: a node does not start with values that contradict.
  */
+import { LEAF_ENTRIES_MAX } from '../ledger/state/leaf.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { BLOCK_BYTES_MAX } from '../ledger/types/block.ts';
 import { VALIDATORS_MAX } from '../ledger/types/validator.ts';
@@ -153,7 +154,7 @@ export const GOSSIP_MESH_MAX = 12;
  */
 export const REQUESTS_PER_PEER_MAX = 8;
 export const REQUESTS_MAX = 16;
-/** All frames of one response together. Without it, a peer could answer a request without end. */
+/** All frames of one response together, except for chunks. Without it, a peer could answer a request without end. */
 export const RESPONSE_BYTES_MAX = 2 * NETWORK_MESSAGE_BYTES_MAX;
 
 // Block sync
@@ -212,6 +213,10 @@ export const SNAPSHOT_CLAIM_PAUSE_MS = 2_000;
 export const SNAPSHOT_PAUSE_MS_MAX = 600_000;
 /** A response of chunks has at most this size, or a single chunk. */
 export const SNAPSHOT_RESPONSE_BYTES_MAX = 8 * MIB;
+/** The longest values of the state are the journals of supply events: 4 MiB, and the lengths of their parts. */
+export const JOURNAL_BYTES_MAX = 5 * MIB;
+/** A chunk has at least a whole leaf, and a member can choose events whose journals all fall into the same. */
+export const SNAPSHOT_LEAF_BYTES_MAX = LEAF_ENTRIES_MAX * JOURNAL_BYTES_MAX;
 /** Concurrent chunk requests to one peer. They must leave some of its {@link REQUESTS_PER_PEER_MAX} for blocks. */
 export const SNAPSHOT_FETCHES = 4;
 /** Headers in one message. Verifying more of them at a time would block the event loop. */
@@ -290,7 +295,7 @@ assert(
 );
 assert(2 * SYNC_BRANCH_BLOCKS_MAX <= HELD_BLOCKS_MAX, 'fetched blocks would evict those being executed');
 assert(SNAPSHOT_PAUSE_MS_MAX < SNAPSHOT_AGE_MS, 'a large snapshot would be deleted before anybody asks for it again');
-assert(SNAPSHOT_RESPONSE_BYTES_MAX < RESPONSE_BYTES_MAX, 'an honest response of chunks would be cut');
+assert(SNAPSHOT_RESPONSE_BYTES_MAX < SNAPSHOT_LEAF_BYTES_MAX, 'an honest response of chunks would be cut');
 assert(SNAPSHOT_FETCHES < REQUESTS_PER_PEER_MAX, 'fetching a snapshot would leave no request for blocks');
 assert(
   2 * VALIDATORS_MAX <= CONNECTIONS_MAX,

@@ -19,7 +19,13 @@ import {
   type FinalityEvidence,
   type WorkEvidence,
 } from '../ledger/proof/build.ts';
-import { type FinalHeader, SET_CHANGES_MAX, type SetChange, WORK_HEADERS_MAX } from '../ledger/proof/bundle.ts';
+import {
+  type FinalHeader,
+  SET_CHANGES_MAX,
+  type SetChange,
+  STATE_VALUE_BYTES_MAX,
+  WORK_HEADERS_MAX,
+} from '../ledger/proof/bundle.ts';
 import { findSkippingPath, type SetHistory } from '../ledger/proof/skipping-path.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { type CertificateRule, isUnsigned } from '../ledger/types/certificate.ts';
@@ -100,6 +106,12 @@ export function prover(ports: ProverPorts): Prover {
       const chainEvidence = await evidence(height, waiter);
       if (!chainEvidence.ok) return chainEvidence;
       while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
+      if ((tree.get(key)?.length ?? 0) > STATE_VALUE_BYTES_MAX)
+        return err(
+          fault('RESPONSE_TOO_LARGE', `a proof holds a value of at most ${STATE_VALUE_BYTES_MAX} bytes`, {
+            hint: 'prove the transaction that wrote it instead, with tx_getProof',
+          }),
+        );
       return ok(buildStateProof(chainEvidence.value, tree, key));
     },
   };

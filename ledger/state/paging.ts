@@ -29,11 +29,8 @@ export const PAGE_ENTRIES_MAX = 512;
 /** Approximate memory that a branch needs in addition to its bytes. */
 const BRANCH_BYTES = 256;
 
-/** A branch that can be paged out, and whether it was added to the tree or removed from it. */
-export interface PageChange {
-  readonly branch: Branch;
-  readonly isNew: boolean;
-}
+/** A branch that can be paged out, and whether it was added to the tree or removed from it; or a new leaf in no page. */
+export type PageChange = { readonly branch: Branch; readonly isNew: boolean } | { readonly leaf: Leaf };
 
 const isAbovePages = (node: Node | null): node is Branch => isBranch(node) && node.size > PAGE_ENTRIES_MAX;
 
@@ -53,6 +50,7 @@ export function* pageChanges(before: Node | null, after: Node | null): Generator
     }
     if (fromChildren === null && isBranch(from)) yield { branch: from, isNew: false };
     if (toChildren === null && isBranch(to)) yield { branch: to, isNew: true };
+    if (to !== null && !isBranch(to)) yield { leaf: to };
   }
 }
 

@@ -146,6 +146,7 @@ export interface Network {
     question: Bytes,
     signal: AbortSignal,
     onBytes?: OnBytes,
+    bytesMax?: number,
   ): AsyncIterable<Result<Bytes, RequestFailure>>;
   disconnect(node: PublicKey, reason: DisconnectReason): void;
   /** Dials a multiaddr with a peer id, unless that node is connected. Failures are ignored. */
@@ -464,7 +465,7 @@ export function createNetwork(options: NetworkOptions): Network {
       if (!areValidatorsConnected()) publish('transactions', bytes);
     },
     publish,
-    async *request(node, question, signal, onBytes = () => {}) {
+    async *request(node, question, signal, onBytes = () => {}, bytesMax) {
       const link = links.get(node);
       if (!link?.peer || link.requestsSent >= REQUESTS_PER_PEER_MAX) {
         yield err(link?.peer ? 'REQUEST_BUSY' : 'REQUEST_REFUSED');
@@ -472,10 +473,11 @@ export function createNetwork(options: NetworkOptions): Network {
       }
       link.requestsSent += 1;
       try {
-        yield* sendRequest(link.session.connection, question, signal, (bytes, frameCount) => {
+        const counted: OnBytes = (bytes, frameCount) => {
           count('bytesReceived', bytes);
           onBytes(bytes, frameCount);
-        });
+        };
+        yield* sendRequest(link.session.connection, question, signal, counted, bytesMax);
       } finally {
         link.requestsSent -= 1;
       }

@@ -62,7 +62,7 @@ interface ResponseReader {
  * Reads the frames of a response, up to a window ahead of the consumer. Then the stream is paused, so that the peer has
  * to wait (backpressure). Resuming takes a round trip, during which the consumer works on what was read ahead.
  */
-function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes): ResponseReader {
+function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes, bytesMax: number): ResponseReader {
   const reader = createFrameReader(NETWORK_MESSAGE_BYTES_MAX);
   const waiting: Bytes[] = [];
   let waitingBytes = 0;
@@ -96,7 +96,7 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes): Re
   stream.read({
     bytes(chunk) {
       received += chunk.length;
-      if (received > RESPONSE_BYTES_MAX) fail('RESPONSE_TOO_LARGE');
+      if (received > bytesMax) fail('RESPONSE_TOO_LARGE');
       else reader.push(chunk);
       fillWaiting();
       if (shouldPause()) stream.pause();
@@ -135,13 +135,15 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes): Re
 
 /**
  * Sends a request and yields the frames of the response. A failure is the last item. Never throws. There is no timeout,
- * because only the caller knows how long a response may take: abort `signal` to give up.
+ * because only the caller knows how long a response may take: abort `signal` to give up. `bytesMax` limits all frames
+ * together.
  */
 export async function* sendRequest(
   connection: Connection,
   question: Bytes,
   signal: AbortSignal,
   onBytes: OnBytes,
+  bytesMax = RESPONSE_BYTES_MAX,
 ): AsyncGenerator<Result<Bytes, RequestFailure>, void> {
   let stream: Stream;
   try {
@@ -151,7 +153,7 @@ export async function* sendRequest(
     return;
   }
   try {
-    const response = readResponse(stream, signal, onBytes);
+    const response = readResponse(stream, signal, onBytes, bytesMax);
     stream.send(encodeFrames([question]));
     for (let item = await response.next(); item; item = await response.next()) {
       yield item;

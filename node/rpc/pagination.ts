@@ -133,8 +133,13 @@ function withEntries(view: StateVersion, entries: readonly StateEntry[]): StateV
 }
 
 /** Reads one entry more than the limit, to find out whether there is a next page. Needs a turn of {@link listSemaphore}. */
-export const listPage = (state: StateReader, prefix: string, { limit, cursor }: PageRequest, minHeight: Height) =>
-  state.list(prefix, cursor === undefined ? null : prefix + cursor, limit + 1, minHeight);
+export const listPage = async (
+  state: StateReader,
+  prefix: string,
+  { limit, cursor }: PageRequest,
+  minHeight: Height,
+  bytesMax?: number,
+) => state.list(prefix, cursor === undefined ? null : prefix + cursor, limit + 1, minHeight, bytesMax);
 
 /** Makes a page of the result of {@link listPage}, in slices. */
 export async function presentPage<T>(

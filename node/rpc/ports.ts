@@ -164,7 +164,13 @@ export interface StateReader {
   at(height: Height, requester: Requester): Awaitable<StateVersion | null>;
   newest(): StateVersion;
   /** The entries whose keys begin with `prefix` and come after `after`, in order, at `minHeight` or any later height. */
-  list(prefix: string, after: string | null, limit: number, minHeight: Height): Awaitable<readonly StateEntry[]>;
+  list(
+    prefix: string,
+    after: string | null,
+    limit: number,
+    minHeight: Height,
+    bytesMax?: number,
+  ): Awaitable<readonly StateEntry[]>;
   /** All tokens of the newest version in ascending order; null if there are too many to check each of them. */
   tokens(): readonly string[] | null;
 }

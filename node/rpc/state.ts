@@ -2,8 +2,12 @@ import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Requester } from '../fair-semaphore.ts';
+import { JOURNAL_BYTES_MAX } from '../limits.ts';
+import { clientScheduler } from '../scheduler.ts';
+import { PageTooLarge } from '../storage/checked-page.ts';
 import { cancelled, fault } from './errors.ts';
-import { type CallContext, type Method, method, runInTurn } from './method.ts';
+import { responseBacklogFull } from './json-rpc.ts';
+import { type CallContext, createReservation, type Method, method, runInTurn } from './method.ts';
 import { listPage, listSemaphore, type PageRequest, pageObject, pageParams, presentPage } from './pagination.ts';
 import type { Prover, StateReader, StateVersion } from './ports.ts';
 import { toBase64 } from './presentation.ts';
@@ -13,8 +17,10 @@ import { PROOF_COST } from './tx.ts';
 /** About the time of a block. Clients with several nodes try the next one immediately. */
 const RETRY_AFTER_MS = 250;
 
-/** How often to read a page of the state again, if a block becomes final meanwhile. */
+/** How often to read a page of the state again, if a block becomes final meanwhile or it was too large. */
 const LIST_ATTEMPTS = 10;
+/** Holds two of the largest values, which a page of one item reads. */
+const LIST_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 
 /**
  * Returned instead of NOT_FOUND, which would mean that nothing is there. A client that reads after its own write may
@@ -47,12 +53,18 @@ export async function resolveVersion(
 }
 
 async function listAtOneHeight(state: StateReader, prefix: string, request: PageRequest, context: CallContext) {
+  let { limit } = request;
   for (let attempt = 0; attempt < LIST_ATTEMPTS && !context.isCancelled; attempt++) {
     const { newest: height } = state.range();
-    const entries = await listPage(state, prefix, request, height);
+    const entries = await listPage(state, prefix, { ...request, limit }, height, LIST_BYTES_MAX).catch(error => {
+      if (!(error instanceof PageTooLarge)) throw error;
+      // A page reads one entry more than its limit.
+      limit = Math.max(1, Math.min(error.count, limit) - 1);
+      return null;
+    });
     // The entries may be those of a block that has become final since.
-    if (state.range().newest !== height) continue;
-    const page = await presentPage(entries, prefix, request, context, ([key, value]) => ({
+    if (entries === null || state.range().newest !== height) continue;
+    const page = await presentPage(entries, prefix, { limit }, context, ([key, value]) => ({
       key,
       value: toBase64(value),
     }));
@@ -70,11 +82,14 @@ export function stateMethods(state: StateReader, prover: Prover): Method[] {
       summary: 'Returns the value of a state key at a recent height, or null if the key does not exist.',
       params,
       result: v.object({ key: stateKeyText, value: nullable(base64Text), height: heightNumber }),
-      errors: ['PRUNED', 'NOT_FINAL_YET'],
+      errors: ['PRUNED', 'NOT_FINAL_YET', 'BUSY'],
       async handler({ key, height }, context) {
         const at = await resolveVersion(state, height, context);
         if (!at.ok) return at;
+        // All calls of a batch get here in the same step, and a journal has megabytes.
+        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
         const value = at.value.version.get(key);
+        if (!createReservation(context)(value?.length ?? 0)) return err(responseBacklogFull());
         return ok({ key, value: value && toBase64(value), height: at.value.height });
       },
     }),

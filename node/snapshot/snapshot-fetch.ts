@@ -20,6 +20,7 @@ import {
   SNAPSHOT_CHUNK_ENTRIES_MAX,
   SNAPSHOT_FETCHES,
   SNAPSHOT_HEADERS_PER_FRAME,
+  SNAPSHOT_LEAF_BYTES_MAX,
   SYNC_SHORT_RANGE_BLOCKS_MAX,
 } from '../limits.ts';
 import type { Network } from '../network/network.ts';
@@ -239,7 +240,8 @@ async function ask<T>(
     else idleTimer.refresh();
   };
   try {
-    for await (const frame of request(peer.key, encode(syncQuestion, question), abortSignal, onBytes)) {
+    const bytesMax = question.type === 'chunk' || question.type === 'chunks' ? SNAPSHOT_LEAF_BYTES_MAX : undefined;
+    for await (const frame of request(peer.key, encode(syncQuestion, question), abortSignal, onBytes, bytesMax)) {
       if (!frame.ok) throw new PeerFailure(frame.error === 'RESPONSE_TOO_LARGE' ? 'lied' : 'stalled', question.type);
       const message = decode(codec, frame.value);
       if (!message.ok) throw new PeerFailure('lied', question.type);

@@ -12,10 +12,11 @@ import { type DiskEvents, LENGTH_BYTES, readAndReport, type Swap, type SwapPoint
 /** Copying shorter entries with their page takes less time than having an object for each. */
 const LONG_ENTRY_BYTES = 512;
 /** A segment takes some 170 bytes of memory, which no setting limits. Entries that fill none stay in their page. */
-const SEGMENT_BYTES = 16 * 1024;
+export const SEGMENT_BYTES = 16 * 1024;
 /** A page that needs no more than this share of a segment takes its entries out of it. */
 const SEGMENT_SHARE_MIN = 1 / 2;
-const SEGMENTS_PER_WRITE = 128;
+/** Segments are written once this much is gathered. The swap space keeps a buffer of the size of its largest write. */
+const WRITE_BYTES = 128 * SEGMENT_BYTES;
 
 /**
  * Begins the string that stands before the entries of a list, as no branch or leaf does. Two bytes follow for each entry:
@@ -47,6 +48,8 @@ export interface PageStore {
   readonly size: number;
   /** Replaces long entries in the given lists by stored ones, and so in all versions of the tree. One call at a time. */
   write(pages: readonly (readonly Piece[])[]): Promise<StoredPage[]>;
+  /** The same for a list that is in no page. Not during another call. */
+  storeLong(list: LeafEntry[]): Promise<void>;
   read(page: StoredPage): BranchContent;
 }
 
@@ -178,13 +181,26 @@ export function createPageStore(swap: Swap, events: DiskEvents): PageStore {
     }
   }
 
+  async function storeLongOf(pages: readonly (readonly Piece[])[]): Promise<void> {
+    const gathered: Place[][] = [];
+    let bytes = 0;
+    for (const places of pages.flatMap(planSegments)) {
+      gathered.push(places);
+      for (const [list, index] of places) bytes += list[index]!.length;
+      if (bytes < WRITE_BYTES) continue;
+      await writeSegments(gathered.splice(0));
+      bytes = 0;
+    }
+    if (gathered.length > 0) await writeSegments(gathered);
+  }
+
   return {
     get size() {
       return pagePointers.size;
     },
+    storeLong: list => storeLongOf([[list]]),
     async write(pages) {
-      const planned = pages.flatMap(planSegments);
-      while (planned.length > 0) await writeSegments(planned.splice(0, SEGMENTS_PER_WRITE));
+      await storeLongOf(pages);
       // The lists refer to the new segments by now.
       const kept = pages.map(keptSegments);
       const pointers = await swap.write(pages.map((page, i) => encodePage(page, kept[i]!)));

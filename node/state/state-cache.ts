@@ -5,6 +5,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import type { ChunkStore } from '../../ledger/recorded-ids.ts';
+import type { Leaf, LeafEntry } from '../../ledger/state/leaf.ts';
 import type { Branch, BranchContent, Node, Page } from '../../ledger/state/node.ts';
 import { flattenBranch, leafBytesOf, memoryOf, pageChanges, pageIn, pageOut } from '../../ledger/state/paging.ts';
 import type { Tree } from '../../ledger/state/tree.ts';
@@ -45,6 +46,8 @@ export interface StateCache {
   readonly idChunkReads: number;
   /** Opens additional swap space, which the caller has to close. */
   openSwap(): Promise<Swap>;
+  /** Replaces long entries of a tree that is being built by ones on the disk. */
+  storeLong(entries: LeafEntry[]): Promise<void>;
   /** Adds a part of a tree that is being built. Resolves when there is memory for the next part. */
   addPart(part: Node | null): Promise<void>;
   /**
@@ -135,11 +138,15 @@ export async function openStateCache(
 
   async function trackChanges(before: Node | null, after: Node | null): Promise<void> {
     let steps = 0;
-    for (const { branch, isNew } of pageChanges(before, after)) {
-      if (isNew) add(branch);
-      else dropBranch(branch);
+    const leaves: Leaf[] = [];
+    for (const change of pageChanges(before, after)) {
+      if ('leaf' in change) leaves.push(change.leaf);
+      else if (change.isNew) add(change.branch);
+      else dropBranch(change.branch);
       if (++steps % STATE_SLICE_BRANCHES === 0) await setImmediate();
     }
+    // These are never evicted, and clients can choose keys that end up in them.
+    for (const leaf of leaves) if (typeof leaf !== 'string') await pages.storeLong(leaf);
   }
 
   /**
@@ -242,6 +249,7 @@ export async function openStateCache(
       return idChunkReads;
     },
     openSwap: () => openSwap(directory),
+    storeLong: pages.storeLong,
     async addPart(part) {
       isTracking = true;
       await trackChanges(null, part);

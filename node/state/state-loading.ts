@@ -4,6 +4,7 @@
  * built part by part; parts that are too large are split again.
  */
 import { type Entry, hashWrites } from '../../ledger/state/change.ts';
+import type { LeafEntry } from '../../ledger/state/leaf.ts';
 import type { Node } from '../../ledger/state/node.ts';
 import { PAGE_ENTRIES_MAX } from '../../ledger/state/paging.ts';
 import {
@@ -17,6 +18,7 @@ import {
 } from '../../ledger/state/tree.ts';
 import type { StateEntry } from '../storage/state-store.ts';
 import type { Swap, SwapPointer } from '../storage/swap.ts';
+import { SEGMENT_BYTES } from './page-store.ts';
 import type { StateCache } from './state-cache.ts';
 
 /**
@@ -106,8 +108,18 @@ async function buildParts(swapped: SwappedParts, cache: StateCache, level: numbe
   return parts;
 }
 
-async function buildWholePart(entries: Iterable<Entry[]>, cache: StateCache, level: number): Promise<Node | null> {
-  const part = buildPart([...entries].flat(), level);
+async function buildWholePart(pieces: Iterable<Entry[]>, cache: StateCache, level: number): Promise<Node | null> {
+  const entries: LeafEntry[][] = [];
+  for (const piece of pieces) {
+    // A single page can have gigabytes of these. Shorter ones must share their segments with their neighbours.
+    const huge: LeafEntry[] = piece.filter(each => each.length >= SEGMENT_BYTES);
+    if (huge.length > 0) await cache.storeLong(huge);
+    entries.push(
+      huge,
+      piece.filter(each => each.length < SEGMENT_BYTES),
+    );
+  }
+  const part = buildPart(entries.flat(), level);
   await cache.addPart(part);
   return part;
 }

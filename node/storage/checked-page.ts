@@ -8,15 +8,30 @@ interface LimitedIterator<T> {
   all(): Promise<T[]>;
 }
 
-/** Same as `iterator.all()`, but rejects if a table could not be read. */
-export function readCheckedPage<T>(iterator: LimitedIterator<T>): Promise<T[]> {
+/** A page has more bytes than its reader allows. Its first `count` entries fit, but are unchecked: read them again. */
+export class PageTooLarge extends Error {
+  readonly count: number;
+
+  constructor(count: number) {
+    super('a page is too large');
+    this.count = count;
+  }
+}
+
+/** Same as `iterator.all()`, but rejects if a table could not be read, and with {@link PageTooLarge}. */
+export function readCheckedPage<T extends readonly [unknown, Uint8Array]>(
+  iterator: LimitedIterator<T>,
+  bytesMax = Number.POSITIVE_INFINITY,
+): Promise<T[]> {
   const library = iterator as unknown as { _all(): Promise<T[]>; _nextv(size: number): Promise<T[]> };
   // Within `all`, so that the database is not closed during a read.
   library._all = async () => {
     const entries: T[] = [];
-    for (;;) {
+    for (let bytes = 0; ; ) {
       const more = await library._nextv(iterator.limit + 1);
       if (more.length === 0) return entries;
+      for (const [, value] of more) bytes += value.length;
+      if (bytes > bytesMax) throw new PageTooLarge(entries.length);
       entries.push(...more);
     }
   };

@@ -15,7 +15,7 @@ import type { Height } from '../../ledger/types/ids.ts';
 import { createFairMutex } from '../fair-semaphore.ts';
 import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
-import { readCheckedPage } from './checked-page.ts';
+import { PageTooLarge, readCheckedPage } from './checked-page.ts';
 import { crc32 } from './checksum.ts';
 import { BUCKET, type Bucket, heightOf } from './database-keys.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
@@ -109,8 +109,16 @@ export interface Level {
   approximateSize(from: Bytes, until: Bytes): Promise<number>;
   /** Frees the space of deleted entries in a range of keys. Other merges of tables wait meanwhile: keep it short. */
   compact(from: Bytes, until: Bytes): Promise<void>;
-  /** Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key. */
-  page(prefix: Bytes, after: Bytes | null, limit: number): Promise<(readonly [key: Bytes, value: Bytes])[]>;
+  /**
+   * Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key. Throws
+   * {@link PageTooLarge} as soon as their values exceed `bytesMax`.
+   */
+  page(
+    prefix: Bytes,
+    after: Bytes | null,
+    limit: number,
+    bytesMax?: number,
+  ): Promise<(readonly [key: Bytes, value: Bytes])[]>;
   /** Returns the lowest key that begins with `prefix`; null if there is none. */
   firstKey(prefix: Bytes): Promise<Bytes | null>;
   /**
@@ -397,9 +405,9 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       database.iterator({ ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix), ...options, snapshot }),
     );
 
-  const sealedPage = (prefix: Bytes, after: Bytes | null, limit: number) =>
-    readCheckedPage(iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) })).catch(error => {
-      throw readFault(error);
+  const sealedPage = (prefix: Bytes, after: Bytes | null, limit: number, bytesMax?: number) =>
+    readCheckedPage(iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) }), bytesMax).catch(error => {
+      throw error instanceof PageTooLarge ? error : readFault(error);
     });
 
   return {
@@ -436,8 +444,10 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
     },
     approximateSize: (from, until) => database.approximateSize(from, until).catch(fail),
     compact: (from, until) => inTurn('compact', () => compact(database, from, until)).catch(fail),
-    page: async (prefix, after, limit) =>
-      (await sealedPage(prefix, after, limit)).map(([key, sealed]) => [key, unseal(path, key, sealed)] as const),
+    page: async (prefix, after, limit, bytesMax) =>
+      (await sealedPage(prefix, after, limit, bytesMax)).map(
+        ([key, sealed]) => [key, unseal(path, key, sealed)] as const,
+      ),
     firstKey: async prefix => (await sealedPage(prefix, null, 1))[0]?.[0] ?? null,
     async *scan(prefix) {
       yield* pages(iterate(prefix, null, SCAN_OPTIONS), (key, sealed) => [key, unseal(path, key, sealed)] as const);

@@ -13,17 +13,18 @@ export const SEARCHED_CHANGES_MAX = 8_192;
 
 export const stateLister =
   (state: Pick<StateStore, 'list'>, writeBehind: Pick<WriteBehind, 'queue' | 'at' | 'flush'>): Store['listState'] =>
-  async (prefix, after, limit, minHeight) => {
-    if (minHeight !== undefined && writeBehind.at(minHeight) === null) return state.list(prefix, after, limit);
+  async (prefix, after, limit, minHeight, bytesMax) => {
+    if (minHeight !== undefined && writeBehind.at(minHeight) === null)
+      return state.list(prefix, after, limit, bytesMax);
     const changes = minHeight === undefined ? null : changesIn(writeBehind.queue, prefix, after ?? '');
     if (changes !== null) {
       // Each deletion may hide one of the stored entries.
       const storedLimit = changes.values().reduce((sum, value) => sum + Number(value === null), limit);
       if (storedLimit <= PAGE_ENTRIES_MAX)
-        return merged(await state.list(prefix, after, storedLimit), changes).slice(0, limit);
+        return merged(await state.list(prefix, after, storedLimit, bytesMax), changes).slice(0, limit);
     }
     await writeBehind.flush();
-    return state.list(prefix, after, limit);
+    return state.list(prefix, after, limit, bytesMax);
   };
 
 /** The last values that the blocks give to keys with `prefix` after `after`; null if there are too many to search or sort. */

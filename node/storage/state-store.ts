@@ -84,7 +84,7 @@ export interface StateStore {
   /**
    * Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key bytes.
    */
-  list(prefix: string, after: string | null, limit: number): Promise<StateEntry[]>;
+  list(prefix: string, after: string | null, limit: number, bytesMax?: number): Promise<StateEntry[]>;
   /** Yields the whole state as it is when the iteration begins, in order of key bytes and in pages. */
   entries(): AsyncGenerator<readonly StateEntry[]>;
 }
@@ -107,9 +107,9 @@ export function openStateStore(level: Level): StateStore {
       if (!result.ok) throw storeDamaged(level.path, `the undo record at height ${at} does not decode`);
       return result.value;
     },
-    async list(prefix, after, limit) {
+    async list(prefix, after, limit, bytesMax) {
       const last = after === null || after < prefix ? null : textKey(BUCKET.state, after);
-      const page = await level.page(textKey(BUCKET.state, prefix), last, limit);
+      const page = await level.page(textKey(BUCKET.state, prefix), last, limit, bytesMax);
       return page.map(([key, value]) => [keyOf(level, key), value] as const);
     },
     entries: () => stateEntries(level),

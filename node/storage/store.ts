@@ -141,9 +141,15 @@ export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<
   /**
    * Returns up to `limit` (at most 1000) entries of the final state whose keys begin with `prefix` and come after the
    * key `after`, in order of key. Without `minHeight`, all final blocks are written to the database first. With it, any
-   * state from that height on will do, which rarely needs a wait.
+   * state from that height on will do, which rarely needs a wait. For `bytesMax` see {@link Level.page}.
    */
-  listState(prefix: string, after: string | null, limit: number, minHeight?: Height): Promise<readonly StateEntry[]>;
+  listState(
+    prefix: string,
+    after: string | null,
+    limit: number,
+    minHeight?: Height,
+    bytesMax?: number,
+  ): Promise<readonly StateEntry[]>;
   /**
    * Returns a consistent view of the state in the database, which can be read while more blocks become final. Without a
    * {@link flush} it can be seconds old. null if no block has been written yet.

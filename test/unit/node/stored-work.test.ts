@@ -9,9 +9,10 @@ import { blockId } from '../../../ledger/crypto/ids.ts';
 import type { Genesis } from '../../../ledger/genesis.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import { activeSet } from '../../../ledger/modules/validators/active-set.ts';
-import { WORK_HEADERS_MAX } from '../../../ledger/proof/bundle.ts';
+import { STATE_VALUE_BYTES_MAX, WORK_HEADERS_MAX } from '../../../ledger/proof/bundle.ts';
 import { trustedGenesis } from '../../../ledger/proof/trusted-genesis.ts';
 import { verifyProof } from '../../../ledger/proof.ts';
+import { treeFrom } from '../../../ledger/state/tree.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import type { Header } from '../../../ledger/types/header.ts';
 import { meetsTarget } from '../../../ledger/types/work/hardness.ts';
@@ -72,6 +73,15 @@ async function miner(): Promise<Miner> {
 }
 
 describe('a proof of work', () => {
+  test('is refused for a value that no bundle can hold', async () => {
+    const { genesis, store, chain, mine } = await miner();
+    for (let height = 1; height <= 8; height++) await mine();
+    const tree = treeFrom([['long', new Uint8Array(STATE_VALUE_BYTES_MAX + 1)]]);
+    const versions = { ...stateVersions(chain, store), at: async () => tree };
+    const proofs = prover({ genesis, spec: pow.spec, chain, versions, store });
+    expect(await proofs.state('long', 2)).toMatchObject({ error: { code: 'RESPONSE_TOO_LARGE' } });
+  });
+
   test('covers a final block and all blocks above it, also while the chain grows', async () => {
     const { genesis, store, chain, mine } = await miner();
     for (let height = 1; height <= 8; height++) await mine();

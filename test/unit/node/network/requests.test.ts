@@ -200,6 +200,16 @@ describe('requests', () => {
     expect(frames.length * 1024 * 1024).toBeLessThanOrEqual(RESPONSE_BYTES_MAX);
   });
 
+  it('can allow a larger response', async () => {
+    const { server, client } = await startPair(async function* () {
+      for (let i = 0; i < 5; i++) yield new Uint8Array(RESPONSE_BYTES_MAX / 4);
+    });
+    const outcomes: boolean[] = [];
+    for await (const { ok } of client.network.request(server.key, utf8('?'), live, () => {}, 2 * RESPONSE_BYTES_MAX))
+      outcomes.push(ok);
+    expect(outcomes).toEqual(Array(5).fill(true));
+  });
+
   it('that are too long are not answered and close the connection', async () => {
     const { server, client } = await startPair(async function* () {
       yield utf8('answer');

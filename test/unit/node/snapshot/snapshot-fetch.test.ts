@@ -41,6 +41,12 @@ test('downloads a complete snapshot', async () => {
   await expectInstalled(directory, 10);
 });
 
+test('allows only responses of chunks to be as large as a leaf of 16 journals', async () => {
+  const { requests } = await run(temporaryDirectory(), { peer: { source: honest(10) } });
+  for (const [, { type }, bytesMax = 0] of requests)
+    expect(bytesMax > 16 * 4 * 2 ** 20, type).toBe(type === 'chunk' || type === 'chunks');
+});
+
 test('reports the progress of each part up to its end', async () => {
   const shares: Record<string, number> = {};
   const record = (part: string) => (done: number, total: number) => (shares[part] = done / total);

@@ -79,7 +79,7 @@ interface Run {
   readonly height: Height | null;
   readonly failures: { readonly peer: string; readonly outcome: string; readonly what: string }[];
   /** All requests with the peer they were sent to. */
-  readonly requests: readonly (readonly [peer: string, question: SyncQuestion])[];
+  readonly requests: readonly (readonly [peer: string, question: SyncQuestion, bytesMax?: number | undefined])[];
 }
 
 export async function run(
@@ -88,16 +88,17 @@ export async function run(
   changed: (stage: SnapshotStage) => Partial<SnapshotFetchPorts> = () => ({}),
 ): Promise<Run> {
   const failures: Run['failures'] = [];
-  const requests: [string, SyncQuestion][] = [];
+  const requests: Run['requests'][number][] = [];
   async function* request(
     name: string,
     bytes: Bytes,
     signal: AbortSignal,
     onBytes: (bytes: number) => void,
+    bytesMax?: number,
   ): AsyncGenerator<Result<Bytes, RequestFailure>> {
     const { source: snapshots, tamper } = peers[name]!;
     const question = decodeTrusted(syncQuestion, bytes);
-    requests.push([name, question]);
+    requests.push([name, question, bytesMax]);
     let index = 0;
     for await (const frame of answerSync(
       { blockBytes: () => null, certificate: () => null, snapshots },

@@ -34,6 +34,16 @@ const keyOf = (i: number): string => `tokens/balance/QRT/${i}`;
 const entriesOf = (count: number, length = 0): [string, Bytes][] =>
   Array.from({ length: count }, (_, i) => [keyOf(i), utf8(`of ${i}`.padEnd(length))]);
 
+/** Entries whose paths begin with a byte from `first` to `last`. */
+function chosenEntries(count: number, length: number, first: number, last = first): [string, Bytes][] {
+  const entries: [string, Bytes][] = [];
+  for (let i = 0; entries.length < count; i++) {
+    const byte = pathOf(keyOf(i)).charCodeAt(0);
+    if (byte >= first && byte <= last) entries.push([keyOf(i), utf8(`of ${i}`.padEnd(length))]);
+  }
+  return entries;
+}
+
 /** Random writes and deletions of `count` keys, out of `keys` possible ones. */
 function writesOf(random: ReturnType<typeof rng>, keys: number, count: number, lengthMax: number): Values {
   const values: Values = new Map();
@@ -234,6 +244,15 @@ describe('long values beyond the cache', () => {
     expect(cache.reads).toBe(1 + 10);
   });
 
+  it('leave the memory even if their leaves are in no page', async () => {
+    const long = chosenEntries(100, 20_000, 0x10, 0xff);
+    const entries = [...chosenEntries(600, 0, 0, 0x0f), ...long];
+    const bounded = treeFrom(entries);
+    await (await cacheOf(1)).update(bounded, []);
+    expect(memoryOf(bounded.node)).toBeLessThan(100_000);
+    expectSame({ plain: treeFrom(entries), bounded }, [long[0]![0], long[99]![0]]);
+  });
+
   it('leave the memory of a later block too', async () => {
     const tree = treeFrom(entriesOf(KEYS, LENGTH));
     const later = update(tree, new Map(entriesOf(50)));
@@ -330,10 +349,11 @@ describe('loadTree', () => {
     expect(cache.bytes).toBeLessThanOrEqual(cache.bytesMax);
   });
 
-  it('stays within the limit if the paths of all keys begin alike', async () => {
-    const entries: [string, Bytes][] = [];
-    for (let i = 0; entries.length < 1_500; i++)
-      if (pathOf(keyOf(i)).startsWith('\0')) entries.push([keyOf(i), utf8(`of ${i}`)]);
+  it.each([
+    [1_500, 0],
+    [100, 20_000],
+  ])('stays within the limit if the paths of %i keys with values of %i bytes begin alike', async (count, length) => {
+    const entries = chosenEntries(count, length, 0);
     const cache = await cacheOf(50_000);
     let largest = 0;
     const addPart: StateCache['addPart'] = part => {
@@ -341,7 +361,7 @@ describe('loadTree', () => {
       return cache.addPart(part);
     };
     const bounded = await loadTree(inPages(entries), { ...cache, addPart }, () => {});
-    expectSame({ plain: treeFrom(entries), bounded }, [entries[0]![0], entries[999]![0], 'none']);
+    expectSame({ plain: treeFrom(entries), bounded }, [entries[0]![0], entries.at(-1)![0], 'none']);
     expect(largest).toBeLessThan(cache.bytesMax);
   });
 });
