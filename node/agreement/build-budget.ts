@@ -5,9 +5,10 @@
  */
 import { highestReachedBy } from '../../consensus/quorum.ts';
 import type { SelectionResult, TransactionSource } from '../../ledger/build.ts';
+import type { Mempool } from '../../ledger/mempool.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { Coroutine } from '../../ledger/types/coroutine.ts';
-import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
+import type { Height, MemberId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import type { Peer } from '../network/network.ts';
@@ -96,19 +97,23 @@ export function createBuildBudget({ viewTimeoutMs, roundTripMs, measureLag }: Bu
 export function* selectWithin(
   budgetMs: Millis,
   source: TransactionSource,
+  memberOf: Mempool['memberOf'],
   take: (transaction: IdentifiedTransaction) => SelectionResult,
 ): Coroutine<boolean> {
   let operations = 0;
   let operationsMax = Number.POSITIVE_INFINITY;
   let hasLarge = false;
   let isUsedUp = false;
+  /** Members whose large transaction has to wait. A small one would cost them their place in the next block. */
+  const waiting = new Set<MemberId | null>();
   const steps = source.selectTransactions(transaction => {
     if (operations >= operationsMax) return { type: 'full' };
-    if (transaction.size > SMALL_BYTES_MAX) {
-      if (isUsedUp) return { type: 'postponed' };
-      hasLarge = true;
-    }
-    operations += summaryOf(transaction).operationCount;
+    const { sender, operationCount } = summaryOf(transaction);
+    const isLarge = transaction.size > SMALL_BYTES_MAX;
+    if (isUsedUp && isLarge) waiting.add(memberOf(sender));
+    if (isUsedUp && waiting.has(memberOf(sender))) return { type: 'postponed' };
+    hasLarge ||= isLarge;
+    operations += operationCount;
     return take(transaction);
   });
   if (yield* withTimeLimit(steps, BUILD_MS_MIN)) return false;

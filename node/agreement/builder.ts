@@ -79,7 +79,7 @@ export function createBuilder<M>(ports: PerformPorts<M>): Builder {
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
-        isFull = yield* selectWithin(budget.ms(), watch(parent, eligible), take);
+        isFull = yield* selectWithin(budget.ms(), watch(parent, eligible), pool.memberOf, take);
       },
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);

@@ -88,6 +88,7 @@ export function stateMethods(state: StateReader, prover: Prover): Method[] {
         if (!at.ok) return at;
         // All calls of a batch get here in the same step, and a journal has megabytes.
         while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+        if (context.isCancelled) return err(cancelled());
         const value = at.value.version.get(key);
         if (!createReservation(context)(value?.length ?? 0)) return err(responseBacklogFull());
         return ok({ key, value: value && toBase64(value), height: at.value.height });

@@ -113,6 +113,11 @@ function planSegments(page: readonly Piece[]): Place[][] {
   for (const list of listsOf(page))
     list.forEach((entry, index) => {
       if (segmentNumber(entry, kept) > 0 || !isLong(entry)) return;
+      // By itself, or a short neighbour could keep megabytes from being freed.
+      if (entry.length >= SEGMENT_BYTES) {
+        planned.push([[list, index]]);
+        return;
+      }
       places.push([list, index]);
       bytes += entry.length;
       if (bytes < SEGMENT_BYTES) return;

@@ -145,8 +145,16 @@ export async function openStateCache(
       else dropBranch(change.branch);
       if (++steps % STATE_SLICE_BRANCHES === 0) await setImmediate();
     }
-    // These are never evicted, and clients can choose keys that end up in them.
-    for (const leaf of leaves) if (typeof leaf !== 'string') await pages.storeLong(leaf);
+    await storeLongOf(leaves.filter(leaf => typeof leaf !== 'string'));
+  }
+
+  /** Leaves in no page are never evicted, and clients can choose keys that end up in them. */
+  async function storeLongOf(leaves: readonly LeafEntry[][]): Promise<void> {
+    // They count meanwhile, so that further blocks wait for a slow disk.
+    const bytes = leaves.reduce((sum, leaf) => sum + memoryOf(leaf), 0);
+    residentBytes += bytes;
+    for (const leaf of leaves) await pages.storeLong(leaf);
+    residentBytes -= bytes;
   }
 
   /**

@@ -3,6 +3,7 @@
  * milliseconds, and keep small blocks from being gathered (docs/decisions/0016-large-values-outside-leveldb.md).
  */
 import { type Bytes, compareText } from '../../ledger/types/bytes.ts';
+import { PageTooLarge } from './checked-page.ts';
 import { PAGE_ENTRIES_MAX } from './level.ts';
 import type { StateEntry, StateStore, StateValues } from './state-store.ts';
 import type { Store } from './store.ts';
@@ -20,8 +21,13 @@ export const stateLister =
     if (changes !== null) {
       // Each deletion may hide one of the stored entries.
       const storedLimit = changes.values().reduce((sum, value) => sum + Number(value === null), limit);
-      if (storedLimit <= PAGE_ENTRIES_MAX)
-        return merged(await state.list(prefix, after, storedLimit, bytesMax), changes).slice(0, limit);
+      try {
+        if (storedLimit <= PAGE_ENTRIES_MAX)
+          return merged(await state.list(prefix, after, storedLimit, bytesMax), changes).slice(0, limit);
+      } catch (error) {
+        // The page may fit once the deletions are written.
+        if (!(error instanceof PageTooLarge) || storedLimit === limit) throw error;
+      }
     }
     await writeBehind.flush();
     return state.list(prefix, after, limit, bytesMax);

@@ -3,6 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { runToCompletion } from '../../../../ledger/types/coroutine.ts';
+import type { MemberId } from '../../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
 import {
   BUILD_MS_MAX,
@@ -91,29 +92,46 @@ it.each([
     body: { operations: Array(operations).fill({}) },
     signatures: [],
   } as unknown as IdentifiedTransaction;
-  const steps = selectWithin(ms, sourceOf(Array(count).fill(transaction)), () => {
-    now++;
-    return { type: 'taken' };
-  });
+  const steps = selectWithin(
+    ms,
+    sourceOf(Array(count).fill(transaction)),
+    () => null,
+    () => {
+      now++;
+      return { type: 'taken' };
+    },
+  );
   let step = steps.next();
   while (!step.done) step = steps.next();
   expect([now, step.value]).toEqual([expected, isFull]);
 });
 
-it.each([0, 1])('gives only small transactions further time after a large one has left %d ms of the budget', leftMs => {
+/** Offers these transactions again and again, and returns the taken ones. Each sender is a member. */
+function takenOf(offered: readonly IdentifiedTransaction[], largeMs: number): IdentifiedTransaction[] {
   let now = 0;
   using _ = vi.spyOn(performance, 'now').mockImplementation(() => now);
-  const sized = (size: number) =>
-    ({ size, body: { operations: [] }, signatures: [] }) as unknown as IdentifiedTransaction;
-  const [large, small] = [sized(SMALL_BYTES_MAX + 1), sized(SMALL_BYTES_MAX)];
   const taken: IdentifiedTransaction[] = [];
-  const steps = selectWithin(BUILD_MS_MIN, sourceOf(Array(50).fill([large, small]).flat()), each => {
-    now += each === large ? BUILD_MS_MIN - leftMs : 1;
+  const memberOf = (sender: string) => sender as MemberId;
+  const steps = selectWithin(BUILD_MS_MIN, sourceOf(Array(50).fill(offered).flat()), memberOf, each => {
+    now += each.size > SMALL_BYTES_MAX ? largeMs : 1;
     taken.push(each);
     return { type: 'taken' };
   });
   expect(runToCompletion(steps)).toBe(true);
-  expect(taken).toEqual([large, ...Array(leftMs + SMALL_EXTRA_MS).fill(small)]);
+  return taken;
+}
+
+const sized = (size: number) => (sender: string) =>
+  ({ size, body: { sender, operations: [] }, signatures: [] }) as unknown as IdentifiedTransaction;
+const [large, small] = [sized(SMALL_BYTES_MAX + 1), sized(SMALL_BYTES_MAX)];
+
+it.each([0, 1])('gives only small transactions further time after a large one has left %d ms of the budget', leftMs => {
+  const taken = takenOf([large('a'), small('b')], BUILD_MS_MIN - leftMs);
+  expect(taken).toEqual([large('a'), ...Array(leftMs + SMALL_EXTRA_MS).fill(small('b'))]);
+});
+
+it('gives no further time to a member whose large transaction is next, so that it comes first in the next block', () => {
+  expect(takenOf([large('a'), large('b'), small('b')], BUILD_MS_MIN)).toEqual([large('a')]);
 });
 
 it.each([

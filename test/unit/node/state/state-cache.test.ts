@@ -248,8 +248,9 @@ describe('long values beyond the cache', () => {
     const long = chosenEntries(100, 20_000, 0x10, 0xff);
     const entries = [...chosenEntries(600, 0, 0, 0x0f), ...long];
     const bounded = treeFrom(entries);
-    await (await cacheOf(1)).update(bounded, []);
-    expect(memoryOf(bounded.node)).toBeLessThan(100_000);
+    // The pages fit, so only these leaves can make the update wait.
+    await (await cacheOf(500_000)).update(bounded, []);
+    expect(memoryOf(bounded.node)).toBeLessThan(500_000);
     expectSame({ plain: treeFrom(entries), bounded }, [long[0]![0], long[99]![0]]);
   });
 
@@ -310,6 +311,14 @@ it.skipIf(process.platform !== 'linux')('a read error of the swap file is report
   const fault = expect.objectContaining({ code: 'SWAP_READ_FAILED' });
   expect(() => tree.get(keyOf(1))).toThrow(fault);
   expect(faults).toEqual([fault]);
+});
+
+it('a value that fills a segment shares it with no other', async () => {
+  const swap = await openSwap(temporaryDirectory());
+  onTestFinished(() => swap.close());
+  const list = ['a'.repeat(600), 'b'.repeat(20_000)];
+  await createPageStore(swap, { failed() {}, didRead() {} }).storeLong(list);
+  expect(list.map(each => typeof each)).toEqual(['string', 'object']);
 });
 
 it('a page that was read intact but cannot be decoded is reported as fatal', async () => {

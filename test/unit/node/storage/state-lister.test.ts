@@ -42,6 +42,15 @@ it('lists the newest state, however much of it is in the database', async () => 
   }
 });
 
+it('does not count the entries that it reads in place of deleted ones against a limit of bytes', async () => {
+  const { store, commit } = await openWithModel();
+  await commit([...'abc'].map(key => [key, 'x'.repeat(100)]));
+  await store.flush();
+  await commit([['c', null]]);
+  expect(await store.listState('', null, 1, 1, 150)).toHaveLength(1);
+  await expect(store.listState('', null, 2, 1, 150)).rejects.toThrow('too large');
+});
+
 it('does not have small blocks written for a list, a history or a search', async () => {
   const { store, commit, expectList } = await openWithModel();
   const stored = new Set<number | undefined>();
