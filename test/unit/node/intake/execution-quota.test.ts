@@ -175,7 +175,9 @@ test('long transactions that are not slow for their size get their share, and th
   const short = [pay(board, 1n), pay(alice, 1n), pay(alice, 3n)];
   expect(new Set(await built(...short))).toEqual(new Set(short.map(each => each.id)));
   clock += 3_000;
-  expect(await built()).toEqual([long.id]);
+  const [first, ...others] = await built();
+  expect(first).toBe(long.id);
+  expect(new Set(others)).toEqual(new Set(short.map(each => each.id)));
 });
 
 test('a transaction that was too slow for its view is built into one more block, at the cost of its member', async () => {
