@@ -34,7 +34,7 @@ import {
   nodeSize,
   rank,
 } from './node.ts';
-import { comparePaths, DEPTH_MAX, DIGEST_BYTES, type Digest, nibble, pathOf, toHash } from './path.ts';
+import { DEPTH_MAX, DIGEST_BYTES, type Digest, nibble, pathOf, toHash } from './path.ts';
 
 export interface Tree {
   /** Null if there are no entries. */
@@ -106,10 +106,12 @@ export function* updateInSteps(tree: Tree, writes: ReadonlyMap<string, Bytes | n
 }
 
 /** Builds a part from its entries, in any order. */
-export function buildPart(entries: LeafEntry[], level: number): Node | null {
-  if (entries.every(each => typeof each === 'string')) sortByPath(entries);
-  else entries.sort((a, b) => comparePaths(headOf(a), 0, headOf(b), 0));
-  return subtree(entries, 0, entries.length, NIBBLES_PER_LEVEL * (level + 1));
+export function buildPart(entries: readonly LeafEntry[], level: number): Node | null {
+  const heads = entries.map(headOf);
+  sortByPath(heads);
+  const stored = new Map(entries.filter(each => typeof each !== 'string').map(each => [each.head, each]));
+  const sorted = stored.size === 0 ? heads : heads.map(head => stored.get(head) ?? head);
+  return subtree(sorted, 0, entries.length, NIBBLES_PER_LEVEL * (level + 1));
 }
 
 /** Joins all parts, in order, to one node. */
