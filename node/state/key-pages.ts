@@ -3,8 +3,8 @@
  * parent knows where a page is, so nothing stays in memory for a subtree that is on the disk, as in LeanStore (Leis et
  * al., 2018). See docs/decisions/0054-swap-ordered-keys.md.
  */
-import { type Bytes, utf8 } from '../../ledger/types/bytes.ts';
-import { type DiskEvents, readAndReport, type Swap, type SwapPointer } from '../storage/swap.ts';
+import { type Bytes, fromUtf8, utf8 } from '../../ledger/types/bytes.ts';
+import { type DiskEvents, readAndReport, type Swap, type SwapPointer, writeOrReport } from '../storage/swap.ts';
 import { KeyBranch } from './key-branch.ts';
 import { KeyLeaf } from './key-leaf.ts';
 
@@ -78,14 +78,10 @@ export function createKeyPages(
     readAndReport(events, () => decodeNode(swap.readBytes(stored!), isLeaf));
 
   function swapOut(page: KeyPage): void {
-    try {
+    hasWriteFailed = !writeOrReport(events, () => {
       page.stored ??= swap.writeBytes(encodeNode(page.node!));
       detach(page);
-    } catch (error) {
-      // Not thrown: the block that is becoming final can still be stored.
-      hasWriteFailed = true;
-      events.failed(error);
-    }
+    });
   }
 
   return {
@@ -134,7 +130,7 @@ function encodeNode(node: KeyNode): Bytes {
 
 function decodeNode(bytes: Bytes, isLeaf: boolean): KeyNode {
   if (isLeaf) return new KeyLeaf(bytes);
-  const children: readonly StoredChild[] = JSON.parse(new TextDecoder().decode(bytes));
+  const children: readonly StoredChild[] = JSON.parse(fromUtf8(bytes)!);
   return new KeyBranch(
     children.map(([start, isChildLeaf, stored]) => ({ start, page: detachedPage(isChildLeaf, stored) })),
   );

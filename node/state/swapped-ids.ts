@@ -3,7 +3,7 @@
  * and hardly any is looked at again (docs/decisions/0048-swap-recorded-ids.md).
  */
 import type { ChunkStore } from '../../ledger/recorded-ids.ts';
-import { type DiskEvents, readAndReport, type Swap, type SwapPointer } from '../storage/swap.ts';
+import { type DiskEvents, readAndReport, type Swap, type SwapPointer, writeOrReport } from '../storage/swap.ts';
 
 /** The newest chunks stay in memory, 1.5 MB: transactions that arrive twice mostly do so within seconds. */
 const RESIDENT_CHUNKS = 256;
@@ -26,14 +26,10 @@ export function swapChunks(
 
   function writeOldest(): void {
     const [place, words] = resident.entries().next().value!;
-    try {
+    hasWriteFailed = !writeOrReport(events, () => {
       place.content = swap.writeBytes(new Uint8Array(words.buffer));
       resident.delete(place);
-    } catch (error) {
-      // Not thrown: the block that is becoming final can still be stored.
-      hasWriteFailed = true;
-      events.failed(error);
-    }
+    });
   }
 
   function read(place: Place): Int32Array {

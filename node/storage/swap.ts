@@ -37,6 +37,17 @@ export function readAndReport<T>({ failed, didRead }: DiskEvents, read: () => T)
   }
 }
 
+/** Returns whether `write` has succeeded. An error is only reported: the block that is becoming final can still be stored. */
+export function writeOrReport({ failed }: DiskEvents, write: () => void): boolean {
+  try {
+    write();
+    return true;
+  } catch (error) {
+    failed(error);
+    return false;
+  }
+}
+
 /** Strings must be binary strings, with one character for each byte. */
 export interface Swap {
   /** Size of the file, including freed space. */
