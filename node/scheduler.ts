@@ -80,7 +80,7 @@ export interface Waiter {
    */
   readonly signal?: AbortSignal;
   /**
-   * Background work has a queue of its own, which goes first in every other slice. Each block wakes up all subscribers,
+   * Background work has a queue of its own, which goes first in every other slice. A block can wake up all subscribers,
    * and a call would otherwise wait for the turns of hundreds.
    */
   readonly isBackground?: boolean;

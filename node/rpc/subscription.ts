@@ -10,7 +10,6 @@ import { CANONICAL_DOMAIN } from '../../ledger/modules/supply/epcis/epc-id.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { didYouMean } from '../../ledger/types/edit-distance.ts';
 import { err, type Fault, ok } from '../../ledger/types/errors.ts';
-import { onAbort } from '../../ledger/types/on-abort.ts';
 import { clientScheduler, type Waiter } from '../scheduler.ts';
 import type { TransactionPosition } from '../storage/block-store.ts';
 import { badAddress } from './account.ts';
@@ -19,9 +18,11 @@ import { noBlock } from './chain.ts';
 import { type ConcernsFilter, concernsFilter } from './concerns-filter.ts';
 import { fault } from './errors.ts';
 import { parseEpcId } from './event-filters.ts';
+import { createIdleSubscriptions, type WaitWhileIdle } from './idle-subscriptions.ts';
 import { LARGE_BYTES, type Method, method } from './method.ts';
 import type { ChainReader, NodeReader, SupplyReader } from './ports.ts';
 import { countNumber, oneOf, text } from './schemas.ts';
+import { sleep } from './sleep.ts';
 import type { BlockAge, Subscriber } from './subscriber.ts';
 import { type Filter, filterObject, TOPICS, type TopicName } from './topics.ts';
 
@@ -65,7 +66,7 @@ export const subscriptionMethods = (chain: ChainReader, node: NodeReader, supply
 ];
 
 function subscribe(chain: ChainReader, node: NodeReader, supply: SupplyReader): Method {
-  const catchUp = createCatchUpQueue();
+  const shared = { chain, node, catchUp: createCatchUpQueue(), waitWhileIdle: createIdleSubscriptions(chain) };
   return method({
     name: 'subscribe',
     summary:
@@ -90,7 +91,7 @@ function subscribe(chain: ChainReader, node: NodeReader, supply: SupplyReader): 
       const concern = filter.concerns ?? filter.sender;
       const concernFilter = concern === undefined ? null : concernsFilter(concern, supply);
       const subscription = subscriptions.add((id, to) =>
-        runSubscription(chain, node, catchUp, { id, topic, filter, concernFilter, from: next }, to),
+        runSubscription(shared, { id, topic, filter, concernFilter, from: next }, to),
       );
       return subscription === null
         ? err(fault('TOO_MANY_SUBSCRIPTIONS', 'this connection has the maximum number of subscriptions'))
@@ -148,6 +149,14 @@ function filterFault(topic: TopicName, filter: Filter): Fault | null {
   return fault('INVALID_PARAMS', `there is no ${what} of the kind that the filter names`, { hint, data });
 }
 
+/** What all subscriptions of a node have in common. */
+interface Shared {
+  readonly chain: ChainReader;
+  readonly node: NodeReader;
+  readonly catchUp: CatchUpQueue;
+  readonly waitWhileIdle: WaitWhileIdle;
+}
+
 interface Subscription {
   readonly id: number;
   readonly topic: TopicName;
@@ -158,9 +167,7 @@ interface Subscription {
 
 /** Sends the items of a subscription to its subscriber until it ends. */
 async function runSubscription(
-  chain: ChainReader,
-  node: NodeReader,
-  catchUp: CatchUpQueue,
+  { chain, node, catchUp, waitWhileIdle }: Shared,
   { id, topic, filter, concernFilter, from }: Subscription,
   to: Subscriber,
 ): Promise<void> {
@@ -180,13 +187,21 @@ async function runSubscription(
   /** Whether this node no longer has the next block. Headers are always kept. */
   const isPruned = (): boolean => topic !== 'blocks' && next.height < chain.oldestHeight;
 
+  const nextItems = () => TOPICS[topic].read(chain, next.height, next.index, filter, concernFilter);
+
+  function chargeBlock(reads: number, bytes: number): void {
+    const calls = Math.max(1 / BLOCKS_PER_CALL, reads / READS_PER_CALL, bytes / SENT_BYTES_PER_CALL);
+    to.chargeSubscription(calls);
+    callsSincePause += calls;
+  }
+
   /** Sends the items of the next block, or as many as there is memory for. Does not wait for the client. */
   async function readBlock(waiter: Waiter): Promise<void> {
-    const { height, index: first } = next;
+    const { height } = next;
     let [reads, bytes, reserved] = [0, 0, 0];
     let lastSent: Promise<void> | null = null;
     let isComplete = true;
-    for (const item of TOPICS[topic].read(chain, height, first, filter, concernFilter)) {
+    for (const item of nextItems()) {
       if (item === undefined) {
         reads++;
         while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(waiter);
@@ -206,9 +221,7 @@ async function runSubscription(
       lastSent = to.send(text);
     }
     if (isComplete) next = { height: height + 1, index: 0 };
-    const calls = Math.max(1 / BLOCKS_PER_CALL, reads / READS_PER_CALL, bytes / SENT_BYTES_PER_CALL);
-    to.chargeSubscription(calls);
-    callsSincePause += calls;
+    chargeBlock(reads, bytes);
     written = lastSent?.then(() => to.release(reserved));
   }
 
@@ -251,14 +264,29 @@ async function runSubscription(
       await written;
     });
 
+  function skipBlocks(): boolean {
+    while (next.height <= chain.finalHeight) {
+      // One that had items in the last block would mostly read this one twice.
+      if (written || callsSincePause >= CALLS_BETWEEN_PAUSES) return false;
+      if (isPruned() || nextAge() === 'old' || clientScheduler.shouldYield()) return false;
+      let reads = 0;
+      for (const item of nextItems()) {
+        if (item !== undefined || clientScheduler.shouldYield()) return false;
+        reads++;
+      }
+      next = { height: next.height + 1, index: 0 };
+      chargeBlock(reads, 0);
+    }
+    return true;
+  }
+
   async function sendItems(): Promise<void> {
     // Otherwise a client could escape its debt by subscribing again.
     await pauseForDebt();
     while (!signal.aborted) {
       if (isPruned()) return to.disconnect();
       if (next.height <= chain.finalHeight) await (nextAge() === 'recent' ? sendRecent() : sendOld());
-      else if ((await chain.waitForBlock(next.height, HEARTBEAT_MS, signal, caller)) === 'busy')
-        await sleep(HEARTBEAT_MS, signal);
+      else await waitWhileIdle({ signal, skipBlocks });
     }
   }
 
@@ -271,18 +299,4 @@ async function runSubscription(
   }
 
   await Promise.all([sendItems(), sendHeartbeats()]);
-}
-
-/** Resolves after `ms`, or as soon as `signal` is aborted. */
-function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise(resolve => {
-    if (signal.aborted) return resolve();
-    const wake = (): void => {
-      clearTimeout(timer);
-      stopListening();
-      resolve();
-    };
-    const timer = setTimeout(wake, ms);
-    const stopListening = onAbort(signal, wake);
-  });
 }

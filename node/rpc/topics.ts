@@ -14,7 +14,7 @@ import { formatTimestamp, presentHeader } from './presentation.ts';
 import { addressText, countNumber, hashText, headerObject, heightNumber, timeText } from './schemas.ts';
 import { transactionsByKindOrOutcome } from './transaction-kinds.ts';
 
-/** Each of them is compared with every text of a block. */
+/** Each of them is searched for in every block. */
 const PREFIXES_MAX = 4;
 
 export const filterObject = v.strictObject({

@@ -176,6 +176,20 @@ test('a subscription without items gets notifications with its cursor', async ()
   socket.close();
 });
 
+test('a subscription that has skipped new blocks reports their cursor, and gets the item of a later one', async () => {
+  const { url, ledger } = await rpcServer();
+  const { call, notifications, socket } = await openSocket(url);
+  const matching = ledger.chain.receipts(1)!.slice(0, 1);
+  vi.spyOn(ledger.chain, 'receipts').mockImplementation(at => (at === 6 ? matching : []));
+  await call('subscribe', ['events', { kind: matching[0]!.events[0]!.kind }]);
+  for (const _ of [3, 4]) ledger.record();
+  await waitUntil(() => notifications.at(-1)?.next === '5:0');
+  for (const _ of [5, 6, 7]) ledger.record();
+  await waitUntil(() => notifications.some(each => each.result));
+  expect(notifications.filter(each => each.result).map(each => each.next)).toEqual(['6:1']);
+  socket.close();
+});
+
 test('the number of subscriptions of a connection is limited', async () => {
   const { call, socket } = await openSocket(rpc.url);
   for (let i = 1; i <= SUBSCRIPTIONS_MAX; i++)
