@@ -117,9 +117,10 @@ async function compose(
   onStop(() => disk.stop());
   const cache = await openStateCache(home.dataDirectory, stateCacheMb(home.config) * MIB, fatal);
   onStop(() => cache.close());
-  const chain = await resumeChain(genesis, store, cache, progressLog(log));
+  const progress = progressLog(log);
+  const chain = await resumeChain(genesis, store, cache, progress);
   await applySuccessions(chain, spec.certificate, store, cache);
-  const supply = await createSupplyIndex(chain, store, cache.keyPages);
+  const supply = await createSupplyIndex(chain, store, cache.keyPages, read => progress('supply index', read));
   const tokenNames = await createTokenNames(store);
   const clock = createNetworkClock(genesis.consensus.params.driftMs, chain.rules.quorum, log);
   const now = () => agreement.now();

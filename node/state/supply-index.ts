@@ -38,6 +38,7 @@ export async function createSupplyIndex(
   chain: Pick<Chain, 'final'>,
   store: Pick<Store, 'listState'>,
   pages: KeyPages,
+  onProgress?: (entriesRead: number) => void,
 ): Promise<SupplyIndex> {
   const keys = orderedKeys(pages);
 
@@ -60,9 +61,12 @@ export async function createSupplyIndex(
     readerOf(key => chain.final.tree.get(key)),
     keys,
   );
+  let entriesRead = 0;
   for await (const entries of readListed(store)) {
     for (const [key] of entries) for (const each of listedKeys(key)) keys.add(each);
     timelines.load(entries);
+    entriesRead += entries.length;
+    onProgress?.(entriesRead);
   }
 
   return {

@@ -14,7 +14,9 @@ test('queries see the newest final state, at the start and after each block', as
   const chain = { final: { tree: update(emptyTree, new Map(stored.map(key => [key, utf8(key)]))) } };
   const store = entryLister(stored, utf8);
   const lists = vi.spyOn(store, 'listState');
-  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
+  const onProgress = vi.fn();
+  const index = await createSupplyIndex(chain as Pick<Chain, 'final'>, store, keyPagesInMemory(), onProgress);
+  expect(onProgress.mock.calls.flat()).toEqual([1, 1_001, 2_001, 2_500]);
   expect(lists.mock.settledResults.map(each => each.value.length)).toEqual([1, 1_000, 1_000, 499, 0, 0]);
   expect(
     index
