@@ -106,15 +106,20 @@ export function* selectWithin(
   let isUsedUp = false;
   /** Members whose large transaction has to wait. A small one would cost them their place in the next block. */
   const waiting = new Set<MemberId | null>();
+  /** Members with a transaction in the block. They have no place to lose. */
+  const served = new Set<MemberId | null>();
   const steps = source.selectTransactions(transaction => {
     if (operations >= operationsMax) return { type: 'full' };
     const { sender, operationCount } = summaryOf(transaction);
     const isLarge = transaction.size > SMALL_BYTES_MAX;
-    if (isUsedUp && isLarge) waiting.add(memberOf(sender));
-    if (isUsedUp && waiting.has(memberOf(sender))) return { type: 'postponed' };
+    const member = memberOf(sender);
+    if (isUsedUp && isLarge && !served.has(member)) waiting.add(member);
+    if (isUsedUp && (isLarge || waiting.has(member))) return { type: 'postponed' };
     hasLarge ||= isLarge;
     operations += operationCount;
-    return take(transaction);
+    const result = take(transaction);
+    if (result.type === 'taken') served.add(member);
+    return result;
   });
   if (yield* withTimeLimit(steps, BUILD_MS_MIN)) return false;
   operationsMax = EXTENDED_OPERATIONS_MAX;

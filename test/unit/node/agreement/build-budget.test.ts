@@ -130,6 +130,11 @@ it.each([0, 1])('gives only small transactions further time after a large one ha
   expect(taken).toEqual([large('a'), ...Array(leftMs + SMALL_EXTRA_MS).fill(small('b'))]);
 });
 
+it('gives further time to a member that has had its turn, although more of its large transactions wait', () => {
+  const taken = takenOf([large('a'), large('a'), small('a')], BUILD_MS_MIN);
+  expect(taken).toEqual([large('a'), ...Array(SMALL_EXTRA_MS).fill(small('a'))]);
+});
+
 it('gives no further time to a member whose large transaction is next, so that it comes first in the next block', () => {
   expect(takenOf([large('a'), large('b'), small('b')], BUILD_MS_MIN)).toEqual([large('a')]);
 });
