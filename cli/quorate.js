@@ -6,7 +6,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-const NODE_NEEDED = '24.9';
+/** Older ones hash numeric texts predictably: parsing one event with chosen names would take seconds. */
+const NODE_NEEDED = '24.14.1';
 /** The number of helper threads that V8 uses by default. */
 const V8_THREADS_MAX = 4;
 
@@ -52,9 +53,9 @@ const CHECKOUT_COMMANDS = ['bench', 'simulate'];
 const DEBUG_OPTIONS = /--(inspect|prof|cpu-prof|heap-prof)/;
 
 function isOlder(version, needed) {
-  const [major, minor] = version.split('.').map(Number);
-  const [neededMajor, neededMinor] = needed.split('.').map(Number);
-  return major === neededMajor ? minor < neededMinor : major < neededMajor;
+  const parts = version.split('.');
+  const differences = needed.split('.').map((each, i) => Number.parseInt(parts[i], 10) - Number(each));
+  return differences.find(each => each !== 0) < 0;
 }
 
 /** Prefers the bundle, which starts sooner. In a checkout it may be missing, or older than its sources. */

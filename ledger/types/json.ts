@@ -28,6 +28,10 @@ export interface JsonError {
 export const JSON_DEPTH_MAX = 32;
 /** No measured value needs longer numbers, and arithmetic on unbounded ones could take unbounded time. */
 const NUMBER_LENGTH_MAX = 64;
+/** V8 hashes a longer text by its length alone, so such names take quadratic time as keys of a map or an object. */
+export const HASHED_LENGTH_MAX = 16_383;
+/** Of longer names in one text. More than fit into a transaction, so that this is no rule of the ledger. */
+const LONG_NAMES_MAX = 64;
 
 export const isJsonObject = (value: unknown): value is JsonObject => value instanceof Map;
 export const isJsonArray = (value: Json | undefined): value is JsonArray => Array.isArray(value);
@@ -55,6 +59,7 @@ export const isSpace = (code: number): boolean => code === 0x20 || code === 0x0a
 
 class Parser {
   private readonly text: string;
+  private longNames = 0;
   offset = 0;
 
   constructor(text: string) {
@@ -114,6 +119,8 @@ class Parser {
     do {
       this.expect('"');
       const name = this.string();
+      if (name.length > HASHED_LENGTH_MAX && ++this.longNames > LONG_NAMES_MAX)
+        this.fail(`more than ${LONG_NAMES_MAX} names longer than ${HASHED_LENGTH_MAX} characters`);
       if (members.has(name)) this.fail(`name ${name.slice(0, 80)} stands twice`);
       this.expect(':');
       members.set(name, this.value(depth + 1));

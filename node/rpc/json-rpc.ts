@@ -9,6 +9,7 @@
 
 import { didYouMean } from '../../ledger/types/edit-distance.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import { HASHED_LENGTH_MAX } from '../../ledger/types/json.ts';
 import { createGroupScheduler, createTurnBudget, type Scheduler } from '../scheduler.ts';
 import { cancelled, ERRORS, errorObject, fault, publicFault } from './errors.ts';
 import { type CallContext, LARGE_BYTES, LARGE_REQUEST_BYTES, type Method, type Params, VALUE_BYTES } from './method.ts';
@@ -63,6 +64,10 @@ export async function respond(text: string, dispatcher: Dispatcher, context: Cal
   const values = countValues(text);
   if (values > VALUES_MAX)
     return refuseAsCall(fault('REQUEST_TOO_LARGE', `the request has more than ${VALUES_MAX} JSON values`));
+  if (mayHaveLongName(text))
+    return refuseAsCall(
+      fault('REQUEST_TOO_LARGE', 'the request has too many quotation marks, or a name that is too long'),
+    );
   let request: unknown;
   try {
     request = JSON.parse(text);
@@ -98,6 +103,31 @@ function countValues(text: string): number {
     for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1))
       if (++count > VALUES_MAX) return count;
   return count;
+}
+
+const COLON = /\s*:/y;
+
+/**
+ * V8 keeps the names of all requests in one table until its next full garbage collection, where long ones collide. Gives up
+ * after more quotation marks than {@link VALUES_MAX} texts and their names need.
+ */
+function mayHaveLongName(text: string): boolean {
+  if (text.length <= HASHED_LENGTH_MAX) return false;
+  let [previous, count] = [0, 0];
+  for (let at = text.indexOf('"'); at >= 0; at = text.indexOf('"', at + 1)) {
+    if (++count > 4 * VALUES_MAX) return true;
+    if (isEscaped(text, at)) continue;
+    COLON.lastIndex = at + 1;
+    if (at - previous - 1 > HASHED_LENGTH_MAX && COLON.test(text)) return true;
+    previous = at;
+  }
+  return false;
+}
+
+function isEscaped(text: string, at: number): boolean {
+  let backslashes = 0;
+  while (text[at - backslashes - 1] === '\\') backslashes++;
+  return backslashes % 2 === 1;
 }
 
 const reserveRequest = (bytes: number, context: CallContext): Fault | null =>

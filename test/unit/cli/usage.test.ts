@@ -183,13 +183,13 @@ describe('a fault', () => {
 });
 
 describe('an older Node', () => {
-  it('gets an error in one line that says what to do', async () => {
-    const old = "Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '18.19.0' } })";
+  it.each(['18.19.0', '24.14.0'])('such as %s gets an error in one line that says what to do', async version => {
+    const old = `Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '${version}' } })`;
     const { code, stderr, stdout } = await spawnCli(['wallet', 'list'], {
       node: ['--import', `data:text/javascript,${encodeURIComponent(old)}`],
     });
     expect(stderr).toMatch(
-      /^error: NODE_TOO_OLD: this is Node 18\.19\.0, and quorate needs Node 24\.9 or newer; .+\n$/,
+      new RegExp(`^error: NODE_TOO_OLD: this is Node ${version}, and quorate needs Node 24.14.1 or newer; .+\n$`),
     );
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
   });

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import {
+  HASHED_LENGTH_MAX,
   isJsonArray,
   isJsonNumber,
   isJsonObject,
@@ -10,6 +11,7 @@ import {
   parseJson,
   writeJson,
 } from '../../../../ledger/types/json.ts';
+import { TRANSACTION_BYTES_MAX } from '../../../../ledger/types/transaction.ts';
 
 const parse = (text: string) => parseJson(utf8(text), 1_000_000);
 const refused = (text: string): string => {
@@ -136,4 +138,13 @@ describe('strict JSON', () => {
 
 it('writes all control characters as escapes', () => {
   expect(writeJson('"\\/\n\x00\x1f\x7f\x9fé')).toBe('"\\"\\\\/\\n\\u0000\\u001f\\u007f\\u009fé"');
+});
+
+it.each([
+  [100, HASHED_LENGTH_MAX, true],
+  [100, HASHED_LENGTH_MAX + 1, false],
+  [Math.ceil(TRANSACTION_BYTES_MAX / HASHED_LENGTH_MAX), HASHED_LENGTH_MAX + 1, true],
+])('accepts %d names of %d characters: %s', (count, length, expected) => {
+  const bytes = utf8(`{${Array.from({ length: count }, (_, i) => `"${String(i).padStart(length, 'a')}":0`)}}`);
+  expect(parseJson(bytes, bytes.length).ok).toBe(expected);
 });

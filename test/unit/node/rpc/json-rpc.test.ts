@@ -325,6 +325,17 @@ test('a request with a million values is refused before it is parsed', async () 
   expect(parse).not.toHaveBeenCalled();
 });
 
+test.each([
+  ['a long name', true, `{"${'a'.repeat(16_384)}" \n:0}`],
+  ['a long name of quotation marks', true, JSON.stringify({ 'a\\': 0, ['"'.repeat(16_384)]: 0 })],
+  ['a long name that ends with a backslash', true, JSON.stringify({ [`${'a'.repeat(16_384)}\\`]: 0 })],
+  ['a million quotation marks', true, '"'.repeat(1_000_000)],
+  ['the longest name', false, JSON.stringify({ ['a'.repeat(16_383)]: 0 })],
+  ['a long value', false, JSON.stringify({ a: `${'a'.repeat(20_000)}":`, b: 0 })],
+])('a request with %s is too large: %s', async (_, expected, text) => {
+  expect((await raw(text))!.includes('REQUEST_TOO_LARGE')).toBe(expected);
+});
+
 describe('batches', () => {
   test('are answered in order, without responses to notifications', async () => {
     const calls = [
