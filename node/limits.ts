@@ -4,6 +4,7 @@
  * each other: a node does not start with values that contradict.
  */
 import { LEAF_ENTRIES_MAX } from '../ledger/state/leaf.ts';
+import { STATE_KEY_BYTES_MAX } from '../ledger/state/overlay.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { BLOCK_BYTES_MAX } from '../ledger/types/block.ts';
 import { VALIDATORS_MAX } from '../ledger/types/validator.ts';
@@ -185,14 +186,14 @@ export const SYNC_BRANCH_BLOCKS_MAX = 32;
 
 /**
  * Sizes of a snapshot's chunks. The first one that results in few enough chunks is used: 512 KB for a state of up to 2
- * GB. Verifying such a chunk takes some ten milliseconds.
+ * GB. Verifying such a chunk takes some ten milliseconds. With chosen keys, a member can make a state of 1 GB need the last.
  */
-export const SNAPSHOT_CHUNK_BYTES = [512 * KIB, 2 * MIB, 8 * MIB] as const;
+export const SNAPSHOT_CHUNK_BYTES = [512 * KIB, 2 * MIB, 8 * MIB, 64 * MIB] as const;
 /**
- * Entries of one chunk. Each counts as 64 bytes plus its value, so that no honest chunk has more. Without it, a chunk
- * of empty entries takes a hundred times its size in memory.
+ * Entries of one chunk. No honest one has more, as it is cut to fit into {@link SNAPSHOT_LEAF_BYTES_MAX} with the longest
+ * keys. Without it, a chunk of empty entries takes a hundred times its size in memory.
  */
-export const SNAPSHOT_CHUNK_ENTRIES_MAX = SNAPSHOT_CHUNK_BYTES[2] / 64;
+export const SNAPSHOT_CHUNK_ENTRIES_MAX = 2 ** 17;
 /** Largest message that carries entries of a chunk. Only a single entry that is larger makes a message exceed it. */
 export const SNAPSHOT_FRAME_BYTES = 4 * MIB;
 /**
@@ -296,6 +297,10 @@ assert(
 assert(2 * SYNC_BRANCH_BLOCKS_MAX <= HELD_BLOCKS_MAX, 'fetched blocks would evict those being executed');
 assert(SNAPSHOT_PAUSE_MS_MAX < SNAPSHOT_AGE_MS, 'a large snapshot would be deleted before anybody asks for it again');
 assert(SNAPSHOT_RESPONSE_BYTES_MAX < SNAPSHOT_LEAF_BYTES_MAX, 'an honest response of chunks would be cut');
+assert(
+  SNAPSHOT_LEAF_BYTES_MAX <= SNAPSHOT_CHUNK_ENTRIES_MAX * STATE_KEY_BYTES_MAX,
+  'an honest chunk would have too many entries',
+);
 assert(SNAPSHOT_FETCHES < REQUESTS_PER_PEER_MAX, 'fetching a snapshot would leave no request for blocks');
 assert(
   2 * VALIDATORS_MAX <= CONNECTIONS_MAX,

@@ -12,6 +12,7 @@ import { type Entry, hashWrites, sortByPath } from './change.ts';
 import { leafLength } from './leaf.ts';
 import {
   BRANCH_HEAD,
+  type Branch,
   bitmapOf,
   branchBytes,
   CHILDREN,
@@ -21,6 +22,7 @@ import {
   loadBranch,
   type Node,
 } from './node.ts';
+import { STATE_KEY_BYTES_MAX } from './overlay.ts';
 import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathOf, toHash } from './path.ts';
 import { subtree, type Tree } from './tree.ts';
 
@@ -61,19 +63,29 @@ export interface CutState {
 }
 
 /**
- * Cuts a tree into chunks of at most `bytesMax`, counting the values and 64 bytes for each entry. A leaf that is larger
- * becomes a chunk of its own. Returns null if there would be more chunks than an outline may have. Each step visits
- * about as many entries as a chunk has.
+ * Cuts a tree into chunks of at most `bytesMax`, counting the values and 64 bytes for each entry, and of at most
+ * `withKeysBytesMax` even if all keys have the maximum length: the tree does not know them. A leaf that is larger becomes
+ * a chunk of its own. Returns null if there would be more chunks than an outline may have. Each step visits about as many
+ * entries as a chunk has.
  */
-export function* cutTree({ node, digest }: Tree, bytesMax: number): Coroutine<CutState | null> {
+export function* cutTree(
+  { node, digest }: Tree,
+  bytesMax: number,
+  withKeysBytesMax = Number.POSITIVE_INFINITY,
+): Coroutine<CutState | null> {
   const shape: number[] = [];
   const digests: Hash[] = [];
   const chunks: Chunk[] = [];
 
+  function fits(branch: Branch): boolean {
+    const limit = Math.min(bytesMax, withKeysBytesMax - branch.size * STATE_KEY_BYTES_MAX);
+    return bytesUpTo(branch, limit) <= limit;
+  }
+
   function* addChunks(subtree: Node | null, subtreeDigest: Digest, prefix: string): Coroutine<void> {
     yield;
     if (chunks.length > CHUNKS_MAX) return;
-    if (!isBranch(subtree) || bytesUpTo(subtree, bytesMax) <= bytesMax) {
+    if (!isBranch(subtree) || fits(subtree)) {
       const chunk = { prefix, digest: toHash(subtreeDigest) };
       shape.push(0);
       digests.push(chunk.digest);

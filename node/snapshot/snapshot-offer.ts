@@ -10,12 +10,14 @@ import { type Chunk, type CutState, cutTree } from '../../ledger/state/outline.t
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { encode } from '../../ledger/types/codec.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import {
   NETWORK_MESSAGE_BYTES_MAX,
   SNAPSHOT_AGE_MS,
   SNAPSHOT_AGE_MS_MAX,
   SNAPSHOT_CHUNK_BYTES,
+  SNAPSHOT_LEAF_BYTES_MAX,
   SNAPSHOT_RESPONSE_BYTES_MAX,
 } from '../limits.ts';
 import type { SnapshotSource } from '../network/sync-server.ts';
@@ -216,10 +218,14 @@ async function cutIntoChunks(versions: StateVersions, height: Height): Promise<C
   const tree = await versions.at(height);
   if (tree === null) return null;
   for (const bytesMax of SNAPSHOT_CHUNK_BYTES) {
-    const cut = await runForClient(cutTree(tree, bytesMax));
+    const cut = await runForClient(cutTree(tree, bytesMax, SNAPSHOT_LEAF_BYTES_MAX));
     if (cut !== null) return cut;
   }
-  return null;
+  throw new FaultError({
+    code: 'SNAPSHOT_TOO_LARGE',
+    message: `the state at height ${height} has more chunks than a snapshot may have`,
+    hint: 'keep all blocks on some node, so that new nodes can replay them',
+  });
 }
 
 async function* takeUntil<T>(items: AsyncIterable<T>, isOver: () => boolean): AsyncGenerator<T> {

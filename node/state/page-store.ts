@@ -48,8 +48,8 @@ export interface PageStore {
   readonly size: number;
   /** Replaces long entries in the given lists by stored ones, and so in all versions of the tree. One call at a time. */
   write(pages: readonly (readonly Piece[])[]): Promise<StoredPage[]>;
-  /** The same for a list that is in no page. Not during another call. */
-  storeLong(list: LeafEntry[]): Promise<void>;
+  /** The same for lists that are in no page, also with entries that fill no segment. Not during another call. */
+  storeLong(lists: readonly LeafEntry[][]): Promise<void>;
   read(page: StoredPage): BranchContent;
 }
 
@@ -104,10 +104,10 @@ function keptSegments(page: readonly Piece[]): Map<Segment, number> {
 const segmentNumber = (entry: LeafEntry, kept: ReadonlyMap<Segment, number>): number =>
   entry instanceof SegmentEntry ? (kept.get(entry.segment) ?? 0) : 0;
 
-/** Returns the places of the entries for each new segment of a page. */
-function planSegments(page: readonly Piece[]): Place[][] {
+/** Returns the places of the entries for each new segment of a page, and of the long ones that fill none. */
+function planSegments(page: readonly Piece[]): { readonly full: Place[][]; readonly rest: Place[] } {
   const kept = keptSegments(page);
-  const planned: Place[][] = [];
+  const full: Place[][] = [];
   let places: Place[] = [];
   let bytes = 0;
   for (const list of listsOf(page))
@@ -115,16 +115,16 @@ function planSegments(page: readonly Piece[]): Place[][] {
       if (segmentNumber(entry, kept) > 0 || !isLong(entry)) return;
       // By itself, or a short neighbour could keep megabytes from being freed.
       if (entry.length >= SEGMENT_BYTES) {
-        planned.push([[list, index]]);
+        full.push([[list, index]]);
         return;
       }
       places.push([list, index]);
       bytes += entry.length;
       if (bytes < SEGMENT_BYTES) return;
-      planned.push(places);
+      full.push(places);
       [places, bytes] = [[], 0];
     });
-  return planned;
+  return { full, rest: places };
 }
 
 function encodeList(list: readonly LeafEntry[], kept: ReadonlyMap<Segment, number>): string[] {
@@ -186,10 +186,10 @@ export function createPageStore(swap: Swap, events: DiskEvents): PageStore {
     }
   }
 
-  async function storeLongOf(pages: readonly (readonly Piece[])[]): Promise<void> {
+  async function writeInBatches(planned: readonly Place[][]): Promise<void> {
     const gathered: Place[][] = [];
     let bytes = 0;
-    for (const places of pages.flatMap(planSegments)) {
+    for (const places of planned) {
       gathered.push(places);
       for (const [list, index] of places) bytes += list[index]!.length;
       if (bytes < WRITE_BYTES) continue;
@@ -203,9 +203,12 @@ export function createPageStore(swap: Swap, events: DiskEvents): PageStore {
     get size() {
       return pagePointers.size;
     },
-    storeLong: list => storeLongOf([[list]]),
+    storeLong(lists) {
+      const plans = lists.map(list => planSegments([list]));
+      return writeInBatches(plans.flatMap(({ full, rest }) => (rest.length > 0 ? [...full, rest] : full)));
+    },
     async write(pages) {
-      await storeLongOf(pages);
+      await writeInBatches(pages.flatMap(page => planSegments(page).full));
       // The lists refer to the new segments by now.
       const kept = pages.map(keptSegments);
       const pointers = await swap.write(pages.map((page, i) => encodePage(page, kept[i]!)));

@@ -153,7 +153,7 @@ export async function openStateCache(
     // They count meanwhile, so that further blocks wait for a slow disk.
     const bytes = leaves.reduce((sum, leaf) => sum + memoryOf(leaf), 0);
     residentBytes += bytes;
-    for (const leaf of leaves) await pages.storeLong(leaf);
+    await pages.storeLong(leaves);
     residentBytes -= bytes;
   }
 
@@ -257,7 +257,7 @@ export async function openStateCache(
       return idChunkReads;
     },
     openSwap: () => openSwap(directory),
-    storeLong: pages.storeLong,
+    storeLong: entries => pages.storeLong([entries]),
     async addPart(part) {
       isTracking = true;
       await trackChanges(null, part);

@@ -171,3 +171,9 @@ describe('a wrong snapshot', () => {
     );
   });
 });
+
+test('chunks leave room for the longest keys', () => {
+  const tree = treeFrom(entriesOf(1_000));
+  const count = (withKeysBytesMax: number) => runToCompletion(cutTree(tree, 100_000, withKeysBytesMax))!.chunks.length;
+  expect([1_200_000, 1_050_000, 500_000].map(count)).toEqual([1, 16, 16]);
+});

@@ -7,7 +7,7 @@ import { blockId } from '../../../../ledger/crypto/ids.ts';
 import type { Genesis } from '../../../../ledger/genesis.ts';
 import { manifest } from '../../../../ledger/snapshot.ts';
 import { type ChunkEntries, verifiedChunks, verifyChunk } from '../../../../ledger/state/outline.ts';
-import { type Tree, treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
+import { buildPart, type Tree, treeFrom, treeFromParts, treeRoot } from '../../../../ledger/state/tree.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';
@@ -40,14 +40,14 @@ const openFiles = (directory: string): string[] =>
 const LINUX = process.platform === 'linux';
 
 /** `state` replaces that of the chain. */
-function setup(state?: ChunkEntries) {
+function setup(state?: ChunkEntries, stateTree = state && treeFrom(state)) {
   const directory = temporaryDirectory();
   const disk = { isBroken: false, isFull: false, written: async () => {} };
   let now = 0;
   const validators = setOf({ a: 1, b: 1, c: 1, d: 1 });
   const chain = makeChain({ length: HEIGHT, validators });
   const { header, ...of } = chain.block(HEIGHT);
-  const tree = state ? treeFrom(state) : of.tree;
+  const tree = stateTree ?? of.tree;
   const final = { height: HEIGHT, id: blockId(header) };
   let written = { height: 0, id: blockId(chain.block(1).parent) };
   const store: { final: BlockRef } & Partial<Omit<Store, 'final'>> = {
@@ -228,4 +228,25 @@ it('does not offer an outdated snapshot while it creates a new one', async () =>
   expect(offer.manifest()).toBeNull();
   await waitUntil(() => offer.manifest() !== null);
   await offer.close();
+});
+
+/** A tree in which each of 128 large values is at the end of a long way down, with short ones on both sides. */
+function treeOfChosenPaths(valueBytes: number): Tree {
+  const headOf = (path: string) => Buffer.from(path.padEnd(2 * 67, '0'), 'hex').toString('latin1');
+  const partAt = (first: number) => {
+    const path = first.toString(16).padStart(2, '0').padEnd(7, '0');
+    const short = [2, 3, 4, 5, 6, 7].flatMap(depth => [...'123456789abcdef'].map(each => path.slice(0, depth) + each));
+    return buildPart([{ head: headOf(path), length: valueBytes, read: () => '' }, ...short.map(headOf)], 0);
+  };
+  return treeFromParts(Array.from({ length: 256 }, (_, first) => (first < 128 ? partAt(first) : null)));
+}
+
+it.each([
+  [9_000_000, []],
+  [70_000_000, [{ code: 'SNAPSHOT_TOO_LARGE' }]],
+])('chosen paths to leaves of %d bytes result in a snapshot, or the reason for none', async (bytes, expected) => {
+  const { offer, failures } = setup([], treeOfChosenPaths(bytes));
+  onTestFinished(() => offer.close());
+  await waitUntil(() => offer.manifest() !== null || failures.length > 0);
+  expect(failures).toMatchObject(expected);
 });

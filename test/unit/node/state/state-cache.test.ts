@@ -2,7 +2,7 @@
 import { closeSync, ftruncateSync, readFileSync, writeSync } from 'node:fs';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import fc from 'fast-check';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { below, rng } from '../../../../consensus/rng.ts';
 import { cutTree } from '../../../../ledger/state/outline.ts';
 import { memoryOf } from '../../../../ledger/state/paging.ts';
@@ -313,12 +313,15 @@ it.skipIf(process.platform !== 'linux')('a read error of the swap file is report
   expect(faults).toEqual([fault]);
 });
 
-it('a value that fills a segment shares it with no other', async () => {
+it('all long values of a leaf outside of pages are stored, and one that fills a segment shares it with no other', async () => {
   const swap = await openSwap(temporaryDirectory());
   onTestFinished(() => swap.close());
-  const list = ['a'.repeat(600), 'b'.repeat(20_000)];
-  await createPageStore(swap, { failed() {}, didRead() {} }).storeLong(list);
-  expect(list.map(each => typeof each)).toEqual(['string', 'object']);
+  const writes = vi.spyOn(swap, 'writeDivisible');
+  const list = [600, 20_000, 100, 4_000].map(length => 'a'.repeat(length));
+  await createPageStore(swap, { failed() {}, didRead() {} }).storeLong([list]);
+  expect(list.map(each => typeof each)).toEqual(['object', 'object', 'string', 'object']);
+  const segments = writes.mock.calls.flatMap(([written]) => written);
+  expect(segments.map(entries => entries.map(each => each.length))).toEqual([[20_000], [600, 4_000]]);
 });
 
 it('a page that was read intact but cannot be decoded is reported as fatal', async () => {
