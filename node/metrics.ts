@@ -278,12 +278,12 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     ({ clock }) => (clock.aheadMs() ?? Number.NaN) / 1_000,
   );
   gauge('quorate_sync_syncing', '1 while the node fetches blocks from peers', ({ reader }) =>
-    Number(reader.status().syncing),
+    Number(reader.syncStatus().syncing),
   );
   gauge(
     'quorate_sync_blocks_behind',
     'Final blocks that this node has yet to fetch',
-    ({ reader }) => reader.status().blocksBehind,
+    ({ reader }) => reader.syncStatus().blocksBehind,
   );
 
   const round = histogram(

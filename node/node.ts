@@ -164,7 +164,7 @@ async function compose(
     ...intakePorts,
     finalReceipt: id => finalReceipt(store, id),
     blockTimeRange: () => blockTimeRange(store, chain.final),
-    isSyncing: () => reader.status().syncing,
+    isSyncing: () => reader.syncStatus().syncing,
     backlogMax: throughput.backlogMax,
     broadcast: bytes => batches.add(bytes),
     pacer,

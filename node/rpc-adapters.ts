@@ -15,6 +15,7 @@ import { createSenderCache } from '../ledger/sender-cache.ts';
 import { err } from '../ledger/types/errors.ts';
 import type { Hash, Height, Millis, NodeId, PublicKey, TransactionId } from '../ledger/types/ids.ts';
 import type { Agreement } from './agreement/agreement.ts';
+import { registeredValidators } from './agreement/registered-validators.ts';
 import { type NetworkClock, nextBlockTime } from './clock.ts';
 import { finalityText } from './engines.ts';
 import type { FinalityWaiters, FinalReceipt } from './finality-waiters.ts';
@@ -25,7 +26,6 @@ import { MEMBER_EXECUTION_SHARE } from './limits.ts';
 import { unreadyReasons } from './readiness.ts';
 import { fault } from './rpc/errors.ts';
 import type { ChainReader, NodeReader, PoolReader, RecordedTransaction, StateReader, Submitter } from './rpc/ports.ts';
-import { validatorsAt } from './rpc/validator.ts';
 import { clientScheduler } from './scheduler.ts';
 import type { StateCache } from './state/state-cache.ts';
 import type { StateVersions } from './state/state-versions.ts';
@@ -75,9 +75,12 @@ export function chainReader({
     },
     history: store.history,
     events: store.events,
+    syncStatus() {
+      const blocksBehind = agreement.blocksBehind();
+      return { syncing: blocksBehind > 1, blocksBehind };
+    },
     status() {
       const { head, final } = chain;
-      const blocksBehind = agreement.blocksBehind();
       return {
         chainId: final.header.chainId,
         genesisId,
@@ -90,8 +93,6 @@ export function chainReader({
         head: head.id,
         time: head.header.time,
         now: nextBlockTime(head, now),
-        syncing: blocksBehind > 1,
-        blocksBehind,
         validators: final.validators.length,
         rulesVersion: final.rulesVersion,
         driftMs: genesis.consensus.params.driftMs,
@@ -283,7 +284,7 @@ export function nodeReader(parts: NodeParts): NodeReader {
         ...agreement.status(),
         self: validator?.self ?? null,
         validators: chain.final.validators,
-        registered: () => validatorsAt(chain.final.tree),
+        registered: () => registeredValidators(chain.final),
         rule: spec.certificate,
         forkReason: agreement.forkReason(),
         signerFault: agreement.signerFault(),

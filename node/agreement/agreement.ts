@@ -9,7 +9,6 @@ import type { CoreModule, Event, Evidence, Status } from '../../consensus/core.t
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool.ts';
 import { nodes } from '../../ledger/modules/members/network-node.ts';
-import { activeSet } from '../../ledger/modules/validators/active-set.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { block as blockCodec, type IdentifiedBlock } from '../../ledger/types/block.ts';
@@ -56,6 +55,7 @@ import { setUpNetwork } from './network-setup.ts';
 import { createOutages } from './outages.ts';
 import { createPendingWork } from './pending-work.ts';
 import { configOf, createPerformer, otherValidators } from './perform.ts';
+import { registeredValidators } from './registered-validators.ts';
 import { snapshotOffer, snapshotSync } from './snapshots.ts';
 import { roomOfValidators, trackAbsent } from './validator-room.ts';
 import { type WeakQuorumMax, weakQuorumMax } from './weak-quorum.ts';
@@ -162,12 +162,14 @@ export function createAgreement(ports: AgreementPorts): Agreement {
   const validatorsOfMember = (key: PublicKey): NodeId[] => {
     const node = nodes.get(chain.final.tree, key);
     if (node?.role !== 'validator') return [];
-    return activeSet.get(chain.final.tree)!.validators.flatMap(each => (each.member === node.member ? each.key : []));
+    return registeredValidators(chain.final)
+      .filter(each => each.member === node.member)
+      .map(each => each.key);
   };
   const connectedQuorumMax: WeakQuorumMax = numberOf =>
     rule && weakQuorumMax(chain.final.validators, rule, network.peers(), numberOf, validatorsOfMember);
   const validatorNames = (keys: readonly NodeId[]): string =>
-    describeValidators(activeSet.get(chain.final.tree)!.validators.filter(each => keys.includes(each.key)));
+    describeValidators(registeredValidators(chain.final).filter(each => keys.includes(each.key)));
   const networkHeight = createNetworkHeight(connectedQuorumMax);
   const stalledMs = STALL_HEARTBEATS * params.heartbeatMs;
   const forkDetector = createForkDetector({

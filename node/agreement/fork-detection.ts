@@ -130,6 +130,7 @@ export function createForkDetector(ports: ForkDetectorPorts): ForkDetector {
       return made?.final === chain.final.id ? made.claim : null;
     },
     reason() {
+      if (claims.size === 0) return null;
       const isStalled = now() - chain.final.header.time >= stalledMs;
       return describe('a succession', isStalled) ?? describe('another block', isStalled);
     },

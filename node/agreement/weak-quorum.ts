@@ -32,9 +32,10 @@ export function weakQuorumMax(
   const representatives = new Map<NodeId | undefined, PeerIdentity>(
     peers.map(each => [each.hello.validator?.key, each]),
   );
+  const known = new Set(validators.map(each => each.key));
   for (const peer of peers) {
     const key = peer.hello.validator?.key;
-    if (key === undefined || validators.some(each => each.key === key)) continue;
+    if (key === undefined || known.has(key)) continue;
     const unrepresented = validatorsOfMember(peer.key).find(each => !representatives.has(each));
     if (unrepresented !== undefined) representatives.set(unrepresented, peer);
   }

@@ -88,6 +88,7 @@ export function chainMethods(chain: ChainReader): Method[] {
         const status = chain.status();
         return ok({
           ...status,
+          ...chain.syncStatus(),
           time: formatTimestamp(status.time),
           now: formatTimestamp(status.now),
           version: VERSION,

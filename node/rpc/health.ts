@@ -19,7 +19,8 @@ export function readiness(
   node: NodeReader,
   maxBlocksBehind: number = BLOCKS_BEHIND_DEFAULT,
 ): Readiness {
-  const { height, blocksBehind, syncing } = chain.status();
+  const { height } = chain.status();
+  const { blocksBehind, syncing } = chain.syncStatus();
   const reasons = [...node.unreadyReasons()];
   if (blocksBehind > maxBlocksBehind)
     // A node that is unready for another reason may not be able to fetch blocks either.

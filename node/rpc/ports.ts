@@ -24,6 +24,12 @@ import type { LazyList } from '../storage/lazy-list.ts';
 import type { StateEntry } from '../storage/state-store.ts';
 import type { Awaitable } from './method.ts';
 
+interface SyncStatus {
+  readonly syncing: boolean;
+  /** Number of blocks between the final height and the highest height that this node has reason to believe in. */
+  readonly blocksBehind: number;
+}
+
 export interface ChainStatus {
   readonly chainId: ChainId;
   readonly genesisId: Hash;
@@ -42,9 +48,6 @@ export interface ChainStatus {
   readonly time: Millis;
   /** The time that a block created now would get. */
   readonly now: Millis;
-  readonly syncing: boolean;
-  /** Number of blocks between the final height and the highest height that this node has reason to believe in. */
-  readonly blocksBehind: number;
   readonly validators: number;
   /** The version of the rules that the network follows. */
   readonly rulesVersion: number;
@@ -92,6 +95,8 @@ export interface IncludedTransaction extends RecordedTransaction {
  * block the event loop.
  */
 export interface ChainReader {
+  /** Looks at every peer and every validator, so ordinary reads must not call it. */
+  syncStatus(): SyncStatus;
   status(): ChainStatus;
   /** The same as in the status, without the cost of creating one for every call. */
   readonly finalHeight: Height;

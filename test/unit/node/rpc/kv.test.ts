@@ -64,7 +64,8 @@ async function ledger(blocks = BLOCKS) {
   };
   const reader = chainReader({
     ...{ chain, store, genesis, genesisId: GENESIS, waiters: createFinalityWaiters(1) },
-    ...{ agreement: { blocksBehind: () => 0 }, spec: engines.get('pbft')!.spec, now: Date.now },
+    agreement: { blocksBehind: () => expect.unreachable('a read must not look at every peer') },
+    ...{ spec: engines.get('pbft')!.spec, now: Date.now },
   });
   const state = stateReader(versions, store, {} as never);
   const methods = [...kvMethods(state, reader), ...accountMethods(state, reader)];

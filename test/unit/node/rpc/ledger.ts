@@ -247,6 +247,7 @@ export function memoryLedger() {
       return blocks.length - 1;
     },
     waitForBlock: waits.waitForBlock,
+    syncStatus: () => ({ syncing: condition.blocksBehind > 0, blocksBehind: condition.blocksBehind }),
     status: () => ({
       chainId: CHAIN,
       genesisId: GENESIS_ID,
@@ -259,8 +260,6 @@ export function memoryLedger() {
       head: blocks.at(-1)!.id,
       time: blocks.at(-1)!.header.time,
       now: blocks.at(-1)!.header.time + 1,
-      syncing: condition.blocksBehind > 0,
-      blocksBehind: condition.blocksBehind,
       validators: validators.length,
       rulesVersion: 1,
       driftMs: 500,
