@@ -6,7 +6,7 @@ import { decode } from '../../ledger/types/codec.ts';
 import { type Millis, millis, type NodeId, type PublicKey } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import type { ClockReading, NetworkClock } from '../clock.ts';
-import type { Network } from './network.ts';
+import type { Network, Peer } from './network.ts';
 import { askOnce } from './sync-client.ts';
 
 /**
@@ -19,7 +19,8 @@ const JUMP_POLL_MS = 1_000;
 
 export interface ClockSync {
   /**
-   * Synchronises now, for example because a peer has connected. If a synchronisation is running, repeats it afterwards.
+   * Synchronises now, because a peer has connected. Asks only those without a current reading. If a synchronisation is
+   * running, repeats it afterwards.
    */
   syncNow(): void;
   /** Resolves once validators with a quorum of voting power have answered. */
@@ -40,6 +41,8 @@ export function startClockSync({ network, clock, self, driftMs, validators }: Cl
   let isRunning = false;
   let isRequested = false;
   let stopped = false;
+  /** The readings since the last full synchronisation. Without them, each peer that connects has all others asked. */
+  let offsets = new WeakMap<Peer, number>();
   const { promise: synced, resolve } = Promise.withResolvers<void>();
 
   /**
@@ -57,10 +60,12 @@ export function startClockSync({ network, clock, self, driftMs, validators }: Cl
 
   async function adjustClock(): Promise<void> {
     const set = validators();
+    const known = offsets;
     // One node per validator: a validator with several nodes must not count several times.
     const readings = set.map(async ({ key, power }): Promise<ClockReading | null> => {
       const peer = key === self ? null : network.peerOf(key);
-      const offsetMs = peer && (await readOffset(peer.key));
+      const offsetMs = peer && (known.get(peer) ?? (await readOffset(peer.key)));
+      if (peer && offsetMs !== null) known.set(peer, offsetMs);
       return offsetMs === null ? null : { offsetMs, power };
     });
     const others = (await Promise.all(readings)).filter(each => each !== null);
@@ -79,18 +84,26 @@ export function startClockSync({ network, clock, self, driftMs, validators }: Cl
     isRunning = false;
   }
 
+  function syncAll(): void {
+    offsets = new WeakMap();
+    void run();
+  }
+
   const systemOffset = (): Millis => Date.now() - performance.now();
   let lastOffset = systemOffset();
   function syncAfterJump(): void {
     const offset = systemOffset();
-    if (Math.abs(offset - lastOffset) > driftMs) void run();
+    if (Math.abs(offset - lastOffset) > driftMs) syncAll();
     lastOffset = offset;
   }
 
-  const timers = [setInterval(run, SYNC_INTERVAL_MS).unref(), setInterval(syncAfterJump, JUMP_POLL_MS).unref()];
+  const timers = [setInterval(syncAll, SYNC_INTERVAL_MS).unref(), setInterval(syncAfterJump, JUMP_POLL_MS).unref()];
   return {
     synced,
-    syncNow: () => void run(),
+    syncNow() {
+      syncAfterJump();
+      void run();
+    },
     stop() {
       stopped = true;
       for (const timer of timers) clearInterval(timer);

@@ -51,7 +51,7 @@ export interface PeerExchangePorts {
   isValidatorNode(node: PublicKey): boolean;
   /** Records the final height that a peer claims. */
   noteClaim(peer: PublicKey, height: Height): void;
-  /** Records that a peer claims to be connected to this node of a validator. */
+  /** Records that a peer claims to be connected to this node of a validator, which is not connected here. */
   noteSignOfLife(node: PublicKey): void;
 }
 
@@ -97,14 +97,18 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     addressBook.replace(ofValidators.slice(0, CONNECTIONS_MAX));
   }
 
+  /** Returns the locations that the peer knows of validators' nodes that are not connected. */
   async function query(peer: Peer): Promise<readonly PeerLocation[]> {
     const bytes = await askOnce(network.request, peer.key, { type: 'peers' }, DIAL_TIMEOUT_MS);
     const answer = bytes && decode(peersAnswer, bytes);
     if (!answer?.ok || !isConnected(peer.key)) return [];
     listenPorts.set(peer.key, answer.value.port);
     ports.noteClaim(peer.key, answer.value.height);
-    for (const { node } of answer.value.peers) if (node !== self && isValidatorNode(node)) ports.noteSignOfLife(node);
-    return answer.value.peers;
+    // Each peer names nearly all others, so those that are connected must cost next to nothing.
+    const known = new Set([self, ...network.peers().map(each => each.key)]);
+    const missing = answer.value.peers.filter(({ node }) => !known.has(node) && isValidatorNode(node));
+    for (const { node } of missing) ports.noteSignOfLife(node);
+    return missing;
   }
 
   /**
@@ -118,6 +122,7 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
 
   /** Dials one address per node, and all in parallel, so that addresses that never answer do not delay the others. */
   async function dialMissing(addresses: readonly string[]): Promise<void> {
+    if (addresses.length === 0) return;
     // Where a node has moved to the address of a missing one, dialling it could cut the connection with it.
     const taken = new Set(network.peers().flatMap(locationOf).map(tcpAddress));
     const byNode = new Map(addresses.map(each => [addressKey(each), each]));

@@ -37,9 +37,11 @@ test('a node whose clock is an hour ahead adopts the time of the validators it i
 async function startObserver(pauseMs: number) {
   vi.useFakeTimers();
   const clock = createNetworkClock(500, byzantineQuorum, { info() {}, warn() {} });
+  const link = { peer: { key: keyOf('a') }, requests: 0 };
   const network = {
-    peerOf: () => ({ key: keyOf('a') }),
+    peerOf: () => link.peer,
     async *request() {
+      link.requests++;
       const answer = ok(encode(millis, Date.now()));
       vi.advanceTimersByTime(pauseMs);
       yield answer;
@@ -53,20 +55,30 @@ async function startObserver(pauseMs: number) {
   });
   syncNow();
   await vi.advanceTimersByTimeAsync(1);
-  return clock;
+  return { clock, link, syncNow };
 }
 
 test('an answer that is read after a pause of the process does not set the clock', async () => {
-  const clock = await startObserver(4_000);
+  const { clock } = await startObserver(4_000);
   expect(clock.now()).toBe(Date.now());
 });
 
 test('a machine that was suspended has the right time a second later', async () => {
-  const clock = await startObserver(0);
+  const { clock } = await startObserver(0);
   vi.setSystemTime(Date.now() + HOUR_MS);
   expect(clock.now()).toBe(Date.now() - HOUR_MS);
   await vi.advanceTimersByTimeAsync(1_000);
   expect(clock.now()).toBe(Date.now());
+});
+
+test('a validator is asked again when it reconnects or the interval is over, but not when another one connects', async () => {
+  const { link, syncNow } = await startObserver(0);
+  const requestsAfter = (ms: number) => vi.advanceTimersByTimeAsync(ms).then(() => link.requests);
+  syncNow();
+  expect(await requestsAfter(1)).toBe(1);
+  link.peer = { ...link.peer };
+  syncNow();
+  expect([await requestsAfter(1), await requestsAfter(30_000)]).toEqual([2, 3]);
 });
 
 test('nodes whose clocks differ by a day can connect with TLS', async () => {

@@ -68,6 +68,17 @@ test('two nodes that know only a third one find each other through it', async ()
   await eventually('they are connected', () => connected(a, b));
 });
 
+test('connected nodes in an answer are not looked up on the ledger', async () => {
+  const peers = Array(100).fill({ node: keyOf('b'), host: '127.0.0.1', port: 1 });
+  const b = await start('b', [], undefined, encode(peersAnswer, { height: 0, port: 1, peers }));
+  const isValidatorNode = vi.fn(() => true);
+  const a = await start('a', [b.address], isValidatorNode);
+  await eventually('they are connected', () => connected(a, b));
+  await a.exchange.discoverPeers();
+  expect(a.heights.has(b.key)).toBe(true);
+  expect(isValidatorNode, 'only for the address book').toHaveBeenCalledOnce();
+});
+
 test('a discovery that is due during another one follows that one', async () => {
   const b = await start('b', []);
   const a = await start('a', [b.address]);
