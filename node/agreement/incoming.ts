@@ -17,6 +17,7 @@ import type { Verdict } from '../network/transport.ts';
 import type { CompactBlocks } from './compact-blocks.ts';
 import type { Envelopes } from './envelope.ts';
 import type { BlockSender, HeldBlocks } from './held-blocks.ts';
+import { createMessageVerifier } from './message-verifier.ts';
 
 /** How long the votes and transactions of a block may arrive after the next block, before block sync begins. */
 export const PARENT_WAIT_MS = 250;
@@ -49,7 +50,8 @@ export interface Incoming {
 }
 
 export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
-  const { envelopes, verifier, held, compacts, chain, post } = ports;
+  const { envelopes, held, compacts, chain, post } = ports;
+  const verifyMessage = createMessageVerifier(ports.verifier);
 
   /**
    * The verifier keeps the jobs of a caller in order, and an honest peer relays whatever is valid. So its own votes must
@@ -92,15 +94,15 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
       if (opened === 'useless') return 'ignore';
       const { from, message, signature, claims, hasUnverified } = opened;
       const isFromValidator = isValidator(chain.head, from);
-      const verdicts = await verifier.verify(
-        claims.map(({ signer, signed, signature: by }) => ({ key: signer, message: signed, signature: by })),
+      const isValid = await verifyMessage(
+        claims,
         // Non-validators may send status requests. They can generate any number of keys, so their messages must not
         // delay votes.
         isFromValidator ? 'vote' : 'peer',
         callerOf(peer, publisher, claims.length > 1),
       );
-      if (verdicts === null) return 'ignore';
-      if (!verdicts.every(Boolean)) return 'reject';
+      if (isValid === null) return 'ignore';
+      if (!isValid) return 'reject';
       if (isFromValidator && publisher === 'anyone') ports.noteSignOfLife(from);
       post({ type: 'message', from, message, signature });
       return hasUnverified ? 'ignore' : 'accept';

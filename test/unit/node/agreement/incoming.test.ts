@@ -318,7 +318,7 @@ describe('a consensus message', () => {
   it('of a validator has priority over those of unknown senders', async () => {
     const { chain } = createTestLedger();
     const priorities: Priority[] = [];
-    const opened = (from: PublicKey) => ({ from, message: null, signature: EMPTY, claims: [] });
+    const opened = (from: PublicKey) => ({ from, message: null, signature: EMPTY, claims: [{}] });
     const incoming = createIncoming<null>({
       envelopes: { open: (wire: Bytes) => opened(key(wire[0]!)) },
       verifier: {
@@ -340,7 +340,7 @@ describe('a consensus message', () => {
     const alive: PublicKey[] = [];
     let isValid = false;
     const incoming = createIncoming<null>({
-      envelopes: { open: ([seed]: Bytes) => ({ from: key(seed!), message: null, signature: EMPTY, claims: [] }) },
+      envelopes: { open: ([seed]: Bytes) => ({ from: key(seed!), message: null, signature: EMPTY, claims: [{}] }) },
       verifier: { verify: async () => [isValid] },
       ...{ chain, post: () => {}, noteSignOfLife: (validator: PublicKey) => alive.push(validator) },
     } as unknown as IncomingPorts<null>);
