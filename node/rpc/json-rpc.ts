@@ -109,25 +109,22 @@ const COLON = /\s*:/y;
 
 /**
  * V8 keeps the names of all requests in one table until its next full garbage collection, where long ones collide. Gives up
- * after more quotation marks than {@link VALUES_MAX} texts and their names need.
+ * after more quotation marks, and backslashes before them, than {@link VALUES_MAX} texts and their names need.
  */
 function mayHaveLongName(text: string): boolean {
   if (text.length <= HASHED_LENGTH_MAX) return false;
-  let [previous, count] = [0, 0];
+  let [previous, left] = [0, 4 * VALUES_MAX];
   for (let at = text.indexOf('"'); at >= 0; at = text.indexOf('"', at + 1)) {
-    if (++count > 4 * VALUES_MAX) return true;
-    if (isEscaped(text, at)) continue;
+    let backslashes = 0;
+    while (backslashes <= left && text[at - backslashes - 1] === '\\') backslashes++;
+    left -= 1 + backslashes;
+    if (left < 0) return true;
+    if (backslashes % 2 === 1) continue;
     COLON.lastIndex = at + 1;
     if (at - previous - 1 > HASHED_LENGTH_MAX && COLON.test(text)) return true;
     previous = at;
   }
   return false;
-}
-
-function isEscaped(text: string, at: number): boolean {
-  let backslashes = 0;
-  while (text[at - backslashes - 1] === '\\') backslashes++;
-  return backslashes % 2 === 1;
 }
 
 const reserveRequest = (bytes: number, context: CallContext): Fault | null =>

@@ -11,12 +11,14 @@ import { type DiskEvents, LENGTH_BYTES, readAndReport, type Swap, type SwapPoint
 
 /** Copying shorter entries with their page takes less time than having an object for each. */
 const LONG_ENTRY_BYTES = 512;
-/** A segment takes some 170 bytes of memory, which no setting limits. Entries that fill none stay in their page. */
+/** A segment takes some 170 bytes of memory, which no setting limits. Entries that fill none stay in their page, if any. */
 export const SEGMENT_BYTES = 16 * 1024;
 /** A page that needs no more than this share of a segment takes its entries out of it. */
 const SEGMENT_SHARE_MIN = 1 / 2;
+/** Each takes a write of its own, and starting thousands would block the event loop. */
+const WRITE_SEGMENTS = 128;
 /** Segments are written once this much is gathered. The swap space keeps a buffer of the size of its largest write. */
-const WRITE_BYTES = 128 * SEGMENT_BYTES;
+const WRITE_BYTES = WRITE_SEGMENTS * SEGMENT_BYTES;
 
 /**
  * Begins the string that stands before the entries of a list, as no branch or leaf does. Two bytes follow for each entry:
@@ -192,7 +194,7 @@ export function createPageStore(swap: Swap, events: DiskEvents): PageStore {
     for (const places of planned) {
       gathered.push(places);
       for (const [list, index] of places) bytes += list[index]!.length;
-      if (bytes < WRITE_BYTES) continue;
+      if (bytes < WRITE_BYTES && gathered.length < WRITE_SEGMENTS) continue;
       await writeSegments(gathered.splice(0));
       bytes = 0;
     }

@@ -330,6 +330,7 @@ test.each([
   ['a long name of quotation marks', true, JSON.stringify({ 'a\\': 0, ['"'.repeat(16_384)]: 0 })],
   ['a long name that ends with a backslash', true, JSON.stringify({ [`${'a'.repeat(16_384)}\\`]: 0 })],
   ['a million quotation marks', true, '"'.repeat(1_000_000)],
+  ['a million backslashes', true, JSON.stringify('\\'.repeat(500_000))],
   ['the longest name', false, JSON.stringify({ ['a'.repeat(16_383)]: 0 })],
   ['a long value', false, JSON.stringify({ a: `${'a'.repeat(20_000)}":`, b: 0 })],
 ])('a request with %s is too large: %s', async (_, expected, text) => {
