@@ -12,7 +12,7 @@ const WAIT_MS = 3_000;
  * Callers take turns only once their subscriptions are awake. So the loop takes no further slice so long after a block,
  * and wakes up those that are left.
  */
-const SKIPPING_MS_MAX = 50;
+const SKIPPING_MS_MAX = 200;
 
 export interface IdleSubscription {
   readonly signal: AbortSignal;
@@ -24,10 +24,13 @@ export interface IdleSubscription {
 }
 
 /**
- * Resolves once the subscription has a block to read, or has ended; neither may be the case yet. Rejects if `skipBlocks`
- * throws.
+ * Resolves once the subscription has a block to read, or has ended. Must not be called if that is so already. Rejects if
+ * `skipBlocks` throws.
  */
 export type WaitWhileIdle = (subscription: IdleSubscription) => Promise<void>;
+
+/** In whichever queue is faster. Behind the thousands that it may have woken up, the loop would be late again. */
+const nextSlice = () => Promise.race([clientScheduler.nextSlice(), clientScheduler.nextSlice({ isBackground: true })]);
 
 export function createIdleSubscriptions(chain: Pick<ChainReader, 'finalHeight' | 'waitForBlock'>): WaitWhileIdle {
   const idle = new Set<{ readonly signal: AbortSignal; check(): void }>();
@@ -42,11 +45,10 @@ export function createIdleSubscriptions(chain: Pick<ChainReader, 'finalHeight' |
 
   async function checkAll(): Promise<void> {
     const until = performance.now() + SKIPPING_MS_MAX;
-    await clientScheduler.nextSlice({ isBackground: true });
+    await nextSlice();
     for (const each of idle) {
       each.check();
-      if (clientScheduler.shouldYield() && performance.now() < until)
-        await clientScheduler.nextSlice({ isBackground: true });
+      if (clientScheduler.shouldYield() && performance.now() < until) await nextSlice();
     }
   }
 

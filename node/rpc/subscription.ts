@@ -264,18 +264,25 @@ async function runSubscription(
       await written;
     });
 
+  /** Reads the next block up to its first item, or the end of the slice. Returns whether neither came. */
+  function probeBlock(): boolean {
+    let [reads, isEmpty] = [0, true];
+    for (const item of nextItems()) {
+      isEmpty = item === undefined && !clientScheduler.shouldYield();
+      if (!isEmpty) break;
+      reads++;
+    }
+    chargeBlock(reads, 0);
+    return isEmpty;
+  }
+
   function skipBlocks(): boolean {
     while (next.height <= chain.finalHeight) {
       // One that had items in the last block would mostly read this one twice.
       if (written || callsSincePause >= CALLS_BETWEEN_PAUSES) return false;
       if (isPruned() || nextAge() === 'old' || clientScheduler.shouldYield()) return false;
-      let reads = 0;
-      for (const item of nextItems()) {
-        if (item !== undefined || clientScheduler.shouldYield()) return false;
-        reads++;
-      }
+      if (!probeBlock()) return false;
       next = { height: next.height + 1, index: 0 };
-      chargeBlock(reads, 0);
     }
     return true;
   }

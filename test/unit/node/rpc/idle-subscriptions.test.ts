@@ -55,7 +55,7 @@ test('a block that becomes final while they are checked is not waited for', asyn
   expect(waits).toHaveBeenCalledTimes(1);
 });
 
-test('subscriptions that each take a whole slice get only a few before the last one is woken up', async () => {
+test('subscriptions that each take a whole slice do not all get one before the last one is woken up', async () => {
   const { add, record } = setUp();
   let slices = 0;
   const useUpSlice = () => {
@@ -66,5 +66,20 @@ test('subscriptions that each take a whole slice get only a few before the last 
   const all = Array.from({ length: 100 }, () => add(useUpSlice));
   record();
   await all.at(-1)!.woken;
-  expect(slices).toBeLessThanOrEqual(11);
+  expect(slices).toBeLessThanOrEqual(41);
+});
+
+test.each([true, false])('they do not wait behind a long queue of work (background: %s)', async isBackground => {
+  const { add, record } = setUp();
+  let served = 0;
+  const queued = Array.from({ length: 20 }, async () => {
+    await clientScheduler.nextSlice({ isBackground });
+    while (!clientScheduler.shouldYield());
+    served++;
+  });
+  const { woken } = add(() => false);
+  record();
+  await woken;
+  expect(served).toBeLessThan(3);
+  await Promise.all(queued);
 });

@@ -420,6 +420,21 @@ test.each([
   socket.close();
 });
 
+test('what an idle subscription reads before its first item counts against the rate limit', async () => {
+  const { url, ledger } = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
+  const receipt = ledger.chain.receipts(1)![0]!;
+  const costly = [...Array(200).fill({ ...receipt, events: [] }), receipt];
+  vi.spyOn(ledger.chain, 'receipts').mockImplementation(at => (at === 3 ? costly : [receipt]));
+  const { call, notifications, socket } = await openSocket(url);
+  await call('subscribe', ['events', { kind: receipt.events[0]!.kind }]);
+  await waitUntil(() => ledger.condition.waits.waiting === 1);
+  const began = performance.now();
+  for (const _ of [3, 4]) ledger.record();
+  await waitUntil(() => notifications.some(each => each.result?.height === 4));
+  expect(performance.now() - began, 'the pause for ten calls too many').toBeGreaterThan(500);
+  socket.close();
+});
+
 test('a sender filter leaves out transactions that only name the account', async () => {
   const harness = await rpcServer();
   const { chain } = harness.ledger;
