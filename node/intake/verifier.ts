@@ -192,11 +192,12 @@ export function createVerifier({
       const job = queue[0]!;
       const next = takeNext(job);
       if (job.taken === job.claims.length) queue.shift();
+      // Stale claims count too, or jobs full of them would hold the clock back and keep overtaking.
+      virtualTime[priority] += next.cost / shares[priority].callers / 2;
       if (claimOf(next).isStale) settle(next, null);
       else {
         taken.push(next);
         cost += next.cost;
-        virtualTime[priority] += next.cost / shares[priority].callers / 2;
       }
     }
     return cost;

@@ -54,3 +54,19 @@ test('an unknown attachment that the verifier has not checked is invalid', async
   const verifyMessage = createMessageVerifier({ verify: async () => [true, null] });
   expect(await verifyMessage([envelope, prepare], 'vote', 'peer')).toBe(false);
 });
+
+test('messages full of known attachments do not keep overtaking a longer one', async () => {
+  const verifier = createVerifier();
+  onTestFinished(() => verifier.stop());
+  const verifyMessage = createMessageVerifier(verifier);
+  const replayed = [envelope, ...Array(86).fill(prepare)];
+  await verifyMessage(replayed, 'vote', 0);
+  let [served, isWaiting] = [0, true];
+  const floods = Array.from({ length: 10 }, async (_, caller) => {
+    for (; isWaiting; served++) await verifyMessage(replayed, 'vote', caller);
+  });
+  await verifyMessage([envelope, ...Array(172).fill(other)], 'vote', 'leader');
+  isWaiting = false;
+  await Promise.all(floods);
+  expect(served).toBeLessThan(100);
+});
