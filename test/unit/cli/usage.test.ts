@@ -188,9 +188,8 @@ describe('an older Node', () => {
     const { code, stderr, stdout } = await spawnCli(['wallet', 'list'], {
       node: ['--import', `data:text/javascript,${encodeURIComponent(old)}`],
     });
-    expect(stderr).toMatch(
-      new RegExp(`^error: NODE_TOO_OLD: this is Node ${version}, and quorate needs Node 24.14.1 or newer; .+\n$`),
-    );
+    const line = /^error: NODE_TOO_OLD: this is Node (\S+), and quorate needs Node 24\.14\.1 or newer; .+\n$/;
+    expect(line.exec(stderr)?.[1], stderr).toBe(version);
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
   });
 });
