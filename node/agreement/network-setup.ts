@@ -3,11 +3,10 @@
  * messages and requests go.
  */
 
+import type { BlockState } from '../../ledger/block-state.ts';
 import { nodes } from '../../ledger/modules/members/network-node.ts';
-import { activeSet } from '../../ledger/modules/validators/active-set.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
-import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { canTrustMembers } from '../intake/client-signatures.ts';
@@ -23,6 +22,7 @@ import { isDatabaseFault } from '../storage/fault.ts';
 import type { AgreementPorts } from './agreement.ts';
 import type { Incoming, Publisher } from './incoming.ts';
 import { otherValidators } from './perform.ts';
+import { registeredValidators } from './registered-validators.ts';
 
 type Ports = Pick<
   AgreementPorts,
@@ -50,11 +50,11 @@ export interface NetworkBindings {
  * members. Connections are therefore reserved for the nodes of validators, and for one further node of each member that
  * runs a validator.
  */
-export function peerGroupOf(state: StateReader, key: PublicKey): PeerGroup {
-  const node = nodes.get(state, key);
+export function peerGroupOf(state: BlockState, key: PublicKey): PeerGroup {
+  const node = nodes.get(state.tree, key);
   if (node === null) return { name: key, reserved: 0 };
   const { member, role } = node;
-  const validators = activeSet.get(state)!.validators.filter(each => each.member === member).length;
+  const validators = registeredValidators(state).filter(each => each.member === member).length;
   return { name: `${role} ${member}`, reserved: role === 'validator' ? validators : Math.min(validators, 1) };
 }
 
@@ -104,7 +104,7 @@ export function setUpNetwork(ports: Ports, bindings: NetworkBindings): Network {
     validators: () => otherValidators(chain.head, validator?.self),
     trustsValidators: canTrustMembers(ports.module.spec.certificate),
     areUnconnectedDown: bindings.areUnconnectedDown,
-    peerGroupOf: key => peerGroupOf(chain.final.tree, key),
+    peerGroupOf: key => peerGroupOf(chain.final, key),
     isListed: key => nodes.get(chain.final.tree, key) !== null,
     isLedgerStale: () =>
       ports.clock.now() - chain.final.header.time > STALL_HEARTBEATS * genesis.consensus.params.heartbeatMs,

@@ -141,7 +141,7 @@ describe('admission', () => {
     });
     const admission = createAdmission({
       ...{ self: SELF, isAllowed: () => true, runsTwice: () => {}, now: () => 0 },
-      peerGroupOf: each => peerGroupOf(chain.final.tree, each),
+      peerGroupOf: each => peerGroupOf(chain.final, each),
     });
     const nodes = Array.from({ length: CONNECTIONS_MAX }, (_, i) => candidate(key(1_000 + i), 'inbound'));
     for (const each of nodes) expect(admission.admit(each)).toBeNull();
