@@ -93,6 +93,8 @@ export const FRAME_PIECES_MAX = 8_192;
 
 /** Without it, an address that never answers is not retried until the operating system gives up on it. */
 export const DIAL_TIMEOUT_MS = 5_000;
+/** Addresses of one node that are dialled before it is given up for now. Without it, false ones hold up discovery. */
+export const DIAL_ADDRESSES_MAX = 4;
 /** Peers whose bans, offences and latencies are remembered. Without it, peers that come and go fill the memory. */
 export const BANS_MAX = 1_000;
 

@@ -329,9 +329,9 @@ async function libp2pOptions({ nodeKey, listen, tls, topics, handlers }: Libp2pI
       inboundStreamProtocolNegotiationTimeout: limits.STREAM_TIMEOUT_MS,
       outboundStreamProtocolNegotiationTimeout: limits.STREAM_TIMEOUT_MS,
       // The library joins concurrent dials to one node, and tries their addresses in turn. The first may never answer.
-      maxPeerAddrsToDial: DIAL_ADDRESSES_MAX,
+      maxPeerAddrsToDial: limits.DIAL_ADDRESSES_MAX,
       addressDialTimeout: limits.DIAL_TIMEOUT_MS,
-      dialTimeout: DIAL_ADDRESSES_MAX * limits.DIAL_TIMEOUT_MS,
+      dialTimeout: limits.DIAL_ADDRESSES_MAX * limits.DIAL_TIMEOUT_MS,
       reconnectRetries: 0,
       connectionCloseTimeout: limits.CLOSE_TIMEOUT_MS,
     },
@@ -345,8 +345,6 @@ async function libp2pOptions({ nodeKey, listen, tls, topics, handlers }: Libp2pI
  * handshake, because it may displace another node.
  */
 const SOCKETS_MAX = limits.CONNECTIONS_MAX + limits.CONNECTIONS_PENDING_MAX;
-/** Addresses of one node that are dialled before it is given up for now. */
-const DIAL_ADDRESSES_MAX = 4;
 const SOCKET = { noDelay: true, keepAlive: true };
 
 /** Parts of the library that its types do not show. */

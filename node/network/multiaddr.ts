@@ -36,6 +36,8 @@ function hostPart(host: string): string {
   return `/dns/${host}`;
 }
 
+export const isSameEndpoint = (a: Endpoint, b: Endpoint): boolean => a.host === b.host && a.port === b.port;
+
 export const tcpAddress = ({ host, port }: Endpoint): string => `${hostPart(host)}/tcp/${port}`;
 
 /** The multiaddr of the node with `key` at `host` and `port`. */

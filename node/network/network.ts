@@ -12,6 +12,7 @@ import type { Log } from '../log.ts';
 import { createLogThrottle, PEER_LINES_MAX } from '../log-throttle.ts';
 import type { Endpoint } from '../settings.ts';
 import { createAdmission, type PeerGroup } from './admission.ts';
+import { createCounters, type NetworkCounters } from './counters.ts';
 import { createDialer } from './dialer.ts';
 import { createGossip, GOSSIP_TOPICS, type GossipHandler, type Topic } from './gossip.ts';
 import type { Hello } from './hello.ts';
@@ -101,19 +102,6 @@ export interface NetworkOptions {
   readonly log: Pick<Log, 'info' | 'warn'>;
 }
 
-/** Totals since the start. Bytes are counted before encryption and multiplexing. */
-export interface NetworkCounters {
-  bytesSent: number;
-  bytesReceived: number;
-  /** Direct messages that were dropped because the peer reads too slowly. */
-  directDropped: number;
-  /** Messages that this node has published by gossip. */
-  gossipPublished: number;
-  requestsServed: number;
-  /** Times that the input of peers has waited five seconds for its budget. */
-  floods: number;
-}
-
 export interface Network {
   /** Listens and dials the configured peers. Rejects with PORT_IN_USE or LISTEN_FAILED. */
   start(): Promise<void>;
@@ -187,20 +175,15 @@ export function createNetwork(options: NetworkOptions): Network {
   const now = (): Millis => performance.now();
   const configured = new Set(options.peers.map(addressKey));
   const links = new Map<PublicKey, Link>();
+  /** The connected nodes of each validator; null after a change. */
+  let byValidator: Map<NodeId | undefined, Peer[]> | null = null;
   const gossip = createGossip(now);
   const rates = createSharedRates(DIRECT_MESSAGES_PER_SECOND_MAX, DIRECT_BURST_MAX, now);
   const budgets = createTimeBudgets(now, group => {
     count('floods');
     if (shouldLog(`flood ${group}`)) log.warn({ code: 'PEER_FLOOD', group }, 'peers send too much and are read slowly');
   });
-  const counters: NetworkCounters = {
-    bytesSent: 0,
-    bytesReceived: 0,
-    directDropped: 0,
-    gossipPublished: 0,
-    requestsServed: 0,
-    floods: 0,
-  };
+  const counters = createCounters();
   let transportStart: Promise<void> | null = null;
   let stopping = false;
   let gossipTimer: NodeJS.Timeout | null = null;
@@ -267,6 +250,7 @@ export function createNetwork(options: NetworkOptions): Network {
           room: session.room,
           roundTripMs: session.roundTripMs,
         };
+        byValidator = null;
         dialer.peerUp(key);
         if (shouldLogPeer(key))
           log.info({ node: key, address: connection.address, height: received.height }, 'peer connected');
@@ -313,6 +297,7 @@ export function createNetwork(options: NetworkOptions): Network {
   function ended(link: Link, reason: DisconnectReason): void {
     const { key } = link.session;
     if (links.get(key) === link) links.delete(key);
+    byValidator = null;
     if (BAN_REASONS.has(reason)) admission.ban(key);
     const { address, direction } = link.session.connection;
     const fields = { code: reason, node: key, address };
@@ -401,9 +386,11 @@ export function createNetwork(options: NetworkOptions): Network {
     },
   });
 
+  const peers = (): Peer[] => [...links.values()].map(each => each.peer).filter(each => each !== null);
+
   function peerOf(validator: NodeId): Peer | null {
-    for (const { peer } of links.values()) if (peer?.hello.validator?.key === validator) return peer;
-    return null;
+    byValidator ??= Map.groupBy(peers(), each => each.hello.validator?.key);
+    return byValidator.get(validator)?.[0] ?? null;
   }
 
   const validatorPeers = (): Peer[] => options.validators().flatMap(each => peerOf(each) ?? []);
@@ -451,7 +438,7 @@ export function createNetwork(options: NetworkOptions): Network {
       await transport.stop();
     },
     addresses: () => transport.addresses(),
-    peers: () => [...links.values()].flatMap(({ peer }) => peer ?? []),
+    peers,
     peerOf,
     validatorPeers,
     sendTo: (node, channel, bytes) => links.get(node)?.session.send(channel, bytes) ?? false,

@@ -6,11 +6,12 @@
  */
 import { BlockList, isIP } from 'node:net';
 import { KEY_TYPE_BYTES } from '../../ledger/crypto/port.ts';
-import { decode, encode, list, struct, type TypeOf, text, uint } from '../../ledger/types/codec.ts';
+import { decode, encode, list, struct, text, uint } from '../../ledger/types/codec.ts';
 import { type Height, height, type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { CONNECTIONS_MAX, DIAL_TIMEOUT_MS } from '../limits.ts';
 import type { AddressBook } from './address-book.ts';
-import { addressKey, peerAddress, tcpAddress, tcpEndpoint, withoutKey } from './multiaddr.ts';
+import { createDialRound, type PeerLocation } from './dial-round.ts';
+import { addressKey, isSameEndpoint, peerAddress, tcpEndpoint } from './multiaddr.ts';
 import type { Network, Peer } from './network.ts';
 import { askOnce } from './sync-client.ts';
 
@@ -28,8 +29,6 @@ const peerLocation = struct({ node: publicKey, host: text(HOST_BYTES_MAX), port 
  */
 export const peersAnswer = struct({ height, port, peers: list(peerLocation, CONNECTIONS_MAX) });
 
-type PeerLocation = TypeOf<typeof peerLocation>;
-
 /** Loopback and unspecified addresses, which mean the machine itself. Also matches IPv4-mapped IPv6 addresses. */
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet('0.0.0.0', 8);
@@ -39,6 +38,11 @@ LOOPBACK.addSubnet('::', 127, 'ipv6');
 function isLoopback(host: string): boolean {
   const version = isIP(host);
   return version === 0 ? /(^|\.)localhost\.?$/i.test(host) : LOOPBACK.check(host, version === 4 ? 'ipv4' : 'ipv6');
+}
+
+function parseLocation(address: string): PeerLocation[] {
+  const [node, endpoint] = [addressKey(address), tcpEndpoint(address)];
+  return node && endpoint ? [{ node, ...endpoint }] : [];
 }
 
 export interface PeerExchangePorts {
@@ -104,9 +108,7 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     if (!answer?.ok || !isConnected(peer.key)) return [];
     listenPorts.set(peer.key, answer.value.port);
     ports.noteClaim(peer.key, answer.value.height);
-    // Each peer names nearly all others, so those that are connected must cost next to nothing.
-    const known = new Set([self, ...network.peers().map(each => each.key)]);
-    const missing = answer.value.peers.filter(({ node }) => !known.has(node) && isValidatorNode(node));
+    const missing = missingOf(answer.value.peers);
     for (const { node } of missing) ports.noteSignOfLife(node);
     return missing;
   }
@@ -120,21 +122,16 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     /^[\w.:-]+$/.test(host) &&
     (!isLoopback(host) || isLoopback(hostOf(source)));
 
-  /** Dials one address per node, and all in parallel, so that addresses that never answer do not delay the others. */
-  async function dialMissing(addresses: readonly string[]): Promise<void> {
-    if (addresses.length === 0) return;
+  /** Each peer names nearly all others, so those that are connected must cost next to nothing. */
+  function missingOf(locations: readonly PeerLocation[]): PeerLocation[] {
+    const known = new Set([self, ...network.peers().map(each => each.key)]);
+    return locations.filter(({ node }) => !known.has(node) && isValidatorNode(node));
+  }
+
+  async function dial(location: PeerLocation): Promise<void> {
     // Where a node has moved to the address of a missing one, dialling it could cut the connection with it.
-    const taken = new Set(network.peers().flatMap(locationOf).map(tcpAddress));
-    const byNode = new Map(addresses.map(each => [addressKey(each), each]));
-    const missing = [...byNode].filter(
-      ([node, address]) =>
-        node !== null &&
-        node !== self &&
-        isValidatorNode(node) &&
-        !isConnected(node) &&
-        !taken.has(withoutKey(address)),
-    );
-    await Promise.all(missing.map(([, address]) => network.dial(address)));
+    const taken = network.peers().flatMap(locationOf);
+    if (!taken.some(each => isSameEndpoint(each, location))) await network.dial(addressOf(location));
   }
 
   async function discoverPeers(): Promise<void> {
@@ -142,13 +139,11 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     if (isDiscovering) return;
     isDiscovering = true;
     for (const key of listenPorts.keys()) if (!isConnected(key)) listenPorts.delete(key);
-    await Promise.all([
-      dialMissing(addressBook.addresses),
-      ...network.peers().map(async peer => {
-        const locations = await query(peer);
-        await dialMissing(locations.filter(each => isDialable(each, peer)).map(addressOf));
-      }),
-    ]);
+    const round = createDialRound(dial);
+    round.add(missingOf(addressBook.addresses.flatMap(parseLocation)));
+    const ask = async (peer: Peer) => round.add((await query(peer)).filter(each => isDialable(each, peer)));
+    await Promise.all(network.peers().map(ask));
+    await round.finish();
     // Only now and then: writing blocks the event loop, and a peer can connect and name another port at any rate. When
     // the network has stopped, it has no peers, and the ledger may be closed.
     if (network.peers().length > 0) updateAddressBook();

@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { mkdirSync, rmdirSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { encode, type TypeOf } from '../../../../ledger/types/codec.ts';
@@ -6,8 +8,8 @@ import { ok } from '../../../../ledger/types/errors.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
 import { createLog } from '../../../../node/log.ts';
 import { type AddressBook, openAddressBook } from '../../../../node/network/address-book.ts';
-import { addressKey, peerAddress } from '../../../../node/network/multiaddr.ts';
-import type { Peer } from '../../../../node/network/network.ts';
+import { addressKey, peerAddress, tcpEndpoint } from '../../../../node/network/multiaddr.ts';
+import type { Network, Peer } from '../../../../node/network/network.ts';
 import { createPeerExchange, type PeerExchange, peersAnswer } from '../../../../node/network/peer-exchange.ts';
 import { answerSync } from '../../../../node/network/sync-server.ts';
 import { temporaryDirectory } from '../../../temporary-directory.ts';
@@ -77,6 +79,47 @@ test('connected nodes in an answer are not looked up on the ledger', async () =>
   await a.exchange.discoverPeers();
   expect(a.heights.has(b.key)).toBe(true);
   expect(isValidatorNode, 'only for the address book').toHaveBeenCalledOnce();
+});
+
+/** Discovery for a node with one scripted peer for each port. They name `missing` there, in this order. */
+function hintedDiscovery(missing: PublicKey, ports: readonly number[], dial: Network['dial']): () => Promise<void> {
+  const named = new Map(ports.map((port, i) => [keyOf(`peer${i}`), { node: missing, host: '127.0.0.1', port }]));
+  const peers = [...named.keys()].map(key => ({ key, address: '/ip4/127.0.0.1/tcp/1', direction: 'outbound' }) as Peer);
+  const { discoverPeers, stop } = createPeerExchange({
+    network: {
+      ...{ addresses: () => [], peers: () => peers, dial },
+      async *request(peer) {
+        yield ok(encode(peersAnswer, { height: 1, port: 1, peers: [named.get(peer)!] }));
+      },
+    },
+    addressBook: newBook(),
+    ...{ self: keyOf('self'), height: () => 1, isValidatorNode: () => true, noteClaim() {}, noteSignOfLife() {} },
+  });
+  stop();
+  return discoverPeers;
+}
+
+test.each([
+  ['the same address', () => 2, 1],
+  ['different addresses', (_: unknown, i: number) => 2 + i, 4],
+])('bounds the dials of each discovery if twenty peers name %s', async (_, portOf, dials) => {
+  const dial = vi.fn(async () => {});
+  const discover = hintedDiscovery(keyOf('b'), Array.from({ length: 20 }, portOf), dial);
+  await discover();
+  await discover();
+  expect(dial).toHaveBeenCalledTimes(2 * dials);
+});
+
+test('peers that always answer first cannot hide a node behind false addresses', async ({ onTestFinished }) => {
+  const [a, b] = await Promise.all([startNode('a'), startNode('b')]);
+  const decoys = Array.from({ length: 4 }, () => createServer(socket => socket.destroy()).listen(0, '127.0.0.1'));
+  for (const each of decoys) onTestFinished(() => void each.close());
+  await Promise.all(decoys.map(each => once(each, 'listening')));
+  const ports = [...decoys.map(each => (each.address() as AddressInfo).port), tcpEndpoint(b.address)!.port];
+  const discover = hintedDiscovery(b.key, ports, a.network.dial);
+  // Each one leaves out the true address with a probability of a quarter.
+  for (let i = 0; i < 20; i++) await discover();
+  await eventually('they are connected', () => connected(a, b));
 });
 
 test('a discovery that is due during another one follows that one', async () => {
