@@ -9,6 +9,7 @@ import type { Header } from '../../ledger/types/header.ts';
 import type { Height, NodeId } from '../../ledger/types/ids.ts';
 import { keepEarlyDecision, takeEarlyDecision } from '../catch-up.ts';
 import { certificateOf, signersPower, sortSigners, type VoteCertificate } from '../certificate.ts';
+import { powerOf } from '../quorum.ts';
 import { send } from '../state-machine.ts';
 import { fetchBlock, recordFinalHeight } from './catch-up.ts';
 import type { Decision } from './messages.ts';
@@ -24,9 +25,10 @@ export function countAcks(state: State): void {
   const entry = log[0];
   if (role !== 'leader' || decision !== null || entry === undefined) return;
   const height = head.header.height + 1;
-  const acks = [...(state.acks.get(height) ?? [])].map(([signer, signature]) => ({ signer, signature }));
+  const received = state.acks.get(height);
+  if (received === undefined || powerOf(validators, key => received.has(key)) < quorum) return;
+  const acks = [...received].map(([signer, signature]) => ({ signer, signature }));
   const signatures = sortSigners(acks.filter(({ signer }) => validators.some(each => each.key === signer)));
-  if (signersPower(validators, signatures) < quorum) return;
   decide(state, { view: term, block: entry.id, signatures });
   send(state, 'all', { type: 'decision', term, height, block: entry.id, signatures });
 }
