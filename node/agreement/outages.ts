@@ -71,6 +71,12 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, pos
       post({ type: 'suspected', validator });
   }
 
+  /** A validator that was down before this node started closes no connection. */
+  function suspectUnconnected(): void {
+    if (!isAnyAlive()) for (const { key } of validators()) suspectIfDown(key);
+  }
+  const afterLastConnection = setTimeout(suspectUnconnected, UNCERTAIN_MS).unref();
+
   return {
     areUnconnectedDown: () => now() >= uncertainUntil && !isAnyAlive() && isNamed() && isQuorumConnected(),
     noteSignOfLife(key) {
@@ -80,6 +86,7 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, pos
       aliveUntil.delete(key);
       if (!hello.validator) return;
       aliveUntil.delete(hello.validator.key);
+      afterLastConnection.refresh();
       post({ type: 'connected', validator: hello.validator.key });
     },
     peerDown({ hello }) {

@@ -79,10 +79,29 @@ it('a validator is suspected from shortly after its connection is closed until i
   for (const seed of [1, 4, 9]) outages.peerDown(peerOf(seed));
   vi.advanceTimersByTime(SUSPICION_DELAY_MS - 1);
   expect(post).not.toHaveBeenCalled();
-  vi.runAllTimers();
+  vi.advanceTimersByTime(1);
   expect(post.mock.calls).toEqual([[{ type: 'suspected', validator: key(4) }]]);
   outages.peerUp(peerOf(4));
   expect(post).toHaveBeenLastCalledWith({ type: 'connected', validator: key(4) });
+});
+
+it('a validator that never connects is suspected a while after a quorum has, however late that is', () => {
+  const { world, outages, post } = setup();
+  const late = world.peers.pop()!;
+  vi.advanceTimersByTime(2 * UNCERTAIN_MS);
+  world.peers.push(late);
+  outages.peerUp(late);
+  vi.advanceTimersByTime(UNCERTAIN_MS - 1);
+  expect(post.mock.calls).toEqual([[{ type: 'connected', validator: key(3) }]]);
+  vi.runAllTimers();
+  expect(post.mock.calls.slice(1)).toEqual([[{ type: 'suspected', validator: key(4) }]]);
+});
+
+it('one that never connects is not suspected if a peer is connected to its node', () => {
+  const { outages, post } = setup();
+  outages.noteSignOfLife(peerOf(4).key);
+  vi.runAllTimers();
+  expect(post).not.toHaveBeenCalled();
 });
 
 it.each<[string, (node: ReturnType<typeof setup>) => void]>([
