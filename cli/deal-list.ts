@@ -1,5 +1,5 @@
 /** Finds the deals of an account on several ledgers. */
-import { type DealStatus, dealStatus, fetchDealView } from '../client/deal-status.ts';
+import { type DealStatus, dealStatus, ledgerFault } from '../client/deal-status.ts';
 import { valueIfAny } from '../client/node-faults.ts';
 import { everyItem } from '../client/pages.ts';
 import type { Address } from '../ledger/types/address.ts';
@@ -40,18 +40,22 @@ export async function dealsOf(account: Address, ledgers: readonly QueriedLedger[
       return new Map(open.map(state => [state.id, state]));
     }),
   );
-  const deals = [...latest.keys()].map(async id => {
-    // As long as a deal is open, every ledger that knows of it lists it.
-    const isOpen = listed.some(each => each.get(id)?.open);
-    const views = ledgers.map(async ({ rpc, ledger, now }, i) => {
-      const state = listed[i]!.get(id) ?? null;
-      return state === null && !isOpen ? fetchDealView(rpc, id) : { ledger, now, state };
-    });
-    return { account, id, ...dealStatus(await Promise.all(views)) };
+  // As long as a deal is open, every ledger that knows of it lists it.
+  const notOpen = [...latest.keys()].filter(id => !listed.some(each => each.get(id)?.open));
+  await Promise.all(
+    ledgers.map(async ({ rpc, ledger }, i) => {
+      const missing = notOpen.filter(id => !listed[i]!.has(id)).map(deal => ({ deal }));
+      for (const [at, answer] of (await rpc.callMany('deal_get', missing)).entries())
+        if (answer.ok) listed[i]!.set(missing[at]!.deal, answer.value);
+        else if (answer.error.code !== 'NOT_FOUND') throw ledgerFault(ledger, answer.error);
+    }),
+  );
+  const known = [...latest.keys()].map(id => {
+    const views = ledgers.map(({ ledger, now }, i) => ({ ledger, now, state: listed[i]!.get(id) ?? null }));
+    return { account, id, ...dealStatus(views) };
   });
   const isDone = ({ outcome, payments }: ListedDeal): boolean =>
     outcome !== null && payments.every(each => each.status !== 'setAside');
-  const known = await Promise.all(deals);
   return [
     ...known.filter(each => !isDone(each)).sort((a, b) => compareText(a.until ?? '', b.until ?? '')),
     ...known.filter(isDone).sort((a, b) => compareText(latest.get(b.id)!, latest.get(a.id)!)),

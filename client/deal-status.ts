@@ -51,8 +51,11 @@ export const ledgerFault = (ledger: ChainId, fault: Fault): FaultError =>
  * is not an error.
  */
 export async function fetchDealView(rpc: Rpc, deal: TransactionId, options?: CallOptions): Promise<DealView> {
-  const { chainId: ledger, now } = unwrap(await rpc.call('chain_getStatus', {}, options));
-  const answer = await rpc.call('deal_get', { deal }, options);
+  const [status, answer] = await Promise.all([
+    rpc.call('chain_getStatus', {}, options),
+    rpc.call('deal_get', { deal }, options),
+  ]);
+  const { chainId: ledger, now } = unwrap(status);
   if (!answer.ok && answer.error.code !== 'NOT_FOUND') throw ledgerFault(ledger, answer.error);
   return { ledger, now, state: answer.ok ? answer.value : null };
 }

@@ -9,7 +9,7 @@ import { decode } from '../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import type { TransactionId } from '../ledger/types/ids.ts';
 import type { Operation, TransactionBody } from '../ledger/types/transaction.ts';
-import type { NamedSuccession } from './api.ts';
+import type { ChainStatus, NamedSuccession } from './api.ts';
 import { callChecked } from './checked-call.ts';
 import type { DealState } from './deal-api.ts';
 import { everyItem } from './pages.ts';
@@ -120,17 +120,19 @@ export async function tokenSetAside(
  * there could forge proofs and take what is set aside.
  */
 export async function checkMutualTrust(one: Rpc, other: Rpc): Promise<Result<null, Fault>> {
-  const checked = await checkTrust(one, other);
-  return checked.ok ? checkTrust(other, one) : checked;
+  const [first, second] = await Promise.all([one.call('chain_getStatus', {}), other.call('chain_getStatus', {})]);
+  if (!first.ok) return first;
+  if (!second.ok) return second;
+  const [forth, back] = await Promise.all([
+    checkTrust(one, first.value, second.value),
+    checkTrust(other, second.value, first.value),
+  ]);
+  return forth.ok ? back : forth;
 }
 
-/** Checks that the ledger of `rpc` trusts the ledger of `other`. */
-async function checkTrust(rpc: Rpc, other: Rpc): Promise<Result<null, Fault>> {
-  const [ownStatus, otherStatus] = [await rpc.call('chain_getStatus', {}), await other.call('chain_getStatus', {})];
-  if (!ownStatus.ok) return ownStatus;
-  if (!otherStatus.ok) return otherStatus;
-  const ownId = ownStatus.value.chainId;
-  const { chainId, genesisId, successions } = otherStatus.value;
+/** Checks that the ledger of `rpc` trusts the `other` one. */
+async function checkTrust(rpc: Rpc, { chainId: ownId }: ChainStatus, other: ChainStatus): Promise<Result<null, Fault>> {
+  const { chainId, genesisId, successions } = other;
   if (ownId === chainId) return ok(null);
   const ledgers = await everyItem(rpc, 'deal_listLedgers', {});
   if (!ledgers.ok) return ledgers;

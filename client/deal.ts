@@ -5,10 +5,12 @@
 import type { SecretKey } from '../ledger/crypto/port.ts';
 import { callOff } from '../ledger/modules/deals/call-off.ts';
 import { endedDeals, escrows as escrowEntries } from '../ledger/modules/deals/deal.ts';
+import { REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../ledger/modules/deals/remote-ledgers.ts';
 import { report } from '../ledger/modules/deals/report.ts';
 import { setAside } from '../ledger/modules/deals/set-aside.ts';
 import { settle } from '../ledger/modules/deals/settle.ts';
 import { type Address, isAddress } from '../ledger/types/address.ts';
+import type { Bytes } from '../ledger/types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result, unwrap } from '../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
@@ -84,6 +86,7 @@ const STALE_STEP_CODES = new Set([
  * - a fault of {@link checkMutualTrust} or {@link checkCanSign}; then nothing more is set aside
  * - CLOCKS_DIFFER: the deal has expired by the clock of the node, but not by the local one
  * - LEDGER_MISSING: the deal waits for a ledger that is not in `ledgers`, or another ledger decides it
+ * - PROOF_TOO_LARGE: a proof of that ledger does not fit into an operation
  * - DEAL_UNSETTLED, OUTCOME_UNKNOWN or UNREACHABLE: `timeoutMs` has passed
  */
 export async function settleDeal(
@@ -150,8 +153,8 @@ interface DecidedDeal {
 
 /** Throws the fault of the node, or LEDGER_MISSING if another ledger decides the deal. */
 async function fetchDecidedDeal(rpc: Rpc, deal: TransactionId): Promise<DecidedDeal> {
-  const { chainId: ledger, now } = unwrap(await rpc.call('chain_getStatus', {}));
-  const answer = await rpc.call('deal_get', { deal });
+  const [status, answer] = await Promise.all([rpc.call('chain_getStatus', {}), rpc.call('deal_get', { deal })]);
+  const { chainId: ledger, now } = unwrap(status);
   if (!answer.ok) throw ledgerFault(ledger, answer.error);
   const { open, ended, setAside: escrows } = answer.value;
   if (open === null && ended === null) throw wrongDecider(ledger, escrows[0]?.decider);
@@ -190,11 +193,7 @@ async function nextToSettle(
     const escrow = state?.setAside[0];
     if (escrow === undefined) continue;
     if (escrow.decider !== decider.ledger) throw wrongDecider(decider.ledger, escrow.decider);
-    const outcome = {
-      ledger: decider.ledger,
-      deal,
-      proof: unwrap(await stateProof(decider.rpc, endedDeals.path(deal))),
-    };
+    const outcome = { deal, ...remoteProof(decider.ledger, await stateProof(decider.rpc, endedDeals.path(deal))) };
     return { ledger, rpc, action: 'settle', operation: operationOf(settle, outcome) };
   }
   return null;
@@ -218,7 +217,8 @@ async function nextToPay(
   const isOwed = (each: OpenDeal['open']['payments'][number]) => each.from === payer.address && !each.setAside;
   const connected: ChainId[] = [];
   for (const rpc of [decider.rpc, ...others]) {
-    const { ledger, state } = await fetchDealView(rpc, deal);
+    // `open` already tells what is set aside on the deciding ledger.
+    const { ledger, state } = rpc === decider.rpc ? { ...decider, state: null } : await fetchDealView(rpc, deal);
     connected.push(ledger);
     const payment = open.payments.findIndex(
       (each, i) => each.ledger === ledger && isOwed(each) && !state?.setAside.some(escrow => escrow.payment === i),
@@ -228,11 +228,7 @@ async function nextToPay(
     const which =
       ledger === decider.ledger
         ? ({ type: 'here', deal } as const)
-        : ({
-            type: 'elsewhere',
-            ledger: decider.ledger,
-            proof: unwrap(await openingProof(decider.rpc, deal)),
-          } as const);
+        : ({ type: 'elsewhere', ...remoteProof(decider.ledger, await openingProof(decider.rpc, deal)) } as const);
     return { ledger, rpc, action: 'setAside', operation: operationOf(setAside, { which, payment }) };
   }
   const missing = open.payments.find(each => isOwed(each) && !connected.includes(each.ledger));
@@ -258,7 +254,8 @@ async function checkPreconditions(
   const missing = payments.find(each => !clients.has(each.ledger));
   if (missing !== undefined) throw ledgerMissing(missing.ledger);
   const own = payments.filter(each => [each.from, each.to].includes(payer.address)).map(each => each.ledger);
-  for (const ledger of new Set([decider.ledger, ...own])) unwrap(await checkCanSign(clients.get(ledger)!, payer));
+  const checks = [...new Set([decider.ledger, ...own])].map(ledger => checkCanSign(clients.get(ledger)!, payer));
+  for (const checked of await Promise.all(checks)) unwrap(checked);
 }
 
 /**
@@ -279,12 +276,28 @@ async function nextToReport(
     // A ledger that does not accept the decision would keep what is set aside there, while the others pay.
     for (const each of others) unwrap(await checkMutualTrust(decider.rpc, each));
     const { payment } = unreported;
-    const evidence = { ledger, deal, payment, proof: unwrap(await stateProof(rpc, escrowEntries.path(deal, payment))) };
+    const evidence = {
+      deal,
+      payment,
+      ...remoteProof(ledger, await stateProof(rpc, escrowEntries.path(deal, payment))),
+    };
     return { ...decider, action: 'report', operation: operationOf(report, evidence) };
   }
   const missing = open.payments.find(each => !each.setAside && !connected.includes(each.ledger));
   if (missing !== undefined) throw ledgerMissing(missing.ledger);
   return null;
+}
+
+/** Throws the fault of the node, or PROOF_TOO_LARGE. */
+function remoteProof(ledger: ChainId, fetched: Result<Bytes, Fault>): RemoteProof {
+  const proof = unwrap(fetched);
+  if (proof.length <= REMOTE_PROOF_BYTES_MAX) return { ledger, proof };
+  throw new FaultError({
+    code: 'PROOF_TOO_LARGE',
+    message: `a proof of ${ledger} has ${proof.length} bytes, but other ledgers accept only ${REMOTE_PROOF_BYTES_MAX}`,
+    hint: 'ask another node; if its proof is too large as well, see "Proofs that are too large" in docs/cli.md',
+    data: { ledger },
+  });
 }
 
 const clocksDiffer = (ledger: ChainId, now: string): FaultError =>

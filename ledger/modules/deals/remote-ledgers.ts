@@ -57,7 +57,7 @@ export const GENESIS_BYTES_MAX = FITTING_BYTES;
  * Proofs grow when validators are replaced: replacing half of a hundred adds about 6 KB. If the proofs of a ledger are
  * longer than this, payments for its deals stay set aside here until that ledger is distrusted.
  */
-const PROOF_BYTES_MAX = FITTING_BYTES;
+export const REMOTE_PROOF_BYTES_MAX = FITTING_BYTES;
 
 /**
  * An administrator's description of another ledger. The genesis id is the hash of this encoding, so other validators
@@ -104,7 +104,7 @@ export interface RemoteProof {
   readonly proof: Bytes;
 }
 
-export const remoteProofFields = { ledger: chainId, proof: bytes(PROOF_BYTES_MAX) };
+export const remoteProofFields = { ledger: chainId, proof: bytes(REMOTE_PROOF_BYTES_MAX) };
 
 /**
  * Verifies a proof and returns what it claims. Refuses with UNKNOWN_LEDGER or BAD_PROOF. The refusal names the ledger

@@ -1,5 +1,5 @@
 /** Settling a deal between two ledgers in memory, while parties stop and clocks differ. */
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, assert, beforeEach, expect, it, vi } from 'vitest';
 import { type DealStep, settleDeal } from '../../../client/deal.ts';
 import { dealStatus, dealStatusText, fetchDealView } from '../../../client/deal-status.ts';
 import { readDeal } from '../../../client/deal-terms.ts';
@@ -8,6 +8,8 @@ import { below, rng } from '../../../consensus/rng.ts';
 import { callOff } from '../../../ledger/modules/deals/call-off.ts';
 import { trust } from '../../../ledger/modules/deals/trust.ts';
 import { freeze } from '../../../ledger/modules/tokens/freeze.ts';
+import { bundle } from '../../../ledger/proof/bundle.ts';
+import { decode, encode } from '../../../ledger/types/codec.ts';
 import type { BlockId } from '../../../ledger/types/ids.ts';
 import type { SuccessionSummary } from '../../../ledger/types/succession.ts';
 import { alice, bob, clerk, GENESIS_TIME, key, op, secretKey } from '../ledger/fixtures.ts';
@@ -99,6 +101,29 @@ it('a deal is settled although one node of each ledger returns proofs and transa
   expect(await readDeal(ledgers.decider, id)).toMatchObject({ ok: true });
   expect(await settleDeal(id, ledgers, { account: BOB, shouldAccept: true })).toMatchObject({ ok: true });
   expect(balances()).toEqual(PAID);
+});
+
+it('names the ledger whose proof is too large, and returns the payments after the expiry', async () => {
+  const { id, decider, other, balances } = offer();
+  const padding: Rpc = {
+    ...other,
+    async call(method, params) {
+      const answer = await other.call(method, params);
+      if (!answer.ok || method !== 'state_getProof') return answer;
+      const proof = decode(bundle, Buffer.from((answer.value as { bundle: string }).bundle, 'base64'));
+      assert(proof.ok && proof.value.claim.type === 'state');
+      const padded = encode(bundle, {
+        ...proof.value,
+        claim: { ...proof.value.claim, value: new Uint8Array(123_000) },
+      });
+      return { ok: true, value: { bundle: Buffer.from(padded).toString('base64') } as never };
+    },
+  };
+  const accept = () => settleDeal(id, { decider, others: [padding] }, { account: BOB, shouldAccept: true });
+  expect(await accept()).toMatchObject({ error: { code: 'PROOF_TOO_LARGE', data: { ledger: 'there' } } });
+  vi.setSystemTime(Date.now() + OPEN_MS + 1);
+  expect(await accept()).toMatchObject({ ok: true });
+  expect(balances()).toEqual(UNCHANGED);
 });
 
 it('a deal is not made while one of its ledgers would not accept the decision', async () => {
