@@ -22,6 +22,7 @@ import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { createFairMutex, type FairSemaphore } from '../fair-semaphore.ts';
 import { runForClient } from '../scheduler.ts';
 import { cancelled, fault, refusalFault } from './errors.ts';
+import { createLotHistory } from './lot-history.ts';
 import { findMember, memberIdText } from './member.ts';
 import { type CallContext, type Method, method, runInTurn } from './method.ts';
 import {
@@ -238,6 +239,8 @@ export const latestReader = (supply: SupplyReader): Reader => ({
 });
 
 function getEvents(supply: SupplyReader): Method {
+  const reader = latestReader(supply);
+  const lotHistory = createLotHistory(reader);
   return method({
     name: 'supply_getEvents',
     summary:
@@ -249,9 +252,12 @@ function getEvents(supply: SupplyReader): Method {
       const id = parseEpc(epc);
       if (!id.ok) return id;
       // A lot can have been in thousands of containers.
-      const limited = includeContainers && id.value.level === 'lot' ? context.charge(WALK_COST - 1) : null;
+      const isWalk = includeContainers && id.value.level === 'lot';
+      const limited = isWalk ? context.charge(WALK_COST - 1) : null;
       if (limited) return err(limited);
-      const steps = eventsOf(latestReader(supply), id.value, cursor, limit, includeContainers, createPageLimiter());
+      const steps = isWalk
+        ? lotHistory(id.value, cursor, limit)
+        : eventsOf(reader, id.value, cursor, limit, includeContainers, createPageLimiter());
       const found = await runForClient(untilCancelled(steps, context), context);
       if (found === 'cancelled') return err(cancelled());
       return ok({ items: found.items.map(presentEvent), next: found.next && encodeCursor(found.next) });

@@ -45,7 +45,7 @@ function createKeptWalks() {
 }
 
 /** Part of a cursor. Readers of the same recall take turns, so they are at the same position, and each needs its walk. */
-const newReaderId = (): string => randomBytes(6).toString('base64url');
+export const newReaderId = (): string => randomBytes(6).toString('base64url');
 
 /** How long a page may take. Clients do not wait much longer for an answer. */
 const PAGE_MS_MAX = 2_000;

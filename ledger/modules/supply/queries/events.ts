@@ -40,12 +40,29 @@ export function* eventsOf(
   containers = false,
   isFullWith: (event: EventAnswer) => boolean = () => false,
 ): Coroutine<Page<EventAnswer>> {
+  const mentions = yield* findMentions(reader, id, cursor, limit + 1, containers);
+  return yield* readMentions(reader, mentions, limit, isFullWith);
+}
+
+/** The place of an event in a history. */
+export interface Mention extends Pick<EventAnswer, 'container'> {
+  /** The event time and hash, which order the history. */
+  readonly name: string;
+}
+
+const hashIn = (name: string): Hash => name.split('/')[1] as Hash;
+
+/** Finds up to `countMax` events of {@link eventsOf} that follow the one named `cursor`. */
+export function* findMentions(
+  reader: Reader,
+  id: Id,
+  cursor: string | null,
+  countMax: number,
+  containers: boolean,
+): Coroutine<readonly Mention[]> {
   const found = new Map<string, string | null>();
   const newest = (): string[] => [...found.keys()].sort((a, b) => compareText(b, a));
-  /**
-   * Finds the newest events of `uri` between two event times: one more than fit on the page, which shows whether there
-   * is another page.
-   */
+  /** Finds the newest events of `uri` between two event times. */
   function* findEvents(uri: string, container: string | null, from: Millis, until: Millis): Coroutine<void> {
     const prefix = `supply/history/${segment(uri)}/`;
     const [first, last] = [sortableTime(from), `${sortableTime(until)}~`];
@@ -53,8 +70,8 @@ export function* eventsOf(
     let count = 0;
     for (const name of keysUnder(reader, prefix, prefix + start, 'listBack')) {
       yield;
-      if (count > limit || name < first) return;
-      const hash = name.split('/')[1] as Hash;
+      if (count >= countMax || name < first) return;
+      const hash = hashIn(name);
       if (found.has(name) || (container !== null && eventRecords.get(reader, hash)?.action !== 'OBSERVE')) continue;
       found.set(name, container);
       count += 1;
@@ -69,18 +86,28 @@ export function* eventsOf(
       if (!containment) continue;
       yield* findEvents(containment.container, containment.container, containment.from, containment.until);
       // Without this, the events of all cases of a lot could fill the memory.
-      if (found.size > 2 * (limit + 1)) for (const name of newest().slice(limit + 1)) found.delete(name);
+      if (found.size > 2 * countMax) for (const name of newest().slice(countMax)) found.delete(name);
     }
   }
-  const names = newest();
+  const names = newest().slice(0, countMax);
+  return names.map(name => ({ name, container: found.get(name)! }));
+}
+
+/** Makes a page of the first events. There must be more `mentions` than `limit`, unless the history ends with them. */
+export function* readMentions(
+  reader: Reader,
+  mentions: readonly Mention[],
+  limit: number,
+  isFullWith: (event: EventAnswer) => boolean,
+): Coroutine<Page<EventAnswer>> {
   const items: EventAnswer[] = [];
-  for (const name of names.slice(0, limit)) {
+  for (const { name, container } of mentions.slice(0, limit)) {
     yield;
-    const event = { ...eventOf(reader, name.split('/')[1] as Hash)!, container: found.get(name)! };
+    const event = { ...eventOf(reader, hashIn(name))!, container };
     items.push(event);
     if (isFullWith(event)) break;
   }
-  return { items, next: names.length > items.length ? names[items.length - 1]! : null };
+  return { items, next: mentions.length > items.length ? mentions[items.length - 1]!.name : null };
 }
 
 const NAMED_MAX = 100;
