@@ -86,7 +86,7 @@ const STALE_STEP_CODES = new Set([
  * - a fault of {@link checkMutualTrust} or {@link checkCanSign}; then nothing more is set aside
  * - CLOCKS_DIFFER: the deal has expired by the clock of the node, but not by the local one
  * - LEDGER_MISSING: the deal waits for a ledger that is not in `ledgers`, or another ledger decides it
- * - PROOF_TOO_LARGE: a proof of that ledger does not fit into an operation
+ * - REMOTE_PROOF_TOO_LARGE: a proof of that ledger does not fit into an operation
  * - DEAL_UNSETTLED, OUTCOME_UNKNOWN or UNREACHABLE: `timeoutMs` has passed
  */
 export async function settleDeal(
@@ -288,12 +288,12 @@ async function nextToReport(
   return null;
 }
 
-/** Throws the fault of the node, or PROOF_TOO_LARGE. */
+/** Throws the fault of the node, or REMOTE_PROOF_TOO_LARGE. */
 function remoteProof(ledger: ChainId, fetched: Result<Bytes, Fault>): RemoteProof {
   const proof = unwrap(fetched);
   if (proof.length <= REMOTE_PROOF_BYTES_MAX) return { ledger, proof };
   throw new FaultError({
-    code: 'PROOF_TOO_LARGE',
+    code: 'REMOTE_PROOF_TOO_LARGE',
     message: `a proof of ${ledger} has ${proof.length} bytes, but other ledgers accept only ${REMOTE_PROOF_BYTES_MAX}`,
     hint: 'ask another node; if its proof is too large as well, see "Proofs that are too large" in docs/cli.md',
     data: { ledger },

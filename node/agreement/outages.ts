@@ -52,6 +52,7 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, pos
   /** Validators and their nodes that are not connected but alive, with the time until which that is believed. */
   const aliveUntil = new Map<NodeId | PublicKey, Millis>();
   let uncertainUntil = now() + UNCERTAIN_MS;
+  let isCheckPending = false;
 
   function isAnyAlive(): boolean {
     for (const [key, until] of aliveUntil) if (until <= now()) aliveUntil.delete(key);
@@ -71,12 +72,17 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, pos
       post({ type: 'suspected', validator });
   }
 
-  /** A validator that was down before this node started closes no connection. */
-  function suspectUnconnected(): void {
-    if (!isAnyAlive()) for (const { key } of validators()) suspectIfDown(key);
+  /** A validator that was down before this node started closes no connection. Further calls do not put this off. */
+  function suspectUnconnectedSoon(): void {
+    if (isCheckPending) return;
+    isCheckPending = true;
+    setTimeout(() => {
+      isCheckPending = false;
+      if (!isAnyAlive()) for (const { key } of validators()) suspectIfDown(key);
+    }, UNCERTAIN_MS).unref();
   }
-  const afterLastConnection = setTimeout(suspectUnconnected, UNCERTAIN_MS).unref();
 
+  suspectUnconnectedSoon();
   return {
     areUnconnectedDown: () => now() >= uncertainUntil && !isAnyAlive() && isNamed() && isQuorumConnected(),
     noteSignOfLife(key) {
@@ -86,7 +92,7 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, pos
       aliveUntil.delete(key);
       if (!hello.validator) return;
       aliveUntil.delete(hello.validator.key);
-      afterLastConnection.refresh();
+      suspectUnconnectedSoon();
       post({ type: 'connected', validator: hello.validator.key });
     },
     peerDown({ hello }) {

@@ -140,9 +140,10 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     isDiscovering = true;
     for (const key of listenPorts.keys()) if (!isConnected(key)) listenPorts.delete(key);
     const round = createDialRound(dial);
-    round.add(missingOf(addressBook.addresses.flatMap(parseLocation)));
+    // Apart from the round, in which an outdated address would make the current one wait for the slowest peer.
+    const remembered = missingOf(addressBook.addresses.flatMap(parseLocation)).map(dial);
     const ask = async (peer: Peer) => round.add((await query(peer)).filter(each => isDialable(each, peer)));
-    await Promise.all(network.peers().map(ask));
+    await Promise.all([...remembered, ...network.peers().map(ask)]);
     await round.finish();
     // Only now and then: writing blocks the event loop, and a peer can connect and name another port at any rate. When
     // the network has stopped, it has no peers, and the ledger may be closed.

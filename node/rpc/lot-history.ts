@@ -15,6 +15,8 @@ import { createPageLimiter } from './pagination.ts';
 import { newReaderId } from './walk-pager.ts';
 
 const PAGES_PER_WALK = 16;
+/** Reading ahead is earned by reading, so that made-up cursors and displaced readers cost no more than their page. */
+const AHEAD_PER_EVENT_READ = 3;
 /** Further readers displace the one that has paused longest, whose next page then needs a walk. */
 const READERS_MAX = 16;
 
@@ -26,11 +28,10 @@ interface ReadAhead {
 
 /** A reader gets every event that was recorded before its first page. It may miss those that are recorded later. */
 export function createLotHistory(reader: Reader) {
-  const kept = new Map<string, ReadAhead>();
+  const kept = new Map<string, ReadAhead & { readonly read: number }>();
 
-  function* walk(lot: Id, after: string | null, limit: number): Coroutine<ReadAhead> {
-    // Most readers want only the first page.
-    const count = (after === null ? limit : PAGES_PER_WALK * limit) + 1;
+  function* walk(lot: Id, after: string | null, limit: number, read: number): Coroutine<ReadAhead> {
+    const count = Math.min(limit + AHEAD_PER_EVENT_READ * read, PAGES_PER_WALK * limit) + 1;
     const mentions = yield* findMentions(reader, lot, after, count, true);
     return { mentions, isComplete: mentions.length < count };
   }
@@ -39,12 +40,13 @@ export function createLotHistory(reader: Reader) {
     const keyAt = (at: string | null) => `${at} ${lot.uri}`;
     const ahead = kept.get(keyAt(cursor));
     kept.delete(keyAt(cursor));
+    const read = ahead?.read ?? 0;
     const isEnough = ahead && (ahead.isComplete || ahead.mentions.length > limit);
-    const { mentions, isComplete } = isEnough ? ahead : yield* walk(lot, cursor?.split('.')[0] ?? null, limit);
+    const { mentions, isComplete } = isEnough ? ahead : yield* walk(lot, cursor?.split('.')[0] ?? null, limit, read);
     const page = yield* readMentions(reader, mentions, limit, createPageLimiter());
     if (cursor === null || page.next === null) return page;
     const next = `${page.next}.${newReaderId()}`;
-    kept.set(keyAt(next), { mentions: mentions.slice(page.items.length), isComplete });
+    kept.set(keyAt(next), { mentions: mentions.slice(page.items.length), isComplete, read: read + page.items.length });
     if (kept.size > READERS_MAX) kept.delete(kept.keys().next().value!);
     return { ...page, next };
   };

@@ -120,7 +120,7 @@ it('names the ledger whose proof is too large, and returns the payments after th
     },
   };
   const accept = () => settleDeal(id, { decider, others: [padding] }, { account: BOB, shouldAccept: true });
-  expect(await accept()).toMatchObject({ error: { code: 'PROOF_TOO_LARGE', data: { ledger: 'there' } } });
+  expect(await accept()).toMatchObject({ error: { code: 'REMOTE_PROOF_TOO_LARGE', data: { ledger: 'there' } } });
   vi.setSystemTime(Date.now() + OPEN_MS + 1);
   expect(await accept()).toMatchObject({ ok: true });
   expect(balances()).toEqual(UNCHANGED);

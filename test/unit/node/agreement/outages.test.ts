@@ -115,3 +115,12 @@ it.each<[string, (node: ReturnType<typeof setup>) => void]>([
   vi.runAllTimers();
   expect(node.post).not.toHaveBeenCalled();
 });
+
+it('a peer cannot put off the suspicion by connecting again and again', () => {
+  const { outages, post } = setup();
+  for (let i = 0; i < 100; i++) {
+    outages.peerUp(peerOf(3));
+    vi.advanceTimersByTime(UNCERTAIN_MS - 1);
+  }
+  expect(post).toHaveBeenCalledWith({ type: 'suspected', validator: key(4) });
+});

@@ -122,6 +122,21 @@ test('peers that always answer first cannot hide a node behind false addresses',
   await eventually('they are connected', () => connected(a, b));
 });
 
+test('an outdated address in the book does not make the current one wait for a silent peer', async () => {
+  const b = await start('b', []);
+  const [hub, silent] = await Promise.all([start('hub', [b.address]), start('silent', [])]);
+  const a = await start('a', [hub.address, silent.address]);
+  await eventually('they are connected', () => connected(hub, b) && connected(a, hub) && connected(a, silent));
+  a.addressBook.replace([peerAddress(b.key, '127.0.0.1', 1)]);
+  const { request } = a.network;
+  vi.spyOn(a.network, 'request').mockImplementation(async function* (node, ...rest) {
+    if (node === silent.key) await eventually('the moved node is found', () => connected(a, b));
+    yield* request(node, ...rest);
+  });
+  await a.exchange.discoverPeers();
+  expect(connected(a, b)).toBe(true);
+});
+
 test('a discovery that is due during another one follows that one', async () => {
   const b = await start('b', []);
   const a = await start('a', [b.address]);

@@ -41,24 +41,24 @@ it.each([[1], [2], [60], [61], [1, 1, 16], [1, 1, 15], [3, 1, 40]])('lists every
   expect(readAll(limits)).toEqual(expected());
 });
 
-it('walks the containers for the first page, and then for every sixteenth', () => {
+it('walks the containers less often the more a reader has read', () => {
   const { readAll, walks } = setup();
   readAll([2]);
-  expect(walks()).toBe(3);
+  expect(walks()).toBe(5);
 });
 
 it('a page can be read again, and after other readers have displaced what was read ahead', () => {
   const { page, expected, walks } = setup();
-  const thirdPage = () => page(page(null, 2).next, 2).next;
-  const cursors = range(17).map(thirdPage);
+  const fourthPage = () => page(page(page(null, 2).next, 2).next, 2).next;
+  const cursors = range(17).map(fourthPage);
   const before = walks();
-  for (const i of [16, 16, 0]) expect(page(cursors[i]!, 2).items).toEqual(expected().slice(4, 6));
+  for (const i of [16, 16, 0]) expect(page(cursors[i]!, 2).items).toEqual(expected().slice(6, 8));
   expect(walks() - before).toBe(2);
 });
 
 it('a reader does not get what was read ahead for an earlier one', () => {
   const { ledger, page, readAll, expected } = setup();
-  page(page(null, 5).next, 5);
+  page(page(page(null, 5).next, 20).next, 5);
   captureAll(ledger, [['acme', inspect(2, [PALLET(1)])]]);
   expect(expected()).toHaveLength(62);
   expect(readAll([10])).toEqual(expected());
