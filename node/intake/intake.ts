@@ -27,6 +27,7 @@ import { clientScheduler } from '../scheduler.ts';
 import { type Bottleneck, busy } from './bottleneck.ts';
 import { verifyTransactions } from './client-signatures.ts';
 import { createOutcomes, mayMeanFinal, type OutcomePorts, type Outcomes, type ReceiptLookup } from './outcomes.ts';
+import { watchOverrun } from './overrun.ts';
 import { countWithin, type Pacer } from './pacer.ts';
 import { isUrgent } from './urgent-transactions.ts';
 import type { SignatureVerdict, Verifier } from './verifier.ts';
@@ -209,6 +210,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const candidates = packEach(transactions);
     const pending: IdentifiedTransaction[] = [];
     const lookUpReceipt = createReceiptLookup();
+    const isOverrun = watchOverrun();
     let extraCost = 0;
     let sliceBytes = 0;
     for (let at = 0; at < candidates.length; at++) {
@@ -226,7 +228,7 @@ export function createIntake(ports: IntakePorts): Intake {
         pending.push(candidate);
         extraCost += summaryOf(candidate).signatureCost - 1;
         sliceBytes += candidate.size;
-        if (sliceBytes < SLICE_BYTES) continue;
+        if (sliceBytes < SLICE_BYTES && !isOverrun()) continue;
         sliceBytes = 0;
       } else answers[at] = decided;
       // Also after each answer: looking up a receipt may take as long as checking a thousand transactions.

@@ -23,6 +23,7 @@ import { transactionBatch } from '../network/transaction-batches.ts';
 import type { Verdict } from '../network/transport.ts';
 import { createScheduler } from '../scheduler.ts';
 import { canTrustMembers, type StaleTest, verifyTransactions } from './client-signatures.ts';
+import { watchOverrun } from './overrun.ts';
 import type { Verifier } from './verifier.ts';
 
 /**
@@ -92,28 +93,22 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
   const verifiedAhead = new WeakSet<IdentifiedTransaction>();
   const isVerified = (each: IdentifiedTransaction) => pool.hasVerified(each) || verifiedAhead.has(each);
 
-  /** Sorts transactions of a batch into `sorted`. Returns false if one of them does not decode. */
-  function sortInto(batch: readonly Bytes[], context: AdmissionContext, sorted: SortedBatch): boolean {
-    const packed = packTransactions(batch);
-    if (!packed.ok) return false;
-    for (const candidate of packed.value) {
-      const held = pool.get(candidate.id);
-      if (held?.signaturesHash === candidate.signaturesHash) {
-        ports.repeated(candidate.id);
-        continue;
-      }
-      // Transactions that cannot be recorded or do not fit here, for example because they have expired or are recorded
-      // already, may have been fine when they were sent. Their signatures are not verified: anyone can create keys, and
-      // sign any number of useless transactions that every node would have to verify.
-      const isUseful =
-        (held === null || !pool.isSigned(context, candidate.id)) &&
-        checkAgainstState(rules, context, candidate).ok &&
-        pool.capacityRefusal(context, candidate) === null &&
-        checkForm(rules, candidate).ok;
-      if (!isUseful) sorted.hasSkipped = true;
-      else (held === null ? sorted.fresh : sorted.contested).push(candidate);
+  function sortInto(candidate: IdentifiedTransaction, context: AdmissionContext, sorted: SortedBatch): void {
+    const held = pool.get(candidate.id);
+    if (held?.signaturesHash === candidate.signaturesHash) {
+      ports.repeated(candidate.id);
+      return;
     }
-    return true;
+    // Transactions that cannot be recorded or do not fit here, for example because they have expired or are recorded
+    // already, may have been fine when they were sent. Their signatures are not verified: anyone can create keys, and
+    // sign any number of useless transactions that every node would have to verify.
+    const isUseful =
+      (held === null || !pool.isSigned(context, candidate.id)) &&
+      checkAgainstState(rules, context, candidate).ok &&
+      pool.capacityRefusal(context, candidate) === null &&
+      checkForm(rules, candidate).ok;
+    if (!isUseful) sorted.hasSkipped = true;
+    else (held === null ? sorted.fresh : sorted.contested).push(candidate);
   }
 
   async function takeBatch(bytes: Bytes, from: PublicKey): Promise<Verdict> {
@@ -126,7 +121,13 @@ export function createPeerIntake(ports: PeerIntakePorts): PeerIntake {
     const sorted: SortedBatch = { fresh: [], contested: [], hasSkipped: false };
     for (let at = 0; at < batch.value.length; at += BATCH_SLICE) {
       while (batchScheduler.shouldYield()) await batchScheduler.nextSlice();
-      if (!sortInto(batch.value.slice(at, at + BATCH_SLICE), context, sorted)) return 'reject';
+      const packed = packTransactions(batch.value.slice(at, at + BATCH_SLICE));
+      if (!packed.ok) return 'reject';
+      const isOverrun = watchOverrun();
+      for (const candidate of packed.value) {
+        sortInto(candidate, context, sorted);
+        while (isOverrun() && batchScheduler.shouldYield()) await batchScheduler.nextSlice();
+      }
     }
     const { fresh, contested, hasSkipped } = sorted;
     const outcome = canTrustMembers(ports.certificate)

@@ -7,9 +7,10 @@ import { decodeTrusted } from '../../ledger/types/codec.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
+import { clientScheduler } from '../scheduler.ts';
 import { kvHistoryId } from '../storage/history-entries.ts';
 import type { StateEntry } from '../storage/state-store.ts';
-import { fault } from './errors.ts';
+import { cancelled, fault } from './errors.ts';
 import { HISTORY_ERRORS, historyPage, historyParams } from './history.ts';
 import { type Method, method, runInTurn } from './method.ts';
 import { listPage, listSemaphore, pageObject, pageParams, presentPage } from './pagination.ts';
@@ -102,8 +103,11 @@ export function kvMethods(state: StateReader, chain: ChainReader): Method[] {
       async handler({ key, height }, context) {
         const at = await resolveVersion(state, height, context);
         if (!at.ok) return at;
-        const found = keyValues.get(at.value.version, key);
         const time = height === undefined ? chain.status().now : chain.header(height)!.header.time;
+        // All calls of a batch get here in the same step, and each can read from the disk.
+        while (clientScheduler.shouldYield()) await clientScheduler.nextSlice(context);
+        if (context.isCancelled) return err(cancelled());
+        const found = keyValues.get(at.value.version, key);
         return isLive(found, time)
           ? ok({ ...presentKeyValue(key, found), height: at.value.height })
           : err(fault('NOT_FOUND', `the key ${key} has no value`, { hint: HINT, data: { height: at.value.height } }));

@@ -533,6 +533,15 @@ test('a long batch is decoded in slices, between which other work runs', async (
   expect(await batch).toBe('ignore');
 });
 
+test('a short batch lets other work run too, if its senders have to be read from a slow disk', async () => {
+  const { intake, pool } = node('pbft');
+  const lookups = vi.spyOn(pool, 'capacityRefusal');
+  vi.mocked(performance.now).mockImplementation(() => 4 * lookups.mock.calls.length);
+  const batch = intake.takeBatch(batchOf(...Array.from({ length: 40 }, () => payment(clerk))));
+  expect(lookups).toHaveBeenCalledTimes(16);
+  expect(await batch).toBe('accept');
+});
+
 describe('a validator that is behind with verifying transactions of other nodes', () => {
   const many = (count: number) => Array.from({ length: count }, (_, i) => payment(i % 2 ? alice : clerk));
 

@@ -147,3 +147,14 @@ test('the payloads of a large request are decoded in slices, between which other
   expect([...counts]).toEqual([inSlice, 2 * inSlice, request.length]);
   expect(await answers).toEqual(request.map(({ id }) => ({ type: 'admitted', id })));
 });
+
+test('a small request lets other work run too, if its senders have to be read from a slow disk', async () => {
+  const { pool, submit } = node();
+  const request = Array.from({ length: 40 }, () => transaction(clerk, bulkyOperations().slice(0, 1)));
+  const checked = vi.spyOn(pool, 'capacityRefusal');
+  const start = performance.now();
+  useFastClock(() => start + 4 * checked.mock.calls.length);
+  const answers = submit(...request);
+  expect(checked.mock.calls.length).toBeLessThan(20);
+  expect(await answers).toEqual(request.map(({ id }) => ({ type: 'admitted', id })));
+});

@@ -88,6 +88,14 @@ describe('chain', () => {
     for (const spy of [shouldYield, nextSlice]) spy.mockRestore();
   });
 
+  test.each(['kv_get', 'state_get'])('%s waits for a slice before it reads', async name => {
+    const shouldYield = vi.spyOn(clientScheduler, 'shouldYield').mockReturnValueOnce(true);
+    const nextSlice = vi.spyOn(clientScheduler, 'nextSlice');
+    await rpc.methods.find(each => each.name === name)!.call({ key: 'a' }, unlimited);
+    expect(nextSlice).toHaveBeenCalled();
+    for (const spy of [shouldYield, nextSlice]) spy.mockRestore();
+  });
+
   test('getBlock does not read a full block for a caller that has left while it waited', async () => {
     const { ledger, methods } = await rpcServer();
     const block = vi.spyOn(ledger.chain, 'block');
