@@ -74,7 +74,7 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, pos
 
   /** A validator that was down before this node started closes no connection. Further calls do not put this off. */
   function suspectUnconnectedSoon(): void {
-    if (isCheckPending) return;
+    if (isCheckPending || !isQuorumConnected()) return;
     isCheckPending = true;
     setTimeout(() => {
       isCheckPending = false;
@@ -82,7 +82,6 @@ export function createOutages({ rule, self, isNamed, validators, peers, now, pos
     }, UNCERTAIN_MS).unref();
   }
 
-  suspectUnconnectedSoon();
   return {
     areUnconnectedDown: () => now() >= uncertainUntil && !isAnyAlive() && isNamed() && isQuorumConnected(),
     noteSignOfLife(key) {
