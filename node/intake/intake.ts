@@ -19,6 +19,7 @@ import {
   type TransactionBody,
   transaction,
 } from '../../ledger/types/transaction.ts';
+import { createFairShare } from '../fair-share.ts';
 import type { FinalReceipt } from '../finality-waiters.ts';
 import { fault, type LedgerRefusal, refusalFault } from '../rpc/errors.ts';
 import type { Admission } from '../rpc/ports.ts';
@@ -34,7 +35,7 @@ import type { SignatureVerdict, Verifier } from './verifier.ts';
 
 /**
  * Bytes of a request whose payloads are decoded before other work gets its turn: 40 ms at worst, for which a client needs
- * no key. Usual requests are shorter, and so count against the verifier's capacity before the next one is looked at.
+ * no key.
  */
 export const SLICE_BYTES = 512 * 1024;
 
@@ -89,6 +90,10 @@ function packEach(encodings: readonly Bytes[]): readonly (IdentifiedTransaction 
 export function createIntake(ports: IntakePorts): Intake {
   const { rules, pool, verifier, pacer } = ports;
   const { shares } = verifier;
+  /** Transactions of requests that pause before they reach the verifier. */
+  const checking = createFairShare();
+  const availableTo = (caller: unknown, max: number): number =>
+    Math.min(shares.client.availableTo(caller, max), checking.availableTo(caller, max));
   const { createReceiptLookup, refusalOf, forgottenDependency, explain, outcomeOf } = createOutcomes(ports);
 
   const refused = (reason: Fault, transactions = 1): Admission => {
@@ -144,7 +149,7 @@ export function createIntake(ports: IntakePorts): Intake {
     // behind with verification would have the emptiest pool of all, take the most from clients, and stay behind. As
     // they may turn out invalid, and may all come from one client or member, the others keep their share.
     const max = shares.peer.availableToNewcomer(backlogMax);
-    const room = shares.client.availableTo(caller, max + 1 - pool.backlog);
+    const room = availableTo(caller, max + 1 - pool.backlog);
     if (room >= transactions.length) return room;
     const decoded = decode(transaction, transactions[0]!);
     if (!decoded.ok) return room;
@@ -155,7 +160,7 @@ export function createIntake(ports: IntakePorts): Intake {
     const isExempt = transactions.length === 1 && mayExceedShare(sender, body);
     // Twice the limit, which a flood from the caller's own address may have reached.
     const share = isExempt ? 2 * backlogMax : pool.remainingShare(sender.member, max);
-    return Math.max(room, shares.client.availableTo(caller, share));
+    return Math.max(room, availableTo(caller, share));
   }
 
   /**
@@ -232,7 +237,11 @@ export function createIntake(ports: IntakePorts): Intake {
         sliceBytes = 0;
       } else answers[at] = decided;
       // Also after each answer: looking up a receipt may take as long as checking a thousand transactions.
-      while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
+      while (clientScheduler.shouldYield()) {
+        checking.add(caller, candidates.length);
+        await clientScheduler.nextSlice({ caller });
+        checking.add(caller, -candidates.length);
+      }
     }
     const verdicts = await verifyTransactions(verifier, pending, 'client', undefined, caller);
     const valid: IdentifiedTransaction[] = [];

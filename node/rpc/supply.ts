@@ -371,9 +371,8 @@ function listItems(supply: SupplyReader, runExclusive: FairSemaphore): Method {
       const [place, id] = given[0] ?? [];
       if (given.length !== 1)
         return err(fault('INVALID_PARAMS', 'give exactly one of holder, addressee and container'));
-      const steps = listInSteps(latestReader(supply), place as keyof typeof lists, id!, cursor, limit);
-      const page = await runForClient(untilCancelled(steps, context), context);
-      if (page === 'cancelled') return err(cancelled());
+      const reader = supply.newest();
+      const page = listPage(reader, place as keyof typeof lists, id!, cursor, limit);
       if (!page.ok) return page;
       const { items } = page.value;
       const next = page.value.next && encodeCursor(page.value.next);
@@ -385,24 +384,6 @@ function listItems(supply: SupplyReader, runExclusive: FairSemaphore): Method {
         : nearest;
     },
   });
-}
-
-/** Each line can take a read from the disk. */
-const LINES_PER_STEP = 16;
-
-/** Same as {@link listPage}, but yields regularly. */
-function* listInSteps(
-  ...[reader, place, id, cursor, limit]: Parameters<typeof listPage>
-): Coroutine<ReturnType<typeof listPage>> {
-  const items: ValueOf<typeof stockLine>[] = [];
-  for (let left = limit, next = cursor; ; left -= LINES_PER_STEP) {
-    const part = listPage(reader, place, id, next, Math.min(left, LINES_PER_STEP));
-    if (!part.ok) return part;
-    items.push(...part.value.items);
-    next = part.value.next;
-    if (next === null || left <= LINES_PER_STEP) return ok({ items, next });
-    yield;
-  }
 }
 
 /** Returns a page of what a member holds, of what is in transit to it, or of what is inside a container. */

@@ -158,3 +158,15 @@ test('a small request lets other work run too, if its senders have to be read fr
   expect(checked.mock.calls.length).toBeLessThan(20);
   expect(await answers).toEqual(request.map(({ id }) => ({ type: 'admitted', id })));
 });
+
+test('requests that pause while they are checked count against the backlog', async () => {
+  const { pool, submit } = node();
+  const payments = (count: number) => Array.from({ length: count }, () => transaction(clerk, pay));
+  const checked = vi.spyOn(pool, 'capacityRefusal');
+  const start = performance.now();
+  useFastClock(() => start + checked.mock.calls.length);
+  const paused = [submit(...payments(600)), submit(...payments(600))];
+  expect(await submit(...payments(1))).toMatchObject([{ fault: { code: 'BUSY' } }]);
+  await Promise.all(paused);
+  expect(pool.ready).toBe(1_200);
+});
