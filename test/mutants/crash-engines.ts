@@ -98,8 +98,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     engine: 'raft',
     name: 'commits a block that only a minority has',
     file: `${RAFT}/commit.ts`,
-    find: 'if (signersPower(validators, signatures) < quorum) return;',
-    replace: 'if (signersPower(validators, signatures) < 1) return;',
+    find: 'powerOf(validators, key => received.has(key)) < quorum) return;',
+    replace: 'powerOf(validators, key => received.has(key)) < 1) return;',
     killedBy: unit('raft/replication', 'passes only executed blocks to the ledger'),
   },
 ];
