@@ -1,5 +1,5 @@
 /** Finds the deals of an account on several ledgers. */
-import { type DealStatus, dealStatus, ledgerFault } from '../client/deal-status.ts';
+import { type DealStatus, dealIfKnown, dealStatus } from '../client/deal-status.ts';
 import { valueIfAny } from '../client/node-faults.ts';
 import { everyItem } from '../client/pages.ts';
 import type { Address } from '../ledger/types/address.ts';
@@ -45,9 +45,10 @@ export async function dealsOf(account: Address, ledgers: readonly QueriedLedger[
   await Promise.all(
     ledgers.map(async ({ rpc, ledger }, i) => {
       const missing = notOpen.filter(id => !listed[i]!.has(id)).map(deal => ({ deal }));
-      for (const [at, answer] of (await rpc.callMany('deal_get', missing)).entries())
-        if (answer.ok) listed[i]!.set(missing[at]!.deal, answer.value);
-        else if (answer.error.code !== 'NOT_FOUND') throw ledgerFault(ledger, answer.error);
+      for (const [at, answer] of (await rpc.callMany('deal_get', missing)).entries()) {
+        const state = dealIfKnown(ledger, answer);
+        if (state !== null) listed[i]!.set(missing[at]!.deal, state);
+      }
     }),
   );
   const known = [...latest.keys()].map(id => {

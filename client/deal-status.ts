@@ -2,7 +2,7 @@
  * Works out the status of a deal from the answers of its ledgers. Each ledger only knows for certain what was set aside
  * or paid on itself.
  */
-import { type Fault, FaultError, unwrap } from '../ledger/types/errors.ts';
+import { type Fault, FaultError, type Result, unwrap } from '../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../ledger/types/ids.ts';
 import type { DealPayment, DealState } from './deal-api.ts';
 import type { CallOptions, Rpc } from './rpc.ts';
@@ -56,8 +56,13 @@ export async function fetchDealView(rpc: Rpc, deal: TransactionId, options?: Cal
     rpc.call('deal_get', { deal }, options),
   ]);
   const { chainId: ledger, now } = unwrap(status);
+  return { ledger, now, state: dealIfKnown(ledger, answer) };
+}
+
+/** The result of `deal_get`; null if `ledger` does not know the deal. Throws any other fault as a {@link ledgerFault}. */
+export function dealIfKnown(ledger: ChainId, answer: Result<DealState, Fault>): DealState | null {
   if (!answer.ok && answer.error.code !== 'NOT_FOUND') throw ledgerFault(ledger, answer.error);
-  return { ledger, now, state: answer.ok ? answer.value : null };
+  return answer.ok ? answer.value : null;
 }
 
 /**
