@@ -4,13 +4,13 @@
  */
 import type { SecretKey } from '../ledger/crypto/port.ts';
 import { callOff } from '../ledger/modules/deals/call-off.ts';
+import { checkpoint } from '../ledger/modules/deals/checkpoint.ts';
 import { endedDeals, escrows as escrowEntries } from '../ledger/modules/deals/deal.ts';
-import { REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../ledger/modules/deals/remote-ledgers.ts';
+import type { RemoteProof } from '../ledger/modules/deals/remote-ledgers.ts';
 import { report } from '../ledger/modules/deals/report.ts';
 import { setAside } from '../ledger/modules/deals/set-aside.ts';
 import { settle } from '../ledger/modules/deals/settle.ts';
 import { type Address, isAddress } from '../ledger/types/address.ts';
-import type { Bytes } from '../ledger/types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result, unwrap } from '../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
@@ -20,6 +20,7 @@ import { fetchDealView, ledgerFault } from './deal-status.ts';
 import { checkMutualTrust, openingProof, stateProof } from './deal-terms.ts';
 import { wordsOf } from './enum-words.ts';
 import { refusalText } from './refusals.ts';
+import { fitProof } from './remote-proof.ts';
 import { RETRY_INTERVAL_MS, type Rpc, withTimeLimit } from './rpc.ts';
 import { CLOCK_SKEW_MS, submitUntilFinal } from './submit.ts';
 import { pause } from './timer.ts';
@@ -49,7 +50,7 @@ export interface SettleOptions {
 /** A step towards settling a deal, and the chain id of the ledger where it has to be taken. */
 export interface DealStep {
   readonly ledger: ChainId;
-  readonly action: 'setAside' | 'report' | 'callOff' | 'settle';
+  readonly action: 'setAside' | 'report' | 'callOff' | 'settle' | 'checkpoint';
 }
 
 /** A step with the operation that takes it, and a client of its ledger. */
@@ -60,6 +61,7 @@ export interface PreparedStep extends DealStep {
 
 /**
  * Bound on the steps of one call. A deal with the maximum number of payments, each on a ledger of its own, needs fewer.
+ * Checkpoints can exceed it, and the next call goes on with them.
  */
 const STEPS_MAX = 32;
 /**
@@ -86,7 +88,7 @@ const STALE_STEP_CODES = new Set([
  * - a fault of {@link checkMutualTrust} or {@link checkCanSign}; then nothing more is set aside
  * - CLOCKS_DIFFER: the deal has expired by the clock of the node, but not by the local one
  * - LEDGER_MISSING: the deal waits for a ledger that is not in `ledgers`, or another ledger decides it
- * - REMOTE_PROOF_TOO_LARGE: a proof of that ledger does not fit into an operation
+ * - REMOTE_PROOF_TOO_LARGE: a proof of that ledger does not fit into an operation, and checkpoints cannot help
  * - DEAL_UNSETTLED, OUTCOME_UNKNOWN or UNREACHABLE: `timeoutMs` has passed
  */
 export async function settleDeal(
@@ -99,8 +101,9 @@ export async function settleDeal(
 
 /**
  * Prepares the next payment that `payer` has yet to set aside for an open deal, for accounts whose keys sign elsewhere.
- * Returns null if there is none. Once the payment is recorded, any account can settle the deal. Returns the same faults
- * as {@link settleDeal}.
+ * Returns null if there is none. Once the payment is recorded, any account can settle the deal. If the step is a
+ * `checkpoint` that the payment needs, have any account record it, and call this again. Returns the same faults as
+ * {@link settleDeal}.
  */
 export const nextPayment = (
   deal: TransactionId,
@@ -193,8 +196,10 @@ async function nextToSettle(
     const escrow = state?.setAside[0];
     if (escrow === undefined) continue;
     if (escrow.decider !== decider.ledger) throw wrongDecider(decider.ledger, escrow.decider);
-    const outcome = { deal, ...remoteProof(decider.ledger, await stateProof(decider.rpc, endedDeals.path(deal))) };
-    return { ledger, rpc, action: 'settle', operation: operationOf(settle, outcome) };
+    const proof = unwrap(await stateProof(decider.rpc, endedDeals.path(deal)));
+    return stepWithProof({ ledger, rpc, action: 'settle' }, { ledger: decider.ledger, proof }, remote =>
+      operationOf(settle, { deal, ...remote }),
+    );
   }
   return null;
 }
@@ -225,11 +230,13 @@ async function nextToPay(
     );
     if (payment < 0) continue;
     await checkPreconditions(open, decider, others, payer);
-    const which =
-      ledger === decider.ledger
-        ? ({ type: 'here', deal } as const)
-        : ({ type: 'elsewhere', ...remoteProof(decider.ledger, await openingProof(decider.rpc, deal)) } as const);
-    return { ledger, rpc, action: 'setAside', operation: operationOf(setAside, { which, payment }) };
+    const step = { ledger, rpc, action: 'setAside' } as const;
+    if (ledger === decider.ledger)
+      return { ...step, operation: operationOf(setAside, { which: { type: 'here', deal }, payment }) };
+    const proof = unwrap(await openingProof(decider.rpc, deal));
+    return stepWithProof(step, { ledger: decider.ledger, proof }, remote =>
+      operationOf(setAside, { which: { type: 'elsewhere', ...remote }, payment }),
+    );
   }
   const missing = open.payments.find(each => isOwed(each) && !connected.includes(each.ledger));
   if (missing !== undefined) throw ledgerMissing(missing.ledger);
@@ -276,28 +283,26 @@ async function nextToReport(
     // A ledger that does not accept the decision would keep what is set aside there, while the others pay.
     for (const each of others) unwrap(await checkMutualTrust(decider.rpc, each));
     const { payment } = unreported;
-    const evidence = {
-      deal,
-      payment,
-      ...remoteProof(ledger, await stateProof(rpc, escrowEntries.path(deal, payment))),
-    };
-    return { ...decider, action: 'report', operation: operationOf(report, evidence) };
+    const proof = unwrap(await stateProof(rpc, escrowEntries.path(deal, payment)));
+    return stepWithProof({ ...decider, action: 'report' }, { ledger, proof }, remote =>
+      operationOf(report, { deal, payment, ...remote }),
+    );
   }
   const missing = open.payments.find(each => !each.setAside && !connected.includes(each.ledger));
   if (missing !== undefined) throw ledgerMissing(missing.ledger);
   return null;
 }
 
-/** Throws the fault of the node, or REMOTE_PROOF_TOO_LARGE. */
-function remoteProof(ledger: ChainId, fetched: Result<Bytes, Fault>): RemoteProof {
-  const proof = unwrap(fetched);
-  if (proof.length <= REMOTE_PROOF_BYTES_MAX) return { ledger, proof };
-  throw new FaultError({
-    code: 'REMOTE_PROOF_TOO_LARGE',
-    message: `a proof of ${ledger} has ${proof.length} bytes, but other ledgers accept only ${REMOTE_PROOF_BYTES_MAX}`,
-    hint: 'ask another node; if its proof is too large as well, see "Proofs that are too large" in docs/cli.md',
-    data: { ledger },
-  });
+/** Prepares a step that needs a proof of another ledger, or else the checkpoint that must come before it. */
+async function stepWithProof(
+  step: Omit<PreparedStep, 'operation'>,
+  proof: RemoteProof,
+  operationWith: (remote: RemoteProof) => Operation,
+): Promise<PreparedStep> {
+  const { isCheckpoint, remote } = await fitProof(proof, step.rpc);
+  return isCheckpoint
+    ? { ...step, action: 'checkpoint', operation: operationOf(checkpoint, remote) }
+    : { ...step, operation: operationWith(remote) };
 }
 
 const clocksDiffer = (ledger: ChainId, now: string): FaultError =>

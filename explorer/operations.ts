@@ -150,6 +150,9 @@ const WORDS: ReadonlyMap<string, Words<unknown>> = new Map(
     'deals.settle': words<{ ledger: string; deal: string }>(
       ({ ledger, deal }) => html`Proof of how the deal ${dealLink(deal)} ended on ${ledger}`,
     ),
+    'deals.checkpoint': words<{ ledger: string }>(
+      ({ ledger }) => html`Proof of how the validators of ${ledger} have changed`,
+    ),
 
     'members.addMember': words<{ member: string; name: string; roles: readonly string[] }>(
       ({ member, name, roles }, names) =>

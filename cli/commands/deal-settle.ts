@@ -255,7 +255,11 @@ async function writeOffline(
   const nodes = ledgers.find(each => each.rpc === step.rpc)!;
   await send({ ...context, ...nodes }, options, () => [step.operation]);
   context.output.note(`for ${step.ledger}: quorate tx submit FILE${rpcOptionText(nodes.urls)}`);
-  context.output.note(`then anybody can run: ${settleCommand(session)}`);
+  if (step.action === 'checkpoint')
+    context.output.note(
+      'this pays nothing yet: it is a checkpoint that the payment needs. Then run this command again',
+    );
+  else context.output.note(`then anybody can run: ${settleCommand(session)}`);
 }
 
 const settleCommand = ({ deal, givenNodes: [decider, ...others] }: DealRequest): string =>
@@ -267,6 +271,7 @@ const STEP_WORDS = {
   report: 'records that it is set aside',
   callOff: 'cancels it, as it has expired',
   settle: 'records how it ended',
+  checkpoint: 'records how the validators of the other ledger have changed',
 } as const;
 
 /**

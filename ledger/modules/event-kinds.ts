@@ -18,6 +18,7 @@ export const EVENT_KINDS = [
   'supply.recorded',
   'supply.takenOver',
   'supply.voided',
+  'deals.checkpointed',
   'deals.decided',
   'deals.distrusted',
   'deals.opened',

@@ -106,6 +106,11 @@ const path: Codec<readonly Hash[]> = list(hash, PATH_MAX);
 
 const finalHeader = { header, parent: header, certificate } as const;
 
+const setChange = { ...finalHeader, deciders: option(validatorSet), validators: validatorSet } as const;
+
+/** Set changes as in a bundle, but without a target, and therefore without their paths to it. */
+export const setChanges: Codec<readonly SetChange[]> = list(struct<SetChange>(setChange), SET_CHANGES_MAX);
+
 const claim: Codec<Claim> = union({
   transaction: [1, struct({ transaction, receipt, sides: uint(), transactionPath: path, receiptPath: path })],
   state: [
@@ -125,15 +130,7 @@ const finality = {
   engine: text(32),
   origin: header,
   ancestry: path,
-  changes: list(
-    struct<SetChangeProof>({
-      ...finalHeader,
-      deciders: option(validatorSet),
-      validators: validatorSet,
-      ancestry: path,
-    }),
-    SET_CHANGES_MAX,
-  ),
+  changes: list(struct<SetChangeProof>({ ...setChange, ancestry: path }), SET_CHANGES_MAX),
   target: struct<FinalHeader>(finalHeader),
 };
 

@@ -8,13 +8,21 @@ import type { Header } from '../types/header.ts';
 import type { Hash, Height } from '../types/ids.ts';
 import { isSuccessorSet, type SuccessionSummary, successionOf } from '../types/succession.ts';
 import type { ValidatorSet } from '../types/validator.ts';
-import type { FinalHeader, FinalityProof } from './bundle.ts';
+import type { FinalHeader, FinalityProof, SetChange } from './bundle.ts';
 import type { TrustedGenesis } from './trusted-genesis.ts';
 import type { CheckResult } from './verdict.ts';
 
 /** Checks that the target is final on this genesis, under the rule of its engine. */
 export const checkFinality = (proof: FinalityProof, genesis: TrustedGenesis, rule: CertificateRule): CheckResult =>
   checkNetwork(proof, genesis) ?? checkSetChanges(proof, genesis) ?? checkCertificates(proof, genesis, rule);
+
+/** Returns whether a finality proof could begin with these set changes, which must be at least one. */
+export const isValidPath = (changes: readonly SetChange[], genesis: TrustedGenesis, rule: CertificateRule): boolean =>
+  changes.length > 0 &&
+  changes.every(({ parent, header }) => parent.chainId === genesis.chainId && header.chainId === genesis.chainId) &&
+  checkSuccession(changes[0]!, changes.at(-1)!.header.height, genesis) === null &&
+  reachedSet(changes[0]!, changes, genesis) !== null &&
+  checkChangeCertificates(changes, genesis, rule) === null;
 
 /** Checks that the proof is of this network and that its target descends from this genesis. */
 export function checkNetwork(
@@ -57,14 +65,26 @@ const isAncestor = (block: { readonly header: Header; readonly ancestry: readonl
 /**
  * Checks that the headers name each validator set, that no set appears twice, and that the last set decided the target.
  */
-export function checkSetChanges(
-  { origin, changes, target }: FinalityProof,
+export function checkSetChanges({ origin, changes, target }: FinalityProof, genesis: TrustedGenesis): CheckResult {
+  const { parent, header } = target;
+  const isValid =
+    origin.nextValidatorsHash === validatorSetHash(genesis.chainId, genesis.validators) &&
+    parent.nextValidatorsHash === reachedSet(changes[0] ?? target, changes, genesis) &&
+    follows(header, parent) &&
+    header.height > (changes.at(-1)?.header.height ?? 0);
+  return isValid ? null : { code: 'PROOF_VALIDATORS' };
+}
+
+/**
+ * Returns the hash of the set to which the changes lead, in a proof that begins with the block `first`. Returns null if
+ * the headers do not name each set, or a set appears twice.
+ */
+function reachedSet(
+  first: FinalHeader,
+  changes: readonly SetChange[],
   { chainId, validators }: TrustedGenesis,
-): CheckResult {
-  const invalid: CheckResult = { code: 'PROOF_VALIDATORS' };
+): Hash | null {
   const genesisHash = validatorSetHash(chainId, validators);
-  if (origin.nextValidatorsHash !== genesisHash) return invalid;
-  const first = changes[0] ?? target;
   // The id of a succession determines all blocks before it, so the sets that decided them need no proof.
   const isSuccession = isUnsigned(first.certificate);
   let currentHash = isSuccession ? first.parent.nextValidatorsHash : genesisHash;
@@ -73,26 +93,30 @@ export function checkSetChanges(
   for (const { parent, header, deciders, validators: next } of changes) {
     if (deciders !== null) {
       currentHash = validatorSetHash(chainId, deciders);
-      if (seen.has(currentHash)) return invalid;
+      if (seen.has(currentHash)) return null;
     }
-    if (!follows(header, parent) || parent.nextValidatorsHash !== currentHash || header.height <= height)
-      return invalid;
+    if (!follows(header, parent) || parent.nextValidatorsHash !== currentHash || header.height <= height) return null;
     currentHash = validatorSetHash(chainId, next);
-    if (header.nextValidatorsHash !== currentHash || seen.has(currentHash)) return invalid;
+    if (header.nextValidatorsHash !== currentHash || seen.has(currentHash)) return null;
     seen.add(currentHash);
     height = header.height;
   }
-  const { parent, header } = target;
-  return follows(header, parent) && parent.nextValidatorsHash === currentHash && header.height > height
-    ? null
-    : invalid;
+  return currentHash;
 }
 
 const follows = (header: Header, parent: Header): boolean =>
   header.height === parent.height + 1 && header.parent === blockId(parent);
 
-export function checkCertificates(
+export const checkCertificates = (
   { changes, target }: FinalityProof,
+  genesis: TrustedGenesis,
+  rule: CertificateRule,
+): CheckResult =>
+  checkChangeCertificates(changes, genesis, rule) ??
+  checkCertificate(target, (changes.at(-1) ?? genesis).validators, null, rule, genesis.successions);
+
+function checkChangeCertificates(
+  changes: readonly SetChange[],
   genesis: TrustedGenesis,
   rule: CertificateRule,
 ): CheckResult {
@@ -113,7 +137,7 @@ export function checkCertificates(
     previousSet = succession ? null : currentSet;
     currentSet = change.validators;
   }
-  return checkCertificate(target, currentSet, null, rule, successions);
+  return null;
 }
 
 /**

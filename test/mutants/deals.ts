@@ -91,4 +91,23 @@ export const DEAL_MUTANTS: readonly Mutant[] = [
       'is returned 30 days after the ledger was distrusted if nobody has submitted a decision',
     ),
   },
+  {
+    engine: 'all',
+    name: 'takes any block of another ledger for a checkpoint',
+    file: deals('remote-ledgers'),
+    find: 'checkpoints.get(state, key) === null',
+    replace: 'false',
+    killedBy: ledger('modules/deal-checkpoints', 'a proof may begin with any checkpoint, and with no other block'),
+  },
+  {
+    engine: 'all',
+    name: 'keeps a checkpoint after the trust in its succession has ended',
+    file: deals('remote-ledgers'),
+    find: "key.succession ?? 'genesis'",
+    replace: "'genesis'",
+    killedBy: ledger(
+      'modules/deal-checkpoints',
+      'a checkpoint ends with the trust in the succession that it was proven from',
+    ),
+  },
 ];

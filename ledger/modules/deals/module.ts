@@ -1,5 +1,6 @@
 import type { OperationDefinition } from '../operation.ts';
 import { callOff } from './call-off.ts';
+import { checkpoint } from './checkpoint.ts';
 import { open } from './open.ts';
 import { report } from './report.ts';
 import { setAside } from './set-aside.ts';
@@ -7,4 +8,4 @@ import { settle } from './settle.ts';
 import { trust } from './trust.ts';
 
 /** Atomic payments on one or more ledgers: either all of them happen, or none. */
-export const dealsModule: readonly OperationDefinition[] = [trust, open, setAside, report, callOff, settle];
+export const dealsModule: readonly OperationDefinition[] = [trust, open, setAside, report, callOff, settle, checkpoint];

@@ -1,16 +1,29 @@
 /** Other ledgers whose proofs this ledger accepts, as configured by its administrators, and what these proofs show. */
+import { blockId } from '../../crypto/ids.ts';
 import { genesis, genesisId } from '../../genesis.ts';
+import { bundle, type SetChange } from '../../proof/bundle.ts';
 import type { TrustedGenesis } from '../../proof/trusted-genesis.ts';
 import type { VerifiedProof } from '../../proof/verdict.ts';
 import { verifyProof } from '../../proof.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { type Bytes, compareText } from '../../types/bytes.ts';
-import { CERTIFICATE_RULES } from '../../types/certificate.ts';
-import { ascending, bytes, type Codec, decode, option, struct, text } from '../../types/codec.ts';
-import { type ChainId, chainId, hash, height, type Millis, millis, publicKey } from '../../types/ids.ts';
+import { CERTIFICATE_RULES, isUnsigned } from '../../types/certificate.ts';
+import { ascending, bool, bytes, type Codec, decode, option, struct, text } from '../../types/codec.ts';
+import type { Header } from '../../types/header.ts';
+import {
+  type BlockId,
+  type ChainId,
+  chainId,
+  type Hash,
+  hash,
+  height,
+  type Millis,
+  millis,
+  publicKey,
+} from '../../types/ids.ts';
 import { SUCCESSIONS_MAX, type SuccessionSummary } from '../../types/succession.ts';
 import { TOTAL_POWER_MAX, totalPower, VALIDATORS_MAX, validatorSet } from '../../types/validator.ts';
-import { entry, type Outcome, refuse } from '../operation.ts';
+import { type Context, entry, type Outcome, refuse } from '../operation.ts';
 import { toValidatorSet } from '../validators/active-set.ts';
 
 /** What the proofs of another ledger are verified with, except for its chain id. */
@@ -53,10 +66,7 @@ export function trustedLedger(state: StateReader, ledger: ChainId): RemoteLedger
 const FITTING_BYTES = 120 * 1024;
 /** Enough for more than a thousand members. A ledger with a longer genesis cannot be trusted by other ledgers. */
 export const GENESIS_BYTES_MAX = FITTING_BYTES;
-/**
- * Proofs grow when validators are replaced: replacing half of a hundred adds about 6 KB. If the proofs of a ledger are
- * longer than this, payments for its deals stay set aside here until that ledger is distrusted.
- */
+/** Proofs grow when validators are replaced. Longer ones must begin with one of the {@link checkpoints}. */
 export const REMOTE_PROOF_BYTES_MAX = FITTING_BYTES;
 
 /**
@@ -99,6 +109,47 @@ export function remoteLedgerFrom(
   };
 }
 
+/** The version of the rules from which on proofs may begin with a checkpoint. */
+export const CHECKPOINTS_SINCE = 5;
+
+/** A checkpoint with what it was proven from, so that it is void while administrators trust something else. */
+interface CheckpointKey {
+  readonly genesisId: Hash;
+  /** The last one up to the block. */
+  readonly succession: BlockId | null;
+  readonly block: BlockId;
+}
+
+/** Blocks of other ledgers that change the validator set, and that were proven here to be final. */
+export const checkpoints = entry(
+  bool,
+  (key: CheckpointKey) => `deals/checkpoint/${key.genesisId}/${key.succession ?? 'genesis'}/${key.block}`,
+);
+
+export const checkpointKey = (known: RemoteLedger, header: Header): CheckpointKey => ({
+  genesisId: known.genesisId,
+  succession: known.successions.findLast(each => each.height <= header.height)?.block ?? null,
+  block: blockId(header),
+});
+
+/**
+ * Returns what a proof is verified with whose first set change is `first`. If that is a checkpoint, it counts as a
+ * succession: both are accepted for their ids, and need no proof of the sets before them.
+ */
+export function trustedFrom(
+  state: StateReader,
+  ledger: ChainId,
+  known: RemoteLedger,
+  first: SetChange | undefined,
+): TrustedGenesis {
+  const trusted = { ...known, chainId: ledger, work: null };
+  if (first === undefined || !isUnsigned(first.certificate)) return trusted;
+  const key = checkpointKey(known, first.header);
+  if (checkpoints.get(state, key) === null) return trusted;
+  const start = { height: first.header.height, block: key.block, validators: first.validators };
+  return { ...trusted, successions: [...known.successions, start].sort((a, b) => a.height - b.height) };
+}
+
 export interface RemoteProof {
   readonly ledger: ChainId;
   readonly proof: Bytes;
@@ -112,11 +163,14 @@ export const remoteProofFields = { ledger: chainId, proof: bytes(REMOTE_PROOF_BY
  * finds two errors may change.
  */
 export function provenClaim(
+  { state, rulesVersion }: Context,
   known: RemoteLedger | null,
   { ledger, proof }: RemoteProof,
 ): Outcome<{ readonly value: VerifiedProof['claim'] }> {
   if (known === null) return refuse('UNKNOWN_LEDGER', ledger);
-  const verified = verifyProof(proof, { ...known, chainId: ledger, work: null });
+  const decoded = rulesVersion >= CHECKPOINTS_SINCE ? decode(bundle, proof) : null;
+  const first = decoded?.ok ? decoded.value.changes[0] : undefined;
+  const verified = verifyProof(proof, trustedFrom(state, ledger, known, first));
   return verified.ok ? { ok: true, value: verified.value.claim } : refuse('BAD_PROOF', ledger);
 }
 
@@ -127,12 +181,13 @@ export function provenClaim(
  * may prune old transactions.
  */
 export function provenState<T>(
+  context: Context,
   known: RemoteLedger | null,
   remote: RemoteProof,
   key: string,
   codec: Codec<T>,
 ): Outcome<{ readonly value: T }> {
-  const claimed = provenClaim(known, remote);
+  const claimed = provenClaim(context, known, remote);
   if (!claimed.ok) return claimed;
   const claim = claimed.value;
   const found = claim.type === 'state' && claim.key === key && claim.value !== null ? decode(codec, claim.value) : null;

@@ -22,7 +22,7 @@ export const report = operation({
     if (deal.until < time) return refuse('DEAL_OVER', id);
     if (deal.payments[payment]?.ledger !== ledger) return refuse('WRONG_LEDGER', ledger);
     if ((deal.setAside & (1 << payment)) !== 0) return refuse('ALREADY_SET_ASIDE', String(payment));
-    const proven = provenState(trustedLedger(state, ledger), remote, escrows.path(id, payment), escrowCodec);
+    const proven = provenState(context, trustedLedger(state, ledger), remote, escrows.path(id, payment), escrowCodec);
     if (!proven.ok) return proven;
     // The last payer is bound until the deal ends. If it waited for an account to be unfrozen, another party could have
     // itself frozen, and choose between the deal and a better price.

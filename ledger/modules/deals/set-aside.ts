@@ -39,13 +39,14 @@ interface FoundDeal {
 }
 
 /** Finds a deal and verifies the proof of one that another ledger decides. */
-function findDeal({ state, chainId, transaction }: Context, which: TypeOf<typeof dealReference>): Outcome<FoundDeal> {
+function findDeal(context: Context, which: TypeOf<typeof dealReference>): Outcome<FoundDeal> {
+  const { state, chainId, transaction } = context;
   if (which.type === 'here') {
     const id = which.deal ?? transaction;
     const terms = deals.get(state, id);
     return terms === null ? refuse('UNKNOWN_DEAL', id) : { ok: true, id, terms, decider: chainId };
   }
-  const proven = provenClaim(trustedLedger(state, which.ledger), which);
+  const proven = provenClaim(context, trustedLedger(state, which.ledger), which);
   if (!proven.ok) return proven;
   const claim = proven.value;
   if (claim.type === 'transaction' && claim.receipt.succeeded) {

@@ -18,7 +18,7 @@ export const settle = operation({
     const { state } = context;
     const { ledger, deal } = remote;
     if (escrowsOf(state, deal)[0]?.decider !== ledger) return refuse('NOTHING_SET_ASIDE', deal);
-    const decision = provenState(remoteLedgers.get(state, ledger), remote, endedDeals.path(deal), endedDeal);
+    const decision = provenState(context, remoteLedgers.get(state, ledger), remote, endedDeals.path(deal), endedDeal);
     if (!decision.ok) return decision;
     endDeal(context, deal, decision.value.outcome);
     return done;

@@ -6,17 +6,18 @@ import { alice, bob, op } from '../ledger/fixtures.ts';
 import { provingLedger } from '../ledger/proving-ledger.ts';
 
 /** Alice offers Bob 100 on `here` for 30 on `there`, and sets hers aside. The deal expires at `until`. */
-export function offerDeal(until: Millis) {
-  const [here, there] = [provingLedger('here'), provingLedger('there')];
+export function offerDeal(until: Millis, rulesVersion?: number) {
+  const [here, there] = [provingLedger('here', rulesVersion), provingLedger('there', rulesVersion)];
   here.record(alice, [op(trust, { ledger: there.chainId, genesis: there.remoteGenesis })]);
   there.record(alice, [op(trust, { ledger: here.chainId, genesis: here.remoteGenesis })]);
   const payments = [
     { ledger: here.chainId, from: alice.address, to: bob.address, token: 'QRT', amount: 100n },
     { ledger: there.chainId, from: bob.address, to: alice.address, token: 'QRT', amount: 30n },
   ];
-  const opened = here.record(alice, [
-    op(open, { payments, until }),
-    op(setAside, { which: { type: 'here', deal: null }, payment: 0 }),
-  ]);
-  return { here, there, opened };
+  const offer = () =>
+    here.record(alice, [
+      op(open, { payments, until }),
+      op(setAside, { which: { type: 'here', deal: null }, payment: 0 }),
+    ]);
+  return { here, there, opened: offer(), offerAgain: offer };
 }

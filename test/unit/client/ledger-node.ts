@@ -2,6 +2,7 @@
 import type { Rpc } from '../../../client/rpc.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import { genesis, genesisId, LIMITS_DEFAULT } from '../../../ledger/genesis.ts';
+import { rulesVersionOf } from '../../../ledger/modules/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -39,6 +40,7 @@ export function createLedgerNode(
     chainId,
     genesisId: genesisId(decodeTrusted(genesis, ledger.remoteGenesis.encoding)),
     successions: [],
+    rulesVersion: rulesVersionOf(ledger),
     limits: LIMITS_DEFAULT,
     finalityDepth: 0,
     now: new Date(ledger.now + later()).toISOString(),

@@ -87,6 +87,7 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     { ledger: 'other', deal: PROPOSAL_ID, proof: utf8('') },
     /^Proof of how the deal 5a5a5a5a… ended on other$/,
   ],
+  ['deals.checkpoint', { ledger: 'other', proof: utf8('') }, /^Proof of how the validators of other have changed$/],
   [
     'members.addMember',
     { member: 'new', name: 'New', roles: ['submit'] },

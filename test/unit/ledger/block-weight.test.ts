@@ -91,7 +91,7 @@ describe('the weight of signatures in a payload', () => {
         .filter(kind => findOperation(kind)!.verifiesSignatures)
         .sort(),
     ).toEqual([
-      ...['deals.report', 'deals.setAside', 'deals.settle'],
+      ...['deals.checkpoint', 'deals.report', 'deals.setAside', 'deals.settle'],
       ...['members.moveAccount', 'staking.declare', 'staking.slash'],
     ]);
   });

@@ -3,6 +3,7 @@
  * from another.
  */
 import { createTransactionBody, signTransaction } from '../../../client/transaction.ts';
+import type { BlockState } from '../../../ledger/block-state.ts';
 import { sourceOf } from '../../../ledger/build.ts';
 import { createChain } from '../../../ledger/chain.ts';
 import { historyLeaf } from '../../../ledger/crypto/ids.ts';
@@ -13,13 +14,16 @@ import { type Genesis, genesis as genesisCodec, rulesOf } from '../../../ledger/
 import { genesisBlock } from '../../../ledger/genesis-block.ts';
 import type { remoteGenesis } from '../../../ledger/modules/deals/remote-ledgers.ts';
 import { balanceOf } from '../../../ledger/modules/tokens/token.ts';
+import { proposeReplacement } from '../../../ledger/modules/validators/propose-replacement.ts';
 import { buildStateProof, type FinalityEvidence } from '../../../ledger/proof/build.ts';
+import { type DecidedSetChange, findSkippingPath } from '../../../ledger/proof/skipping-path.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { IdentifiedBlock } from '../../../ledger/types/block.ts';
 import { type Bytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT, type Certificate } from '../../../ledger/types/certificate.ts';
 import { encode, type TypeOf } from '../../../ledger/types/codec.ts';
+import { runToCompletion } from '../../../ledger/types/coroutine.ts';
 import type { Header } from '../../../ledger/types/header.ts';
 import type { BlockId, ChainId, Millis, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
@@ -35,6 +39,7 @@ import {
   type GenesisJson,
   genesisJson,
   listNodes,
+  op,
   readGenesis,
   secretKey,
   type TestAccount,
@@ -91,6 +96,8 @@ export interface ProvingLedger {
   record(sender: TestAccount, operations: readonly Operation[], later?: Millis): Recorded;
   /** Records a signed transaction in its own block. Returns null if it cannot be in a block. */
   append(transaction: IdentifiedTransaction, later?: Millis): Recorded | null;
+  /** Replaces the oldest key of a validator, `count` times, each in its own block. */
+  replaceValidators(count: number): void;
   balance(of: TestAccount, token?: string): bigint;
   /** The sum of all balances. */
   sum(token?: string): bigint;
@@ -112,26 +119,42 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
   const ids: BlockId[] = [start.id];
   const keys = new Set<string>();
   let parent = chain.final;
-  const evidenceOf = (header: Header, below: Header, certificate = certify(header, validators)): FinalityEvidence => ({
-    ...{ engine: 'pbft', rule: BYZANTINE_COMMIT, validators, origin: start.header, changes: [] },
-    ancestry: at =>
-      inclusionOf(
-        at,
-        header.height,
-        completeNodes(i => historyLeaf(ids[i]!)),
-      ).path,
-    target: { header, parent: below, certificate },
-  });
+  const validatorKeys = validators.map(each => each.key);
+  const setChanges: DecidedSetChange[] = [];
+
+  function evidenceOf(
+    header: Header,
+    below: BlockState,
+    certificate = certify(header, below.validators),
+  ): FinalityEvidence {
+    const target = { header, parent: below.header, certificate };
+    const history = {
+      length: setChanges.filter(each => each.header.height < header.height).length,
+      at: (i: number) => setChanges[i]!,
+    };
+    const nodes = completeNodes(i => historyLeaf(ids[i]!));
+    return {
+      ...{ engine: 'pbft', rule: BYZANTINE_COMMIT, validators, origin: start.header, target },
+      changes: runToCompletion(findSkippingPath(history, validators, target))!,
+      ancestry: at => inclusionOf(at, header.height, nodes).path,
+    };
+  }
 
   function append(transaction: IdentifiedTransaction, later = 1_000): Recorded | null {
-    const { id, header } = chain.final;
-    const request = { parent: id, time: header.time + later, proposer: validators[0]!.key, seal: EMPTY };
+    const below = chain.final;
+    const { id, header, validators: deciders } = below;
+    const request = { parent: id, time: header.time + later, proposer: deciders[0]!.key, seal: EMPTY };
     const { block, receipts, changes } = chain.build(sourceOf([transaction]), request)!;
     if (receipts.length === 0) return null;
-    parent = chain.final;
+    parent = below;
     chain.adopt(block.id, block.header.height);
     recordBlock(rules, parent, [], block, chain.final, receipts);
     ids.push(block.id);
+    if (block.header.nextValidatorsHash !== header.nextValidatorsHash)
+      setChanges.push({
+        ...{ header: block.header, parent: header, certificate: certify(block.header, deciders) },
+        ...{ deciders, validators: chain.final.validators },
+      });
     for (const key of changes.keys()) keys.add(key);
     return {
       id: transaction.id,
@@ -139,7 +162,7 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
       receipt: receipts[0]!,
       block,
       proof: certificate =>
-        proveTransaction(evidenceOf(block.header, header, certificate), block.transactions, receipts, 0),
+        proveTransaction(evidenceOf(block.header, below, certificate), block.transactions, receipts, 0),
     };
   }
 
@@ -161,7 +184,14 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
       });
       return append(signTransaction(body, [SECRETS.get(sender.address)!]), later)!;
     },
-    prove: path => buildStateProof(evidenceOf(chain.final.header, parent.header), chain.final.tree, path),
+    replaceValidators(count) {
+      for (let i = 0; i < count; i++) {
+        const newKey = setOf({ [`${name} ${ids.length}`]: 1 })[0]!.key;
+        validatorKeys.push(newKey);
+        this.record(alice, [op(proposeReplacement, { key: validatorKeys.shift()!, newKey })], 1);
+      }
+    },
+    prove: path => buildStateProof(evidenceOf(chain.final.header, parent), chain.final.tree, path),
     balance: (of, token = 'QRT') => balanceOf(chain.final.tree, token, of.address),
     sum: (token = 'QRT') =>
       [alice, bob, clerk, board].reduce((total, each) => total + balanceOf(chain.final.tree, token, each.address), 0n),

@@ -1,0 +1,89 @@
+/** Makes a proof of one ledger fit into an operation on another: docs/decisions/0055-checkpoints-of-other-ledgers.md. */
+import { blockId } from '../ledger/crypto/ids.ts';
+import {
+  CHECKPOINTS_SINCE,
+  checkpoints,
+  REMOTE_PROOF_BYTES_MAX,
+  type RemoteProof,
+} from '../ledger/modules/deals/remote-ledgers.ts';
+import { type Bundle, bundle, type SetChange, setChanges } from '../ledger/proof/bundle.ts';
+import { isUnsigned } from '../ledger/types/certificate.ts';
+import { decodeTrusted, encode } from '../ledger/types/codec.ts';
+import { FaultError, unwrap } from '../ledger/types/errors.ts';
+import type { Rpc } from './rpc.ts';
+
+/**
+ * Bytes of set changes after which a checkpoint is due. In a bundle, their Merkle paths can more than double that, and
+ * the claim needs room too.
+ */
+const CHECKPOINT_INTERVAL_BYTES = 32 * 1024;
+
+export interface FittedProof {
+  /** If true, `remote` is the payload of a `deals.checkpoint` that must be recorded first. */
+  readonly isCheckpoint: boolean;
+  readonly remote: RemoteProof;
+}
+
+/**
+ * Returns a proof as the ledger of `recipient` can accept it: as it is, or from a checkpoint on. If a checkpoint is
+ * missing there, returns that instead: record it and call this again. `whole` must have a bundle that decodes.
+ *
+ * Throws the fault of the node, or REMOTE_PROOF_TOO_LARGE.
+ */
+export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<FittedProof> {
+  if (whole.proof.length <= REMOTE_PROOF_BYTES_MAX) return { isCheckpoint: false, remote: whole };
+  const { ledger } = whole;
+  const decoded = decodeTrusted(bundle, whole.proof);
+  const { segments, rest } = splitAtCheckpoints(decoded.changes);
+  const shortened = encode(bundle, { ...decoded, changes: rest });
+  if (shortened.length > REMOTE_PROOF_BYTES_MAX)
+    throw tooLarge(
+      whole,
+      'ask another node; if a long transaction has opened the deal, call it off and offer it again',
+    );
+  const { chainId, rulesVersion } = unwrap(await recipient.call('chain_getStatus', {}));
+  if (rulesVersion < CHECKPOINTS_SINCE)
+    throw tooLarge(
+      whole,
+      `try again once the validators of ${chainId} have adopted version ${CHECKPOINTS_SINCE} of the rules: see "New rules" in docs/operations.md`,
+    );
+  let next = segments.length;
+  while (next > 0 && !(await hasCheckpoint(recipient, decoded, segments[next - 1]!.at(-1)!))) next--;
+  const missing = segments[next];
+  return missing
+    ? { isCheckpoint: true, remote: { ledger, proof: encode(setChanges, missing) } }
+    : { isCheckpoint: false, remote: { ledger, proof: shortened } };
+}
+
+/**
+ * Each segment ends with a checkpoint, with which the next one or the rest begins. The division does not depend on the
+ * target, so that later proofs and other clients use the same checkpoints.
+ */
+function splitAtCheckpoints<T extends SetChange>(changes: readonly T[]): { segments: T[][]; rest: T[] } {
+  const segments: T[][] = [];
+  let rest: T[] = [];
+  let bytes = 0;
+  for (const change of changes) {
+    rest.push(change);
+    bytes += encode(setChanges, [change]).length;
+    if (bytes < CHECKPOINT_INTERVAL_BYTES) continue;
+    segments.push(rest);
+    rest = [{ ...change, deciders: null, certificate: { ...change.certificate, view: 0, signatures: [] } }];
+    bytes = 0;
+  }
+  return { segments, rest };
+}
+
+async function hasCheckpoint(rpc: Rpc, { origin, changes: [first] }: Bundle, { header }: SetChange): Promise<boolean> {
+  const succession = first && isUnsigned(first.certificate) ? blockId(first.header) : null;
+  const key = checkpoints.path({ genesisId: origin.parent, succession, block: blockId(header) });
+  return unwrap(await rpc.call('state_get', { key })).value !== null;
+}
+
+const tooLarge = ({ ledger, proof }: RemoteProof, hint: string): FaultError =>
+  new FaultError({
+    code: 'REMOTE_PROOF_TOO_LARGE',
+    message: `a proof of ${ledger} has ${proof.length} bytes, but other ledgers accept only ${REMOTE_PROOF_BYTES_MAX}`,
+    hint,
+    data: { ledger },
+  });
