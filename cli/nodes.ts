@@ -1,6 +1,8 @@
 /** The nodes of a ledger that a command can call. */
+
+import { RETRY_INTERVAL_MS } from '../client/failover.ts';
 import { withoutPassword } from '../client/node-url.ts';
-import { RETRY_INTERVAL_MS, RETRY_TIMEOUT_MS, type Rpc, rpcClient } from '../client/rpc.ts';
+import { RETRY_TIMEOUT_MS, type Rpc, rpcClient } from '../client/rpc.ts';
 import { pause } from '../client/timer.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../ledger/types/errors.ts';
 

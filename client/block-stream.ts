@@ -3,9 +3,10 @@ import { InvariantError } from '../ledger/types/assert.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
 import type { Block, RecordedTransaction } from './api.ts';
+import { RETRY_INTERVAL_MS } from './failover.ts';
 import { otherNetworkFault } from './node-faults.ts';
 import { readAhead } from './read-ahead.ts';
-import { type CallOptions, RETRY_INTERVAL_MS, type Rpc } from './rpc.ts';
+import type { CallOptions, Rpc } from './rpc.ts';
 import { pause } from './timer.ts';
 
 export interface FullBlock extends Block {

@@ -17,8 +17,9 @@ import type { Height } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { KeyValue } from './api.ts';
 import { newTicket, type Place, placeIn, type Queue, TICKETS_MAX, ticketPrefix } from './lock-place.ts';
+import { parseNodeUrl } from './node-url.ts';
 import { firstItems } from './pages.ts';
-import type { Rpc } from './rpc.ts';
+import type { CallOptions, Rpc } from './rpc.ts';
 import { sendOperations } from './send.ts';
 import { subscribe } from './subscribe.ts';
 import { pause, startTimer } from './timer.ts';
@@ -75,13 +76,20 @@ export async function isUncontended(rpc: Rpc, key: string, signal?: AbortSignal)
 }
 
 export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Waiter {
-  const { urls, holder, signal, onWaiting } = options;
+  const { holder, signal, onWaiting } = options;
+  let { urls } = options;
   let ticket: string | undefined;
   let writes = 0;
   let hasLateTicket = false;
   let writing: Promise<Result<unknown, Fault>> | undefined;
   /** The revision of the last holder that was reported; revisions begin at 1. */
   let reported = 0;
+
+  /** Subscriptions begin with the node that has answered. On a silent one, the caller would miss its turn. */
+  function onAnswer(_height: Height, url: string): void {
+    const index = urls.findIndex(each => parseNodeUrl(each)?.url === url);
+    if (index > 0) urls = [...urls.slice(index), ...urls.slice(0, index)];
+  }
 
   async function writeTicket(name: string): Promise<Result<unknown, Fault>> {
     // Not aborted by the signal: the transaction may still write the ticket, which then has to be deleted.
@@ -134,7 +142,7 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
   return {
     async waitForTurn() {
       for (let wasHeld = false; ; ) {
-        const queue = await readQueue(rpc, key, signal);
+        const queue = await readQueue(rpc, key, { onAnswer, ...(signal && { signal }) });
         if (!queue.ok) return queue;
         const { lock, height } = queue.value;
         ticket ??= newTicket(key, height);
@@ -173,14 +181,14 @@ const removalOf = (ticket: string): Operation => operationOf(remove, { key: tick
 async function readQueue(
   rpc: Rpc,
   key: string,
-  signal?: AbortSignal,
+  options: CallOptions,
 ): Promise<Result<Queue & { readonly height: Height; readonly lock: KeyValue | null }, Fault>> {
-  const status = await rpc.call('chain_getStatus', {}, signal && { signal });
+  const status = await rpc.call('chain_getStatus', {}, options);
   if (!status.ok) return status;
   const listed = await firstItems(rpc, 'kv_list', { prefix: ticketPrefix(key), expired: true }, TICKETS_MAX);
   if (!listed.ok) return listed;
   // The lock is read last. Otherwise it could seem free although the ticket that has just taken it is gone.
-  const held = await rpc.call('kv_get', { key }, signal && { signal });
+  const held = await rpc.call('kv_get', { key }, options);
   if (!held.ok && held.error.code !== 'NOT_FOUND') return held;
   const { finalHeight: height, now } = status.value;
   return ok({

@@ -10,6 +10,7 @@ import { err, type Fault, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
 import type { MethodName, Methods } from './api.ts';
 import { createDeadline } from './deadline.ts';
+import { createFailover, type FailoverCall, isAnswer, retryDelayOf } from './failover.ts';
 import { type FinalHeights, parseFinalHeight } from './final-height.ts';
 import { accessFault, isNodeSpecific, isTransient, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { parseNodeUrls } from './node-url.ts';
@@ -24,7 +25,7 @@ import {
   singleCall,
 } from './rpc-messages.ts';
 import { createSemaphore } from './semaphore.ts';
-import { pause, withTimeout } from './timer.ts';
+import { pause } from './timer.ts';
 
 export interface RpcOptions {
   /**
@@ -66,8 +67,8 @@ export interface CallOptions {
    * delivered. If no node gets there within two seconds, the newest answer counts.
    */
   readonly minHeight?: Height;
-  /** Called for each answer, used or not, with the height that it covers; 0 if the node has not said. */
-  readonly onAnswer?: (height: Height) => void;
+  /** Called for each answer, used or not, with the height that it covers (0 if not said) and the node's URL. */
+  readonly onAnswer?: (height: Height, url: string) => void;
   /** Called each time a node may have executed the call although its answer was lost or rejected. */
   readonly onResponseLost?: () => void;
   /** Called each time no node could serve the call, and it will be tried again. */
@@ -124,14 +125,6 @@ const UNBATCHED_MS = 10_000;
 /** Defaults of {@link RpcOptions}. */
 const TIMEOUT_MS = 10_000;
 export const RETRY_TIMEOUT_MS = 5_000;
-/** If a node has not answered for this long, it may have frozen: the next node is asked as well. */
-const FAILOVER_MS = 3_000;
-/** Why requests to further nodes are cancelled. Without a reason, each call would create an error with a stack trace. */
-const ANSWERED = 'another node has answered';
-/** Delay before the nodes are tried again. */
-export const RETRY_INTERVAL_MS = 250;
-/** Longest delay that a node can request with `retryAfterMs`. */
-const RETRY_AFTER_MS_MAX = 10_000;
 /** Delay before the nodes are tried again if all of them were stale. */
 const STALE_PAUSE_MS = 100;
 /** How long to look for a current answer once a node has given a stale one. */
@@ -163,7 +156,7 @@ export function rpcClient(options: RpcOptions): Rpc {
   const longPolls = createSemaphore(LONG_POLLS_MAX);
   const semaphoreFor = (lane: Lane | null, waitMs: number) =>
     lane !== null ? lanes[lane] : waitMs > BRIEF_POLL_MS ? longPolls : waitMs > 0 ? briefPolls : calls;
-  let preferred = 0;
+  const failOver = createFailover(nodes);
   let unbatchedUntil = 0;
   const laneNow = ({ lane }: Message<unknown>) => (shouldBatch && performance.now() >= unbatchedUntil ? lane : null);
 
@@ -217,7 +210,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     // NOT_FINAL_YET after a wait is an answer, even from a node that is stale. Whether to wait on another node is for
     // the caller to decide.
     if (!isAnswer(answer) || (!answer.ok && answer.error.code === 'NOT_FINAL_YET')) return answer;
-    call.onAnswer?.(Math.min(received, answered));
+    call.onAnswer?.(Math.min(received, answered), node.url);
     const isOld = received < call.minHeight || hasCaughtUp;
     if (isReady && (!isOld || isPermanent(answer, call))) {
       highestSeen = Math.max(highestSeen, answered);
@@ -228,38 +221,14 @@ export function rpcClient(options: RpcOptions): Rpc {
     return err(isOld ? STALE : NOT_READY);
   }
 
-  /**
-   * Asks each node once, beginning with the preferred one. It moves on to the next node if one cannot serve the call,
-   * and asks the next one in parallel if one is silent. The first answer counts, and a refusal by the node is an
-   * answer.
-   */
   async function tryNodes<T>(call: Call<T>, lane: Lane | null): Promise<Result<T, Fault>> {
-    const first = preferred + (call.shouldSwitchNode ? 1 : 0);
-    const done = new AbortController();
-    call.transient = null;
-
-    async function tryFrom(i: number): Promise<Result<T, Fault>> {
-      const index = (first + i) % nodes.length;
-      const answer = send(nodes[index]!, call, lane, done.signal).then(result => {
-        if (isAnswer(result) && !done.signal.aborted) preferred = index;
-        if (!result.ok && isTransient(result.error)) call.transient = result.error;
-        return result;
-      });
-      if (i === nodes.length - 1) return answer;
-      const { longPollMs = 0 } = call;
-      const shareMs = (call.endsAt - performance.now() - longPollMs) / (nodes.length - i);
-      const early = await withTimeout(answer, longPollMs + Math.min(FAILOVER_MS, shareMs));
-      if (early !== null) return isAnswer(early) ? early : moreTelling(early, await tryFrom(i + 1));
-      call.onResponseLost?.();
-      return firstAnswer(answer, tryFrom(i + 1));
-    }
-
     if (nodes.length === 0) return err(unreachableFault('no node', 'no address was given'));
-    try {
-      return await tryFrom(0);
-    } finally {
-      done.abort(ANSWERED);
-    }
+    call.transient = null;
+    return failOver(call, async (node, cancelled) => {
+      const result = await send(node, call, lane, cancelled);
+      if (!result.ok && isTransient(result.error)) call.transient = result.error;
+      return result;
+    });
   }
 
   /** Waits for a permit, then tries the nodes. Returns null if the time was up before. `ms` is without the wait. */
@@ -295,7 +264,8 @@ export function rpcClient(options: RpcOptions): Rpc {
     let leftMs = callOptions.retryTimeoutMs ?? retryTimeoutMs;
     const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
     const minHeight = Math.max(highestSeen, callOptions.minHeight ?? 0);
-    const call: Call<T> = { ...callOptions, message, endsAt, minHeight, transient: null, stale: new Map() };
+    const mayRetry = leftMs > 0;
+    const call: Call<T> = { ...callOptions, message, endsAt, mayRetry, minHeight, transient: null, stale: new Map() };
     let answer: Result<T, Fault> = err(NOT_SENT);
     for (;;) {
       const attempt = await tryInTurn(call);
@@ -389,10 +359,8 @@ export function withTimeLimit(rpc: Rpc, leftMs: () => number, signal?: AbortSign
 }
 
 /** A call while it is tried on one node after another. */
-interface Call<T> extends CallOptions {
+interface Call<T> extends CallOptions, FailoverCall {
   readonly message: Message<T>;
-  /** When the time limit of the call ends, in ms of `performance.now()`. */
-  readonly endsAt: number;
   /**
    * The highest height that this client or its caller has seen before the call. An answer from a lower height may miss
    * something that the caller already knows.
@@ -423,42 +391,6 @@ const NOT_READY: Fault = { code: 'NOT_READY', message: '', hint: '' };
 /** Whether later blocks cannot change an answer: it is what a long poll waited for, or the receipt of a transaction. */
 const isPermanent = <T>(answer: Result<T, Fault>, { longPollMs }: CallOptions): boolean =>
   answer.ok ? longPollMs !== undefined : answer.error.code === 'DUPLICATE';
-
-/** Whether a result settles the call, so that no other node has to be asked. */
-const isAnswer = <T>(result: Result<T, Fault>): boolean =>
-  result.ok || !(isTransient(result.error) || isNodeSpecific(result.error));
-
-/**
- * Ranks results by how much they tell the caller: an answer, then that a node will serve soon, then that a node cannot
- * serve, then that none answered.
- */
-function rankOf<T>(result: Result<T, Fault>): number {
-  if (result.ok || isAnswer(result)) return 3;
-  return result.error.code === 'UNREACHABLE' ? 0 : isTransient(result.error) ? 2 : 1;
-}
-
-const moreTelling = <T>(one: Result<T, Fault>, other: Result<T, Fault>): Result<T, Fault> =>
-  rankOf(other) > rankOf(one) ? other : one;
-
-/** The first of two results that is an answer; without one, the more telling result. */
-async function firstAnswer<T>(
-  one: Promise<Result<T, Fault>>,
-  other: Promise<Result<T, Fault>>,
-): Promise<Result<T, Fault>> {
-  const answers = [one, other].map(async each => {
-    const result = await each;
-    return isAnswer(result) ? result : Promise.reject(result);
-  });
-  return Promise.any(answers).catch(async () => moreTelling(await one, await other));
-}
-
-/** How long to wait before a retry, in ms: what the node asked for, within bounds. */
-export function retryDelayOf({ data }: Fault): number {
-  const retryAfterMs = data?.retryAfterMs;
-  return typeof retryAfterMs === 'number' && retryAfterMs >= 0
-    ? Math.min(retryAfterMs, RETRY_AFTER_MS_MAX)
-    : RETRY_INTERVAL_MS;
-}
 
 /**
  * Browsers do not tell a page why a request failed. A node that refuses the page's origin looks like one that is down.

@@ -1,6 +1,7 @@
 /** Subscriptions to final blocks, transactions, events and keys over a WebSocket. Works in Node and in browsers. */
 import { type Fault, FaultError } from '../ledger/types/errors.ts';
 import type { ErrorObject, Filter, SocketMethods, Topics } from './api.ts';
+import { RETRY_INTERVAL_MS, retryDelayOf } from './failover.ts';
 import {
   accessFault,
   badAnswerFault,
@@ -12,7 +13,7 @@ import {
   unreachableFault,
 } from './node-faults.ts';
 import { type NodeUrl, parseNodeUrls } from './node-url.ts';
-import { RETRY_INTERVAL_MS, RETRY_TIMEOUT_MS, retryDelayOf } from './rpc.ts';
+import { RETRY_TIMEOUT_MS } from './rpc.ts';
 import { pause } from './timer.ts';
 import { objectOf, tryParseJson } from './untrusted-json.ts';
 

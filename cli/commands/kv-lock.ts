@@ -77,7 +77,7 @@ export function registerKvLock(kv: Command): void {
       };
       // A waiter that is interrupted leaves the line. Those behind it would otherwise wait for it at its turn.
       const lock = await abortOnTerminationSignal(async signal =>
-        unwrap(await acquireLock(key, { urls, holder, ttlMs: options.ttl, value, signal, onWaiting })),
+        unwrap(await acquireLock(key, { urls, rpc, holder, ttlMs: options.ttl, value, signal, onWaiting })),
       );
       output.note(`acquired the lock ${key}, revision ${lock.fencingToken}`);
       const record = (operation: Operation) => recordWith(lock, rpc, holder, operation);

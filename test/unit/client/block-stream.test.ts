@@ -90,7 +90,7 @@ function follow(
   ) {
     if (method === 'chain_getStatus') return ok({ genesisId: 'a1', finalHeight: finalHeight() });
     signals.push(signal!);
-    onAnswer?.(answeredHeight);
+    onAnswer?.(answeredHeight, '');
     if (height > limitedAbove) onRetry!({ code: 'BUSY', message: '', hint: '' });
     return ok({ header: { height }, transactions: { length: transactionsAt(height) } });
   }

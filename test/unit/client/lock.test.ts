@@ -71,7 +71,23 @@ it('does not take a held lock for expired if the local clock is ahead, and so do
   });
   const controller = new AbortController();
   const onWaiting = vi.fn();
-  const taken = acquireLock('job', { urls: [node.url], holder, ttlMs: 30_000, signal: controller.signal, onWaiting });
+  const frozen = await startStubServer(() => 'hang');
+  const sockets: string[] = [];
+  vi.stubGlobal(
+    'WebSocket',
+    class extends WebSocket {
+      constructor(url: string) {
+        super(url);
+        sockets.push(url);
+      }
+    },
+  );
+  onTestFinished(() => {
+    vi.unstubAllGlobals();
+    return frozen.close();
+  });
+  const urls = [frozen.url, node.url];
+  const taken = acquireLock('job', { urls, holder, ttlMs: 30_000, signal: controller.signal, onWaiting });
   const reads = () => node.calls.filter(each => each.method === 'kv_get').length;
   await waitUntil(() => onWaiting.mock.calls.length > 0);
   const before = reads();
@@ -79,4 +95,5 @@ it('does not take a held lock for expired if the local clock is ahead, and so do
   expect(reads()).toBe(before);
   controller.abort(new Error('enough'));
   await expect(taken).rejects.toThrow('enough');
+  expect(sockets[0], 'it subscribes at the node that answers').toContain(new URL(node.url).host);
 });

@@ -57,7 +57,7 @@ describe('a call', () => {
     node.finalHeight = header;
     const onAnswer = vi.fn();
     await rpcClient({ urls: [node.url], ...noRetries }).call('token_get', token, { minHeight: 5, onAnswer });
-    expect(onAnswer.mock.calls).toEqual([[covered]]);
+    expect(onAnswer.mock.calls).toEqual([[covered, node.url]]);
   });
 
   it('shares one listener with all others that have its signal, and leaves none behind', async () => {
@@ -152,6 +152,17 @@ describe('a call', () => {
     expect(onResponseLost).toHaveBeenCalled();
     await rpc.call('token_get', token);
     expect(frozen.calls).toHaveLength(1);
+  });
+
+  it('does not wait out a long poll when it switches to a node that was silent', async () => {
+    const frozen = await startNode(() => 'hang');
+    const good = await startNode(() => ({ result: 'yes' }));
+    const rpc = rpcClient({ urls: [frozen.url, good.url] });
+    await rpc.call('token_get', token);
+    const options = { shouldSwitchNode: true, longPollMs: 1_000 };
+    const { started } = await timeoutsOf(() => rpc.call('token_get', token, options));
+    expect(started).toContain(500);
+    expect(started).not.toContain(4_000);
   });
 
   it('hints at rpc.origins if the browser gives no reason for a failed request', async () => {
@@ -396,6 +407,15 @@ describe('a stale node', () => {
     const rpc = rpcClient({ urls: [cut.url, good.url], timeoutMs: 30_000 });
     const { started } = await timeoutsOf(() => rpc.call('token_get', token));
     expect(started.filter(ms => ms === 30_000)).toHaveLength(2);
+  });
+
+  it.each([missing, failure('BUSY')])('is asked again while another one is silent', async first => {
+    const late = await startNode((_method, _params, count) => {
+      late.finalHeight = count === 1 ? '8 8' : '9 9';
+      return count === 1 ? first : { result: 'yes' };
+    });
+    const rpc = rpcClient({ urls: [late.url, (await startNode(() => 'hang')).url] });
+    expect(await rpc.call('token_get', token, { minHeight: 9 })).toEqual({ ok: true, value: 'yes' });
   });
 
   it('does not become the preferred node', async () => {
