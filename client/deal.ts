@@ -355,7 +355,7 @@ async function takeStep(
     message: `${ledger} refuses to ${wordsOf(action)}: ${refusalText(code)}${isAddress(concerns) ? ` (${concerns})` : ''}`,
     hint:
       code === 'BAD_PROOF'
-        ? 'an administrator there can trust the newest genesis.json of the ledger that proves it; then try again'
+        ? 'ask other nodes, or an administrator there can trust the newest genesis.json of the ledger that proves it; then try again'
         : 'correct that, then try again',
     data: { ledger, concerns },
   });

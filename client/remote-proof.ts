@@ -12,11 +12,13 @@ import { decodeTrusted, encode } from '../ledger/types/codec.ts';
 import { FaultError, unwrap } from '../ledger/types/errors.ts';
 import type { Rpc } from './rpc.ts';
 
+/** Bytes of a transaction besides its proof: enough for the other fields and a dozen signatures. */
+const OVERHEAD_BYTES = 2 * 1024;
 /**
- * Bytes of set changes after which a checkpoint is due. In a bundle, their Merkle paths can more than double that, and
- * the claim needs room too.
+ * A checkpoint is due when set changes fill this share of the room for a proof. In a bundle, their Merkle paths can more
+ * than double that, and the claim needs room too.
  */
-const CHECKPOINT_INTERVAL_BYTES = 32 * 1024;
+const CHECKPOINT_SHARE = 1 / 4;
 
 export interface FittedProof {
   /** If true, `remote` is the payload of a `deals.checkpoint` that must be recorded first. */
@@ -31,22 +33,27 @@ export interface FittedProof {
  * Throws the fault of the node, or REMOTE_PROOF_TOO_LARGE.
  */
 export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<FittedProof> {
-  if (whole.proof.length <= REMOTE_PROOF_BYTES_MAX) return { isCheckpoint: false, remote: whole };
-  const { ledger } = whole;
-  const decoded = decodeTrusted(bundle, whole.proof);
-  const { segments, rest } = splitAtCheckpoints(decoded.changes);
+  const { chainId, rulesVersion, limits } = unwrap(await recipient.call('chain_getStatus', {}));
+  const roomBytes = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax - OVERHEAD_BYTES);
+  const { ledger, proof } = whole;
+  if (proof.length <= roomBytes) return { isCheckpoint: false, remote: whole };
+  const decoded = decodeTrusted(bundle, proof);
+  const { segments, rest } = splitAtCheckpoints(decoded.changes, CHECKPOINT_SHARE * roomBytes);
   const shortened = encode(bundle, { ...decoded, changes: rest });
-  if (shortened.length > REMOTE_PROOF_BYTES_MAX)
-    throw tooLarge(
-      whole,
-      'ask another node; if a long transaction has opened the deal, call it off and offer it again',
-    );
-  const { chainId, rulesVersion } = unwrap(await recipient.call('chain_getStatus', {}));
-  if (rulesVersion < CHECKPOINTS_SINCE)
-    throw tooLarge(
-      whole,
-      `try again once the validators of ${chainId} have adopted version ${CHECKPOINTS_SINCE} of the rules: see "New rules" in docs/operations.md`,
-    );
+  const isShortEnough = shortened.length <= roomBytes;
+  if (!isShortEnough || rulesVersion < CHECKPOINTS_SINCE) {
+    // With fewer signatures it may still fit.
+    if (proof.length <= Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax))
+      return { isCheckpoint: false, remote: whole };
+    throw new FaultError({
+      code: 'REMOTE_PROOF_TOO_LARGE',
+      message: `a proof of ${ledger} has ${proof.length} bytes, but ${chainId} has room for only ${roomBytes}`,
+      hint: isShortEnough
+        ? `try again once the validators of ${chainId} have adopted version ${CHECKPOINTS_SINCE} of the rules: see "New rules" in docs/operations.md`
+        : 'ask another node; if a long transaction has opened the deal, call it off and offer it again',
+      data: { ledger },
+    });
+  }
   let next = segments.length;
   while (next > 0 && !(await hasCheckpoint(recipient, decoded, segments[next - 1]!.at(-1)!))) next--;
   const missing = segments[next];
@@ -59,14 +66,17 @@ export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<Fitt
  * Each segment ends with a checkpoint, with which the next one or the rest begins. The division does not depend on the
  * target, so that later proofs and other clients use the same checkpoints.
  */
-function splitAtCheckpoints<T extends SetChange>(changes: readonly T[]): { segments: T[][]; rest: T[] } {
+function splitAtCheckpoints<T extends SetChange>(
+  changes: readonly T[],
+  intervalBytes: number,
+): { segments: T[][]; rest: T[] } {
   const segments: T[][] = [];
   let rest: T[] = [];
   let bytes = 0;
   for (const change of changes) {
     rest.push(change);
     bytes += encode(setChanges, [change]).length;
-    if (bytes < CHECKPOINT_INTERVAL_BYTES) continue;
+    if (bytes < intervalBytes) continue;
     segments.push(rest);
     rest = [{ ...change, deciders: null, certificate: { ...change.certificate, view: 0, signatures: [] } }];
     bytes = 0;
@@ -79,11 +89,3 @@ async function hasCheckpoint(rpc: Rpc, { origin, changes: [first] }: Bundle, { h
   const key = checkpoints.path({ genesisId: origin.parent, succession, block: blockId(header) });
   return unwrap(await rpc.call('state_get', { key })).value !== null;
 }
-
-const tooLarge = ({ ledger, proof }: RemoteProof, hint: string): FaultError =>
-  new FaultError({
-    code: 'REMOTE_PROOF_TOO_LARGE',
-    message: `a proof of ${ledger} has ${proof.length} bytes, but other ledgers accept only ${REMOTE_PROOF_BYTES_MAX}`,
-    hint,
-    data: { ledger },
-  });

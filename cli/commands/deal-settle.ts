@@ -255,11 +255,15 @@ async function writeOffline(
   const nodes = ledgers.find(each => each.rpc === step.rpc)!;
   await send({ ...context, ...nodes }, options, () => [step.operation]);
   context.output.note(`for ${step.ledger}: quorate tx submit FILE${rpcOptionText(nodes.urls)}`);
+  // An error, so that no script takes it for the payment.
   if (step.action === 'checkpoint')
-    context.output.note(
-      'this pays nothing yet: it is a checkpoint that the payment needs. Then run this command again',
-    );
-  else context.output.note(`then anybody can run: ${settleCommand(session)}`);
+    throw new FaultError({
+      code: 'CHECKPOINT_NEEDED',
+      message: `what was signed is not the payment, but a checkpoint that ${step.ledger} needs first`,
+      hint: 'submit it there, then run this command again',
+      data: { ledger: step.ledger },
+    });
+  context.output.note(`then anybody can run: ${settleCommand(session)}`);
 }
 
 const settleCommand = ({ deal, givenNodes: [decider, ...others] }: DealRequest): string =>

@@ -16,9 +16,13 @@ import type { CheckResult } from './verdict.ts';
 export const checkFinality = (proof: FinalityProof, genesis: TrustedGenesis, rule: CertificateRule): CheckResult =>
   checkNetwork(proof, genesis) ?? checkSetChanges(proof, genesis) ?? checkCertificates(proof, genesis, rule);
 
-/** Returns whether a finality proof could begin with these set changes, which must be at least one. */
+/**
+ * Returns whether a finality proof could begin with these set changes, which must be at least one. Only the first may
+ * be a succession, so that the result depends on no other, even if one is listed with a false height.
+ */
 export const isValidPath = (changes: readonly SetChange[], genesis: TrustedGenesis, rule: CertificateRule): boolean =>
   changes.length > 0 &&
+  changes.slice(1).every(each => !isUnsigned(each.certificate)) &&
   changes.every(({ parent, header }) => parent.chainId === genesis.chainId && header.chainId === genesis.chainId) &&
   checkSuccession(changes[0]!, changes.at(-1)!.header.height, genesis) === null &&
   reachedSet(changes[0]!, changes, genesis) !== null &&

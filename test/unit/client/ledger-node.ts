@@ -1,7 +1,7 @@
 /** A node of a ledger in memory that answers the calls of the deal client with the real methods of the API. */
 import type { Rpc } from '../../../client/rpc.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
-import { genesis, genesisId, LIMITS_DEFAULT } from '../../../ledger/genesis.ts';
+import { genesis, genesisId } from '../../../ledger/genesis.ts';
 import { rulesVersionOf } from '../../../ledger/modules/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
@@ -41,7 +41,7 @@ export function createLedgerNode(
     genesisId: genesisId(decodeTrusted(genesis, ledger.remoteGenesis.encoding)),
     successions: [],
     rulesVersion: rulesVersionOf(ledger),
-    limits: LIMITS_DEFAULT,
+    limits: ledger.limits,
     finalityDepth: 0,
     now: new Date(ledger.now + later()).toISOString(),
   });

@@ -1,6 +1,8 @@
 /** Deals between ledgers that have replaced so many validators that their proofs do not fit into an operation. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { nextPayment, settleDeal } from '../../../client/deal.ts';
+import { fitProof } from '../../../client/remote-proof.ts';
+import { checkpoint } from '../../../ledger/modules/deals/checkpoint.ts';
 import { propose } from '../../../ledger/modules/validators/propose.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { alice, bob, clerk, GENESIS_TIME, op, secretKey } from '../ledger/fixtures.ts';
@@ -59,6 +61,21 @@ it('lets another account record the checkpoints for a payer whose keys sign else
     expect(there.record(clerk, [step.operation]).verdict).toBe('ok');
   there.record(bob, [step.operation]);
   expect(there.balance(bob)).toBe(970n);
+});
+
+it('keeps within a lower limit of the receiving ledger', async () => {
+  const { here, there } = offerDeal(UNTIL);
+  here.replaceValidators(50);
+  const transactionBytesMax = 16 * 1024;
+  const recipient = createLedgerNode({ ...there, limits: { ...there.limits, transactionBytesMax } }, Date.now);
+  const whole = { ledger: here.chainId, proof: here.prove('any') };
+  expect(whole.proof.length).toBeGreaterThan(transactionBytesMax);
+  for (;;) {
+    const { isCheckpoint, remote } = await fitProof(whole, recipient);
+    expect(remote.proof.length).toBeLessThan(transactionBytesMax - 1_000);
+    if (!isCheckpoint) break;
+    expect(there.record(clerk, [op(checkpoint, remote)]).verdict).toBe('ok');
+  }
 });
 
 it('completes a deal that was stuck under earlier rules, once the validators have adopted version 5', async () => {

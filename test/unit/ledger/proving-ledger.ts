@@ -87,6 +87,7 @@ export const remoteGenesisOf = (genesis: Genesis, successions: readonly Successi
 
 export interface ProvingLedger {
   readonly chainId: ChainId;
+  readonly limits: Genesis['limits'];
   readonly genesisJson: GenesisJson;
   /** The data with which an administrator makes another ledger trust this one. */
   readonly remoteGenesis: RemoteGenesis;
@@ -168,6 +169,7 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
 
   return {
     chainId: genesis.chainId,
+    limits: genesis.limits,
     genesisJson: { ...genesisJsonOf(name, validators), rulesVersion },
     remoteGenesis: remoteGenesisOf(genesis),
     keys,

@@ -114,6 +114,21 @@ it('a checkpoint ends with the trust in the succession that it was proven from',
   expect(provesFrom(2, invented)).toBe('BAD_PROOF');
 });
 
+it('a succession that is listed with a false height does not become a checkpoint from genesis', () => {
+  const { trusts, records } = trustingLedger();
+  const invented = at(
+    2,
+    proofOf('', {
+      changes: new Map([
+        [1, setAfter(1)],
+        [2, setAfter(2, 'forger')],
+      ]),
+    }),
+  );
+  trusts([{ ...asSuccession(invented), height: 1e9 }]);
+  expect(records(at(1), unsigned(invented))).toBe('BAD_PROOF');
+});
+
 it('a checkpoint ends with the trust in the genesis that it was proven from', () => {
   const { trusts, records } = trustingLedger();
   trusts([], genesisOf('proofs', setAfter(0, 'forger')));
