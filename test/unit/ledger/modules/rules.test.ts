@@ -57,6 +57,7 @@ const INTRODUCED: readonly [version: number, module: string, operations: string]
   [1, 'deals', 'trust open setAside report callOff settle'],
   [2, 'validators', 'proposeReplacement'],
   [2, 'tokens', 'createWithTerms setMembers forceTransfer'],
+  [5, 'deals', 'checkpoint'],
 ];
 
 describe('the version of the rules', () => {
