@@ -28,12 +28,12 @@ const NODE_FLAGS = [
   `--v8-pool-size=${Math.max(1, Math.min(V8_THREADS_MAX, Math.floor(os.availableParallelism() / 2)))}`,
 ];
 
-/**
- * Makes the allocator of glibc return memory to the system. By default each arena keeps the most it ever had, and so
- * does the heap below the last block in use. The buffers of a block must stay below the thresholds: the system would
- * otherwise hand out and clear their pages again for every block.
- */
 const NODE_ENVIRONMENT = {
+  // With the default of 4, the log waits behind readers of a slow disk. node/storage/checked-page.ts leaves it some.
+  UV_THREADPOOL_SIZE: '24',
+  // Make the allocator of glibc return memory to the system. By default each arena keeps the most it ever had, and so
+  // does the heap below the last block in use. The buffers of a block must stay below the thresholds: the system would
+  // otherwise hand out and clear their pages again for every block.
   MALLOC_ARENA_MAX: '1',
   MALLOC_MMAP_THRESHOLD_: String(4 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),

@@ -90,7 +90,7 @@ function packEach(encodings: readonly Bytes[]): readonly (IdentifiedTransaction 
 export function createIntake(ports: IntakePorts): Intake {
   const { rules, pool, verifier, pacer } = ports;
   const { shares } = verifier;
-  /** Transactions of requests that pause before they reach the verifier. */
+  /** Transactions of requests that pause before or after verification. */
   const checking = createFairShare();
   const availableTo = (caller: unknown, max: number): number =>
     Math.min(shares.client.availableTo(caller, max), checking.availableTo(caller, max));
@@ -170,6 +170,13 @@ export function createIntake(ports: IntakePorts): Intake {
   const dependencyFault = (candidate: IdentifiedTransaction, previous?: IdentifiedTransaction): Fault | null =>
     summaryOf(candidate).after === previous?.id ? null : forgottenDependency(candidate);
 
+  /** Waits for the next slice. Meanwhile the transactions of the request count against the backlog. */
+  async function pause(caller: unknown, transactions: number): Promise<void> {
+    checking.add(caller, transactions);
+    await clientScheduler.nextSlice({ caller });
+    checking.add(caller, -transactions);
+  }
+
   /** Adds a transaction to the pool. Returns null if it is in there afterwards. */
   function admit(
     candidate: IdentifiedTransaction,
@@ -237,25 +244,21 @@ export function createIntake(ports: IntakePorts): Intake {
         sliceBytes = 0;
       } else answers[at] = decided;
       // Also after each answer: looking up a receipt may take as long as checking a thousand transactions.
-      while (clientScheduler.shouldYield()) {
-        checking.add(caller, candidates.length);
-        await clientScheduler.nextSlice({ caller });
-        checking.add(caller, -candidates.length);
-      }
+      while (clientScheduler.shouldYield()) await pause(caller, candidates.length);
     }
     const verdicts = await verifyTransactions(verifier, pending, 'client', undefined, caller);
     const valid: IdentifiedTransaction[] = [];
+    const areLookupsSlow = watchOverrun();
     for (let at = 0, next = 0; at < answers.length; at++) {
       if (answers[at] !== undefined) continue;
       const candidate = pending[next]!;
       const verdict = verdicts?.[next++];
       const reason = verdict ? dependencyFault(candidate, valid.at(-1)) : notVerified(candidate, verdict);
       if (reason === null) valid.push(candidate);
-      else {
-        answers[at] = refused(reason);
-        // A receipt was looked up.
-        if (verdict) while (clientScheduler.shouldYield()) await clientScheduler.nextSlice({ caller });
-      }
+      else answers[at] = refused(reason);
+      // A receipt was found, or unknown predecessors were looked for on the disk.
+      if (verdict && (reason !== null || areLookupsSlow()))
+        while (clientScheduler.shouldYield()) await pause(caller, pending.length);
     }
     return addToPool(valid, answers, before, lookUpReceipt, caller);
   }

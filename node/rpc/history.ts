@@ -14,6 +14,9 @@ import type { ChainReader, RecordedTransaction } from './ports.ts';
 import { anyTimeText, heightNumber } from './schemas.ts';
 import { notFinalYet } from './state.ts';
 
+/** Callers take turns for the index. Lists have their own turns, as these reads can wait for the database's writes. */
+const indexReads = createFairSemaphore(16, 8);
+
 /** `since` (inclusive) and `until` (exclusive) limit the block time, `height` limits the height of the block. */
 export const historyParams = {
   since: v.optional(anyTimeText),
@@ -73,7 +76,10 @@ export async function historyPage<T>(
   const first = since === undefined ? 0 : heightAtTime(chain, period.value[0], history.from, end);
   const last = until === undefined ? end : heightAtTime(chain, period.value[1], history.from, end);
   // Read one more than the limit, to find out whether there is a next page.
-  const positions = await history.page(of, { height: afterHeight ?? last, index: afterIndex ?? 0 }, limit + 1);
+  const positions = await indexReads(context, () =>
+    history.page(of, { height: afterHeight ?? last, index: afterIndex ?? 0 }, limit + 1),
+  );
+  if (positions === null) return err(cancelled());
   const found = positions.filter(each => each.height >= first);
   const shown = found.slice(0, limit);
   const blocks = Map.groupBy(shown, each => each.height);

@@ -88,8 +88,8 @@ export function memoryPage<T>(
 }
 
 /**
- * Bounds the lists that are read from the database at a time, for all callers and for each. They take threads that the
- * log needs, too, and their entries arrive outside the scheduler's slices.
+ * Bounds the lists that are read from the database at a time, for all callers and for each. Their entries arrive
+ * outside the scheduler's slices.
  */
 export const listSemaphore = createFairSemaphore(16, 4);
 

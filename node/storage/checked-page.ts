@@ -2,6 +2,13 @@
  * An iterator of LevelDB steps over tables that it cannot read, so it leaves out entries, and brings back old and deleted
  * ones. The library reports that only if it is asked for more than is left, which `all` never does for a full page.
  */
+import { createFairSemaphore } from '../fair-semaphore.ts';
+
+/**
+ * Pages that are read at a time, from all buckets and from each. They must leave some of the `UV_THREADPOOL_SIZE` threads
+ * of `cli/quorate.js` to the log. An iterator that waits still shows the database as it was at its creation.
+ */
+const readers = createFairSemaphore(20, 16);
 
 interface LimitedIterator<T> {
   readonly limit: number;
@@ -21,11 +28,11 @@ export class PageTooLarge extends Error {
 /** Same as `iterator.all()`, but rejects if a table could not be read, and with {@link PageTooLarge}. */
 export function readCheckedPage<T extends readonly [unknown, Uint8Array]>(
   iterator: LimitedIterator<T>,
+  bucket: number,
   bytesMax = Number.POSITIVE_INFINITY,
 ): Promise<T[]> {
   const library = iterator as unknown as { _all(): Promise<T[]>; _nextv(size: number): Promise<T[]> };
-  // Within `all`, so that the database is not closed during a read.
-  library._all = async () => {
+  const read = async () => {
     const entries: T[] = [];
     for (let bytes = 0; ; ) {
       const more = await library._nextv(iterator.limit + 1);
@@ -35,5 +42,7 @@ export function readCheckedPage<T extends readonly [unknown, Uint8Array]>(
       entries.push(...more);
     }
   };
+  // Within `all`, so that the database is not closed during a read.
+  library._all = async () => (await readers({ caller: bucket }, read))!;
   return iterator.all();
 }

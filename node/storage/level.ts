@@ -406,9 +406,11 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
     );
 
   const sealedPage = (prefix: Bytes, after: Bytes | null, limit: number, bytesMax?: number) =>
-    readCheckedPage(iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) }), bytesMax).catch(error => {
-      throw error instanceof PageTooLarge ? error : readFault(error);
-    });
+    readCheckedPage(iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) }), prefix[0]!, bytesMax).catch(
+      error => {
+        throw error instanceof PageTooLarge ? error : readFault(error);
+      },
+    );
 
   return {
     path,

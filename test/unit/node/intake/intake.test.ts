@@ -159,6 +159,18 @@ test('a small request lets other work run too, if its senders have to be read fr
   expect(await answers).toEqual(request.map(({ id }) => ({ type: 'admitted', id })));
 });
 
+test('other work runs between the look-ups of unknown predecessors', async () => {
+  const finalReceipt = vi.fn(() => null);
+  const { submit } = node('pbft', finalReceipt);
+  const request = Array.from({ length: 40 }, () => transaction(clerk, pay, { after: transaction(alice, pay).id }));
+  const start = performance.now();
+  useFastClock(() => start + 10 * finalReceipt.mock.calls.length);
+  const answers = submit(...request);
+  await setImmediate();
+  expect(finalReceipt.mock.calls.length).toBeLessThan(request.length / 2);
+  expect(await answers).toEqual(request.map(({ id }) => ({ type: 'admitted', id })));
+});
+
 test('requests that pause while they are checked count against the backlog', async () => {
   const { pool, submit } = node();
   const payments = (count: number) => Array.from({ length: count }, () => transaction(clerk, pay));
