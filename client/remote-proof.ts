@@ -40,11 +40,11 @@ export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<Fitt
   const decoded = decodeTrusted(bundle, proof);
   const { segments, rest } = splitAtCheckpoints(decoded.changes, CHECKPOINT_SHARE * roomBytes);
   const shortened = encode(bundle, { ...decoded, changes: rest });
-  const isShortEnough = shortened.length <= roomBytes;
+  // With fewer signatures it may still fit.
+  const limitBytes = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax);
+  const isShortEnough = shortened.length <= limitBytes;
   if (!isShortEnough || rulesVersion < CHECKPOINTS_SINCE) {
-    // With fewer signatures it may still fit.
-    if (proof.length <= Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax))
-      return { isCheckpoint: false, remote: whole };
+    if (proof.length <= limitBytes) return { isCheckpoint: false, remote: whole };
     throw new FaultError({
       code: 'REMOTE_PROOF_TOO_LARGE',
       message: `a proof of ${ledger} has ${proof.length} bytes, but ${chainId} has room for only ${roomBytes}`,
