@@ -37,14 +37,6 @@ export function createFailover<N>(nodes: readonly N[]) {
   let preferred = 0;
   const silentUntil = nodes.map(() => 0);
 
-  /** Resolves with the result of a node, or with null once its head start is over. */
-  async function unlessSilent<R>(index: number, result: Promise<R>, headStartMs: number): Promise<R | null> {
-    const wasSilent = performance.now() < silentUntil[index]!;
-    const early = await withTimeout(result, wasSilent ? Math.min(SILENT_FAILOVER_MS, headStartMs) : headStartMs);
-    if (early === null && !wasSilent) silentUntil[index] = performance.now() + SILENCE_KEPT_MS;
-    return early;
-  }
-
   return async <T>(
     call: FailoverCall,
     send: (node: N, cancelled: AbortSignal) => Promise<Result<T, Fault>>,
@@ -53,10 +45,14 @@ export function createFailover<N>(nodes: readonly N[]) {
     const done = new AbortController();
     /** The faults of nodes that have replied that they are busy or behind. */
     const recovering = new Map<number, Fault>();
+    const pending = new Set<number>();
+    const overdue = new Set<number>();
     let repeated: Promise<Result<T, Fault>> | undefined;
 
     async function ask(index: number): Promise<Result<T, Fault>> {
+      pending.add(index);
       const result = await send(nodes[index]!, done.signal);
+      pending.delete(index);
       if (!result.ok && result.error.code === 'UNREACHABLE') return result;
       silentUntil[index] = 0;
       if (isAnswer(result) && !done.signal.aborted) preferred = index;
@@ -66,11 +62,12 @@ export function createFailover<N>(nodes: readonly N[]) {
 
     /** A silent node would use up the time for retries, long after the others have recovered. */
     async function askRecovering(): Promise<Result<T, Fault>> {
-      for (;;) {
+      for (let delayMs = RETRY_INTERVAL_MS; ; ) {
         const due = [...recovering];
         recovering.clear();
         if (due[0]) call.onRetry?.(due[0][1]);
-        await pause(Math.max(RETRY_INTERVAL_MS, ...due.map(([, fault]) => retryDelayOf(fault))), done.signal);
+        await pause(Math.max(delayMs, ...due.map(([, fault]) => retryDelayOf(fault))), done.signal);
+        if (due.length > 0) delayMs = Math.min(2 * delayMs, FAILOVER_MS);
         for (const [index] of due) {
           const result = await ask(index);
           if (isAnswer(result) || done.signal.aborted) return result;
@@ -85,10 +82,12 @@ export function createFailover<N>(nodes: readonly N[]) {
       if (isLast && recovering.size === 0) return answer;
       const { longPollMs = 0 } = call;
       const shareMs = (call.endsAt - performance.now() - longPollMs) / Math.max(2, nodes.length - i);
-      const early = await unlessSilent(index, answer, longPollMs + Math.min(FAILOVER_MS, shareMs));
+      const headStartMs = longPollMs + Math.min(FAILOVER_MS, shareMs);
+      const wasSilent = performance.now() < silentUntil[index]!;
+      const early = await withTimeout(answer, wasSilent ? Math.min(SILENT_FAILOVER_MS, headStartMs) : headStartMs);
       if (done.signal.aborted) return answer;
       if (early !== null) return isLast || isAnswer(early) ? early : moreTelling(early, await tryFrom(i + 1));
-      call.onResponseLost?.();
+      if (!wasSilent) overdue.add(index);
       repeated ??= askRecovering();
       return Promise.race([isLast ? answer : firstAnswer(answer, tryFrom(i + 1)), repeated]);
     }
@@ -96,6 +95,9 @@ export function createFailover<N>(nodes: readonly N[]) {
     try {
       return await tryFrom(0);
     } finally {
+      if (pending.size > 0) call.onResponseLost?.();
+      // Only a node that another has overtaken counts as silent. If all are slow, asking more of them does not help.
+      for (const index of overdue) if (pending.has(index)) silentUntil[index] = performance.now() + SILENCE_KEPT_MS;
       done.abort(ANSWERED);
     }
   };

@@ -35,7 +35,7 @@ function twoNodes() {
 
 it.each<[string, Reply[], Reply[], string]>([
   ['not again beside a slow one', [[10, 'BUSY']], [[2_900, 'BUSY']], 'a@0 b@10: BUSY'],
-  ['again beside a silent one', [[10, 'BUSY'], [10, 'BUSY'], [10]], [SILENT], 'a@0 b@10 a@3260 a@3520: a'],
+  ['again beside a silent one', [[10, 'BUSY'], [10, 'BUSY'], [10]], [SILENT], 'a@0 b@10 a@3260 a@3770: a'],
   ['again if the silent one came first', [SILENT], [[10, 'BUSY'], [10]], 'a@0 b@3000 b@3500: b'],
   ['no sooner than it has said', [[10, 'BUSY', 5_000]], [[4_000]], 'a@0 b@10: b'],
 ])('a busy node is asked %s', async (_, a, b, expected) => {
@@ -50,8 +50,20 @@ it('shortens the head start of a silent node, but not for good', async () => {
   const call = twoNodes();
   expect(await call({ a: [SILENT], b: [[10]] })).toBe('a@0 b@3000: b');
   const switchToDistant = () => call({ a: [[800]], b: [[10]] }, { shouldSwitchNode: true });
-  vi.advanceTimersByTime(20_000);
+  vi.advanceTimersByTime(29_800);
   expect(await switchToDistant()).toBe('a@0 b@500: b');
-  vi.advanceTimersByTime(10_000);
   expect(await switchToDistant()).toBe('a@0: a');
+});
+
+it('does not shorten the head start of nodes that are all slow', async () => {
+  const call = twoNodes();
+  for (let i = 0; i < 2; i++) expect(await call({ a: [SILENT], b: [SILENT] })).toBe('a@0 b@3000: UNREACHABLE');
+});
+
+it('reports a lost response only if a request is left unanswered', async () => {
+  const onResponseLost = vi.fn();
+  await twoNodes()({ a: [[10, 'BUSY', 5_000]], b: [[4_000]] }, { onResponseLost });
+  expect(onResponseLost).not.toHaveBeenCalled();
+  await twoNodes()({ a: [[10, 'BUSY'], [2_000]], b: [[4_000]] }, { onResponseLost });
+  expect(onResponseLost).toHaveBeenCalled();
 });
