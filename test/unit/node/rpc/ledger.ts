@@ -8,7 +8,7 @@ import { accountAddress } from '../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { LIMITS_DEFAULT, STAKING_DEFAULT } from '../../../../ledger/genesis.ts';
 import { deals, endedDeals, escrows, indexDeal, partiesOf } from '../../../../ledger/modules/deals/deal.ts';
-import { remoteLedgers } from '../../../../ledger/modules/deals/remote-ledgers.ts';
+import { checkpoints, remoteLedgers } from '../../../../ledger/modules/deals/remote-ledgers.ts';
 import { keyValues } from '../../../../ledger/modules/kv/key-value.ts';
 import { putAccount } from '../../../../ledger/modules/members/account.ts';
 import { putMember } from '../../../../ledger/modules/members/member.ts';
@@ -129,6 +129,7 @@ function genesisState(): Map<string, Bytes> {
   escrows.set(state, { ...payment, decider: CHAIN, until: TIME, transaction: DEAL_IDS[0]! }, DEAL_IDS[0]!, 0);
   indexDeal(state, DEAL_IDS[0]!, partiesOf(payments), true);
   endedDeals.set(state, { outcome: 'off', transaction: DEAL_IDS[0]! }, DEAL_IDS[1]!);
+  checkpoints.set(state, true, { genesisId: GENESIS_ID, succession: null, block: SUCCESSION.block });
   remoteLedgers.set(
     state,
     {

@@ -1052,6 +1052,7 @@ test('docs/protocol.md gives the form of state keys', async () => {
     },
     ...{ 'transaction id': '[0-9a-f]{64}', deal: '[0-9a-f]{64}', i: '[0-7]', digits: '\\d{4,18}', key: '[!-~]+' },
     ...{ member: '[a-z][a-z0-9-]*', symbol: '[A-Za-z][\\w.-]*', 'chain id': '[a-z0-9][a-z0-9._-]*' },
+    ...{ 'genesis id': '[0-9a-f]{64}', start: '(?:genesis|[0-9a-f]{64})', block: '[0-9a-f]{64}' },
   };
   const formOf = (name: string) => spelling[name] ?? expect.fail(`no form of <${name}> is known: add it above`);
   const document = readFileSync(join(import.meta.dirname, '../../../../docs/protocol.md'), 'utf8');
