@@ -63,7 +63,7 @@ const RULES: readonly { folder: string; own: RegExp; packages: RegExp }[] = [
 const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^(libp2p|@libp2p\/.+|@multiformats\/.+|it-.+|uint8arraylist)$/, file: /^node\/network\/libp2p\.ts$/ },
   { library: /^(level|classic-level|abstract-level)$/, file: /^node\/storage\/level\.ts$/ },
-  { library: /^sodium-native$/, file: /^ledger\/crypto\/native\.ts$/ },
+  { library: /^sodium-native$/, file: /^(ledger\/crypto\/native|node\/network\/noise-crypto)\.ts$/ },
   { library: /^pino$/, file: /^node\/log\.ts$/ },
   { library: /^prom-client$/, file: /^node\/metrics\.ts$/ },
   { library: /^(fastify|@fastify\/.+)$/, file: /^node\/rpc\// },

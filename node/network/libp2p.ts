@@ -16,7 +16,7 @@ import type {
   PeerId,
   StreamMuxer,
 } from '@libp2p/interface';
-import { noise } from '@libp2p/noise';
+import { noise, pureJsCrypto } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
@@ -35,6 +35,7 @@ import { guardHandshakes } from './handshake-guard.ts';
 import { PING_MS } from './idle-timeout.ts';
 import { peerIdText, tcpAddress, tcpEndpoint } from './multiaddr.ts';
 import { guardMuxer } from './muxer-guard.ts';
+import { sodiumNoiseCrypto } from './noise-crypto.ts';
 import { joinReceivedRecords, joinSentRecords } from './noise-records.ts';
 import type { MeasuredWindow } from './send-window.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from './transport.ts';
@@ -58,6 +59,8 @@ export interface Libp2pInit {
 }
 
 type Services = { identify: unknown; gossip: GossipSub };
+
+const sodiumNoise = noise({ crypto: { ...pureJsCrypto, ...sodiumNoiseCrypto } });
 
 /** Only for nodes that use it: its libraries take time and memory. */
 async function loadTls() {
@@ -300,7 +303,7 @@ async function libp2pOptions({ nodeKey, listen, tls, topics, handlers }: Libp2pI
     nodeInfo: { name: 'quorate', version: '1', userAgent: 'quorate' },
     addresses: { listen: [tcpAddress(listen)] },
     transports: [tcp({ dialOpts: SOCKET, listenOpts: SOCKET, maxConnections: SOCKETS_MAX })],
-    connectionEncrypters: tls ? [await loadTls(), noise()] : [noise()],
+    connectionEncrypters: tls ? [await loadTls(), sodiumNoise] : [sodiumNoise],
     streamMuxers: [
       muxer({
         // The send window needs the only ping that may be under way.
