@@ -1,3 +1,4 @@
+import crypto from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import os, { type NetworkInterfaceInfo } from 'node:os';
@@ -190,6 +191,22 @@ it('dials the second address of a node if the first never answers', async () => 
   // As two peers name different addresses at the same time.
   const dials = [peerAddress(keyOf('b'), '127.0.0.1', port), b.addresses()[0]!].map(a.dial);
   expect(await Promise.all(dials)).toEqual([keyOf('b'), keyOf('b')]);
+});
+
+it('sends and receives long records without creating a cipher of Node for each', async () => {
+  const ciphers = [vi.spyOn(crypto, 'createCipheriv'), vi.spyOn(crypto, 'createDecipheriv')];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const sent = crypto.randomBytes(100_000);
+  const received: Bytes[] = [];
+  const { promise: connected, resolve } = Promise.withResolvers<Connection>();
+  const sender = await startTransport('sender', { connected: resolve });
+  const reader = await startTransport('reader', {
+    stream: (_protocol, stream) => stream.read({ bytes: each => void received.push(each), end: () => {} }),
+  });
+  await sender.dial(reader.addresses()[0]!);
+  (await (await connected).open(PROTOCOL)).send(sent);
+  await eventually('it has arrived unchanged', () => Buffer.concat(received).equals(sent));
+  for (const each of ciphers) expect(each).not.toHaveBeenCalled();
 });
 
 describe('a peer with the default settings of libp2p', () => {
