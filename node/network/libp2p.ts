@@ -60,6 +60,7 @@ export interface Libp2pInit {
 
 type Services = { identify: unknown; gossip: GossipSub };
 
+/** SHA-256 and HKDF, which only handshakes need, are the library's in JavaScript. */
 const sodiumNoise = noise({ crypto: { ...pureJsCrypto, ...sodiumNoiseCrypto } });
 
 /** Only for nodes that use it: its libraries take time and memory. */

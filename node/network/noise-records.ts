@@ -1,5 +1,5 @@
 /** Keeps the records of Noise in one piece. The library passes them on as lists of whatever pieces it has got. */
-import { type ByteList, type Data, joinPieces } from './byte-list.ts';
+import { type ByteList, compact, type Data, joinPieces } from './byte-list.ts';
 
 /** A record has 65,535 bytes with its tag (Noise Protocol Framework, section 3). */
 export const RECORD_CONTENT_BYTES_MAX = 65_519;
@@ -31,7 +31,8 @@ export function joinReceivedRecords(connection: object): void {
   decoder.decode = function* (data) {
     if (++reads % READS_UNJOINED_MAX === 0 && buffer.byteLength > 0) joinPieces(buffer);
     for (const record of decode(data)) {
-      yield record.subarray();
+      // It is decrypted in place and kept until its frame is complete, which must not keep what arrived around it.
+      yield compact(record);
       // The library would notice the end of the data by throwing an error, with a stack trace, for every read.
       if (buffer.byteLength === 0) return;
     }

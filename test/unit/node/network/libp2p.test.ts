@@ -17,9 +17,10 @@ import { STREAM_WINDOW_BYTES } from '../../../../node/limits.ts';
 import * as guard from '../../../../node/network/handshake-guard.ts';
 import { createLibp2pTransport } from '../../../../node/network/libp2p.ts';
 import { peerAddress, tcpEndpoint } from '../../../../node/network/multiaddr.ts';
+import { joinReceivedRecords } from '../../../../node/network/noise-records.ts';
 import type { Connection, Stream, Transport, TransportHandlers } from '../../../../node/network/transport.ts';
 import { parseEndpoint } from '../../../../node/settings.ts';
-import { startHostilePeer } from '../../../hostile-peer.ts';
+import { startHostilePeer, wireOf } from '../../../hostile-peer.ts';
 import { timeoutsOf } from '../../../timers.ts';
 import { eventually } from '../../../wait-until.ts';
 import { field, lengthPrefixed } from './gossip-frame.ts';
@@ -207,6 +208,17 @@ it('sends and receives long records without creating a cipher of Node for each',
   (await (await connected).open(PROTOCOL)).send(sent);
   await eventually('it has arrived unchanged', () => Buffer.concat(received).equals(sent));
   for (const each of ciphers) expect(each).not.toHaveBeenCalled();
+});
+
+it('keeps no padding in memory with a record that arrived amid it', async () => {
+  const peer = await startHostilePeer(secretOf('peer'), false, 'Noise');
+  transports.push({ stop: async () => peer.stop() });
+  const wire = wireOf(await peer.dial(multiaddr((await startTransport('a', {})).addresses()[0]!)));
+  joinReceivedRecords(wire);
+  const { decoder } = wire as unknown as { decoder: { decode(read: Bytes): Iterable<Bytes> } };
+  // A record of 18 bytes, followed by empty ones.
+  const records = [...decoder.decode(new Uint8Array(4_096).with(1, 18))];
+  expect(records.map(each => [each.length, each.buffer.byteLength])).toEqual([[18, 18]]);
 });
 
 describe('a peer with the default settings of libp2p', () => {
