@@ -4,9 +4,8 @@
  */
 import { binaryStrings, sha256Binary, sha256Each } from '#crypto';
 import { approximateOrder } from '../types/approximate-order.ts';
-import { assert } from '../types/assert.ts';
 import { type Bytes, EMPTY } from '../types/bytes.ts';
-import { comparePaths, DIGEST_BYTES, type Digest, pathsOf } from './path.ts';
+import { comparePaths, DIGEST_BYTES, type Digest, nibble, pathsOf } from './path.ts';
 import { LENGTH_BYTES, packValue } from './value.ts';
 
 /** Path, digest of the value, packed value. To delete an entry, the path alone. */
@@ -44,28 +43,53 @@ export function hashWrites(writes: Iterable<Write>): Change[] {
     changeSpans[2 * i + 1] = valueSpans[2 * i + 1] = at;
   }
   const [paths, digests] = [pathsOf(keys), sha256Each(EMPTY, bytes, valueSpans)];
+  const [pathsView, digestsView, view] = [viewOf(paths), viewOf(digests), viewOf(bytes)];
   for (let i = 0; i < keys.length; i++) {
-    copyDigest(paths, i, bytes, changeSpans[2 * i]!);
-    if (values[i] !== null) copyDigest(digests, i, bytes, changeSpans[2 * i]! + DIGEST_BYTES);
+    copyDigest(pathsView, i, view, changeSpans[2 * i]!);
+    if (values[i] !== null) copyDigest(digestsView, i, view, changeSpans[2 * i]! + DIGEST_BYTES);
   }
   return binaryStrings(bytes, changeSpans);
 }
 
-function copyDigest(digests: Bytes, index: number, to: Bytes, at: number): void {
-  for (let i = 0; i < DIGEST_BYTES; i++) to[at + i] = digests[DIGEST_BYTES * index + i]!;
+const viewOf = (bytes: Bytes): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
+function copyDigest(digests: DataView, index: number, to: DataView, at: number): void {
+  for (let i = 0; i < DIGEST_BYTES; i += 4) to.setInt32(at + i, digests.getInt32(DIGEST_BYTES * index + i));
 }
 
 export const isEntry = (change: Change): change is Entry => change.length > DIGEST_BYTES;
 
 export const valueDigest = (value: Bytes): Digest => sha256Binary(value);
 
-/** Sorts changes by path. Throws if a path appears twice, which is a bug. */
-export function sortByPath(changes: Change[]): void {
-  // Sorting a nearly sorted list takes fewer comparisons.
-  const order = approximateOrder(changes.length, (index, at) => changes[index]!.charCodeAt(at));
+/** Random paths in approximate order need less than half a move for each to be sorted. */
+const MOVES_PER_CHANGE_MAX = 2;
+const LEADING_NIBBLES = 4;
+
+/**
+ * Sorts changes by path, fastest if `depth` is the number of nibbles that all paths share. Returns false if a path
+ * appears twice.
+ */
+export function sortByPath(changes: Change[], depth: number): boolean {
   const unsorted = changes.slice();
-  for (let i = 0; i < order.length; i++) changes[i] = unsorted[order[i]!]!;
-  changes.sort((a, b) => comparePaths(a, 0, b, 0));
-  for (let i = 1; i < changes.length; i++)
-    assert(comparePaths(changes[i - 1]!, 0, changes[i]!, 0) < 0, 'duplicate key');
+  const leading = new Uint16Array(changes.length);
+  for (let i = 0; i < changes.length; i++)
+    for (let at = depth; at < depth + LEADING_NIBBLES; at++) leading[i] = (leading[i]! << 4) | nibble(changes[i]!, at);
+  const order = approximateOrder(leading);
+  // Insertion sort, up to a bound: clients can search for keys whose paths begin alike.
+  let movesLeft = MOVES_PER_CHANGE_MAX * changes.length;
+  for (let i = 0; i < order.length; i++) {
+    const change = unsorted[order[i]!]!;
+    let at = i;
+    for (; at > 0 && movesLeft > 0 && byPath(changes[at - 1]!, change) > 0; at--, movesLeft--)
+      changes[at] = changes[at - 1]!;
+    changes[at] = change;
+  }
+  return isAscending(changes) || isAscending(changes.sort(byPath));
+}
+
+const byPath = (a: Change, b: Change): number => comparePaths(a, 0, b, 0);
+
+function isAscending(changes: readonly Change[]): boolean {
+  for (let i = 1; i < changes.length; i++) if (byPath(changes[i - 1]!, changes[i]!) >= 0) return false;
+  return true;
 }

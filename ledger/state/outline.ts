@@ -3,7 +3,7 @@
  * outline is the top of the tree, down to subtrees that are small enough to be sent in one piece. These subtrees are
  * the chunks.
  */
-import { sha256Binary } from '#crypto';
+import { hexDigests, sha256Binary } from '#crypto';
 import type { Bytes } from '../types/bytes.ts';
 import { type Codec, list, struct, uint } from '../types/codec.ts';
 import type { Coroutine } from '../types/coroutine.ts';
@@ -23,7 +23,7 @@ import {
   type Node,
 } from './node.ts';
 import { STATE_KEY_BYTES_MAX } from './overlay.ts';
-import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathOf, toHash } from './path.ts';
+import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathsOf, toHash } from './path.ts';
 import { subtree, type Tree } from './tree.ts';
 
 /** Maximum number of chunks of a state. A larger state is cut into larger chunks. */
@@ -157,28 +157,25 @@ export const CHUNK_ENTRIES_PER_STEP = 2_000;
 
 /** Returns whether `entries`, in any order, are exactly the entries of the chunk. Yields regularly. */
 export function* verifyChunk({ prefix, digest }: Chunk, entries: ChunkEntries): Coroutine<boolean> {
-  const keys = new Set<string>();
   const hashed: Entry[] = [];
   for (let at = 0; at < entries.length; at += CHUNK_ENTRIES_PER_STEP) {
-    const some = entries.slice(at, at + CHUNK_ENTRIES_PER_STEP);
-    for (const [key] of some) keys.add(key);
-    for (const entry of hashWrites(some)) {
-      if (prefixOf(entry, prefix.length) !== prefix) return false;
+    for (const entry of hashWrites(entries.slice(at, at + CHUNK_ENTRIES_PER_STEP))) {
+      if (!hasPrefix(entry, prefix)) return false;
       hashed.push(entry);
     }
-    if (keys.size < hashed.length) return false;
     yield;
   }
-  return toHash(yield* digestInSteps(hashed, prefix.length)) === digest;
+  return (yield* digestInSteps(hashed, prefix.length)) === fromHash(digest);
 }
 
-/** Returns the digest of the subtree at `depth` that has these entries, in any order. Their paths must be distinct. */
-function* digestInSteps(entries: Entry[], depth: number): Coroutine<Digest> {
+/** Returns the digest of the subtree at `depth` that has these entries, in any order; null if a path appears twice. */
+function* digestInSteps(entries: Entry[], depth: number): Coroutine<Digest | null> {
   if (entries.length <= CHUNK_ENTRIES_PER_STEP) {
-    sortByPath(entries);
+    if (!sortByPath(entries, depth)) return null;
     const node = subtree(entries, 0, entries.length, depth);
     return node === null ? EMPTY_DIGEST : digestOf(node);
   }
+  if (depth === DEPTH_MAX) return null;
   const children = Array.from({ length: CHILDREN }, (): Entry[] => []);
   for (const entry of entries) children[nibble(entry, depth)]!.push(entry);
   let bitmap = 0;
@@ -186,31 +183,37 @@ function* digestInSteps(entries: Entry[], depth: number): Coroutine<Digest> {
   for (const [slot, child] of children.entries()) {
     if (child.length === 0) continue;
     yield;
+    const digest = yield* digestInSteps(child, depth + 1);
+    if (digest === null) return null;
     bitmap |= 1 << slot;
-    joined += yield* digestInSteps(child, depth + 1);
+    joined += digest;
   }
   return sha256Binary(branchBytes(bitmap, joined));
 }
 
-/** Returns the first nibbles of a path as hex digits. */
-function prefixOf(path: Digest, length: number): string {
-  let prefix = '';
-  for (let depth = 0; depth < length; depth++) prefix += HEX_DIGITS[nibble(path, depth)]!;
-  return prefix;
+function hasPrefix(path: Digest, prefix: string): boolean {
+  for (let depth = 0; depth < prefix.length; depth++)
+    if (HEX_DIGITS[nibble(path, depth)] !== prefix[depth]) return false;
+  return true;
 }
 
 const HEX_DIGITS = '0123456789abcdef';
 
-/** Returns a function that returns the index of the chunk to which a key belongs. */
-export function chunkFinder(chunks: readonly Chunk[]): (key: string) => number {
+/**
+ * Returns a function that returns, for each entry, the index of the chunk to which its key belongs; -1 if there is none.
+ * Pass many entries at once: their keys are hashed together.
+ */
+export function chunkFinder(chunks: readonly Chunk[]): (entries: ChunkEntries) => number[] {
   const indexes = new Map(chunks.map(({ prefix }, index) => [prefix, index]));
   const lengths = [...new Set(chunks.map(({ prefix }) => prefix.length))].sort((a, b) => b - a);
-  return key => {
-    const path = pathOf(key);
+
+  function indexOf(path: Hash): number {
     for (const length of lengths) {
-      const index = indexes.get(prefixOf(path, length));
+      const index = indexes.get(path.slice(0, length));
       if (index !== undefined) return index;
     }
     return -1;
-  };
+  }
+
+  return entries => hexDigests(pathsOf(entries.map(([key]) => key))).map(indexOf);
 }

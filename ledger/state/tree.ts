@@ -60,11 +60,16 @@ function find(root: Node | null, path: Digest): Bytes | null {
   return node === null ? null : findInLeaf(node, path);
 }
 
+function sortDistinct(changes: Change[], depth: number): void {
+  const areDistinct = sortByPath(changes, depth);
+  assert(areDistinct, 'duplicate key');
+}
+
 /** Returns the tree with `writes` applied; null deletes. `tree` is not modified. */
 export function update(tree: Tree, writes: ReadonlyMap<string, Bytes | null>): Tree {
   if (writes.size === 0) return tree;
   const changes = hashWrites(writes);
-  sortByPath(changes);
+  sortDistinct(changes, 0);
   return treeOf(apply(tree.node, changes, 0, changes.length, 0));
 }
 
@@ -98,7 +103,7 @@ export function* updateInSteps(tree: Tree, writes: ReadonlyMap<string, Bytes | n
   let { node } = tree;
   for (const changes of parts) {
     if (changes.length === 0) continue;
-    sortByPath(changes);
+    sortDistinct(changes, NIBBLES_PER_LEVEL);
     node = apply(node, changes, 0, changes.length, 0);
     yield;
   }
@@ -107,11 +112,12 @@ export function* updateInSteps(tree: Tree, writes: ReadonlyMap<string, Bytes | n
 
 /** Builds a part from its entries, in any order. */
 export function buildPart(entries: readonly LeafEntry[], level: number): Node | null {
+  const depth = NIBBLES_PER_LEVEL * (level + 1);
   const heads = entries.map(headOf);
-  sortByPath(heads);
+  sortDistinct(heads, depth);
   const stored = new Map(entries.filter(each => typeof each !== 'string').map(each => [each.head, each]));
   const sorted = stored.size === 0 ? heads : heads.map(head => stored.get(head) ?? head);
-  return subtree(sorted, 0, entries.length, NIBBLES_PER_LEVEL * (level + 1));
+  return subtree(sorted, 0, entries.length, depth);
 }
 
 /** Joins all parts, in order, to one node. */

@@ -33,7 +33,7 @@ export async function writeChunks(
   pages: AsyncIterable<readonly StateEntry[]>,
   append: (run: Bytes) => Promise<void>,
 ): Promise<Piece[][]> {
-  const chunkOf = chunkFinder(chunks);
+  const chunksOf = chunkFinder(chunks);
   const pieces = chunks.map((): Piece[] => []);
   const unsorted = new Uint8Array(RUN_BYTES);
   const sorted = new Uint8Array(RUN_BYTES);
@@ -65,11 +65,11 @@ export async function writeChunks(
   }
 
   for await (const page of pages)
-    for (const entry of page) {
-      const encoded = encode(chunkEntries, [entry]);
+    for (const [i, chunk] of chunksOf(page).entries()) {
+      const encoded = encode(chunkEntries, [page[i]!]);
       if (runBytes + encoded.length > RUN_BYTES) await flush();
       unsorted.set(encoded, runBytes);
-      spans[chunkOf(entry[0])]!.push(runBytes, runBytes + encoded.length);
+      spans[chunk]!.push(runBytes, runBytes + encoded.length);
       runBytes += encoded.length;
     }
   await flush();

@@ -113,8 +113,7 @@ interface Plan {
   readonly finality: FinalityProof;
   readonly target: Header;
   readonly chunks: readonly Chunk[];
-  /** Returns the index of the chunk to which a key belongs. */
-  chunkOf(key: string): number;
+  readonly chunksOf: ReturnType<typeof chunkFinder>;
 }
 
 /** The peer that is currently being asked. */
@@ -265,7 +264,7 @@ async function fetchPlan(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
   const chunks = verifyManifest(offered, genesis, rule);
   if (!chunks.ok) throw new PeerFailure('lied', 'manifest');
   const { finality } = offered;
-  return { finality, target: finality.target.header, chunks: chunks.value, chunkOf: chunkFinder(chunks.value) };
+  return { finality, target: finality.target.header, chunks: chunks.value, chunksOf: chunkFinder(chunks.value) };
 }
 
 /** Resolves to false if block sync has meanwhile come too close to the snapshot for it to be worth the rest. */
@@ -327,7 +326,7 @@ async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: P
 async function fetchConsecutive(
   ports: SnapshotFetchPorts,
   peer: CurrentPeer,
-  { target: { height }, chunks, chunkOf }: Plan,
+  { target: { height }, chunks, chunksOf }: Plan,
   { index, count }: { readonly index: number; readonly count: number },
   onStored: () => void,
 ): Promise<number> {
@@ -353,7 +352,7 @@ async function fetchConsecutive(
 
   await ask(ports, peer, question, chunkEntries, async more => {
     // A message is never empty.
-    if (entries.length > 0 && chunkOf(more[0]![0]) !== index + received) await store();
+    if (entries.length > 0 && chunksOf(more.slice(0, 1))[0] !== index + received) await store();
     for (const entry of more) entries.push(entry);
     if (received === count || entries.length > SNAPSHOT_CHUNK_ENTRIES_MAX) throw new PeerFailure('lied', question.type);
   });

@@ -50,8 +50,9 @@ export function idKey(bucket: Bucket, id: string): Bytes {
  * the index of the hash. The keys come nearly in ascending order, in which the database inserts them faster.
  */
 export function forEachHashKey(key: Bytes, length: number, hashes: Bytes, visit: (index: number) => void): void {
-  const order = approximateOrder(hashes.length / HASH_LENGTH, (index, at) => hashes[HASH_LENGTH * index + at]!);
-  for (const index of order) {
+  const leading = new Uint16Array(hashes.length / HASH_LENGTH);
+  for (let i = 0; i < leading.length; i++) leading[i] = (hashes[HASH_LENGTH * i]! << 8) | hashes[HASH_LENGTH * i + 1]!;
+  for (const index of approximateOrder(leading)) {
     for (let i = 0; i < length; i++) key[1 + i] = hashes[HASH_LENGTH * index + i]!;
     visit(index);
   }
@@ -69,14 +70,14 @@ export function heightKey(bucket: Bucket, height: Height): Bytes {
 export const heightOf = (key: Bytes): Height =>
   Number(new DataView(key.buffer, key.byteOffset, key.byteLength).getBigUint64(1));
 
+const encoder = new TextEncoder();
+
 export function textKey(bucket: Bucket, text: string, allocate: Allocator = allocatePooled): Bytes {
   const key = allocate(1 + text.length);
+  // Only ASCII text fits.
+  if (encoder.encodeInto(text, key.subarray(1)).read < text.length)
+    return concatBytes(Uint8Array.of(bucket), utf8(text));
   key[0] = bucket;
-  for (let i = 0; i < text.length; i++) {
-    const code = text.charCodeAt(i);
-    if (code > 0x7f) return concatBytes(Uint8Array.of(bucket), utf8(text));
-    key[1 + i] = code;
-  }
   return key;
 }
 

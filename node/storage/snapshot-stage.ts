@@ -199,10 +199,11 @@ async function openStage(dataDirectory: string, genesisId: Hash): Promise<Snapsh
  * its batch.
  */
 async function deleteStaleEntries(level: Level, chunks: readonly Chunk[], stored: ReadonlySet<string>): Promise<void> {
-  const find = chunkFinder(chunks);
+  const chunksOf = chunkFinder(chunks);
   for await (const page of stateEntries(level)) {
-    const stale = page.filter(([key]) => {
-      const chunk = chunks[find(key)];
+    const indexes = chunksOf(page);
+    const stale = page.filter((_, i) => {
+      const chunk = chunks[indexes[i]!];
       return chunk === undefined || !stored.has(chunk.prefix);
     });
     if (stale.length === 0) continue;

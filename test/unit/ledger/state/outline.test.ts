@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { LEAF_ENTRIES_MAX } from '../../../../ledger/state/leaf.ts';
 import {
   CHUNK_ENTRIES_PER_STEP,
   type Chunk,
@@ -32,9 +33,8 @@ function cutOf(entries: ChunkEntries, bytesMax: number): Cut {
   const tree = treeFrom(entries);
   const root = treeRoot(tree);
   const { outline, chunks } = runToCompletion(cutTree(tree, bytesMax))!;
-  const find = chunkFinder(chunks);
   const parts = chunks.map((): (typeof entries)[number][] => []);
-  for (const entry of entries) parts[find(entry[0])]!.push(entry);
+  for (const [i, index] of chunkFinder(chunks)(entries).entries()) parts[index]!.push(entries[i]!);
   return { root, outline, chunks, parts };
 }
 
@@ -100,6 +100,10 @@ describe('a large chunk', () => {
     expect(part.length).toBeGreaterThan(CHUNK_ENTRIES_PER_STEP);
     const variants = [part, part.slice(1), [...part, part[0]!]];
     expect(variants.map(each => runToCompletion(verifyChunk(chunk, each)))).toEqual([true, false, false]);
+  });
+
+  test.each([2, LEAF_ENTRIES_MAX + 1, CHUNK_ENTRIES_PER_STEP + 1])('is refused with %i copies of an entry', count => {
+    expect(runToCompletion(verifyChunk(chunk, new Array(count).fill(part[0])))).toBe(false);
   });
 
   test('is refused in the first step that has an entry of another chunk', () => {

@@ -429,13 +429,13 @@ describe('data from an earlier attempt', () => {
   test('is not downloaded again', async () => {
     const directory = temporaryDirectory();
     const { chunks } = cutAt(10, 500);
-    const chunkOf = chunkFinder(chunks);
+    const chunksOf = chunkFinder(chunks);
     // Each response of two chunks is cut after the first message of the second.
     const cut = new Set<SyncQuestion>();
     const tamper: Tamper = (question, frame) => {
       if (question.type !== 'chunks') return frame;
       if (cut.has(question)) return 'cut';
-      if (chunkOf(decodeTrusted(chunkEntries, frame)[0]![0]) > question.index) cut.add(question);
+      if (chunksOf(decodeTrusted(chunkEntries, frame))[0]! > question.index) cut.add(question);
       return frame;
     };
     let stored = 0;

@@ -54,7 +54,7 @@ export function honest(height: Height, chunkBytesMax = 500): SnapshotSource {
     async *chunks(of, first, count) {
       if (of !== height) return;
       for (let index = first; index < first + count; index++)
-        for (const entry of entriesAt(height)) if (find(entry[0]) === index) yield encode(chunkEntries, [entry]);
+        for (const entry of entriesAt(height)) if (find([entry])[0] === index) yield encode(chunkEntries, [entry]);
     },
     header: at => (at <= LENGTH ? { header: headerAt(at) } : null),
     blockBytes(at) {
