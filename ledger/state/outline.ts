@@ -23,7 +23,7 @@ import {
   type Node,
 } from './node.ts';
 import { STATE_KEY_BYTES_MAX } from './overlay.ts';
-import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathsOf, toHash } from './path.ts';
+import { comparePaths, DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathsOf, toHash } from './path.ts';
 import { subtree, type Tree } from './tree.ts';
 
 /** Maximum number of chunks of a state. A larger state is cut into larger chunks. */
@@ -175,7 +175,8 @@ function* digestInSteps(entries: Entry[], depth: number): Coroutine<Digest | nul
     const node = subtree(entries, 0, entries.length, depth);
     return node === null ? EMPTY_DIGEST : digestOf(node);
   }
-  if (depth === DEPTH_MAX) return null;
+  // Copies of one entry would never be divided.
+  if (entries.every(each => comparePaths(each, 0, entries[0]!, 0) === 0)) return null;
   const children = Array.from({ length: CHILDREN }, (): Entry[] => []);
   for (const entry of entries) children[nibble(entry, depth)]!.push(entry);
   let bitmap = 0;
@@ -200,16 +201,16 @@ function hasPrefix(path: Digest, prefix: string): boolean {
 const HEX_DIGITS = '0123456789abcdef';
 
 /**
- * Returns a function that returns, for each entry, the index of the chunk to which its key belongs; -1 if there is none.
- * Pass many entries at once: their keys are hashed together.
+ * Returns a function that returns, for each entry, the index of the chunk to which its key belongs; -1 if there is
+ * none. Pass many entries at once: their keys are hashed together.
  */
 export function chunkFinder(chunks: readonly Chunk[]): (entries: ChunkEntries) => number[] {
   const indexes = new Map(chunks.map(({ prefix }, index) => [prefix, index]));
   const lengths = [...new Set(chunks.map(({ prefix }) => prefix.length))].sort((a, b) => b - a);
 
-  function indexOf(path: Hash): number {
+  function indexOf(hexPath: Hash): number {
     for (const length of lengths) {
-      const index = indexes.get(path.slice(0, length));
+      const index = indexes.get(hexPath.slice(0, length));
       if (index !== undefined) return index;
     }
     return -1;

@@ -102,8 +102,10 @@ describe('a large chunk', () => {
     expect(variants.map(each => runToCompletion(verifyChunk(chunk, each)))).toEqual([true, false, false]);
   });
 
-  test.each([2, LEAF_ENTRIES_MAX + 1, CHUNK_ENTRIES_PER_STEP + 1])('is refused with %i copies of an entry', count => {
-    expect(runToCompletion(verifyChunk(chunk, new Array(count).fill(part[0])))).toBe(false);
+  test.each([2, LEAF_ENTRIES_MAX + 1, CHUNK_ENTRIES_PER_STEP + 1])('is refused once %i copies are hashed', count => {
+    const copies = new Array(count).fill(part[0]);
+    expect(runToCompletion(verifyChunk(chunk, copies))).toBe(false);
+    expect([...verifyChunk(chunk, copies)]).toHaveLength(Math.ceil(count / CHUNK_ENTRIES_PER_STEP));
   });
 
   test('is refused in the first step that has an entry of another chunk', () => {
