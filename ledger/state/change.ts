@@ -4,7 +4,7 @@
  */
 import { binaryStrings, sha256Binary, sha256Each } from '#crypto';
 import { approximateOrder } from '../types/approximate-order.ts';
-import { type Bytes, EMPTY } from '../types/bytes.ts';
+import { type Bytes, dataViewOf, EMPTY } from '../types/bytes.ts';
 import { comparePaths, DIGEST_BYTES, type Digest, nibble, pathsOf } from './path.ts';
 import { LENGTH_BYTES, packValue } from './value.ts';
 
@@ -43,15 +43,13 @@ export function hashWrites(writes: Iterable<Write>): Change[] {
     changeSpans[2 * i + 1] = valueSpans[2 * i + 1] = at;
   }
   const [paths, digests] = [pathsOf(keys), sha256Each(EMPTY, bytes, valueSpans)];
-  const [pathsView, digestsView, view] = [viewOf(paths), viewOf(digests), viewOf(bytes)];
+  const [pathsView, digestsView, view] = [dataViewOf(paths), dataViewOf(digests), dataViewOf(bytes)];
   for (let i = 0; i < keys.length; i++) {
     copyDigest(pathsView, i, view, changeSpans[2 * i]!);
     if (values[i] !== null) copyDigest(digestsView, i, view, changeSpans[2 * i]! + DIGEST_BYTES);
   }
   return binaryStrings(bytes, changeSpans);
 }
-
-const viewOf = (bytes: Bytes): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
 function copyDigest(digests: DataView, index: number, to: DataView, at: number): void {
   for (let i = 0; i < DIGEST_BYTES; i += 4) to.setInt32(at + i, digests.getInt32(DIGEST_BYTES * index + i));

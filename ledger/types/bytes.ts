@@ -137,6 +137,9 @@ export function fromHex(text: string): Bytes | null {
   return writeHex(text, bytes, 0) ? bytes : null;
 }
 
+/** Returns a view that reads and writes numbers in `bytes`, which may be a part of a larger buffer. */
+export const dataViewOf = (bytes: Bytes): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+
 /** Compares in lexicographic order of unsigned bytes: returns a negative number, zero or a positive number. */
 export function compareBytes(a: Bytes, b: Bytes): number {
   const shared = Math.min(a.length, b.length);

@@ -3,7 +3,7 @@
  * of all frames between validators. Here the credit of a stream is collected and sent once it is large enough. The
  * withheld credit stays below a quarter of the initial window, so that it never blocks the sender.
  */
-import type { Bytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, dataViewOf } from '../../ledger/types/bytes.ts';
 import { FLAGS_AT, HEADER_BYTES, LENGTH_AT, STREAM_AT, TYPE_AT, WINDOW_UPDATE } from './yamux-frame.ts';
 
 /** The initial window of a stream according to the yamux specification. */
@@ -32,7 +32,7 @@ function windowUpdate(stream: number, credit: number): Bytes {
 export function coalesceWindowUpdates(): (frame: Bytes) => Bytes | null {
   const withheld = new Map<number, number>();
   return frame => {
-    const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
+    const view = dataViewOf(frame);
     if (frame.length !== HEADER_BYTES || view.getUint8(TYPE_AT) !== WINDOW_UPDATE || view.getUint16(FLAGS_AT) !== 0)
       return frame;
     const stream = view.getUint32(STREAM_AT);

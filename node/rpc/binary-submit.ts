@@ -2,7 +2,7 @@
  * `POST /v1/transactions`: transactions in their canonical encoding, each preceded by its length (u32, big-endian). For
  * clients that submit so many transactions that the cost of base64 and JSON matters.
  */
-import type { Bytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, dataViewOf } from '../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { fault } from './errors.ts';
 import { SUBMIT_BYTES_MAX, SUBMIT_TRANSACTIONS_MAX, tooManyBytes } from './tx.ts';
@@ -13,7 +13,7 @@ export const BINARY_BODY_BYTES_MAX = SUBMIT_BYTES_MAX + SUBMIT_TRANSACTIONS_MAX 
 
 /** Splits a body into its transactions, as views without copying. The body must not contain anything else. */
 export function splitTransactions(body: Bytes): Result<readonly Bytes[], Fault> {
-  const view = new DataView(body.buffer, body.byteOffset, body.byteLength);
+  const view = dataViewOf(body);
   // A plain Uint8Array rather than a Buffer, so that the decoder can use its parts as they are.
   const whole = new Uint8Array(body.buffer, body.byteOffset, body.byteLength);
   const transactions: Bytes[] = [];

@@ -2,7 +2,7 @@
 
 import { approximateOrder } from '../../ledger/types/approximate-order.ts';
 import { assert } from '../../ledger/types/assert.ts';
-import { allocatePooled, type Bytes, concatBytes, utf8, writeHex } from '../../ledger/types/bytes.ts';
+import { allocatePooled, type Bytes, concatBytes, dataViewOf, utf8, writeHex } from '../../ledger/types/bytes.ts';
 import { HASH_LENGTH, type Height } from '../../ledger/types/ids.ts';
 import type { Allocator } from './scratch.ts';
 
@@ -67,8 +67,7 @@ export function heightKey(bucket: Bucket, height: Height): Bytes {
 }
 
 /** Returns the height of a {@link heightKey}. */
-export const heightOf = (key: Bytes): Height =>
-  Number(new DataView(key.buffer, key.byteOffset, key.byteLength).getBigUint64(1));
+export const heightOf = (key: Bytes): Height => Number(dataViewOf(key).getBigUint64(1));
 
 const encoder = new TextEncoder();
 

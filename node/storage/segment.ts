@@ -6,8 +6,7 @@
  * which was never promised to anyone, unless a later record states that they were durable.
  */
 import { crc32 } from 'node:zlib';
-import type { Bytes } from '../../ledger/types/bytes.ts';
-import { fromHex, toHex } from '../../ledger/types/bytes.ts';
+import { type Bytes, dataViewOf, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
 
 export const SEGMENT_VERSION = 1;
@@ -54,7 +53,7 @@ export function encodeSegmentHeader({ version, genesisId, first, nonce }: Segmen
 /** Decodes the header of a segment; null if there is none. */
 export function decodeSegmentHeader(bytes: Bytes): SegmentHeader | null {
   if (bytes.length < SEGMENT_HEADER_BYTES) return null;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = dataViewOf(bytes);
   if (view.getUint32(0) !== MAGIC || view.getUint32(52) !== crc32(bytes.subarray(0, 52))) return null;
   return {
     version: view.getUint32(4),
@@ -118,7 +117,7 @@ export interface SegmentContent {
 
 /** Reads a segment whose header is `header`. Payloads are views into `bytes`. */
 export function readSegment(bytes: Bytes, header: SegmentHeader): SegmentContent {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = dataViewOf(bytes);
   const records: LogRecord[] = [];
   let end = SEGMENT_HEADER_BYTES;
   let sequence = header.first;
