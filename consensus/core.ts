@@ -48,7 +48,7 @@ export interface Params {
   /** Timeout of view 0. It doubles with each view, up to `viewTimeoutMsMax`. */
   readonly viewTimeoutMs: number;
   readonly viewTimeoutMsMax: number;
-  /** Minimum time between the adoption of a block and the proposal of the next one. */
+  /** Pause between the adoption of a block and the proposal of the next one. A backlog can shorten it: `buildDue`. */
   readonly blockIntervalMinMs: number;
   /** An idle network proposes an empty block this long after the last block. */
   readonly heartbeatMs: number;
@@ -106,7 +106,8 @@ export type Event<M> =
   /**
    * `since` is when the oldest transaction that could go into a block began to wait; null if none is waiting. A
    * transaction waits until its block is final. So while a block is undecided, this does not show whether there is
-   * anything for the next one.
+   * anything for the next one. The host reports what a block has left before `applied`: a leader would otherwise take
+   * the recorded transactions for a backlog, and build an empty block.
    */
   | { readonly type: 'work'; readonly since: Millis | null }
   /**

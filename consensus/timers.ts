@@ -1,4 +1,5 @@
 /** Timeouts and due times, computed from genesis parameters and the clock. */
+import type { Header } from '../ledger/types/header.ts';
 import type { Millis, NodeId } from '../ledger/types/ids.ts';
 import type { ValidatorSet } from '../ledger/types/validator.ts';
 import type { Params } from './core.ts';
@@ -14,12 +15,36 @@ export function viewTimeout({ viewTimeoutMs, viewTimeoutMsMax }: Params, view: n
 }
 
 /**
- * When the leader of view 0 may propose: as soon as a transaction waits, but not before the minimum block interval has
- * passed. Without waiting transactions, at the next heartbeat.
+ * When the others expect the leader of view 0 to propose: as soon as a transaction waits, but not before the minimum block
+ * interval has passed. Without waiting transactions, at the next heartbeat.
  */
 export function proposalDue(params: Params, lastBlockAt: Millis, work: Millis | null): Millis {
   if (work === null) return lastBlockAt + params.heartbeatMs;
   return Math.max(work, lastBlockAt + params.blockIntervalMinMs);
+}
+
+/** A round that took this many minimum block intervals needs no pause after it: blocks are far enough apart. */
+const LONG_ROUND_INTERVALS = 4;
+/** A pause of more than this part of the base timeout stays: validators may need it to verify signatures. */
+const SHORT_PAUSE_TIMEOUTS = 0.1;
+
+/**
+ * When a leader builds its block: at {@link proposalDue}, or sooner after a long round that has left older transactions
+ * waiting. A proposer chooses the time of its block, so the others must not expect a proposal that early
+ * (docs/decisions/0056-no-pause-with-a-backlog.md).
+ */
+export function buildDue(state: {
+  readonly params: Params;
+  readonly head: { readonly header: Pick<Header, 'time'> };
+  readonly lastBlockAt: Millis;
+  readonly work: Millis | null;
+}): Millis {
+  const { params, head, lastBlockAt, work } = state;
+  const due = proposalDue(params, lastBlockAt, work);
+  const { time } = head.header;
+  const hasBacklog = work !== null && work < time;
+  const isShort = params.blockIntervalMinMs <= SHORT_PAUSE_TIMEOUTS * params.viewTimeoutMs;
+  return hasBacklog && isShort ? Math.min(due, time + LONG_ROUND_INTERVALS * params.blockIntervalMinMs) : due;
 }
 
 /**

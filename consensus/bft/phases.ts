@@ -12,7 +12,7 @@ import { VIEW_MAX } from '../certificate.ts';
 import { adopt, armResend, cancelBuild, extendsHead, fetchBlock, markDecided, requestValidation } from '../instance.ts';
 import { send, setTimer } from '../state-machine.ts';
 import { decisionAt } from '../status.ts';
-import { proposalDue, viewTimeout } from '../timers.ts';
+import { buildDue, proposalDue, viewTimeout } from '../timers.ts';
 import { findQuorum, signersOf, votersPower } from '../votes.ts';
 import { provenFinal } from './catch-up.ts';
 import type { Message } from './messages.ts';
@@ -90,7 +90,7 @@ function build(state: State): void {
   const required =
     record.view === 0 ? null : requiredProposal(state.validators, state.quorum, record.view, instance.changes);
   if (record.view === 0) {
-    const due = Math.max(instance.buildAt, proposalDue(state.params, state.lastBlockAt, state.work));
+    const due = Math.max(instance.buildAt, buildDue(state));
     setTimer(state, 'propose', due > state.now ? due : null);
     if (due > state.now) return;
   } else if (required === null || instance.buildAt > state.now) {

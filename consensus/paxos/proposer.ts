@@ -7,7 +7,7 @@ import { isValidator, quarterTimeoutMs, recordFinalHeight } from '../catch-up.ts
 import { armResend, cancelBuild, extendsHead, fetchBlock } from '../instance.ts';
 import { powerOf } from '../quorum.ts';
 import { type EventOf, send, setTimer } from '../state-machine.ts';
-import { viewTimeout } from '../timers.ts';
+import { buildDue, viewTimeout } from '../timers.ts';
 import { ROUND_MAX } from './codec.ts';
 import { abandonBallot, nextProposalAt } from './lease.ts';
 import type { Accepted, Message, Nack, PromiseMessage } from './messages.ts';
@@ -123,7 +123,7 @@ export function build(state: State): void {
     return;
   }
   if (instance.job !== null) return;
-  const due = Math.max(instance.buildAt, nextProposalAt(state));
+  const due = Math.max(instance.buildAt, buildDue(state));
   setTimer(state, 'propose', due > state.now ? due : null);
   if (due > state.now) return;
   instance.job = { id: `${instance.height}/${ownBallot.round}` };

@@ -8,7 +8,7 @@ import type { Header } from '../../ledger/types/header.ts';
 import type { BlockId, NodeId } from '../../ledger/types/ids.ts';
 import { quarterTimeoutMs } from '../catch-up.ts';
 import { type EventOf, send, setTimer } from '../state-machine.ts';
-import { proposalDue } from '../timers.ts';
+import { buildDue } from '../timers.ts';
 import { answerLaggingPeer, fetchBlock, recordFinalHeight } from './catch-up.ts';
 import { blockAt, type Entry, entryAt, isUpToDate, type Log, lastOf, truncateAt } from './log.ts';
 import type { Ack, Append, AppendReply, Message } from './messages.ts';
@@ -27,9 +27,9 @@ import { sealOf, termOf } from './term.ts';
 
 /** Leader: requests the next block. Only one block is undecided at a time, whoever built it. */
 export function build(state: State): void {
-  const { role, job, decision, log, head, term, params } = state;
+  const { role, job, decision, log, head, term } = state;
   if (role !== 'leader' || job !== null || decision !== null || log.length > 0) return;
-  const due = Math.max(state.buildAt, proposalDue(params, state.lastBlockAt, state.work));
+  const due = Math.max(state.buildAt, buildDue(state));
   setTimer(state, 'propose', due > state.now ? due : null);
   if (due > state.now) return;
   state.job = `${head.header.height + 1}/${term}`;

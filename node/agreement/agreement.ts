@@ -233,9 +233,9 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     // Keep the times of blocks that are not final yet: some engines finalise a block long after it was executed.
     for (const each of executionMs.keys()) if (!chain.candidate(each)) executionMs.delete(each);
     activeSince = null;
+    pendingWork.report();
     post({ type: 'applied', head: id, header, config: configOf(chain.head) });
     performer.retryOrphans();
-    pendingWork.report();
   }
 
   /**

@@ -68,6 +68,8 @@ function notifyApplied(world: World, replica: Replica): void {
   const { chain, held, orphans, core } = replica.runtime!;
   const { id, header, validators } = chain.head;
   held.prune(chain.final.header.height);
+  notifyWork(replica);
+  if (replica.runtime === null) return;
   post(replica, { type: 'applied', head: id, header, config: { validators } });
   if (replica.runtime === null) return;
   if (replica.wiped && core.status().voting) {
@@ -79,5 +81,4 @@ function notifyApplied(world: World, replica: Replica): void {
     validate(world, replica, orphan);
     if (replica.runtime === null) return;
   }
-  notifyWork(replica);
 }

@@ -7,7 +7,7 @@ import { emptyRecord, recordIn, writeOf } from '../../../../consensus/bft/record
 import type { Phase, Prepared } from '../../../../consensus/bft/statement.ts';
 import { leaderOf } from '../../../../consensus/pbft/leader.ts';
 import { byzantineQuorum } from '../../../../consensus/quorum.ts';
-import { proposalDue, viewTimeout } from '../../../../consensus/timers.ts';
+import { buildDue, proposalDue, viewTimeout } from '../../../../consensus/timers.ts';
 import { evidenceOf, findQuorum, noveltyOf, withStatement } from '../../../../consensus/votes.ts';
 import { compareText, toHex } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
@@ -63,6 +63,22 @@ describe('timeouts', () => {
     expect(proposalDue(PARAMS, 1000, 5000)).toBe(5000);
     expect(proposalDue(PARAMS, 1000, 10)).toBe(1020);
     expect(proposalDue(PARAMS, 1000, null)).toBe(11_000);
+  });
+
+  it.each([
+    ['at once with a backlog after a long round', 900, 899, 980],
+    ['four intervals after the last block with a backlog', 930, 899, 1010],
+    ['after the pause with a backlog after a short round', 990, 899, 1020],
+    ['after the pause if the work is no older than the last block', 900, 900, 1020],
+    ['after the pause if the last block is from the future', 1500, 899, 1020],
+    ['at the heartbeat without work', 900, null, 11_000],
+  ])('a leader builds %s', (_, time, work, due) => {
+    expect(buildDue({ params: PARAMS, head: { header: { time } }, lastBlockAt: 1000, work })).toBe(due);
+  });
+
+  it('a leader keeps a long pause, on which the budget for signatures counts', () => {
+    const params = { ...PARAMS, blockIntervalMinMs: 101 };
+    expect(buildDue({ params, head: { header: { time: 1 } }, lastBlockAt: 1000, work: 0 })).toBe(1101);
   });
 });
 

@@ -99,6 +99,20 @@ describe('a leader', () => {
     expect(takeMessages(node)).toEqual(['build 2/1 on Z']);
   });
 
+  it('builds without a pause after a long round that has left transactions waiting', () => {
+    const node = startCore({ params: { heartbeatMs: 100_000 } });
+    elect(node);
+    const Z = blockBy(B, 1);
+    feed(node, { type: 'work', since: Z.header.time - 1 });
+    build(node, Z, 'Z');
+    reportVerdict(node, Z);
+    deliver(node, C, ack(1, Z));
+    takeEffects(node);
+    passTime(node, 100);
+    apply(node, Z);
+    expect(takeMessages(node)).toEqual(['build 2/1 on Z']);
+  });
+
   it('repeats the build request if the host had nothing to build', () => {
     const node = startCore();
     elect(node);

@@ -82,7 +82,15 @@ async function createValidator(name: string, validators: number, ports: Partial<
     await store.close();
     expect(faults).toEqual([]);
   }
-  return { agreement, store, chain, pool, stop, networkId, homes: created.nodes.map(each => each.home) };
+  function submit(waitedMs = 0): void {
+    const joins = op(addMember, { member: member('org1'), name: 'New', roles: [] });
+    const sent = transaction(administrator, [joins], { chainId: CHAIN, validUntil: Date.now() + 60_000 });
+    expect(pool.admit(Date.now() - waitedMs, createAdmissionContext(chain.final, Date.now()), sent)).toMatchObject({
+      ok: true,
+    });
+    agreement.transactionsArrived([sent]);
+  }
+  return { agreement, store, chain, submit, stop, networkId, homes: created.nodes.map(each => each.home) };
 }
 
 it('no block becomes final before all writes that the engine has requested for it are durable', async () => {
@@ -90,7 +98,7 @@ it('no block becomes final before all writes that the engine has requested for i
   let durable = 0;
   /** How many writes were not durable yet when the first block became final. */
   let pendingWrites: number | null = null;
-  const { agreement, store, chain, pool, stop } = await createValidator('durable', 1, {
+  const { agreement, store, submit, stop } = await createValidator('durable', 1, {
     finalised() {
       pendingWrites ??= requested - durable;
     },
@@ -104,14 +112,29 @@ it('no block becomes final before all writes that the engine has requested for i
     durable++;
   });
   await agreement.start();
-  const joins = op(addMember, { member: member('org1'), name: 'New', roles: [] });
-  const sent = transaction(administrator, [joins], { chainId: CHAIN, validUntil: Date.now() + 60_000 });
-  expect(pool.admit(Date.now(), createAdmissionContext(chain.final, Date.now()), sent)).toMatchObject({ ok: true });
-  agreement.transactionsArrived([sent]);
+  submit();
   await waitUntil(() => pendingWrites !== null);
   expect([pendingWrites, durable > 0]).toEqual([0, true]);
   await stop();
 });
+
+it.each(['pbft', 'raft', 'paxos'])(
+  'no empty block follows a long round that has emptied the pool: %s',
+  async engine => {
+    const sizes: number[] = [];
+    const finalised: Ports['finalised'] = ({ block }) => void sizes.push(block.transactions.length);
+    const { agreement, store, chain, submit, stop } = await createValidator(`long-${engine}`, 1, { finalised }, engine);
+    const persist = store.persist;
+    vi.spyOn(store, 'persist').mockImplementation((...args) => persist(...args).then(() => sleep(100)));
+    const build = vi.spyOn(chain, 'buildInSteps');
+    await agreement.start();
+    submit(100);
+    await waitUntil(() => sizes.includes(1));
+    await sleep(300);
+    expect(build).toHaveBeenCalledTimes(sizes.indexOf(1) + 1);
+    await stop();
+  },
+);
 
 it('the engine’s clock starts at the network’s time, although it was read while the machine’s was an hour ahead', async () => {
   const hourMs = 3_600_000;
@@ -164,12 +187,9 @@ it('a miner whose clock is set back continues', async () => {
     fault = error;
   };
   const clock = createNetworkClock(500, crashQuorum, createLog({ level: 'silent' }), () => Date.now() - setBackMs);
-  const { agreement, chain, pool, stop } = await createValidator('miner', 1, { clock, fatal }, 'pow');
+  const { agreement, chain, submit, stop } = await createValidator('miner', 1, { clock, fatal }, 'pow');
   await agreement.start();
-  const joins = op(addMember, { member: member('org1'), name: 'New', roles: [] });
-  const sent = transaction(administrator, [joins], { chainId: CHAIN, validUntil: Date.now() + 60_000 });
-  expect(pool.admit(Date.now(), createAdmissionContext(chain.final, Date.now()), sent)).toMatchObject({ ok: true });
-  agreement.transactionsArrived([sent]);
+  submit();
   await waitUntil(() => chain.head.header.height > 0);
   setBackMs = 60_000;
   const { height } = chain.head.header;
