@@ -20,7 +20,7 @@ import { crc32 } from './checksum.ts';
 import { BUCKET, type Bucket, heightOf } from './database-keys.ts';
 import { makeDirectory, syncDirectory } from './directory.ts';
 import { diskFault, storeDamaged } from './fault.ts';
-import { withJitter } from './jitter.ts';
+import { levelOptions } from './level-options.ts';
 import { scratchAllocator } from './scratch.ts';
 
 /**
@@ -57,16 +57,6 @@ const UNUSED_KEY = Uint8Array.of(0xfe);
 /** Greater than every key in a table. It must not even be deleted: each flush would merge the table that says so. */
 const KEY_END = Uint8Array.of(0xff);
 const CHECKSUM_BYTES = 4;
-/**
- * Size of LevelDB's write buffer. Up to twice this is in use at once. A quarter of it would save 10 to 15 MB of memory,
- * but LevelDB would spend half as much time again on merging tables.
- */
-const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
-/**
- * LevelDB's cache of table blocks. Small, because data that is read often is cached above this layer: the state and the
- * latest blocks.
- */
-const CACHE_BYTES = 2 * 1024 * 1024;
 /**
  * Entries returned by one {@link Level.page}. Without it, a read could load an unbounded part of the database into
  * memory.
@@ -282,11 +272,7 @@ async function openDatabase(path: string): Promise<OpenDatabase> {
   const database = new Database<Uint8Array, Uint8Array>(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
-    writeBufferSize: withJitter(WRITE_BUFFER_BYTES),
-    cacheSize: CACHE_BYTES,
-    // Most data is signatures, keys and hashes, which hardly compress: it would cost 5 µs for each transaction and save
-    // a quarter.
-    compression: false,
+    ...levelOptions(),
   }) as OpenDatabase;
   await database.open();
   return database;
