@@ -196,6 +196,7 @@ export class BlockExecution {
       const keys = state.keysSince(checkpoint).filter(changesSenderRecord);
       this.#admission = { ...this.#admission, senders: senderCacheAfter(this.#admission.senders, keys) };
     }
+    state.releaseCheckpoints();
     return receipt;
   }
 

@@ -8,6 +8,7 @@ import { activeSet } from './modules/validators/active-set.ts';
 import { RULES_VERSION_PATH, rulesVersionOf } from './modules/validators/rules.ts';
 import { receiptsRoot } from './receipts.ts';
 import { senderCacheAfter } from './sender-cache.ts';
+import { withRecentWrites } from './state/recent-writes.ts';
 import { treeRoot, updateInSteps } from './state/tree.ts';
 import { transactionsRoot } from './transactions-root.ts';
 import { type Coroutine, runToCompletion } from './types/coroutine.ts';
@@ -43,7 +44,7 @@ export function* nextStateInSteps(
   executed: ExecutionResult,
   proposed: BlockAttributes,
 ): Coroutine<BlockState> {
-  const tree = yield* updateInSteps(parent.tree, executed.changes);
+  const tree = withRecentWrites(yield* updateInSteps(parent.tree, executed.changes), executed.changes);
   const validators = executed.changes.has(activeSet.path()) ? validatorsOf(tree) : parent.validators;
   const header: Header = {
     version: HEADER_VERSION,

@@ -118,6 +118,8 @@ export class Overlay implements StateReader {
   /** Undo log: which cell each write changed, and its previous content. */
   readonly #undoCells: Cell[] = [];
   readonly #undoContents: Content[] = [];
+  /** How many entries of the undo log are valid. The arrays keep their room for the next transaction. */
+  #undoCount = 0;
 
   /** Creates an empty overlay. `base` must not change while it is used. */
   constructor(base: StateReader) {
@@ -159,18 +161,18 @@ export class Overlay implements StateReader {
    * ones.
    */
   checkpoint(): number {
-    return this.#undoCells.length;
+    return this.#undoCount;
   }
 
   /** Returns whether a key for which `matches` returns true was written since `checkpoint`. */
   wroteSince(checkpoint: number, matches: (key: string) => boolean): boolean {
-    for (let i = checkpoint; i < this.#undoCells.length; i++) if (matches(this.#undoCells[i]!.key)) return true;
+    for (let i = checkpoint; i < this.#undoCount; i++) if (matches(this.#undoCells[i]!.key)) return true;
     return false;
   }
 
   /** Returns the key of each write since `checkpoint`. */
   keysSince(checkpoint: number): string[] {
-    return this.#undoCells.slice(checkpoint).map(each => each.key);
+    return this.#undoCells.slice(checkpoint, this.#undoCount).map(each => each.key);
   }
 
   /**
@@ -178,8 +180,8 @@ export class Overlay implements StateReader {
    * {@link FEW_WRITES_BYTES_MAX}, so they need not be measured.
    */
   hasFewWritesSince(checkpoint: number): boolean {
-    if (this.#undoCells.length - checkpoint > FEW_WRITES) return false;
-    for (let i = checkpoint; i < this.#undoCells.length; i++)
+    if (this.#undoCount - checkpoint > FEW_WRITES) return false;
+    for (let i = checkpoint; i < this.#undoCount; i++)
       if (this.#undoCells[i]!.content.knownLength() > SHORT_BYTES) return false;
     return true;
   }
@@ -187,7 +189,7 @@ export class Overlay implements StateReader {
   /** Returns the size of all net changes since `checkpoint`. */
   changesSince(checkpoint: number): ChangeSizes {
     const before = new Map<Cell, Content>();
-    for (let i = checkpoint; i < this.#undoCells.length; i++)
+    for (let i = checkpoint; i < this.#undoCount; i++)
       if (!before.has(this.#undoCells[i]!)) before.set(this.#undoCells[i]!, this.#undoContents[i]!);
     let [entries, replacedBytes, writtenBytes] = [0, 0, 0];
     for (const [{ key, content }, old] of before) {
@@ -200,7 +202,15 @@ export class Overlay implements StateReader {
   }
 
   rollback(checkpoint: number): void {
-    while (this.#undoCells.length > checkpoint) this.#undoCells.pop()!.content = this.#undoContents.pop()!;
+    while (this.#undoCount > checkpoint) {
+      const last = --this.#undoCount;
+      this.#undoCells[last]!.content = this.#undoContents[last]!;
+    }
+  }
+
+  /** Invalidates all checkpoints, so that the undo log does not grow with each transaction of a block. */
+  releaseCheckpoints(): void {
+    this.#undoCount = 0;
   }
 
   /** Returns all entries that differ from the base, in order of first write. */
@@ -225,8 +235,9 @@ export class Overlay implements StateReader {
 
   #cellOf(key: string): Cell {
     this.meter.countAccess();
-    if (this.#newer?.key === key) return this.#newer;
-    if (this.#older?.key === key) return this.#older;
+    // With `?.` the comparisons would also see undefined, and be compiled for any type instead of strings.
+    if (this.#newer !== null && this.#newer.key === key) return this.#newer;
+    if (this.#older !== null && this.#older.key === key) return this.#older;
     this.#older = this.#newer;
     this.#newer = this.#find(key);
     return this.#newer;
@@ -249,8 +260,8 @@ export class Overlay implements StateReader {
       this.#written.push(cell);
     }
     this.meter.weighWrite(cell.content.knownLength(), content.knownLength());
-    this.#undoCells.push(cell);
-    this.#undoContents.push(cell.content);
+    this.#undoCells[this.#undoCount] = cell;
+    this.#undoContents[this.#undoCount++] = cell.content;
     cell.content = content;
   }
 }

@@ -40,7 +40,7 @@ export interface Tree {
   /** Null if there are no entries. */
   readonly node: Node | null;
   readonly digest: Digest;
-  /** Returns a copy of the value of a key, or null if there is none. */
+  /** Returns the value of a key, or null if there is none. Never modify it. */
   get(key: string): Bytes | null;
 }
 

@@ -22,6 +22,19 @@ describe('an overlay', () => {
     expect(base.get('a')).toEqual(utf8('1'));
   });
 
+  test('keeps the writes of released checkpoints, and neither reports nor rolls them back', () => {
+    const state = new Overlay(base);
+    for (const key of ['a', 'b', 'c']) state.set(key, utf8('kept'));
+    state.releaseCheckpoints();
+    const checkpoint = state.checkpoint();
+    state.set('a', null);
+    expect(state.keysSince(checkpoint)).toEqual(['a']);
+    expect(state.wroteSince(checkpoint, key => key === 'b')).toBe(false);
+    expect(state.changesSince(checkpoint).entries).toBe(1);
+    state.rollback(checkpoint);
+    expect([...state.writes()]).toEqual(['a', 'b', 'c'].map(key => [key, utf8('kept')]));
+  });
+
   test('rolls back to a checkpoint, including deletions and first writes', () => {
     const state = new Overlay(base);
     state.set('a', utf8('kept'));
