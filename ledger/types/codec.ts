@@ -268,6 +268,16 @@ export const packedList = (length: number, max: number): Codec<Bytes> => ({
   },
 });
 
+function textOf(encoded: Bytes, accepts: (value: string) => boolean): string {
+  const value = fromUtf8(encoded) ?? failDecode('text is not UTF-8');
+  return accepts(value) ? value : failDecode('text of a wrong form');
+}
+
+function readTextLength(reader: Reader, max: number): number {
+  const length = reader.varint();
+  return length > max ? reader.fail(`text longer than ${max} bytes`) : length;
+}
+
 /** How many short texts each text codec interns. Most texts are names of a few chains, operations or tokens. */
 const INTERNED_TEXTS = 64;
 const INTERNED_BYTES_MAX = 64;
@@ -277,10 +287,7 @@ const INTERNED_BYTES_MAX = 64;
  * describes accepted texts in error messages. Text with a lone surrogate has no UTF-8 encoding and cannot be written.
  */
 export function text(max: number, accepts: (value: string) => boolean = () => true, form = ''): Codec<string> {
-  const texts = createInterner(INTERNED_TEXTS, Math.min(max, INTERNED_BYTES_MAX), encoded => {
-    const value = fromUtf8(encoded) ?? failDecode('text is not UTF-8');
-    return accepts(value) ? value : failDecode('text of a wrong form');
-  });
+  const texts = createInterner(INTERNED_TEXTS, Math.min(max, INTERNED_BYTES_MAX), encoded => textOf(encoded, accepts));
   return {
     write(writer, value) {
       if (value.length <= max && accepts(value) && writer.ascii(value)) return;
@@ -290,13 +297,15 @@ export function text(max: number, accepts: (value: string) => boolean = () => tr
       writer.varint(encoded.length);
       writer.raw(encoded);
     },
-    read(reader) {
-      const length = reader.varint();
-      if (length > max) reader.fail(`text longer than ${max} bytes`);
-      return reader.interned(texts, length);
-    },
+    read: reader => reader.interned(texts, readTextLength(reader, max)),
   };
 }
+
+/** Same as {@link text}, and faster for texts that rarely repeat. */
+export const uninternedText = (max: number, accepts: (value: string) => boolean, form: string): Codec<string> => ({
+  ...text(max, accepts, form),
+  read: reader => textOf(reader.view(readTextLength(reader, max)), accepts),
+});
 
 /** At most `max` items, preceded by their number. */
 export function list<T>(item: Codec<T>, max: number): Codec<readonly T[]> {

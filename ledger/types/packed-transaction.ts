@@ -12,7 +12,6 @@ import { type Bytes, compareText, placeLongLived } from './bytes.ts';
 import { ascending, type Codec, type Decoder, decodeInPlace } from './codec.ts';
 import { retainHiddenClass } from './hidden-class.ts';
 import { type ChainId, type Hash, type Millis, type PublicKey, publicKey, type TransactionId } from './ids.ts';
-import type { Reader } from './reader.ts';
 import { costOfSignatures } from './signature-cost.ts';
 import {
   bodyFields,
@@ -32,31 +31,36 @@ import {
   transactionBody,
 } from './transaction.ts';
 
-/** Reads a text and skips the bytes that follow it. */
-const skipping = <T>(text: Codec<T>, lengthOf: (reader: Reader) => number): Codec<T> => ({
+/** A codec that skips a part of what it reads. */
+const skipping = <T>(read: Decoder<T>['read']): Codec<T> => ({
   write: () => assert(false, 'skipped bytes cannot be written'),
-  read(reader) {
-    const value = text.read(reader);
-    reader.skip(lengthOf(reader));
-    return value;
-  },
+  read,
 });
 
-const kinds = operationList(
-  skipping(operationFields.kind, reader => {
+const operationOutlines = operationList(
+  skipping(reader => {
+    const kind = operationFields.kind.read(reader);
     const length = reader.varint();
-    return length > TRANSACTION_BYTES_MAX ? reader.fail(`more than ${TRANSACTION_BYTES_MAX} bytes`) : length;
+    if (length > TRANSACTION_BYTES_MAX) reader.fail(`more than ${TRANSACTION_BYTES_MAX} bytes`);
+    return { kind, payloadAt: reader.skip(length) };
   }),
 );
 
 const signers = ascending(
-  skipping(publicKey, () => SIGNATURE_BYTES),
+  skipping(reader => {
+    const key = publicKey.read(reader);
+    reader.skip(SIGNATURE_BYTES);
+    return key;
+  }),
   SIGNATURES_MAX,
   compareText,
 );
 
 /** A transaction that is known to be well-formed, with the offsets of its parts. */
 export interface Outline extends Omit<TransactionSummary, 'operations'> {
+  /** The kind of the operation, if there is exactly one. */
+  readonly soleKind: string | null;
+  /** Where the payload of that operation begins, or else the list of operations. Either ends with the body. */
   readonly operationsAt: number;
   readonly bodyLength: number;
 }
@@ -71,7 +75,8 @@ export const outline: Decoder<Outline> = {
     reader.skip(SALT_BYTES);
     const after = bodyFields.after.read(reader);
     const operationsAt = reader.offset - start;
-    const operationCount = kinds.read(reader).length;
+    const operations = operationOutlines.read(reader);
+    const sole = operations.length === 1 ? operations[0]! : null;
     const bodyLength = reader.offset - start;
     const keys = signers.read(reader);
     return {
@@ -79,8 +84,9 @@ export const outline: Decoder<Outline> = {
       sender,
       validUntil,
       after,
-      operationsAt,
-      operationCount,
+      soleKind: sole === null ? null : sole.kind,
+      operationsAt: sole === null ? operationsAt : sole.payloadAt - start,
+      operationCount: operations.length,
       bodyLength,
       signatureCount: keys.length,
       signatureCost: costOfSignatures(keys),
@@ -104,6 +110,7 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   declare readonly soleKey: PublicKey | null;
   readonly #memory: Bytes;
   readonly #start: number;
+  readonly #soleKind: string | null;
   readonly #operationsAt: number;
   declare readonly bodyLength: number;
 
@@ -124,6 +131,7 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
     this.soleKey = parts.soleKey;
     this.#memory = memory;
     this.#start = start;
+    this.#soleKind = parts.soleKind;
     this.#operationsAt = parts.operationsAt;
     this.bodyLength = parts.bodyLength;
   }
@@ -133,7 +141,7 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   }
 
   get bytes(): Bytes {
-    return this.#memory.subarray(this.#start, this.#start + this.size);
+    return this.#view(0, this.size);
   }
 
   get body(): TransactionBody {
@@ -141,11 +149,19 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   }
 
   get operations(): readonly Operation[] {
-    return this.#part(bodyFields.operations, this.#operationsAt, this.bodyLength);
+    const kind = this.#soleKind;
+    if (kind === null) return this.#part(bodyFields.operations, this.#operationsAt, this.bodyLength);
+    return [{ kind, payload: this.#view(this.#operationsAt, this.bodyLength) }];
   }
 
   get signatures(): readonly KeySignature[] {
-    return this.#part(signatures, this.bodyLength, this.size);
+    const key = this.soleKey;
+    if (key === null) return this.#part(signatures, this.bodyLength, this.size);
+    return [{ key, signature: this.#view(this.size - SIGNATURE_BYTES, this.size) }];
+  }
+
+  #view(from: number, to: number): Bytes {
+    return this.#memory.subarray(this.#start + from, this.#start + to);
   }
 
   #part<T>(codec: Decoder<T>, from: number, to: number): T {
@@ -155,6 +171,6 @@ export class PackedTransaction extends EncodedTransaction implements IdentifiedT
   }
 }
 
-const blank = { chainId: '', sender: '', validUntil: 2 ** 40, after: null, soleKey: null };
+const blank = { chainId: '', sender: '', validUntil: 2 ** 40, after: null, soleKey: null, soleKind: null };
 const counts = { operationCount: 0, signatureCount: 0, signatureCost: 0, operationsAt: 0, bodyLength: 0 };
 retainHiddenClass(new PackedTransaction(new Uint8Array(1), { ...blank, ...counts } as never, '' as never, '' as never));

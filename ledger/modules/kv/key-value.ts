@@ -6,7 +6,7 @@
 import type { StateReader } from '../../state/overlay.ts';
 import { isAddress } from '../../types/address.ts';
 import type { Bytes } from '../../types/bytes.ts';
-import { bytes, option, struct, text, uint, union } from '../../types/codec.ts';
+import { bytes, option, struct, uint, uninternedText, union } from '../../types/codec.ts';
 import { type MemberId, type Millis, memberId, millis } from '../../types/ids.ts';
 import { memberExists } from '../members/member.ts';
 import { type Context, entry, hotEntry, type ModuleState, type Refusal, refuse } from '../operation.ts';
@@ -21,7 +21,7 @@ export const TTL_MS_MAX = 366 * 24 * 60 * 60 * 1_000;
 export const KEY_PATTERN = /^[!-~]{1,200}$/;
 export const KEY_FORM = `1 to ${KEY_BYTES_MAX} printable ASCII characters without spaces`;
 export const isKey = (value: string): boolean => KEY_PATTERN.test(value);
-export const key = text(KEY_BYTES_MAX, isKey, KEY_FORM);
+export const key = uninternedText(KEY_BYTES_MAX, isKey, KEY_FORM);
 export const value = bytes(VALUE_BYTES_MAX);
 export const ttl = uint(TTL_MS_MAX);
 
