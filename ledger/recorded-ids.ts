@@ -72,9 +72,10 @@ const INDEX_CHUNKS_MIN = 4;
 const SLOTS_PER_ID = 4 / 3;
 /**
  * Entries moved from the old to the new index for each added id. A new index has room for half as many new ids as there
- * are old ones. With more than two moves for each, the old index is done before the new one is full.
+ * are old ones. With more than two moves for each, the old index is done before the new one is full. Until then
+ * every look-up searches both.
  */
-const MOVES_PER_ADD = 4;
+const MOVES_PER_ADD = 16;
 const PROBES_MAX = 512;
 /** Without it, a sender could make every look-up of an id read hundreds of chunks. */
 export const SAME_TAGS_MAX = 4;
@@ -129,9 +130,7 @@ export function createRecordedIds(store = keepInMemory, chunkIds = CHUNK_IDS): R
     return position === undefined || position < oldest ? NOT_FOUND : position;
   }
 
-  function findPosition(id: TransactionId): number {
-    const firstWord = wordOf(id, 0);
-    const secondWord = wordOf(id, 1);
+  function findPosition(id: TransactionId, firstWord: number, secondWord: number): number {
     const position = findInIndex(index, id, firstWord, secondWord);
     return position === NOT_FOUND && oldIndex !== null ? findInIndex(oldIndex, id, firstWord, secondWord) : position;
   }
@@ -139,6 +138,7 @@ export function createRecordedIds(store = keepInMemory, chunkIds = CHUNK_IDS): R
   function append(id: TransactionId): void {
     const at = offsetInChunk(end) * ID_WORDS;
     for (let i = 0; i < ID_WORDS; i++) tail[at + i] = wordOf(id, i);
+    assert(findPosition(id, tail[at]!, tail[at + 1]!) === NOT_FOUND, 'an id is recorded twice within the window');
     addToIndex(end++);
     if (offsetInChunk(end) > 0) return;
     chunks.push(store(tail));
@@ -186,12 +186,11 @@ export function createRecordedIds(store = keepInMemory, chunkIds = CHUNK_IDS): R
       return end - oldest;
     },
     get(id) {
-      const position = findPosition(id);
+      const position = findPosition(id, wordOf(id, 0), wordOf(id, 1));
       return position === NOT_FOUND ? undefined : timeAt(position);
     },
     add(id, time) {
       assert(id.length === ID_DIGITS, 'not an id');
-      assert(findPosition(id) === NOT_FOUND, 'an id is recorded twice within the window');
       makeRoom();
       if (runs.at(-1)?.time !== time) runs.push({ start: end, time });
       append(id);
