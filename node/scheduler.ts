@@ -220,12 +220,17 @@ export async function runInSlices<T>({ steps, isWanted, onDone }: Task<T>): Prom
   }
 }
 
+/** Shorter steps are joined: each yield resumes several coroutines, and reads the clock twice more. */
+const JOINED_STEPS_MS = 0.25;
+
 /** Runs `steps` for at most `limitMs`, not counting pauses, then abandons them. Returns whether they have ended. */
 export function* withTimeLimit(steps: Coroutine<void>, limitMs: number): Coroutine<boolean> {
   for (let leftMs = limitMs; leftMs > 0; ) {
     const since = performance.now();
-    if (steps.next().done) return true;
-    leftMs -= performance.now() - since;
+    let usedMs = 0;
+    for (; usedMs < Math.min(leftMs, JOINED_STEPS_MS); usedMs = performance.now() - since)
+      if (steps.next().done) return true;
+    leftMs -= usedMs;
     yield;
   }
   return false;
