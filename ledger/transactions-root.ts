@@ -4,7 +4,7 @@ import type { Block, IdentifiedBlock } from './types/block.ts';
 import type { Bytes } from './types/bytes.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { Hash } from './types/ids.ts';
-import { type IdentifiedTransaction, LEAF_BYTES, leavesOf } from './types/transaction.ts';
+import { cachedLeaves, type IdentifiedTransaction, LEAF_BYTES } from './types/transaction.ts';
 
 /** Computes the transactions root from concatenated leaves. */
 export const rootOfLeaves = (leaves: Bytes): Hash =>
@@ -19,7 +19,7 @@ const roots = new WeakMap<readonly IdentifiedTransaction[], Hash>();
 export function transactionsRoot(transactions: readonly IdentifiedTransaction[]): Hash {
   let root = roots.get(transactions);
   if (root === undefined) {
-    root = rootOfLeaves(leavesOf(transactions));
+    root = rootOfLeaves(cachedLeaves(transactions));
     roots.set(transactions, root);
   }
   return root;

@@ -7,7 +7,7 @@ import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from './block.ts';
 import type { Bytes } from './bytes.ts';
 import { type Codec, packedList, struct } from './codec.ts';
 import { type Header, header } from './header.ts';
-import { LEAF_BYTES, leavesOf } from './transaction.ts';
+import { cachedLeaves, LEAF_BYTES } from './transaction.ts';
 
 export interface CompactBlock {
   readonly header: Header;
@@ -25,5 +25,5 @@ export const compactBlock: Codec<CompactBlock> = struct({
 
 export const compactOf = ({ header, transactions }: Omit<IdentifiedBlock, 'id'>): CompactBlock => ({
   header,
-  leaves: leavesOf(transactions),
+  leaves: cachedLeaves(transactions),
 });

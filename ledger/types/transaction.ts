@@ -1,5 +1,6 @@
 import type { Address } from './address.ts';
 import { ADDRESS_BYTES, address } from './address.ts';
+import { assert } from './assert.ts';
 import type { Bytes } from './bytes.ts';
 import { compareText, concatBytes, EMPTY, writeHex } from './bytes.ts';
 import { ascending, bytes, type Codec, encode, fixed, list, mapped, option, struct, text } from './codec.ts';
@@ -242,9 +243,21 @@ export const leafOf = (transaction: Pick<IdentifiedTransaction, 'id' | 'signatur
 export function leavesOf(transactions: readonly Pick<IdentifiedTransaction, 'id' | 'signaturesHash'>[]): Bytes {
   const leaves = new Uint8Array(LEAF_BYTES * transactions.length);
   for (let i = 0; i < transactions.length; i++) {
-    writeHex(transactions[i]!.id, leaves, LEAF_BYTES * i);
+    assert(writeHex(transactions[i]!.id, leaves, LEAF_BYTES * i), 'an id is not hexadecimal');
     writeHex(transactions[i]!.signaturesHash, leaves, LEAF_BYTES * i + HASH_LENGTH);
   }
+  return leaves;
+}
+
+const leavesByList = new WeakMap<readonly IdentifiedTransaction[], Bytes>();
+
+/**
+ * Same as {@link leavesOf}, cached by list: the root, the compact form and the index of a block all need them. Never
+ * modify the list afterwards. A caller that has the leaves already passes them as `known`.
+ */
+export function cachedLeaves(transactions: readonly IdentifiedTransaction[], known?: Bytes): Bytes {
+  const leaves = leavesByList.get(transactions) ?? known ?? leavesOf(transactions);
+  leavesByList.set(transactions, leaves);
   return leaves;
 }
 

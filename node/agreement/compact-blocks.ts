@@ -10,9 +10,8 @@ import type { Mempool } from '../../ledger/mempool.ts';
 import { rememberTransactionsRoot, rootOfLeaves } from '../../ledger/transactions-root.ts';
 import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { CompactBlock } from '../../ledger/types/compact-block.ts';
-import type { Header } from '../../ledger/types/header.ts';
 import type { BlockId, Hash, Height, TransactionId } from '../../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { cachedLeaves, type IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
 import type { BlockSender } from './held-blocks.ts';
@@ -57,9 +56,8 @@ export interface CompactBlocks {
   prune(head: Height): void;
 }
 
-interface Incomplete {
+interface Incomplete extends CompactBlock {
   readonly id: BlockId;
-  readonly header: Header;
   readonly from: BlockSender;
   readonly found: (IdentifiedTransaction | null)[];
   /** The size of the transactions in `found`. */
@@ -130,9 +128,10 @@ export function createCompactBlocks(
     return missing.delete(transaction.id);
   }
 
-  function assemble({ id, header, found }: Incomplete): IdentifiedBlock {
+  function assemble({ id, header, leaves, found }: Incomplete): IdentifiedBlock {
     const transactions = found as readonly IdentifiedTransaction[];
     rememberTransactionsRoot(transactions, header.transactionsRoot);
+    cachedLeaves(transactions, leaves);
     return { id, header, transactions };
   }
 
@@ -160,7 +159,7 @@ export function createCompactBlocks(
     if (ids.size < count) return 'mismatch';
     const bytes = found.reduce((sum, each) => sum + (each?.size ?? 0), 0);
     if (bytes > limits.blockBytesMax) return 'oversized';
-    const block: Incomplete = { id, header, from, found, bytes, missing };
+    const block: Incomplete = { id, header, leaves, from, found, bytes, missing };
     if (missing.size === 0) return assemble(block);
     keep(block);
     return 'incomplete';

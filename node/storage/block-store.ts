@@ -4,7 +4,6 @@
  */
 import { blockId, identify, identifyAll } from '../../ledger/crypto/ids.ts';
 import { encodeReceipts } from '../../ledger/receipts.ts';
-import { assert } from '../../ledger/types/assert.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
@@ -23,7 +22,13 @@ import { type Header, header } from '../../ledger/types/header.ts';
 import { type BlockId, HASH_LENGTH, type Height, height, type TransactionId } from '../../ledger/types/ids.ts';
 import type { Reader } from '../../ledger/types/reader.ts';
 import { type Receipt, receipt, skipReceipt } from '../../ledger/types/receipt.ts';
-import { type IdentifiedTransaction, skipTransaction, transaction } from '../../ledger/types/transaction.ts';
+import {
+  cachedLeaves,
+  type IdentifiedTransaction,
+  LEAF_BYTES,
+  skipTransaction,
+  transaction,
+} from '../../ledger/types/transaction.ts';
 import { BUCKET, forEachHashKey, heightKey, heightOf, idKey } from './database-keys.ts';
 import { storeDamaged } from './fault.ts';
 import { type EncodedList, type LazyList, lazyList } from './lazy-list.ts';
@@ -89,9 +94,7 @@ export const encodeBlock = (block: IdentifiedBlock): EncodedBlock => ({
 const positionKey = new Uint8Array(1 + HASH_LENGTH).fill(BUCKET.transaction);
 
 function forEachPositionKey({ transactions }: IdentifiedBlock, visit: (index: number) => void): void {
-  const ids = fromHex(transactions.map(each => each.id).join(''));
-  assert(ids?.length === HASH_LENGTH * transactions.length, 'an id is not hexadecimal');
-  forEachHashKey(positionKey, HASH_LENGTH, ids, visit);
+  forEachHashKey(positionKey, HASH_LENGTH, cachedLeaves(transactions), visit, LEAF_BYTES);
 }
 
 /** Stores a header by height, and its height by block id. */

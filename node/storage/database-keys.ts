@@ -47,13 +47,20 @@ export function idKey(bucket: Bucket, id: string): Bytes {
 
 /**
  * Writes the first `length` bytes of each of the concatenated hashes to `key`, after its bucket, and calls `visit` with
- * the index of the hash. The keys come nearly in ascending order, in which the database inserts them faster.
+ * the index of the hash. The keys come nearly in ascending order, in which the database inserts them faster. A hash
+ * begins every `stride` bytes.
  */
-export function forEachHashKey(key: Bytes, length: number, hashes: Bytes, visit: (index: number) => void): void {
-  const leading = new Uint16Array(hashes.length / HASH_LENGTH);
-  for (let i = 0; i < leading.length; i++) leading[i] = (hashes[HASH_LENGTH * i]! << 8) | hashes[HASH_LENGTH * i + 1]!;
+export function forEachHashKey(
+  key: Bytes,
+  length: number,
+  hashes: Bytes,
+  visit: (index: number) => void,
+  stride = HASH_LENGTH,
+): void {
+  const leading = new Uint16Array(hashes.length / stride);
+  for (let i = 0; i < leading.length; i++) leading[i] = (hashes[stride * i]! << 8) | hashes[stride * i + 1]!;
   for (const index of approximateOrder(leading)) {
-    for (let i = 0; i < length; i++) key[1 + i] = hashes[HASH_LENGTH * index + i]!;
+    for (let i = 0; i < length; i++) key[1 + i] = hashes[stride * index + i]!;
     visit(index);
   }
 }
