@@ -37,6 +37,8 @@ const NODE_ENVIRONMENT = {
   MALLOC_ARENA_MAX: '1',
   MALLOC_MMAP_THRESHOLD_: String(4 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
+  // Transparent huge pages for that memory, from glibc 2.35 on: indexes and waiting transactions are read at random.
+  GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1',
 };
 
 const ROOT = path.join(path.dirname(fileURLToPath(import.meta.url)), '..');
