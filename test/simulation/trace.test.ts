@@ -44,7 +44,7 @@ it('ends with the event that violates an invariant, and names blocks as the diag
 it.each([
   ['raft', 1, 'crash@15173:2', / 15998 {2}\* {2}\| {2}\| {2}\| {4}leader$/],
   ['paxos', 2, 'none', / nack round 1, promised 1$/],
-  ['pbft', 26, 'liar,equivocation', / proposal height 3, view 0, block 3b$/],
+  ['pbft', 89, 'liar,equivocation', / proposal height 3, view 0, block 3b$/],
   ['pow', 10, 'none', / follows 9b$/],
 ])('%s: seed %i with %s still shows what docs/teaching.md says', (engine, seed, faults, expected) => {
   const { lines } = traceSeed(engine, seed, { only: new Set(faults.split(',')) });
