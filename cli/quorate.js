@@ -23,6 +23,8 @@ const NODE_FLAGS = [
   // more than that, and marking would never stop. `node start` sets a slightly lower, random value. It cannot be chosen
   // here, because the compile cache is only valid for one set of flags.
   '--heap-growing-percent=110',
+  // V8 would otherwise create receipts in the old generation, because they live as long as their block is undecided.
+  '--no-allocation-site-pretenuring',
   // Give the garbage collector and the compiler half of the cores, and leave the rest for work that clients and other
   // nodes wait for.
   `--v8-pool-size=${Math.max(1, Math.min(V8_THREADS_MAX, Math.floor(os.availableParallelism() / 2)))}`,

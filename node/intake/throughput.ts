@@ -6,18 +6,23 @@ import type { Millis } from '../../ledger/types/ids.ts';
 import { summaryOf, type Transaction } from '../../ledger/types/transaction.ts';
 
 /**
- * Transactions that may wait for a block before clients are told to come back: as many as blocks recorded within the
+ * Transactions that may wait for a block before clients are told to come back: up to what blocks recorded within the
  * window, and at least the minimum. Without it, a node admits more than the network records until its pool is full, and
  * all nodes are busy with transactions that only wait.
  */
 export const THROUGHPUT_WINDOW_MS = 1_000;
 export const BACKLOG_MIN = 4_000;
+/**
+ * Half of the window is enough if that fills this many blocks. Transactions that wait longer have left the processor's
+ * cache, and the garbage collector has more to mark. Distant validators make few blocks, and need the whole window.
+ */
+const BACKLOG_BLOCKS = 4;
 
 export interface Throughput {
   /** Records the transactions of a final block. */
   recordBlock(transactions: readonly Transaction[]): void;
   /**
-   * Returns how many transactions may wait for a block: as many as were recorded within the window, and at least what a
+   * Returns how many transactions may wait for a block: half to all of those recorded in the window, and at least what a
    * network needs to get up to speed. More would only wait longer, and take time from building blocks.
    */
   backlogMax(): number;
@@ -44,7 +49,8 @@ export function createThroughput(): Throughput {
     },
     backlogMax() {
       dropOldBlocks();
-      return Math.max(BACKLOG_MIN, recorded);
+      const forBlocks = Math.min(recorded, BACKLOG_BLOCKS * (blocks.at(-1)?.cost ?? 0));
+      return Math.max(BACKLOG_MIN, Math.ceil(recorded / 2), forBlocks);
     },
   };
 }

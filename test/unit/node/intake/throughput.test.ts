@@ -14,13 +14,17 @@ describe('the number of transactions that may wait for a block', () => {
     expect(createThroughput().backlogMax()).toBe(BACKLOG_MIN);
   });
 
-  it('is the number recorded within the window, if that is above the minimum', () => {
+  it.each([
+    ['all of the window if that has few blocks', 2, 2],
+    ['four blocks if the window has more', 5, 4],
+    ['half of the window if that has many blocks', 20, 10],
+  ])('is %s', (_, blocksInWindow, expectedBlocks) => {
     const throughput = createThroughput();
-    for (let i = 0; i < 10; i++) {
+    for (let i = 0; i < 2 * blocksInWindow; i++) {
       throughput.recordBlock(block(BACKLOG_MIN));
-      vi.advanceTimersByTime(THROUGHPUT_WINDOW_MS / 5);
+      vi.advanceTimersByTime(THROUGHPUT_WINDOW_MS / blocksInWindow);
     }
-    expect(throughput.backlogMax()).toBe(5 * BACKLOG_MIN);
+    expect(throughput.backlogMax()).toBe(expectedBlocks * BACKLOG_MIN);
     vi.advanceTimersByTime(2 * THROUGHPUT_WINDOW_MS);
     expect(throughput.backlogMax()).toBe(BACKLOG_MIN);
     throughput.recordBlock(block(2 * BACKLOG_MIN));
