@@ -3,6 +3,7 @@
  * records rarely change. The cache is passed on from block to block, on all branches, until a block changes a member or
  * a node. Accounts that a block has changed are left out of it.
  */
+
 import { ACCOUNT_PREFIX, type Account, accounts, senderOf } from './modules/members/account.ts';
 import { MEMBER_PREFIX } from './modules/members/member.ts';
 import { NODE_PREFIX, nodes } from './modules/members/network-node.ts';
@@ -11,6 +12,7 @@ import { hasOfflineList, senderOfOfflineList } from './offline-transactions.ts';
 import type { StateReader } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import type { MemberId, PublicKey } from './types/ids.ts';
+import { BoundedMap } from './types/support/bounded-map.ts';
 
 export interface SenderState {
   readonly account: Account;
@@ -30,7 +32,7 @@ export interface SenderState {
 /** Valid for the state that it was created for, and for those to which {@link senderCacheAfter} has passed it on. */
 export interface SenderCache {
   /** By address; null if there is no such account. */
-  readonly records: Map<Address, SenderState | null>;
+  readonly records: BoundedMap<Address, SenderState | null>;
   /**
    * Accounts for which a block that passed this cache on has stored the id of an offline transaction. None may be
    * removed: its record could be read again from a state before that block, and the id would be overlooked after it.
@@ -45,12 +47,15 @@ export interface SenderCache {
 }
 
 /**
- * A client can send transactions from any number of unknown addresses. Without this bound they would fill the memory.
+ * Some 30 MB, and more senders than one member can have in the mempool, so that a record lasts from admission to
+ * execution. Without a bound, transactions from unknown addresses would fill the memory.
  */
-const SENDERS_MAX = 20_000;
+export const RECORDS_MAX = 65_536;
+/** The bound of the other parts. */
+const ENTRIES_MAX = 20_000;
 
 export const createSenderCache = (): SenderCache => ({
-  records: new Map(),
+  records: new BoundedMap(RECORDS_MAX),
   offlineSenders: new Set(),
   changedAccounts: new Set(),
   uncachedReads: 0,
@@ -63,10 +68,7 @@ export function cachedSenderState(cache: SenderCache, state: StateReader, addres
   if (cached !== undefined) return cached;
   const senderState = readSenderState(cache, state, address);
   if (cache.changedAccounts.has(address)) cache.uncachedReads++;
-  else {
-    if (records.size >= SENDERS_MAX) records.clear();
-    records.set(address, senderState);
-  }
+  else records.set(address, senderState);
   return senderState;
 }
 
@@ -83,7 +85,7 @@ export function memberOfNode({ nodeOwners }: SenderCache, state: StateReader, ke
   if (cached !== undefined) return cached;
   const node = nodes.get(state, key);
   if (node === null) return key;
-  if (nodeOwners.size < SENDERS_MAX) nodeOwners.set(key, node.member);
+  if (nodeOwners.size < ENTRIES_MAX) nodeOwners.set(key, node.member);
   return node.member;
 }
 
@@ -109,7 +111,7 @@ const isWornOut = ({ records, uncachedReads }: SenderCache): boolean => uncached
  */
 export function senderCacheAfter(cache: SenderCache, keys: Iterable<string>): SenderCache {
   const { records, offlineSenders, changedAccounts } = cache;
-  if (isWornOut(cache) || offlineSenders.size + changedAccounts.size >= SENDERS_MAX) return createSenderCache();
+  if (isWornOut(cache) || offlineSenders.size + changedAccounts.size >= ENTRIES_MAX) return createSenderCache();
   for (const key of keys) {
     const offlineSender = senderOfOfflineList(key);
     if (offlineSender !== null && !offlineSenders.has(offlineSender)) {

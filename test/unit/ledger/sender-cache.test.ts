@@ -12,7 +12,13 @@ import { updateMember } from '../../../ledger/modules/members/update-member.ts';
 import type { Role } from '../../../ledger/modules/operation.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-import { cachedSenderState, createSenderCache, memberOfNode, senderCacheAfter } from '../../../ledger/sender-cache.ts';
+import {
+  cachedSenderState,
+  createSenderCache,
+  memberOfNode,
+  RECORDS_MAX,
+  senderCacheAfter,
+} from '../../../ledger/sender-cache.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { ok } from '../../../ledger/types/errors.ts';
@@ -156,14 +162,13 @@ describe('the sender cache', () => {
     expect(memberOfNode(before, { get: () => expect.unreachable() }, key(50))).toBe('org1');
   });
 
-  it('is bounded, whatever number of addresses clients use', () => {
+  it('forgets only the oldest record for each one beyond its bound', () => {
     const cache = createSenderCache();
-    let most = 0;
-    for (let i = 0; i < 25_000; i++) {
-      cachedSenderState(cache, net.start.tree, `qr1${i}` as Address);
-      most = Math.max(most, cache.records.size);
-    }
-    expect(most).toBe(20_000);
+    const [first, second] = [alice, clerk].map(({ address }) => cachedSenderState(cache, net.start.tree, address));
+    for (let i = 1; i < RECORDS_MAX; i++) cachedSenderState(cache, net.start.tree, `qr1${i}` as Address);
+    expect(cache.records.size).toBe(RECORDS_MAX);
+    expect(cachedSenderState(cache, { get: () => expect.unreachable() }, clerk.address)).toBe(second);
+    expect(cachedSenderState(cache, net.start.tree, alice.address)).not.toBe(first);
   });
 
   it('has the accounts and roles of each state, whichever branches were executed or abandoned', () => {
@@ -245,7 +250,7 @@ describe('the sender cache', () => {
     expect(state.senders).toBe(start.senders);
     expect(laterRefusal(state, sent)).toBe('DUPLICATE');
     for (const first of [start, sibling, state]) {
-      start.senders.records.clear();
+      for (const [address] of start.senders.records) start.senders.records.delete(address);
       cachedStates(first);
       expect([start, sibling, state].map(each => laterRefusal(each, sent))).toEqual([null, null, 'DUPLICATE']);
     }
