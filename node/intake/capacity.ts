@@ -46,7 +46,7 @@ interface Check {
 export const mayExceedShare = (pool: Mempool, sender: Sender, body: Pick<TransactionBody, 'operations'>): boolean =>
   pool.costBySender(sender.address) < URGENT_COST_MAX && isUrgent(sender, body);
 
-/** `checking` has the transactions of requests that pause before or after verification. */
+/** `checking` has the transactions that the intake has taken, and that may be in no other queue. */
 export function createCapacityCheck(ports: CapacityPorts, checking: Quota): (submission: Submission) => Shortage {
   const { pool, verifier, pacer } = ports;
   const { shares } = verifier;

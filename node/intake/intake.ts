@@ -5,7 +5,7 @@
  */
 
 import { type AdmissionContext, checkAgainstState, checkForm, refreshContext } from '../../ledger/admission.ts';
-import { identify, packTransactions, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
+import { identify, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { Sender } from '../../ledger/modules/operation.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -38,6 +38,7 @@ import {
 } from './outcomes.ts';
 import { watchOverrun } from './overrun.ts';
 import type { Pacer } from './pacer.ts';
+import { type Candidate, joinSubmissions } from './submissions.ts';
 
 /**
  * Bytes of a request whose payloads are decoded before other work gets its turn: 40 ms at worst, for which a client
@@ -86,13 +87,6 @@ const receiptsExceeded = (): Fault =>
 
 const malformed = ({ reason, offset }: DecodeError): Fault =>
   fault('MALFORMED_TRANSACTION', `not the canonical encoding of a transaction: ${reason}, after ${offset} bytes`);
-
-/** Returns each transaction, or why it does not decode. A malformed one must not keep out the others of a request. */
-function packEach(encodings: readonly Bytes[]): readonly (IdentifiedTransaction | DecodeError)[] {
-  const packed = packTransactions(encodings);
-  if (packed.ok) return packed.value;
-  return encodings.length === 1 ? [packed.error] : encodings.flatMap(encoding => packEach([encoding]));
-}
 
 /** Builds answers, and reports those that are refusals. */
 function createAnswers(ports: IntakePorts) {
@@ -210,7 +204,7 @@ function createPoolEntry(ports: IntakePorts, { refusalOf }: Outcomes) {
 export function createIntake(ports: IntakePorts): Intake {
   const { rules, verifier } = ports;
   const slices = ports.scheduler.slicesOf('call');
-  /** Transactions of requests that pause before or after verification. */
+  /** Transactions of requests that pause before or after verification, and single ones until they are answered. */
   const checking = new Quota();
   const shortageOf = createCapacityCheck(ports, checking);
   const outcomes = createOutcomes(ports);
@@ -218,6 +212,7 @@ export function createIntake(ports: IntakePorts): Intake {
   const { refused } = createAnswers(ports);
   const checkBeforeSignatures = createPrecheck(ports, outcomes);
   const addToPool = createPoolEntry(ports, outcomes);
+  const lookUpAlone: ReceiptLookup = (id, refusal) => createReceiptLookup()(id, refusal);
 
   /**
    * The fault if a transaction depends on one that is forgotten. Each transaction of a chain names the `previous` one
@@ -234,33 +229,38 @@ export function createIntake(ports: IntakePorts): Intake {
     checking.add(caller, -transactions);
   }
 
+  const submitAccepted = joinSubmissions({
+    checking,
+    mustQueue: caller => verifier.shares.client.usedBy(caller) > 0 || ports.pacer.isFull(),
+    admit: admitAll,
+  });
+
   async function submit(transactions: readonly Bytes[], caller: CallerId = null): Promise<readonly Admission[]> {
-    const backlogMax = ports.backlogMax();
-    const shortage = shortageOf({ transactions, caller, backlogMax });
-    if (shortage === null) return admitAll(transactions, backlogMax, caller);
+    const shortage = shortageOf({ transactions, caller, backlogMax: ports.backlogMax() });
+    if (shortage === null) return submitAccepted(transactions, caller);
     const { accepted, bottleneck } = shortage;
     const refusedCount = transactions.length - accepted;
     // One shared answer for all refused transactions: an overloaded node must not spend time on building each.
     const refusals = new Array<Admission>(refusedCount).fill(refused(busy(bottleneck), refusedCount));
     return accepted === 0
       ? refusals
-      : [...(await admitAll(transactions.slice(0, accepted), backlogMax, caller)), ...refusals];
+      : [...(await submitAccepted(transactions.slice(0, accepted), caller)), ...refusals];
   }
 
   /**
    * Checks and admits transactions for which there is capacity. Returns one answer for each, in order. Until they are
-   * decoded, each is assumed to cost 1. The rest are refused once the extra cost reaches `backlogMax`.
+   * decoded, each is assumed to cost 1. The rest are refused once the extra cost reaches the limit of the backlog.
    */
   async function admitAll(
-    transactions: readonly Bytes[],
-    backlogMax: number,
+    candidates: readonly Candidate[],
     caller: CallerId,
+    areAlone: boolean,
   ): Promise<readonly Admission[]> {
+    const backlogMax = ports.backlogMax();
     const before = ports.admissionContext();
-    const answers = new Array<Admission | undefined>(transactions.length);
-    const candidates = packEach(transactions);
+    const answers = new Array<Admission | undefined>(candidates.length);
     const pending: IdentifiedTransaction[] = [];
-    const lookUpReceipt = createReceiptLookup();
+    const lookUpReceipt = areAlone ? lookUpAlone : createReceiptLookup();
     const isOverrun = watchOverrun();
     let extraCost = 0;
     let sliceBytes = 0;
@@ -274,7 +274,7 @@ export function createIntake(ports: IntakePorts): Intake {
         answers[at] = refused(malformed(candidate));
         continue;
       }
-      const decided = checkBeforeSignatures(candidate, before, backlogMax, candidates.length === 1, lookUpReceipt);
+      const decided = checkBeforeSignatures(candidate, before, backlogMax, areAlone, lookUpReceipt);
       if (decided === null) {
         pending.push(candidate);
         extraCost += summaryOf(candidate).signatureCost - 1;

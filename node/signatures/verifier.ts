@@ -26,7 +26,7 @@ export const VERIFY_SLICE = 32;
 /** The same while few wait: 0.4 ms. More slices cost more, but a vote that arrives meanwhile is verified sooner. */
 export const VERIFY_SLICE_SHORT = 8;
 /** The number of waiting signatures above which slices are long. */
-export const VERIFY_BACKLOG = 8 * VERIFY_SLICE;
+export const VERIFY_BACKLOG = VERIFY_SLICE;
 /**
  * Share of a slice for every priority class. The most urgent takes the rest; without it, endless votes stop all other
  * work.
@@ -265,7 +265,7 @@ export interface Verifier {
     caller?: CallerId,
   ): Promise<readonly SignatureVerdict[] | null>;
   /** How the waiting claims of each priority are shared among callers. */
-  readonly shares: Readonly<Record<Priority, Pick<Quota, 'availableTo' | 'availableToNewcomer'>>>;
+  readonly shares: Readonly<Record<Priority, Pick<Quota, 'availableTo' | 'availableToNewcomer' | 'usedBy'>>>;
   /** The cost of the signatures that are waiting for a verdict, of one priority or of all. */
   waiting(priority?: Priority): number;
   /** Stops verifying. All waiting calls resolve with null. */

@@ -13,6 +13,7 @@ import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledge
 import { createIntake, SLICE_BYTES } from '../../../../node/intake/intake.ts';
 import { type OutcomePorts, RECEIPTS_LENGTH_MAX } from '../../../../node/intake/outcomes.ts';
 import { createPeerIntake } from '../../../../node/intake/peer-intake.ts';
+import { SHARED_BYTES_MAX } from '../../../../node/intake/submissions.ts';
 import { transactionBatch } from '../../../../node/intake/transaction-batches.ts';
 import { createVerifier } from '../../../../node/signatures/verifier.ts';
 import { callSlices, testScheduler } from '../../../support/scheduler.ts';
@@ -48,11 +49,12 @@ function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () =
     now: () => 0,
     arrived() {},
   };
+  const pacer = unpaced();
   const clients = createIntake({
     scheduler: testScheduler(),
     ...ports,
     backlogMax: () => 1_000,
-    pacer: unpaced(),
+    pacer,
     rejected() {},
     isSyncing: () => false,
     finalReceipt,
@@ -70,6 +72,9 @@ function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () =
   return {
     pool,
     broadcasts,
+    clients,
+    pacer,
+    verifier: ports.verifier,
     submit: (...all: IdentifiedTransaction[]) => clients.submit(all.map(encodeTransaction)),
     takeBatch: (each: IdentifiedTransaction) =>
       peers.takeBatch(encode(transactionBatch, [encodeTransaction(each)]), key(200)),
@@ -145,6 +150,8 @@ test('a late refusal that needs no receipt does not wait for other callers', asy
   const shouldYield = vi.spyOn(callSlices(), 'shouldYield');
   onTestFinished(() => shouldYield.mockRestore());
   const answers = submit(transaction(clerk, pay));
+  // By now it was checked, and waits for its signature.
+  await Promise.resolve();
   record(transaction(clerk, [op(rotateKeys, { holders: { threshold: 1, keys: [key(77)] } })]));
   expect(await answers).toMatchObject([{ fault: { code: 'WRONG_KEYS' } }]);
   expect(shouldYield).not.toHaveBeenCalled();
@@ -198,4 +205,101 @@ test('requests that pause while they are checked count against the backlog', asy
   expect(await submit(...payments(1))).toMatchObject([{ fault: { code: 'BUSY' } }]);
   await Promise.all(paused);
   expect(pool.ready).toBe(1_200);
+});
+
+describe('single transactions that arrive together', () => {
+  const payments = (count: number, from = 0) =>
+    Array.from({ length: count }, (_, i) => transaction(alice, pay, { salt: 5_000 + from + i }));
+  const admitted = ({ id }) => [{ type: 'admitted', id }];
+
+  function setUp(finalReceipt?) {
+    const own = node('pbft', finalReceipt);
+    const verify = vi.spyOn(own.verifier, 'verify');
+    return {
+      ...own,
+      verify,
+      single: (each, caller) => own.clients.submit([encodeTransaction(each)], caller),
+      /** The caller and the number of signatures of each verification. */
+      jobs: () =>
+        verify.mock.calls.map(([claims, , caller]) => [typeof caller === 'symbol' ? 'shared' : caller, claims.length]),
+    };
+  }
+
+  it('are verified together, and each caller gets its own answer', async () => {
+    const { clients, single, verify, jobs, pool } = setUp();
+    const [first, forged, last] = payments(3);
+    verify.mockResolvedValueOnce([true, false, true]);
+    const answers = [
+      single(first, 'a'),
+      clients.submit([Uint8Array.of(1)], 'b'),
+      single(forged, 'c'),
+      single(last, 'd'),
+    ];
+    expect(await Promise.all(answers)).toMatchObject([
+      admitted(first),
+      [{ fault: { code: 'MALFORMED_TRANSACTION' } }],
+      [{ fault: { code: 'BAD_SIGNATURE', data: { id: forged.id } } }],
+      admitted(last),
+    ]);
+    expect(jobs()[0]).toEqual(['shared', 3]);
+    expect(pool.transactions).toBe(2);
+  });
+
+  it('queue as those of their caller if it sends several, or a large one, or one with several signatures', async () => {
+    const { single, jobs } = setUp();
+    const large = transaction(alice, Array(SHARED_BYTES_MAX / 32).fill(pay[0]));
+    const all = [...payments(5), large, transaction(board, pay, { keys: board.keys.slice(0, 2) })];
+    const callers = ['a', 'many', 'many', 'b', 'many', 'large', 'board'];
+    expect(await Promise.all(all.map((each, i) => single(each, callers[i])))).toEqual(all.map(admitted));
+    expect(jobs()).toEqual([
+      ['shared', 2],
+      ['many', 3],
+      ['large', 1],
+      ['board', 2],
+    ]);
+  });
+
+  it('leave a caller one place in the shared queue, which its later ones do not overtake', async () => {
+    const { single, clients, verify, jobs, broadcasts } = setUp();
+    const all = payments(5);
+    const verdicts = Promise.withResolvers();
+    verify.mockReturnValueOnce(verdicts.promise);
+    const waiting = [single(all[0], 'a')];
+    await setImmediate();
+    waiting.push(single(all[1], 'a'));
+    await setImmediate();
+    waiting.push(clients.submit(all.slice(2, 4).map(encodeTransaction), 'a'));
+    await setImmediate();
+    verdicts.resolve([true]);
+    await Promise.all(waiting);
+    await single(all[4], 'a');
+    expect(jobs().map(([caller]) => caller)).toEqual(['shared', 'a', 'a', 'shared']);
+    expect(broadcasts).toEqual(all.map(encodeTransaction));
+  });
+
+  it('share no queue while the link is full', async () => {
+    const { single, pacer, jobs } = setUp();
+    vi.spyOn(pacer, 'isFull').mockReturnValue(true);
+    await Promise.all(payments(2).map((each, caller) => single(each, caller)));
+    expect(jobs().map(([caller]) => caller)).toEqual([0, 1]);
+  });
+
+  it('each get their receipt, however long those of the others are', async () => {
+    const [copy] = payments(1);
+    const events = [{ kind: 'kv.put', attributes: { key: 'x'.repeat(RECEIPTS_LENGTH_MAX) } }];
+    const receipt = { transaction: copy.id, succeeded: true, operation: 0, code: '', concerns: '', events };
+    const { single, record } = setUp(() => ({ receipt, height: 1, index: 0 }));
+    record(copy);
+    const answers = await Promise.all(['a', 'b', 'c'].map(caller => single(copy, caller)));
+    expect(answers.flat().map(({ type }) => type)).toEqual(['final', 'final', 'final']);
+  });
+
+  it('all fail if the node does, and leave nothing counted', async () => {
+    const { single, verify, jobs } = setUp();
+    verify.mockRejectedValueOnce(new Error('broken'));
+    const results = await Promise.allSettled(payments(2).map((each, caller) => single(each, caller)));
+    expect(results.map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+    await single(payments(1, 2)[0], 0);
+    expect(jobs().at(-1)).toEqual(['shared', 1]);
+  });
 });

@@ -1,0 +1,106 @@
+/**
+ * Decodes what clients submit. Submissions of one transaction each that arrive in the same tick are joined, so that
+ * they are hashed, verified and added to the pool like a batch. None waits for others to come.
+ *
+ * They queue as their caller's. But callers whose only waiting transaction is a cheap one queue as a single caller:
+ * with one each, the order of arrival is as fair as taking turns (docs/decisions/fairness.md).
+ */
+import { packTransactions } from '../../ledger/crypto/ids.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
+import type { DecodeError } from '../../ledger/types/codec.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { summaryOf } from '../../ledger/types/transaction.ts';
+import type { CallerId } from '../scheduling/caller.ts';
+import type { Quota } from '../scheduling/quota.ts';
+import type { Admission } from './outcomes.ts';
+
+const SHARED: CallerId = Symbol('single submissions');
+/** A larger transaction could hold up the others while it is checked or sent on. */
+export const SHARED_BYTES_MAX = 2_048;
+
+/** A submitted transaction, or why it does not decode. */
+export type Candidate = IdentifiedTransaction | DecodeError;
+
+/** Decodes transactions. A malformed one must not keep out the others. */
+function packEach(encodings: readonly Bytes[]): readonly Candidate[] {
+  const packed = packTransactions(encodings);
+  if (packed.ok) return packed.value;
+  return encodings.length === 1 ? [packed.error] : encodings.flatMap(encoding => packEach([encoding]));
+}
+
+export interface SubmissionPorts {
+  /** A single transaction counts here until it is answered. */
+  readonly checking: Quota;
+  /** Whether a caller's transactions have to queue as its own, because others of it do, or the link is full. */
+  mustQueue(caller: CallerId): boolean;
+  /** Returns an answer for each, in order. `areAlone`: each came in a request of its own. */
+  admit(candidates: readonly Candidate[], caller: CallerId, areAlone: boolean): Promise<readonly Admission[]>;
+}
+
+/** Where the answer to a submission will be. */
+interface Place {
+  readonly answers: Promise<readonly Admission[]>;
+  readonly index: number;
+}
+
+function isCheap(candidate: Candidate): boolean {
+  if ('reason' in candidate || candidate.size > SHARED_BYTES_MAX) return false;
+  const { signatureCount, signatureCost } = summaryOf(candidate);
+  return signatureCount === 1 && signatureCost === 1;
+}
+
+export type Submit = (transactions: readonly Bytes[], caller: CallerId) => Promise<readonly Admission[]>;
+
+export function joinSubmissions({ checking, mustQueue, admit }: SubmissionPorts): Submit {
+  const gathered: { readonly transaction: Bytes; readonly caller: CallerId }[] = [];
+  let placed: Promise<readonly Place[]>;
+  /** The answers that each caller in the shared queue waits for. */
+  const sharing = new Map<CallerId, Promise<unknown>>();
+
+  /** A caller's transactions must not overtake the one that it has in the shared queue. */
+  async function admitInOrder(candidates: readonly Candidate[], caller: CallerId, areAlone: boolean) {
+    if (sharing.has(caller)) {
+      checking.add(caller, candidates.length);
+      await Promise.allSettled([sharing.get(caller)]);
+      checking.add(caller, -candidates.length);
+    }
+    return admit(candidates, caller, areAlone);
+  }
+
+  function admitGathered(): Place[] {
+    const submissions = gathered.splice(0);
+    const candidates = packEach(submissions.map(({ transaction }) => transaction));
+    const groups = Map.groupBy(submissions.keys(), at => {
+      const { caller } = submissions[at]!;
+      return checking.usedBy(caller) === 1 && isCheap(candidates[at]!) && !mustQueue(caller) ? SHARED : caller;
+    });
+    const places = new Array<Place>(submissions.length);
+    for (const [caller, positions] of groups) {
+      const members = positions.map(at => candidates[at]!);
+      const answers = admitInOrder(members, caller, true);
+      for (const [index, at] of positions.entries()) {
+        places[at] = { answers, index };
+        if (caller === SHARED) sharing.set(submissions[at]!.caller, answers);
+      }
+    }
+    return places;
+  }
+
+  async function submitSingle(transaction: Bytes, caller: CallerId): Promise<readonly Admission[]> {
+    const at = gathered.push({ transaction, caller }) - 1;
+    if (at === 0) placed = Promise.resolve().then(admitGathered);
+    checking.add(caller, 1);
+    try {
+      const { answers, index } = (await placed)[at]!;
+      return [(await answers)[index]!];
+    } finally {
+      checking.add(caller, -1);
+      sharing.delete(caller);
+    }
+  }
+
+  return (transactions, caller) =>
+    transactions.length === 1
+      ? submitSingle(transactions[0]!, caller)
+      : admitInOrder(packEach(transactions), caller, false);
+}
