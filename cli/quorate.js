@@ -22,11 +22,10 @@ const CORES = os.availableParallelism ? os.availableParallelism() : 1;
  * is collected, and the young generation is only large enough that most of what a block needs is garbage when it is
  * collected.
  *
- * Larger heaps are up to 5 % faster, for up to 85 MB more. Other flags of the collector, the compiler and the allocator
- * gain nothing in `bench kv` and `raft3`.
+ * A young generation of twice the size gains little, and takes some 60 MB more.
  */
 const NODE_FLAGS = [
-  '--max-semi-space-size=16',
+  '--max-semi-space-size=32',
   // Percent. V8 starts concurrent marking once the heap can grow by less than the size of the young generation; if it
   // started later, the program would pause until marking is complete. With a lower value the heap could never grow by
   // more than that, and marking would never stop. `node start` sets a slightly lower, random value. It cannot be chosen
@@ -34,6 +33,9 @@ const NODE_FLAGS = [
   '--heap-growing-percent=110',
   // V8 would otherwise create receipts in the old generation, because they live as long as their block is undecided.
   '--no-allocation-site-pretenuring',
+  // The code for a block runs a few times a second at most. By default a quiet node would optimise it only after hours.
+  '--invocation-count-for-maglev=100',
+  '--invocation-count-for-turbofan=500',
   // Give the garbage collector and the compiler half of the cores, and leave the rest for work that clients and other
   // nodes wait for.
   `--v8-pool-size=${Math.max(1, Math.min(V8_THREADS_MAX, Math.floor(CORES / 2)))}`,

@@ -2,10 +2,10 @@
 import { withJitter } from '../jitter.ts';
 
 /**
- * Size of LevelDB's write buffer. Up to twice this is in use at once. A quarter of it would save 10 to 15 MB of memory,
- * but LevelDB would spend half as much time again on merging tables.
+ * Size of LevelDB's write buffer. Up to twice this is in use at once. With a quarter of it, LevelDB would spend two to
+ * three times as long on merging tables under a load of new keys.
  */
-const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
+const WRITE_BUFFER_BYTES = 32 * 1024 * 1024;
 /**
  * LevelDB's cache of table blocks. Small, because data that is read often is cached above this layer: the state and the
  * latest blocks.
