@@ -1,16 +1,13 @@
 /** The loads under which `compare.ts` runs two versions. */
+
 import { randomInt } from 'node:crypto';
 import { publicKeyOf } from '#crypto';
-import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
-import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
-import { addAccount } from '../../ledger/modules/members/add-account.ts';
-import { ROLES } from '../../ledger/modules/operation.ts';
-import type { MemberId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { newKey } from '../support/funded-network.ts';
 import type { BenchNetworkOptions } from './bench-network.ts';
 import { packCaptures } from './captures.ts';
 import { signTransfer, VALID_MS } from './load.ts';
+import { accountOperation, manager, signAsManager } from './onboarding.ts';
 import { pack, type Sign } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { packPuts } from './puts.ts';
@@ -26,18 +23,13 @@ export interface ComparedLoad {
 
 const NETWORK = { validators: 4, senders: 1_000 };
 const TRANSACTIONS_PER_NEW_ACCOUNT = 100;
-const managerKey = newKey();
-const manager: AccountPlan = { keys: [publicKeyOf(managerKey)], roles: ROLES };
 
 /** Transfers, among which a member keeps adding accounts. */
 const packOnboarding: Sign = (chainId, senders, { count }) => {
   const validUntil = Date.now() + VALID_MS;
   return pack(count, i => {
     if (i % TRANSACTIONS_PER_NEW_ACCOUNT > 0) return encodeTransaction(signTransfer(chainId, senders, i, validUntil));
-    const holders = { threshold: 1, keys: [publicKeyOf(newKey())] };
-    const operations = [operationOf(addAccount, { member: 'org0' as MemberId, holders, roles: ['submit'] })];
-    const body = createTransactionBody({ chainId, sender: plannedAddress(manager), validUntil, operations });
-    return encodeTransaction(signTransaction(body, [managerKey]));
+    return signAsManager(chainId, [accountOperation(publicKeyOf(newKey()))]);
   });
 };
 

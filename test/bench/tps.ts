@@ -2,6 +2,7 @@ import { type BenchNetworkOptions, startBenchNetwork } from './bench-network.ts'
 import { verifyLimit } from './calibration.ts';
 import { packCaptures } from './captures.ts';
 import { runLoad } from './load.ts';
+import { manager, onboard } from './onboarding.ts';
 import type { PackedTransactions, Sign } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
@@ -14,6 +15,8 @@ export interface TpsOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
 }
 
 const TIMEOUT_MS = 180_000;
+/** Further accounts are added by transactions: a node needs several KB for each one in genesis when it first starts. */
+const GENESIS_SENDERS_MAX = 50_000;
 
 /**
  * Measures transfers committed on all validators per second. Every validator verifies every signature. A warm-up run of
@@ -35,16 +38,24 @@ async function benchCommitted(
 ): Promise<BenchResult> {
   const { transactions: count, validators, delayMs = 0 } = options;
   const before = await verifyLimit();
-  const network = await startBenchNetwork({ validators, senders: options.senders, delayMs });
+  const added = Math.max(0, options.senders - GENESIS_SENDERS_MAX);
+  const moreAccounts = added > 0 ? [[manager]] : [];
+  const network = await startBenchNetwork({ validators, senders: options.senders - added, moreAccounts, delayMs });
   try {
-    const { genesis, nodes, senders } = network;
+    const { genesis, nodes } = network;
+    const senders = network.senders.concat(
+      await onboard(network, added, done => progress('Adding accounts', done, added)),
+    );
     const run = (step: string, transactions: PackedTransactions) =>
       runLoad(nodes, transactions, done => progress(step, done, count), TIMEOUT_MS);
     await run(
       'Warming up',
       sign(genesis.chainId, senders, { count }, () => {}),
     );
-    const transactions = sign(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
+    // Goes on with the senders whose turn it is. Those of the warm-up may be in a cache.
+    const turn = count % senders.length;
+    const inTurn = senders.slice(turn).concat(senders.slice(0, turn));
+    const transactions = sign(genesis.chainId, inTurn, { count }, done => progress('Signing', done, count));
     const load = await run('Committing', transactions);
     const after = await verifyLimit();
     const secondsPerVerify = (before.secondsPerVerify + after.secondsPerVerify) / 2;
@@ -52,7 +63,7 @@ async function benchCommitted(
     const limit = cores / (validators * secondsPerVerify);
     const verifyMicroseconds = rounded(secondsPerVerify * 1e6);
     const figures = { warmUpTransactions: count, verifyMicroseconds, cores, delayMs };
-    return throughputResult(name, network, { transactions, load, limit, figures });
+    return throughputResult(name, { ...network, senders }, { transactions, load, limit, figures });
   } finally {
     await network.close();
   }
