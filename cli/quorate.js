@@ -22,7 +22,7 @@ const CORES = os.availableParallelism ? os.availableParallelism() : 1;
  * is collected, and the young generation is only large enough that most of what a block needs is garbage when it is
  * collected.
  *
- * A young generation of twice the size gains little, and takes some 60 MB more.
+ * Semi-spaces of 64 MB gain little, and take some 60 MB more.
  */
 const NODE_FLAGS = [
   '--max-semi-space-size=32',

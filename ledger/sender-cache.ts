@@ -3,7 +3,6 @@
  * records rarely change. The cache is passed on from block to block, on all branches, until a block changes a member or
  * a node. Accounts that a block has changed are left out of it.
  */
-
 import { ACCOUNT_PREFIX, type Account, accounts, senderOf } from './modules/members/account.ts';
 import { MEMBER_PREFIX } from './modules/members/member.ts';
 import { NODE_PREFIX, nodes } from './modules/members/network-node.ts';
@@ -51,7 +50,7 @@ export interface SenderCache {
  * execution. Without a bound, transactions from unknown addresses would fill the memory.
  */
 export const RECORDS_MAX = 65_536;
-/** The bound of the other parts. */
+/** The bound of `nodeOwners`, and of `offlineSenders` and `changedAccounts` together. */
 const ENTRIES_MAX = 20_000;
 
 export const createSenderCache = (): SenderCache => ({

@@ -229,11 +229,7 @@ export function createIntake(ports: IntakePorts): Intake {
     checking.add(caller, -transactions);
   }
 
-  const submitAccepted = joinSubmissions({
-    checking,
-    mustQueue: caller => verifier.shares.client.usedBy(caller) > 0 || ports.pacer.isFull(),
-    admit: admitAll,
-  });
+  const submitAccepted = joinSubmissions({ checking, verifier, pacer: ports.pacer, admit: admitAll });
 
   async function submit(transactions: readonly Bytes[], caller: CallerId = null): Promise<readonly Admission[]> {
     const shortage = shortageOf({ transactions, caller, backlogMax: ports.backlogMax() });
@@ -254,13 +250,13 @@ export function createIntake(ports: IntakePorts): Intake {
   async function admitAll(
     candidates: readonly Candidate[],
     caller: CallerId,
-    areAlone: boolean,
+    areSingles: boolean,
   ): Promise<readonly Admission[]> {
     const backlogMax = ports.backlogMax();
     const before = ports.admissionContext();
     const answers = new Array<Admission | undefined>(candidates.length);
     const pending: IdentifiedTransaction[] = [];
-    const lookUpReceipt = areAlone ? lookUpAlone : createReceiptLookup();
+    const lookUpReceipt = areSingles ? lookUpAlone : createReceiptLookup();
     const isOverrun = watchOverrun();
     let extraCost = 0;
     let sliceBytes = 0;
@@ -274,7 +270,7 @@ export function createIntake(ports: IntakePorts): Intake {
         answers[at] = refused(malformed(candidate));
         continue;
       }
-      const decided = checkBeforeSignatures(candidate, before, backlogMax, areAlone, lookUpReceipt);
+      const decided = checkBeforeSignatures(candidate, before, backlogMax, areSingles, lookUpReceipt);
       if (decided === null) {
         pending.push(candidate);
         extraCost += summaryOf(candidate).signatureCost - 1;

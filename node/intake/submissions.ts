@@ -2,17 +2,19 @@
  * Decodes what clients submit. Submissions of one transaction each that arrive in the same tick are joined, so that
  * they are hashed, verified and added to the pool like a batch. None waits for others to come.
  *
- * They queue as their caller's. But callers whose only waiting transaction is a cheap one queue as a single caller:
- * with one each, the order of arrival is as fair as taking turns (docs/decisions/fairness.md).
+ * Callers whose only waiting transaction is a cheap one share a place in the queues (docs/decisions/fairness.md). All
+ * others keep their own, and the transactions of each caller stay in order.
  */
+
 import { packTransactions } from '../../ledger/crypto/ids.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { DecodeError } from '../../ledger/types/codec.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
-import { summaryOf } from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 import type { Quota } from '../scheduling/quota.ts';
+import type { Verifier } from '../signatures/verifier.ts';
 import type { Admission } from './outcomes.ts';
+import type { Pacer } from './pacer.ts';
 
 const SHARED: CallerId = Symbol('single submissions');
 /** A larger transaction could hold up the others while it is checked or sent on. */
@@ -31,10 +33,10 @@ function packEach(encodings: readonly Bytes[]): readonly Candidate[] {
 export interface SubmissionPorts {
   /** A single transaction counts here until it is answered. */
   readonly checking: Quota;
-  /** Whether a caller's transactions have to queue as its own, because others of it do, or the link is full. */
-  mustQueue(caller: CallerId): boolean;
-  /** Returns an answer for each, in order. `areAlone`: each came in a request of its own. */
-  admit(candidates: readonly Candidate[], caller: CallerId, areAlone: boolean): Promise<readonly Admission[]>;
+  readonly verifier: Pick<Verifier, 'shares'>;
+  readonly pacer: Pick<Pacer, 'isFull'>;
+  /** Returns an answer for each, in order. `areSingles`: each came in a request of its own. */
+  admit(candidates: readonly Candidate[], caller: CallerId, areSingles: boolean): Promise<readonly Admission[]>;
 }
 
 /** Where the answer to a submission will be. */
@@ -51,28 +53,32 @@ function isCheap(candidate: Candidate): boolean {
 
 export type Submit = (transactions: readonly Bytes[], caller: CallerId) => Promise<readonly Admission[]>;
 
-export function joinSubmissions({ checking, mustQueue, admit }: SubmissionPorts): Submit {
+export function joinSubmissions({ checking, verifier, pacer, admit }: SubmissionPorts): Submit {
   const gathered: { readonly transaction: Bytes; readonly caller: CallerId }[] = [];
-  let placed: Promise<readonly Place[]>;
+  let placed = Promise.withResolvers<readonly Place[]>();
   /** The answers that each caller in the shared queue waits for. */
   const sharing = new Map<CallerId, Promise<unknown>>();
 
+  const hasNoOther = (caller: CallerId): boolean =>
+    checking.usedBy(caller) === 1 && verifier.shares.client.usedBy(caller) === 0;
+
   /** A caller's transactions must not overtake the one that it has in the shared queue. */
-  async function admitInOrder(candidates: readonly Candidate[], caller: CallerId, areAlone: boolean) {
+  async function admitInOrder(candidates: readonly Candidate[], caller: CallerId, areSingles: boolean) {
     if (sharing.has(caller)) {
       checking.add(caller, candidates.length);
       await Promise.allSettled([sharing.get(caller)]);
       checking.add(caller, -candidates.length);
     }
-    return admit(candidates, caller, areAlone);
+    return admit(candidates, caller, areSingles);
   }
 
   function admitGathered(): Place[] {
     const submissions = gathered.splice(0);
     const candidates = packEach(submissions.map(({ transaction }) => transaction));
+    const mayShare = !pacer.isFull();
     const groups = Map.groupBy(submissions.keys(), at => {
       const { caller } = submissions[at]!;
-      return checking.usedBy(caller) === 1 && isCheap(candidates[at]!) && !mustQueue(caller) ? SHARED : caller;
+      return mayShare && hasNoOther(caller) && isCheap(candidates[at]!) ? SHARED : caller;
     });
     const places = new Array<Place>(submissions.length);
     for (const [caller, positions] of groups) {
@@ -86,12 +92,22 @@ export function joinSubmissions({ checking, mustQueue, admit }: SubmissionPorts)
     return places;
   }
 
+  function flush(): void {
+    if (gathered.length === 0) return;
+    try {
+      placed.resolve(admitGathered());
+    } catch (error) {
+      placed.reject(error);
+    }
+    placed = Promise.withResolvers();
+  }
+
   async function submitSingle(transaction: Bytes, caller: CallerId): Promise<readonly Admission[]> {
     const at = gathered.push({ transaction, caller }) - 1;
-    if (at === 0) placed = Promise.resolve().then(admitGathered);
+    if (at === 0) void Promise.resolve().then(flush);
     checking.add(caller, 1);
     try {
-      const { answers, index } = (await placed)[at]!;
+      const { answers, index } = (await placed.promise)[at]!;
       return [(await answers)[index]!];
     } finally {
       checking.add(caller, -1);
@@ -99,8 +115,10 @@ export function joinSubmissions({ checking, mustQueue, admit }: SubmissionPorts)
     }
   }
 
-  return (transactions, caller) =>
-    transactions.length === 1
-      ? submitSingle(transactions[0]!, caller)
-      : admitInOrder(packEach(transactions), caller, false);
+  return (transactions, caller) => {
+    if (transactions.length === 1) return submitSingle(transactions[0]!, caller);
+    // An earlier transaction of this caller may be among them.
+    flush();
+    return admitInOrder(packEach(transactions), caller, false);
+  };
 }

@@ -1,5 +1,4 @@
 /** The loads under which `compare.ts` runs two versions. */
-
 import { randomInt } from 'node:crypto';
 import { publicKeyOf } from '#crypto';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';

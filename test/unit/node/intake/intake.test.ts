@@ -277,6 +277,17 @@ describe('single transactions that arrive together', () => {
     expect(broadcasts).toEqual(all.map(encodeTransaction));
   });
 
+  it('stay in order with the batches of their caller', async () => {
+    const { single, clients, broadcasts } = setUp();
+    const all = payments(4);
+    await Promise.all([
+      single(all[0], 'a'),
+      clients.submit(all.slice(1, 3).map(encodeTransaction), 'a'),
+      single(all[3], 'a'),
+    ]);
+    expect(broadcasts).toEqual(all.map(encodeTransaction));
+  });
+
   it('share no queue while the link is full', async () => {
     const { single, pacer, jobs } = setUp();
     vi.spyOn(pacer, 'isFull').mockReturnValue(true);
