@@ -33,7 +33,7 @@ const NODE_FLAGS = [
   '--heap-growing-percent=110',
   // V8 would otherwise create receipts in the old generation, because they live as long as their block is undecided.
   '--no-allocation-site-pretenuring',
-  // The code for a block runs a few times a second at most. By default a quiet node would optimise it only after hours.
+  // Much code runs only once for each block. By default a quiet node would optimise it only after hours.
   '--invocation-count-for-maglev=100',
   '--invocation-count-for-turbofan=500',
   // Give the garbage collector and the compiler half of the cores, and leave the rest for work that clients and other

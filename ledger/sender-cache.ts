@@ -49,7 +49,7 @@ export interface SenderCache {
  * Some 30 MB, and more senders than one member can have in the mempool, so that a record lasts from admission to
  * execution. Without a bound, transactions from unknown addresses would fill the memory.
  */
-export const RECORDS_MAX = 65_536;
+const RECORDS_MAX = 65_536;
 /** The bound of `nodeOwners`, and of `offlineSenders` and `changedAccounts` together. */
 const ENTRIES_MAX = 20_000;
 

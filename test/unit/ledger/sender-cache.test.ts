@@ -12,13 +12,7 @@ import { updateMember } from '../../../ledger/modules/members/update-member.ts';
 import type { Role } from '../../../ledger/modules/operation.ts';
 import { ROLES } from '../../../ledger/modules/operation.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-import {
-  cachedSenderState,
-  createSenderCache,
-  memberOfNode,
-  RECORDS_MAX,
-  senderCacheAfter,
-} from '../../../ledger/sender-cache.ts';
+import { cachedSenderState, createSenderCache, memberOfNode, senderCacheAfter } from '../../../ledger/sender-cache.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { ok } from '../../../ledger/types/errors.ts';
@@ -165,8 +159,8 @@ describe('the sender cache', () => {
   it('forgets only the oldest record for each one beyond its bound', () => {
     const cache = createSenderCache();
     const [first, second] = [alice, clerk].map(({ address }) => cachedSenderState(cache, net.start.tree, address));
-    for (let i = 1; i < RECORDS_MAX; i++) cachedSenderState(cache, net.start.tree, `qr1${i}` as Address);
-    expect(cache.records.size).toBe(RECORDS_MAX);
+    for (let i = 1; i < 65_536; i++) cachedSenderState(cache, net.start.tree, `qr1${i}` as Address);
+    expect(cache.records.size).toBe(65_536);
     expect(cachedSenderState(cache, { get: () => expect.unreachable() }, clerk.address)).toBe(second);
     expect(cachedSenderState(cache, net.start.tree, alice.address)).not.toBe(first);
   });
