@@ -13,7 +13,7 @@ import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { type CollectionClient, consent } from '../../../../modules/collections/client/index.ts';
 import { signAccess } from '../../../../modules/collections/rules/access.ts';
 import { runCommand } from '../../../e2e/command-line.ts';
-import { callNode, kill, start, type TestNode } from '../../../e2e/network.ts';
+import { callNode, kill, start, stopAll, type TestNode } from '../../../e2e/network.ts';
 import { newKey } from '../../../support/funded-network.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
@@ -92,10 +92,13 @@ it('a value reaches only the members of its collection, and a purge leaves it in
 });
 
 it('works without a quorum of the ledger, keeps conflicts, and catches up', async context => {
-  const { nodes, send, clientOf } = await startCollection(context, 4);
+  const network = await startCollection(context, 4);
+  const { nodes, send, clientOf } = network;
   const [node0, node1, node2, node3] = nodes as Four;
   const [first, second] = [clientOf(0), clientOf(1)];
-  await Promise.all([node1, node2, node3].map(kill));
+  // A killed node may start below the block that created the collection, and would have no peer to fetch it from.
+  await stopAll(network);
+  await start(node0, 'live');
   expect(await first.put('k', 'none')).toMatchObject({
     error: { code: 'TOO_FEW_REPLICAS', message: expect.stringMatching(/^1 of the 2/) },
   });
