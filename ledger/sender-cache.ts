@@ -31,7 +31,7 @@ export interface SenderState {
 /** Valid for the state that it was created for, and for those to which {@link senderCacheAfter} has passed it on. */
 export interface SenderCache {
   /** By address; null if there is no such account. */
-  readonly records: BoundedMap<Address, SenderState | null>;
+  readonly records: Map<Address, SenderState | null>;
   /**
    * Accounts for which a block that passed this cache on has stored the id of an offline transaction. None may be
    * removed: its record could be read again from a state before that block, and the id would be overlooked after it.

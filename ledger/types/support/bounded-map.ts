@@ -1,6 +1,5 @@
 /** A map that keeps the `sizeMax` entries that were set last. */
-export class BoundedMap<K, V> {
-  readonly #entries = new Map<K, V>();
+export class BoundedMap<K, V> extends Map<K, V> {
   readonly #sizeMax: number;
   /**
    * Continues after the entry that was evicted last: a new iterator would step over all evicted ones again. Dropped
@@ -9,33 +8,34 @@ export class BoundedMap<K, V> {
   #oldest: Iterator<[K, V]> | null = null;
 
   constructor(sizeMax: number) {
+    super();
     this.#sizeMax = sizeMax;
   }
 
-  get size(): number {
-    return this.#entries.size;
-  }
-
-  get(key: K): V | undefined {
-    return this.#entries.get(key);
-  }
-
   /** Sets the newest entry. Returns the oldest one if that had to be evicted. */
-  set(key: K, value: V): readonly [K, V] | null {
+  push(key: K, value: V): readonly [K, V] | null {
     this.delete(key);
-    this.#entries.set(key, value);
-    if (this.#entries.size <= this.#sizeMax) return null;
-    this.#oldest ??= this.#entries.entries();
+    super.set(key, value);
+    if (this.size <= this.#sizeMax) return null;
+    this.#oldest ??= this.entries();
     const oldest: [K, V] = this.#oldest.next().value;
-    this.#entries.delete(oldest[0]);
+    super.delete(oldest[0]);
     return oldest;
   }
 
-  delete(key: K): void {
-    if (this.#entries.delete(key)) this.#oldest = null;
+  override set(key: K, value: V): this {
+    this.push(key, value);
+    return this;
   }
 
-  [Symbol.iterator](): Iterator<[K, V]> {
-    return this.#entries.entries();
+  override delete(key: K): boolean {
+    const wasThere = super.delete(key);
+    if (wasThere) this.#oldest = null;
+    return wasThere;
+  }
+
+  override clear(): void {
+    super.clear();
+    this.#oldest = null;
   }
 }

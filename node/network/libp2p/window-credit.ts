@@ -40,7 +40,7 @@ export function coalesceWindowUpdates(): (frame: Bytes) => Bytes | null {
     const credit = (withheld.get(stream) ?? 0) + view.getUint32(LENGTH_AT);
     withheld.delete(stream);
     if (credit >= CREDIT_BYTES_MIN) return windowUpdate(stream, credit);
-    const oldest = withheld.set(stream, credit);
+    const oldest = withheld.push(stream, credit);
     return oldest && windowUpdate(...oldest);
   };
 }

@@ -11,9 +11,17 @@ it('keeps the entries that were set last, whatever was deleted or set again in b
       for (const [value, { key, deletes }] of steps.entries()) {
         kept = kept.filter(([other]) => other !== key);
         if (deletes) map.delete(key);
-        else expect(map.set(key, value)).toEqual(kept.push([key, value]) > sizeMax ? kept.shift() : null);
+        else expect(map.push(key, value)).toEqual(kept.push([key, value]) > sizeMax ? kept.shift() : null);
         expect([...map]).toEqual(kept);
       }
     }),
   );
+});
+
+it('serves where a Map is expected, and stays bounded when it was cleared', () => {
+  const map = new BoundedMap(2).set('a', 1).set('b', 2).set('c', 3);
+  expect(map).toBeInstanceOf(Map);
+  expect([map.has('a'), map.delete('a'), map.delete('b')]).toEqual([false, false, true]);
+  map.set('d', 4).set('e', 5).clear();
+  expect([...map.set('f', 6).set('g', 7).set('h', 8).keys()]).toEqual(['g', 'h']);
 });
