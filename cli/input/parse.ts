@@ -1,5 +1,4 @@
 /** Parses arguments into types of the ledger. Invalid input throws a usage error. */
-
 import { InvalidArgumentError } from 'commander';
 import { toTimestamp } from '../../client/text/timestamp.ts';
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';

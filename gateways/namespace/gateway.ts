@@ -1,5 +1,4 @@
 /** Runs a gateway until it is told to stop. */
-
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import type { Context } from '../../cli/context.ts';

@@ -244,7 +244,7 @@ describe('the sender cache', () => {
     expect(state.senders).toBe(start.senders);
     expect(laterRefusal(state, sent)).toBe('DUPLICATE');
     for (const first of [start, sibling, state]) {
-      for (const [address] of start.senders.records) start.senders.records.delete(address);
+      start.senders.records.clear();
       cachedStates(first);
       expect([start, sibling, state].map(each => laterRefusal(each, sent))).toEqual([null, null, 'DUPLICATE']);
     }
