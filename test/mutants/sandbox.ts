@@ -69,7 +69,9 @@ export async function runTests({ folder }: Sandbox, file: string, title: string 
   rmSync(output, { force: true });
   await new Promise<void>(done => {
     const args = [vitest, 'run', file, ...only, '--root', folder, '--reporter=json', `--outputFile=${output}`];
-    execFile(process.execPath, args, { cwd: folder, timeout: RUN_MS_MAX }, () => done());
+    // Some mutants are caught only by tests that `npm test` skips.
+    const env = { ...process.env, TEST_LONG: 'true' };
+    execFile(process.execPath, args, { cwd: folder, env, timeout: RUN_MS_MAX }, () => done());
   });
   const { testResults } = JSON.parse(readFileSync(output, 'utf8')) as {
     testResults: { assertionResults: { title: string; fullName: string; status: string }[] }[];
