@@ -95,6 +95,19 @@ export function markDecided(state: HeightState, decision: VoteCertificate): void
 }
 
 /**
+ * Decides the height that has just opened if the vote record is of the next one and has the certificate. This validator
+ * cannot vote here any more, so the others may depend on that certificate. After a succession it may be of an abandoned
+ * branch, whose signers are no quorum here.
+ */
+export function restoreDecision(
+  state: HeightState,
+  { height, decision }: { readonly height: Height; readonly decision: VoteCertificate | null },
+): void {
+  if (decision === null || height !== state.instance.height + 1) return;
+  if (signersPower(state.validators, decision.signatures) >= state.quorum) markDecided(state, decision);
+}
+
+/**
  * Processes a decision sent by a peer: accepts it for the current height, or requests block sync if it is for a later
  * one. Returns false if the decision is for a past height or its signatures are not a quorum of this height's
  * validators.

@@ -9,7 +9,16 @@ import { BYZANTINE_COMMIT } from '../../ledger/types/certificate.ts';
 import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { quarterTimeoutMs } from '../catch-up.ts';
 import { VIEW_MAX } from '../certificate.ts';
-import { adopt, armResend, cancelBuild, extendsHead, fetchBlock, markDecided, requestValidation } from '../instance.ts';
+import {
+  adopt,
+  armResend,
+  cancelBuild,
+  extendsHead,
+  fetchBlock,
+  markDecided,
+  requestValidation,
+  restoreDecision,
+} from '../instance.ts';
 import { send, setTimer } from '../state-machine.ts';
 import { decisionAt } from '../status.ts';
 import { buildDue, proposalDue, viewTimeout } from '../timers.ts';
@@ -281,7 +290,8 @@ export function onViewTimeout(state: State): void {
  * them and sends them again.
  */
 export function resumeHeight(state: State): void {
-  const { instance, record } = state;
+  const { instance, record, futureRecord } = state;
+  if (futureRecord !== null) restoreDecision(state, futureRecord);
   const voted = record.prepare ?? record.proposal?.block ?? null;
   instance.begun = record.view === 0 || voted !== null;
   // The proposal was already checked before the vote. Only the block still has to be available and executed again.

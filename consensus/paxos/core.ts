@@ -35,7 +35,7 @@ import { quarterTimeoutMs } from '../catch-up.ts';
 import type { ConsensusCore, CoreDeps, CoreModule, Resume, Status } from '../core.ts';
 import { markAlive, missingAfterMs, missingValidators, observeMessage, observeStatus } from '../failure-detector.ts';
 import { advanceHead, initialHeightState, sameValidators } from '../heights.ts';
-import { adopt, armResend, markDecided, onValidated } from '../instance.ts';
+import { adopt, armResend, onValidated, restoreDecision } from '../instance.ts';
 import { crashQuorum } from '../quorum.ts';
 import { isValidator } from '../state.ts';
 import { coreOf, dispatchMessage, type EventOf, ignore, type MessageHandlers, onWork } from '../state-machine.ts';
@@ -159,8 +159,7 @@ function begin(state: State, { blocks }: Resume): void {
   drawBackoff(state, 2 * quarterTimeoutMs(state));
   requestInitialStatus(state);
   for (const { key } of state.validators) markAlive(state, key);
-  // The ledger lost a block, but the record still has its certificate.
-  if (record.decision !== null && record.height === instance.height + 1) markDecided(state, record.decision);
+  restoreDecision(state, record);
   recover(state, EXTRA_HEIGHTS_SKIPPED);
   resend(state);
 }
@@ -208,6 +207,7 @@ function onApplied(state: State, event: EventOf<Message, 'applied'>): void {
   state.attempts = 0;
   if (leader !== null && !isValidator(state, leader.proposer)) state.leader = null;
   openHeight(state);
+  restoreDecision(state, state.record);
   if (ownBallot !== null && !(ownBallot.leading && isSameSet)) {
     // The promises came from another validator set, or were for a height that is now closed.
     endBallot(state);

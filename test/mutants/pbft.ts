@@ -89,6 +89,14 @@ export const PBFT_MUTANTS: readonly Mutant[] = [
   },
   {
     engine: 'pbft',
+    name: 'withholds a decision that only its record has',
+    file: `${BFT}/phases.ts`,
+    find: 'restoreDecision(state, futureRecord);',
+    replace: 'restoreDecision(state, record);',
+    killedBy: unit('pbft/restart', 'decides it by the recorded commits, and passes them on: 1 behind'),
+  },
+  {
+    engine: 'pbft',
     name: 'omits the prepared block from its round change',
     file: `${BFT}/phases.ts`,
     find: "{ type: 'round-change', height: state.instance.height, view, prepared: state.record.prepared }",

@@ -332,6 +332,22 @@ it('reports the final height at its last vote, even if the ledger has lost block
   expect(takeEffects(node)).toEqual(['status 7 to A']);
 });
 
+it.each([1, 2])('decides a lost block by the recorded certificate: %i behind', behind => {
+  const second = blockBy(A, 0, X);
+  const before = startCore();
+  apply(before, X);
+  receiveBlock(before, second);
+  before.names.set(second.id, 'Z');
+  deliver(before, A, decision(1, second, [A, C]));
+  reportVerdict(before, second);
+  apply(before, second);
+  deliver(before, C, prepare(2, 3));
+  const node = restarted(before, behind === 1 ? X : genesis);
+  if (behind === 2) apply(node, X);
+  expect(takeMessages(node)).toEqual(['fetch Z from AC']);
+  expect(node.core.status()).toMatchObject({ height: 2, phase: 'decided' });
+});
+
 describe('without a record', () => {
   const status = (nonce: number, height: number, recorded = true): Message => ({
     type: 'status',

@@ -9,6 +9,7 @@ import {
   type CoreHarness,
   D,
   deliver,
+  FOUR,
   feed,
   genesis,
   passTime,
@@ -145,6 +146,42 @@ describe('commitments from before a crash', () => {
     apply(node, block);
     expect(node.core.status()).toMatchObject({ height: 2, view: 1, voting: true });
     expect(node.core.status()).not.toHaveProperty('votesFrom');
+  });
+
+  describe('if the ledger lacks the block below its last votes, as that of a standby may', () => {
+    const second = blockBy(B, 0, block);
+
+    /** Decides `second`, votes at the next height, and restarts at `head`. */
+    function restartedAt(head: typeof block): CoreHarness {
+      const before = startCore();
+      apply(before, block);
+      receiveBlock(before, second, 'Y');
+      for (const key of [A, C, D]) deliver(before, key, vote('commit', second));
+      reportVerdict(before, second);
+      apply(before, second);
+      passTime(before, 11_000, 'view');
+      return restarted(before, head);
+    }
+
+    it.each([1, 2])('decides it by the recorded commits, and passes them on: %i behind', behind => {
+      const node = restartedAt(behind === 1 ? block : genesis);
+      if (behind === 2) apply(node, block);
+      expect(takeMessages(node)).toEqual(['fetch Y from ACD']);
+      deliver(node, C, roundChange(1, null, 2));
+      expect(takeMessages(node)).toEqual(['decision Y in 0 to C']);
+      receiveBlock(node, second, 'Y');
+      reportVerdict(node, second);
+      expect(takeMessages(node)).toEqual(['validate Y', 'adopt Y at 2 by 0,2,3']);
+      apply(node, second);
+      expect(node.core.status()).toMatchObject({ height: 3, view: 1, voting: true });
+    });
+
+    it('ignores commits of validators that a succession has left out', () => {
+      const node = restartedAt(genesis);
+      apply(node, blockBy(A, 1), FOUR.slice(0, 2));
+      expect(takeMessages(node)).toEqual([]);
+      expect(node.core.status()).toMatchObject({ height: 2, phase: 'waiting', voting: false });
+    });
   });
 
   it('reports the final height at its last vote, even if the ledger has lost blocks since', () => {
