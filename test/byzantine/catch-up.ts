@@ -84,7 +84,11 @@ async function prepareScenario(cluster: Cluster, blocksBehind: number): Promise<
       await eventually('the adversary is connected to the other nodes', () =>
         peers.every(each => isConnected(adversary, each)),
       );
-      chain = await fetchChain(adversary, peers[0]!);
+      // If both sides dial at once, one connection replaces the other and cuts its requests.
+      await eventually('the adversary has the chain', async () => {
+        chain = await fetchChain(adversary, peers[0]!);
+        return chain.length > 0;
+      });
       signalOthers('SIGSTOP');
       const startedAt = activeTimeMs();
       await start(victim, 'live');
@@ -110,13 +114,13 @@ async function prepareScenario(cluster: Cluster, blocksBehind: number): Promise<
 
 /**
  * Fetches the blocks of an honest node, by height, so that the adversary can send valid blocks as a part of its
- * attacks.
+ * attacks. Returns none if the request fails.
  */
 async function fetchChain(adversary: Adversary, from: Node): Promise<CertifiedBlock[]> {
   const chain: CertifiedBlock[] = [];
   const question = encode(syncQuestion, { type: 'range', from: 1, count: 500 });
   for await (const frame of adversary.network.request(from.nodeKey, question, new AbortController().signal)) {
-    if (!frame.ok) throw new Error(frame.error);
+    if (!frame.ok) return [];
     const block = decodeTrusted(certifiedBlock, frame.value);
     chain[block.block.header.height] = block;
   }

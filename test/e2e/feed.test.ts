@@ -1,11 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, type TestContext } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { it, type TestContext } from 'vitest';
 import { stopNode } from '../../cli/network/process.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
+import { HEIGHT_POLL_MS } from '../../node/sync/height-polling.ts';
 import { allMetrics } from '../bench/node-metrics.ts';
 import { TOKEN } from '../support/funded-network.ts';
 import { LONG, longCases } from '../support/long.ts';
@@ -52,15 +54,15 @@ it.for(['pbft', ...longCases('raft')])(
     const pay = async () => waitPastHeight(last, (await makePayment(network, validator.rpc)).height - 1);
     const payOften = async () => {
       for (let i = 0; i < 10; i++) await pay();
+      // No node polls while blocks keep arriving.
+      await sleep(3 * HEIGHT_POLL_MS);
     };
-    await eventually('the observers do without polling', async () => {
+    // A node polls for a while after each new connection.
+    await eventually('the observers get each block by gossip, and do not poll', async () => {
       const growth = await growthDuring(observers, payOften);
-      return growth(POLLS).every(polls => polls === 0);
+      const messages = [growth(PUBLISHED)[0]!, ...growth(RECEIVED).slice(1)];
+      return growth(POLLS).every(polls => polls === 0) && messages.every(count => count >= 10);
     });
-    const growth = await growthDuring(observers, payOften);
-    expect(growth(POLLS)).toEqual([0, 0, 0]);
-    expect(growth(PUBLISHED)[0]).toBeGreaterThanOrEqual(10);
-    for (const received of growth(RECEIVED).slice(1)) expect(received).toBeGreaterThanOrEqual(10);
     await makePayment(network, last.rpc);
 
     // A block that is too large for the feed.
