@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import {
   cpSync,
   mkdirSync,
@@ -11,22 +11,17 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { block as blockCodec } from '../../../../ledger/types/block.ts';
-import { encode } from '../../../../ledger/types/codec.ts';
-import type { FaultError } from '../../../../ledger/types/errors.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { MODULE_APIS } from '../../../../modules/api.ts';
 import { indexesOf } from '../../../../node/rpc/module-api.ts';
-import { BLOB_BYTES_MIN, openLevel } from '../../../../node/storage/level/level.ts';
-import { openStore, type Store } from '../../../../node/storage/store.ts';
+import { openLevel } from '../../../../node/storage/level/level.ts';
+import { openStore } from '../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
-import { GENESIS, makeChain } from '../../../unit/node/storage/chain.ts';
 import { open, write } from '../../../unit/node/storage/fixtures.ts';
+import { blocks, finals, readBack, tryOpen } from './read-damaged.ts';
 
-const { blocks, finals } = makeChain(60, { transactions: 30, payloadBytes: Math.ceil(BLOB_BYTES_MIN / 30) });
-const encoded = blocks.map(each => encode(blockCodec, each));
 const failed = () => {};
 
 /**
@@ -49,8 +44,6 @@ async function useAndKill(killed: string): Promise<void> {
   rmSync(directory, { recursive: true });
 }
 
-const outcome = (opening: Promise<Store>): Promise<FaultError | Store> => opening.catch((error: FaultError) => error);
-
 const filesIn = (directory: string, pattern: RegExp): string[] =>
   readdirSync(directory)
     .filter(name => pattern.test(name))
@@ -61,6 +54,16 @@ function flip(path: string, at: number): void {
   const bytes = new Uint8Array(readFileSync(path));
   bytes[at]! ^= 0x10;
   writeFileSync(path, bytes);
+}
+
+/** Returns the outcome for each directory. LevelDB aborts its process if a compaction finds keys out of order. */
+function readInChild(directories: readonly string[]): string[] {
+  const script = join(import.meta.dirname, 'read-damaged.ts');
+  const { stdout, stderr, status } = spawnSync(process.execPath, [script, ...directories], { encoding: 'utf8' });
+  const outcomes = stdout.split('\n').slice(0, -1);
+  if (status === 0) return outcomes;
+  expect(stderr).toMatch(/leveldb.*Assertion/);
+  return [...outcomes, 'aborted', ...readInChild(directories.slice(outcomes.length + 1))];
 }
 
 describe('a damaged database', () => {
@@ -98,9 +101,7 @@ describe('a damaged database', () => {
       const directory = join(temporaryDirectory(), 'data');
       cpSync(used, directory, { recursive: true });
       damage(join(directory, 'level'));
-      const result = await outcome(
-        openStore(directory, { genesisId: GENESIS, indexes: indexesOf(MODULE_APIS), failed }),
-      );
+      const result = await tryOpen(directory);
       if ('code' in result) {
         expect(result, result.message).toMatchObject({
           code: 'STORE_DAMAGED',
@@ -109,53 +110,31 @@ describe('a damaged database', () => {
         expect(result.hint).toMatch(/delete .*level and start the node again/);
         return;
       }
-      await expectWhole(result);
+      expect(['STORE_DAMAGED', 'whole']).toContain(await readBack(result));
     },
   );
 
-  /**
-   * Replays the store and checks that it has exactly the 50 decided blocks. Reported damage is fine, wrong data is not.
-   */
-  async function expectWhole(store: Store): Promise<string> {
-    try {
-      for (const { block } of store.recovered.replay) await store.commit(finals[block.header.height]!);
-      await store.flush();
-      for (const [height, bytes] of encoded.slice(0, 50).entries()) {
-        expect(Buffer.compare(store.blockBytes(height)!, bytes), `block ${height}`).toBe(0);
-      }
-      expect(store.receipts(49)).toEqual(finals[49]!.receipts);
-      for await (const page of store.stateEntries()) expect(page.length).toBeGreaterThan(0);
-      expect(store.final).toEqual({ height: 49, id: blocks[49]!.id });
-      return 'whole';
-    } catch (error) {
-      if ((error as FaultError).code !== 'STORE_DAMAGED') throw error;
-      return 'STORE_DAMAGED';
-    } finally {
-      await store.close().catch(() => {});
-    }
-  }
-
-  it('with a flipped bit anywhere is reported as damaged or returns correct data', async () => {
-    const outcomes = new Map<string, number>();
+  it('with a flipped bit anywhere never returns wrong data', () => {
     const level = join(used, 'level');
     const files = [...filesIn(level, /\.(ldb|log)$/), ...filesIn(join(level, 'blobs'), /^/)];
-    const names = files.map(path => path.slice(used.length + 1));
-    for (const name of names) {
-      const { length } = readFileSync(join(used, name));
-      for (let i = 0; i < 8; i++) {
-        const directory = join(temporaryDirectory(), 'data');
-        cpSync(used, directory, { recursive: true });
-        if (length > 0) flip(join(directory, name), Math.floor((length * (i + 0.5)) / 8));
-        const result = await outcome(
-          openStore(directory, { genesisId: GENESIS, indexes: indexesOf(MODULE_APIS), failed }),
-        );
-        const what = 'code' in result ? result.code : await expectWhole(result);
-        outcomes.set(what, (outcomes.get(what) ?? 0) + 1);
-        rmSync(directory, { recursive: true });
-      }
-    }
-    expect([...outcomes.keys()].every(each => each === 'STORE_DAMAGED' || each === 'whole')).toBe(true);
-    expect(outcomes.get('STORE_DAMAGED')).toBeGreaterThan(5);
+    const outcomes = files.flatMap(path => {
+      const { length } = readFileSync(path);
+      const copies = Array.from({ length: 8 }, (_, i) => {
+        const copy = join(temporaryDirectory(), 'data');
+        cpSync(used, copy, { recursive: true });
+        if (length > 0) flip(join(copy, relative(used, path)), Math.floor((length * (i + 0.5)) / 8));
+        return copy;
+      });
+      const found = readInChild(copies);
+      for (const copy of copies) rmSync(copy, { recursive: true });
+      return found;
+    });
+    expect(outcomes).toHaveLength(8 * files.length);
+    // A damaged key can hide its entry, or abort LevelDB: see the costs in docs/decisions/storage.md.
+    const unreported = outcomes.filter(each => each !== 'STORE_DAMAGED' && each !== 'whole');
+    for (const each of unreported) expect(['incomplete', 'aborted']).toContain(each);
+    expect(unreported.length).toBeLessThan(outcomes.length / 10);
+    expect(outcomes.filter(each => each === 'STORE_DAMAGED').length).toBeGreaterThan(5);
   });
 
   it('that has lost a batch in the middle is detected by the missing block', async () => {
