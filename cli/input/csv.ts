@@ -27,7 +27,7 @@ type Entry<Column extends string> = Readonly<Record<Column, string>>;
 export interface TableFormat<Column extends string> {
   /** In lower case. */
   readonly columns: readonly Column[];
-  /** Whether a row looks like an entry, even a mistyped one. Such a row is never skipped as a title. */
+  /** Whether a row looks like an entry, even a mistyped one. Such a row is never taken for a title or a total. */
   readonly isEntry: (row: Entry<Column>) => boolean;
   /** Whether the names of the columns may be left out, if the columns are in this order. */
   readonly isHeaderOptional?: true;
@@ -47,36 +47,51 @@ interface Row {
   readonly fields: readonly string[];
 }
 
+/** The row that names the columns, and the separator with which it does. */
+interface Header extends Row {
+  readonly separator: string;
+}
+
 /** In countries with a decimal comma, spreadsheets separate fields by semicolon or tab. */
 const SEPARATORS = [',', ';', '\t'];
 /** Excel's way to name the separator, in the first line. */
 const SEPARATOR_LINE = /^"?sep=(.)"?[,;\t ]*$/i;
-/** The header is looked for within so many rows. Otherwise a long file would be parsed twice. */
+/** What surrounds a table that was copied from Markdown. */
+const CODE_FENCE = /^```\w*\s*$/;
+const TOTAL = /^((sub|grand) ?)?(totals?|sum|summe|gesamt|totale|totaal|合計|合计):?$/i;
+/** The header is looked for within so many rows. Otherwise a long file would be parsed once for each separator. */
 const TOP_ROWS_MAX = 100;
 /** Titles need not be valid CSV. Entries must: a stray quotation mark could swallow the lines below it. */
 const LENIENT: Options = { relax_quotes: true, skip_records_with_error: true };
 
 /**
- * Reads the columns of a format from a CSV file. Its header names them in any order, and may stand below a title. Other
- * columns are ignored. Throws BAD_CSV.
+ * Reads the columns of a format from a CSV file. The header is the row that names them, in any order; what stands above
+ * it is a title. Other columns are ignored. Throws BAD_CSV.
  */
 export function readTable<Column extends string>(saved: string, format: TableFormat<Column>): Table<Column> {
   checkIsText(saved);
   const { columns } = format;
   const { lines, separators } = splitLines(saved);
-  const { title, text } = splitTitle(lines, separators, format);
-  const separator = chooseSeparator(text, separators, columns);
+  const header = findHeader(lines.join('\n'), separators, columns);
+  const separator = header?.separator ?? separators[0]!;
+  const title = lines.slice(0, (header?.line ?? 1) - 1);
+  // Empty lines in place of the title keep the numbers of the others.
+  const text = '\n'.repeat(title.length) + lines.slice(title.length).join('\n');
   const all = readRows(text, { delimiter: separator, rtrim: true });
-  const { names, rows } = splitHeader(all, format);
+  const names = columnNames(header, all[0], format);
+  // Files that were joined repeat their header.
+  const rows = all.filter(row => header === undefined || namesIn(row).join() !== namesIn(header).join());
   const entryOf = ({ line, fields }: Row) => ({ ...byColumn(fields, names, columns), line });
-  const stray = topRows(title.join('\n'), [separator]).map(entryOf).find(format.isEntry);
+  const stray = topRows(title.join('\n'), separator).map(entryOf).find(format.isEntry);
   if (stray !== undefined)
     throw badCsv(
       `line ${title.length + 1}: the names of the columns stand below line ${stray.line}, which looks like an entry`,
       'move them above all entries',
     );
-  for (const row of rows) checkRow(row, names, columns);
-  return { rows: rows.map(entryOf), separator, cells: all.map(({ fields }) => fields) };
+  for (const row of rows) checkRow(row, names, format);
+  if (rows[0] !== undefined && !format.isEntry(entryOf(rows[0]))) checkFirstRow(rows[0], header, columns);
+  const cells = (header === undefined ? rows : [header, ...rows]).map(({ fields }) => fields);
+  return { rows: rows.map(entryOf), separator, cells };
 }
 
 function checkIsText(saved: string): void {
@@ -85,50 +100,35 @@ function checkIsText(saved: string): void {
     throw badCsv('the file looks like UTF-16 without a byte order mark', SAVE_AS_UTF8);
 }
 
-/** Returns the lines of a file, and the separators that it may have. A line that names the separator becomes empty. */
-function splitLines(saved: string): { lines: readonly string[]; separators: readonly string[] } {
-  const lines = saved.split(/\r\n?|\n/);
-  const declared = SEPARATOR_LINE.exec(lines[0]!)?.[1];
-  return declared === undefined
-    ? { lines, separators: SEPARATORS }
-    : { lines: lines.with(0, ''), separators: [declared] };
-}
-
 /**
- * Returns the lines above the table, and the text of the table, in which empty lines keep the numbers of the others.
+ * Returns the lines of a file, of which those that are no CSV become empty, and the separators that it may have, in the
+ * order in which they first occur.
  */
-function splitTitle<Column extends string>(
-  lines: readonly string[],
-  separators: readonly string[],
-  format: TableFormat<Column>,
-): { title: readonly string[]; text: string } {
-  const top = topRows(lines.join('\n'), separators);
-  const start = firstLineOf(top, format);
-  const hasTitle = top.some(({ line }) => line < start);
-  const text = lines.map((line, i) => (hasTitle && i + 1 < start ? '' : line)).join('\n');
-  return { title: lines.slice(0, start - 1), text };
+function splitLines(saved: string): { lines: readonly string[]; separators: readonly string[] } {
+  const lines = saved.split(/\r\n?|\n/).map(line => (CODE_FENCE.test(line) ? '' : line));
+  const declared = SEPARATOR_LINE.exec(lines[0]!)?.[1];
+  if (declared !== undefined) return { lines: lines.with(0, ''), separators: [declared] };
+  const present = SEPARATORS.filter(separator => saved.includes(separator));
+  present.sort((a, b) => saved.indexOf(a) - saved.indexOf(b));
+  return { lines, separators: present.length > 0 ? present : [','] };
 }
 
-/** Chooses the separator with which the first row names the most columns; of several, the first in the text. */
-function chooseSeparator(text: string, separators: readonly string[], columns: readonly string[]): string {
-  const present = separators
-    .filter(separator => text.includes(separator))
-    .sort((a, b) => text.indexOf(a) - text.indexOf(b));
-  return best(present, separator => namedIn(topRows(text, [separator])[0], columns)) ?? separators[0]!;
+/** Finds the first of the rows that name the most columns, if any row names one. */
+function findHeader(text: string, separators: readonly string[], columns: readonly string[]): Header | undefined {
+  const countNamed = (row: Row): number => columns.filter(column => namesIn(row).includes(column)).length;
+  return separators
+    .flatMap(separator => topRows(text, separator).map(row => ({ ...row, separator })))
+    .filter(row => countNamed(row) > 0)
+    .sort((a, b) => countNamed(b) - countNamed(a) || a.line - b.line)[0];
 }
 
-const topRows = (text: string, separators: readonly string[]): Row[] =>
-  readRows(text, { delimiter: [...separators], to: TOP_ROWS_MAX, ...LENIENT });
+const topRows = (text: string, separator: string): Row[] =>
+  readRows(text, { delimiter: separator, to: TOP_ROWS_MAX, ...LENIENT });
 
-/** The first of the items with the highest score. */
-const best = <T>(items: readonly T[], score: (item: T) => number): T | undefined =>
-  items.toSorted((a, b) => score(b) - score(a))[0];
+const namesIn = ({ fields }: Row): string[] => fields.map(field => halfWidth(field).toLowerCase());
 
-const lowerCase = (row: Row | undefined): string[] => row?.fields.map(field => field.toLowerCase()) ?? [];
-
-/** How many of the columns a row names. */
-const namedIn = (row: Row | undefined, columns: readonly string[]): number =>
-  columns.filter(column => lowerCase(row).includes(column)).length;
+/** Converts the full-width letters, digits and signs that East Asian keyboards type to ASCII. */
+export const halfWidth = (text: string): string => text.replace(/[！-～]+/g, wide => wide.normalize('NFKC'));
 
 const byColumn = <Column extends string>(
   fields: readonly string[],
@@ -137,31 +137,15 @@ const byColumn = <Column extends string>(
 ): Entry<Column> =>
   Object.fromEntries(columns.map(column => [column, fields[names.indexOf(column)] ?? ''])) as Entry<Column>;
 
-/** Returns the line of the header or, without one, of the first row that is no title. */
-function firstLineOf<Column extends string>(top: readonly Row[], { columns, isEntry }: TableFormat<Column>): number {
-  const header = best(top, row => namedIn(row, columns));
-  if (namedIn(header, columns) > 0) return header!.line;
-  // Nothing shows where the entries begin, and a mistyped one must not be lost.
-  const isTitle = ({ line, fields }: Row, i: number) =>
-    fields.slice(1).every(text => text === '') &&
-    !isEntry(byColumn(fields, columns, columns)) &&
-    (!/\d/.test(fields[0]!) || top.slice(i).some((row, below) => row.line > line + below));
-  return top.find((row, i) => !isTitle(row, i))?.line ?? 1;
-}
-
-/** Returns the names of the columns, and the rows below them. */
-function splitHeader<Column extends string>(
-  all: readonly Row[],
+/** Returns the names of all columns of the file, in lower case. `first` is its first row. */
+function columnNames<Column extends string>(
+  header: Row | undefined,
+  first: Row | undefined,
   { columns, isHeaderOptional }: TableFormat<Column>,
-): { names: readonly string[]; rows: readonly Row[] } {
-  const [first, ...rows] = all;
-  const names = lowerCase(first);
-  if (isHeaderOptional) {
-    // No entry is without digits.
-    if (namedIn(first, columns) === 0 && !/^\D+$/.test(names.join(''))) return { names: columns, rows: all };
-    if (names.every((name, i) => name === '' || name === columns[i]))
-      return { names: [...columns, ...names.slice(columns.length)], rows };
-  }
+): readonly string[] {
+  const names = header === undefined ? [] : namesIn(header);
+  if (isHeaderOptional && names.every((name, i) => name === '' || name === columns[i]))
+    return [...columns, ...names.slice(columns.length)];
   const repeated = columns.filter(column => names.indexOf(column) !== names.lastIndexOf(column));
   if (repeated.length > 0)
     throw badCsv(
@@ -169,12 +153,27 @@ function splitHeader<Column extends string>(
       'keep the right one, and rename the others',
     );
   const missing = columns.filter(column => !names.includes(column));
-  if (missing.length > 0)
+  if (missing.length === 0) return names;
+  throw badCsv(
+    first === undefined
+      ? 'the file is empty'
+      : `the file has no column ${missing.join(', ')}: line ${first.line} has ${shown(first)}`,
+    headerHint(columns),
+  );
+}
+
+const headerHint = (columns: readonly string[]): string =>
+  `name the columns in a line above the entries: ${columns.join(',')}`;
+
+/** Explains a first row that does not look like an entry, unless it may be a mistyped one. */
+function checkFirstRow(row: Row, header: Row | undefined, columns: readonly string[]): void {
+  if (header === undefined)
+    throw badCsv(`line ${row.line}: ${shown(row)} is neither an entry nor the header`, headerHint(columns));
+  if (!/\p{Nd}/u.test(row.fields.join('')))
     throw badCsv(
-      `the file has no column ${missing.join(', ')}${first ? `: line ${first.line} has ${shown(first)}` : ''}`,
-      `name the columns in a line above the entries: ${columns.join(',')}`,
+      `line ${row.line} looks like a row of units or a second header, not an entry: ${shown(row)}`,
+      'delete the line, or complete it',
     );
-  return { names, rows };
 }
 
 const SAVE_AS_UTF8 = 'save the file as CSV in UTF-8';
@@ -182,8 +181,15 @@ const SHOWN_LENGTH_MAX = 200;
 
 const shown = ({ fields }: Row): string => fields.join(' | ').slice(0, SHOWN_LENGTH_MAX);
 
-function checkRow(row: Row, names: readonly string[], columns: readonly string[]): void {
+function checkRow<Column extends string>(
+  row: Row,
+  names: readonly string[],
+  { columns, isEntry }: TableFormat<Column>,
+): void {
   const { line, fields } = row;
+  const label = fields.findIndex(field => field !== '');
+  if (TOTAL.test(fields[label]!) && !isEntry(byColumn(fields.with(label, ''), names, columns)))
+    throw badCsv(`line ${line} is a row of totals, not an entry: ${shown(row)}`, 'delete the line');
   // A separator within an amount, such as 12,50 without quotation marks, would change the amount.
   if (fields.slice(names.length).some(text => text !== ''))
     throw badCsv(
@@ -192,7 +198,7 @@ function checkRow(row: Row, names: readonly string[], columns: readonly string[]
     );
   // The file does not say which code page it has. With a wrong guess a payment would get another name, and be made
   // again.
-  const misread = fields.find((field, i) => field.includes('\ufffd') && columns.includes(names[i]!));
+  const misread = fields.find((field, i) => field.includes('\ufffd') && columns.includes(names[i] as Column));
   if (misread !== undefined) throw badCsv(`line ${line}: ${misread} has a character that is not UTF-8`, SAVE_AS_UTF8);
 }
 
@@ -202,7 +208,8 @@ function readRows(text: string, given: Options): Row[] {
   const rows: Row[] = [];
   const addRow = (record: string[], { lines }: Info): null => {
     const line = lines - (record.join('').match(/\n/g)?.length ?? 0);
-    const fields = record.map(text => text.trim());
+    // Exports with columns of a fixed width fill them with NUL.
+    const fields = record.map(text => text.replace(/(?<!\0)\0+$/, '').trim());
     if (fields.some(field => field !== '')) rows.push({ line, fields });
     return null;
   };
@@ -225,19 +232,42 @@ function readRows(text: string, given: Options): Row[] {
 
 export const badCsv = (message: string, hint: string): FaultError => new FaultError({ code: 'BAD_CSV', message, hint });
 
+const NUMBER_MISTAKES: readonly { pattern: RegExp; cause: string; hint: string }[] = [
+  {
+    // A spreadsheet saves what it shows, which is 1.23E+03 for 1234.56.
+    pattern: /^\d[\d.,]*E[+-]?\d+$/i,
+    cause: 'is in exponent notation, which may have dropped digits',
+    hint: 'format the column as a number with all its decimals, and save the file again',
+  },
+  {
+    pattern: /^[\p{L}\p{Sc}]+\.?\s*\d[\d.,\s'’]*$|^\d[\d.,\s'’]*[\p{L}\p{Sc}%]+$/u,
+    cause: 'has a currency, a unit or a word beside the number',
+    hint: 'write only the number in this column',
+  },
+  {
+    pattern: /^#\p{L}|^#+$/u,
+    cause: 'is an error of the spreadsheet, not a number',
+    hint: 'correct the cell, and save the file again',
+  },
+];
+
 /**
  * Returns a function that converts the numbers of a file, which are `texts`, to plain ones with a decimal point. They
- * may look as spreadsheets save them, such as `1.250,50` or `1 250,50`. It returns any other text as it is, and the
- * fault AMOUNT_INVALID if the text can mean two numbers, such as `1.250`.
+ * may look as spreadsheets save them, such as `1.250,50` or `1 250,50`. It returns the fault AMOUNT_INVALID if the text
+ * can mean two numbers, such as `1.250`, or has an exponent or a unit, and any other text as it is.
  *
  * With commas between fields, a point is the decimal point unless another number shows a decimal comma: some
  * spreadsheets write `"12,50"` into such files, and 1250 as `1.250`.
  */
 export function numberReader(texts: readonly string[], separator: string): (text: string) => Result<string, Fault> {
-  const withPoint = (text: string) => numberIn(text, '.', ',');
-  const withComma = (text: string) => numberIn(text, ',', '.');
+  const withPoint = (text: string) => numberIn(halfWidth(text), '.', ',');
+  const withComma = (text: string) => numberIn(halfWidth(text), ',', '.');
   const hasCommas = separator !== ',' || texts.some(text => withPoint(text) === null && withComma(text) !== null);
-  return text => {
+  return written => {
+    const text = halfWidth(written);
+    const mistake = NUMBER_MISTAKES.find(({ pattern }) => pattern.test(text));
+    if (mistake !== undefined)
+      return err({ code: 'AMOUNT_INVALID', message: `${written} ${mistake.cause}`, hint: mistake.hint });
     const point = withPoint(text);
     const comma = hasCommas || text.includes(',') ? withComma(text) : null;
     if (point === null || comma === null || point === comma) return ok(point ?? comma ?? text);

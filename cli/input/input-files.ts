@@ -1,6 +1,6 @@
 /** Reads files and directories that the user names. Errors always include the path. */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
-import type { Bytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, fromUtf8 } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { decodeText, normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 
@@ -49,7 +49,21 @@ export function readAtMost(path: string, bytesMax: number): Bytes | null {
 /** Reads a text file as UTF-8 without a byte order mark, in whichever Unicode encoding an editor saved it. */
 export const readTextBytes = (path: string): Bytes => normaliseUtf8(readBytes(path));
 
-export const readText = (path: string): string => decodeText(readBytes(path));
+/** Reads a text file. Throws NOT_UTF8 if it is in a code page: it does not say which, and a guess garbles text. */
+export function readText(path: string): string {
+  const bytes = readTextBytes(path);
+  const text = fromUtf8(bytes);
+  if (text !== null) return text;
+  const lines = decodeText(bytes).split('\n');
+  throw new FaultError({
+    code: 'NOT_UTF8',
+    message: `${path}: line ${lines.findIndex(line => line.includes('\ufffd')) + 1} has a character that is not UTF-8`,
+    hint: 'save the file in UTF-8',
+  });
+}
+
+/** Reads a text file with U+FFFD for what is not UTF-8. The caller must refuse that in the parts that it uses. */
+export const readLossyText = (path: string): string => decodeText(readBytes(path));
 
 /** Lists a directory; empty if it does not exist. A directory that cannot be read is an error. */
 export function listDirectory(directory: string): string[] {

@@ -13,7 +13,7 @@ import {
 import { open } from 'node:fs/promises';
 import { parseKeyFile } from '../../client/wallet/key-file.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { readText } from '../input/input-files.ts';
+import { readLossyText } from '../input/input-files.ts';
 
 /**
  * Errors if a file may be written but not replaced: its directory or the file itself belongs to somebody else, or the
@@ -28,7 +28,7 @@ const NOT_REPLACEABLE: readonly (string | undefined)[] = ['EACCES', 'EPERM', 'EB
 export function writeOutputFile(path: string, content: string | Uint8Array, mode = 0o666): void {
   const existing = statSync(path, { throwIfNoEntry: false });
   if (!existing?.isFile()) return void writeFileSync(path, content, { mode });
-  if (parseKeyFile(readText(path)).ok)
+  if (parseKeyFile(readLossyText(path)).ok)
     throw new FaultError({
       code: 'WALLET_EXISTS',
       message: `${path} is a wallet`,

@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { readText } from '../input/input-files.ts';
+import { readLossyText } from '../input/input-files.ts';
 
 const VARIABLE = 'QUORATE_PASSPHRASE';
 
@@ -27,7 +27,8 @@ export const PASSPHRASE_OPTION = [
 
 /** Returns the passphrase from the file or the variable; null if neither is set. Throws PASSPHRASE_EMPTY. */
 function givenPassphrase({ passphraseFile }: PassphraseOptions): string | null {
-  const given = passphraseFile === undefined ? process.env[VARIABLE] : readText(passphraseFile).replace(/\r?\n$/, '');
+  const given =
+    passphraseFile === undefined ? process.env[VARIABLE] : readLossyText(passphraseFile).replace(/\r?\n$/, '');
   if (given === '')
     throw new FaultError({
       code: 'PASSPHRASE_EMPTY',

@@ -1,7 +1,7 @@
 /** The commands of `members` that change something. Each sends one operation of the members module. */
 import { type Command, Option } from 'commander';
 import { usageError } from '../../../cli/fault.ts';
-import { readText } from '../../../cli/input/input-files.ts';
+import { readLossyText } from '../../../cli/input/input-files.ts';
 import {
   parseAddress,
   parseDisplayName,
@@ -212,7 +212,7 @@ function keysOfAccounts({ options, chainInfo }: SigningContext<ChangeOptions>): 
   const { key, file, each, once } = options;
   // The name of --once takes an operation of its own.
   const countMax = chainInfo.limits.operationsMax - (once === undefined ? 0 : 1);
-  if (file !== undefined) return parseKeyList(readText(file), countMax).map(one => [one]);
+  if (file !== undefined) return parseKeyList(readLossyText(file), countMax).map(one => [one]);
   if (key === undefined) throw usageError('give --key or --file', 'see --help of the command');
   return each ? key.map(one => [one]) : [key];
 }

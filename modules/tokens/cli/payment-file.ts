@@ -2,8 +2,8 @@
 
 import type { Context } from '../../../cli/context.ts';
 import { usageError } from '../../../cli/fault.ts';
-import { badCsv, numberReader, readTable, type TableFormat } from '../../../cli/input/csv.ts';
-import { readText } from '../../../cli/input/input-files.ts';
+import { badCsv, halfWidth, numberReader, readTable, type TableFormat } from '../../../cli/input/csv.ts';
+import { readLossyText } from '../../../cli/input/input-files.ts';
 import { type ChainInfo, parseBaseUnits } from '../../../cli/ledger/chain-info.ts';
 import { isChecked, isWithoutNode, type SendOptions } from '../../../cli/ledger/send.ts';
 import { printable } from '../../../cli/output/layout.ts';
@@ -37,7 +37,7 @@ type LineError = Fault & { readonly line: number };
 
 const PAYMENTS: TableFormat<'to' | 'amount' | 'token' | 'name'> = {
   columns: ['to', 'amount', 'token', 'name'],
-  isEntry: ({ to, amount, name }) => to + name !== '' && /^\D*\d[\d.,\s'’]*\D*$/.test(amount),
+  isEntry: ({ to, amount, name }) => to + name !== '' && /^\D*\d[\d.,\s'’]*(E[+-]?\d+|\D*)$/i.test(halfWidth(amount)),
 };
 
 export const isDue = ({ outcome }: Payment): boolean => outcome === 'toPay';
@@ -110,14 +110,15 @@ async function parsePayments(
   /** The line that first used each idempotency key. Two spellings of a name have the same key. */
   const linesByKey = new Map<string, number>();
   const payments: Payment[] = [];
-  const { rows, separator } = readTable(readText(file), PAYMENTS);
+  const { rows, separator } = readTable(readLossyText(file), PAYMENTS);
   const readAmount = numberReader(
     rows.map(row => row.amount),
     separator,
   );
   if (rows.length === 0)
     throw badCsv('the file has no payment', 'write each payment on a line below the names of the columns');
-  for (const { line, to: payee, amount: text, token, name } of rows) {
+  for (const { line, to: payee, amount: text, token: symbol, name } of rows) {
+    const token = halfWidth(symbol);
     const to = await check(line, () => resolveAddress(home, payee));
     const amount = await check(line, () => {
       // With a fourth decimal, 1.2340 cannot mean 1234, and tokens with three decimals need a way to write it.

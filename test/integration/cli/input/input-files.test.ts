@@ -39,6 +39,13 @@ describe.each(SAVED)('a text file in %s', (how, bytes) => {
   });
 });
 
+it('refuses text in a Windows code page, and names the line', () => {
+  const file = join(root, 'Label.sol');
+  writeFileSync(file, Buffer.from('// Label\nstring name = unicode"Käserei";\n', 'latin1'));
+  const fault = { code: 'NOT_UTF8', message: `${file}: line 2 has a character that is not UTF-8` };
+  expect(() => readText(file)).toThrow(expect.objectContaining(fault));
+});
+
 it('reports a directory where a file is expected', async () => {
   const { code, stderr } = await runCli(['tx', 'submit', root]);
   expect(code).toBe(1);

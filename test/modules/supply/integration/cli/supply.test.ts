@@ -915,7 +915,7 @@ describe('stock from before the ledger', () => {
     ['other columns', `Unit\tName\tID\tAmount\rKGM\tApples, red\t${lot}\t1 250,5\r\tJuice\t${item}\t`],
     ['names for some of the columns', `id;;;\n${lot};1250,5;KGM;red\n${item};;;`],
     ['a title and the separator', `sep=;\nStock, 31.12.2025;;\n\nid;amount;unit\n${lot};1250,5;KGM\n${item}`],
-    ['a title and no header', `Stock 2025\n\n${lot} 1250.5 KGM\n${item}`],
+    ['a title and spaces', `Stock 2025\n\nid amount unit\n${lot} 1250.5 KGM\n${item}`],
     ['a first line without the unit', `id,amount\n${lot},1250.5,KGM\n${item}`],
   ])('is read from a file with %s', (_what, text) => {
     const amounts = [{ lot, quantity: '1250.5', unit: 'KGM' }];
@@ -959,7 +959,7 @@ describe('stock from before the ledger', () => {
   });
 
   it.each([
-    ['12.5kg', 'write 12.5 with a point, 1500 without a separator, and the unit in the next field'],
+    ['12.5kg', 'write only the number in this column'],
     ['3 kg', 'write KGM for kg, the code in UN/ECE Recommendation 20'],
     ['3 pcs', 'leave out the unit of pieces'],
     ['3 crates', 'give the unit by its code in UN/ECE Recommendation 20, such as KGM for kg'],
