@@ -3,6 +3,7 @@ import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { pause } from '../../../client/rpc/timer.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../../ledger/types/ids.ts';
+import type { JsonObject } from '../../../ledger/types/json.ts';
 import type { EventsPage, Repository } from './repository.ts';
 
 export interface Ledger {
@@ -30,6 +31,8 @@ const LONG_POLL_MS = 10_000;
 const LOOK_PAUSE_MS = 200;
 
 const timeText = (time: Millis): string => new Date(time).toISOString();
+
+export const recordTimeOf = (event: JsonObject): Millis => Date.parse(event.get('recordTime') as string);
 
 export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSignal): Ledger {
   let known: { readonly height: Height; readonly horizon: Millis } = { height: -1, horizon: 0 };
@@ -80,7 +83,7 @@ export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSig
     }
     for (let resumeAt = from, token = tokens.pop(); ; token = tokens.pop()) {
       const events = page.events.toReversed();
-      if (events.length > 0) resumeAt = Date.parse(events.at(-1)!.get('recordTime') as string);
+      if (events.length > 0) resumeAt = recordTimeOf(events.at(-1)!);
       yield { ...page, events, resumeAt: tokens.length === 0 ? Math.max(from, until) : resumeAt };
       if (tokens.length === 0) return;
       page = await read(tokens.at(-1)!);

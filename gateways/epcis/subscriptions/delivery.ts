@@ -7,10 +7,11 @@ import type { Millis } from '../../../ledger/types/ids.ts';
 import { writeJson } from '../../../ledger/types/json.ts';
 import { Refusal } from '../http/answer.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
-import type { Batch, Ledger } from '../queries/follow.ts';
+import { type Batch, type Ledger, recordTimeOf } from '../queries/follow.ts';
 import { type NamedQuery, paramsOf } from '../queries/named-query.ts';
 import { resultsOf } from '../queries/results.ts';
 import { type Controls, nextRun } from './controls.ts';
+import { TooLarge } from './webhook.ts';
 
 export interface Progress {
   /** Events from this record time on are still to be delivered. */
@@ -29,7 +30,7 @@ export interface Subscription extends Controls, Progress {
 
 export interface DeliveryPorts {
   readonly ledger: Ledger;
-  /** Resolves when the subscriber has the text. */
+  /** Resolves when the subscriber has the text. Rejects with {@link TooLarge} if it asks for smaller batches. */
   send(text: string): Promise<void>;
   onProgress(progress: Progress): void;
   /** Called with the reason before each new attempt, and with null after a success. */
@@ -65,10 +66,34 @@ export async function deliver(subscription: Subscription, ports: DeliveryPorts):
   let { minRecordTime, dueAt, lastNotifiedAt } = subscription;
   const initialTime = startOf(subscription);
   let failures = 0;
+  /** The length of the shortest text with several events that was too large for the subscriber. */
+  let refusedLength = Number.POSITIVE_INFINITY;
+
+  /** Returns false if the batch has to be divided. A single event cannot be, and is never left out. */
+  async function offer(batch: Batch): Promise<boolean> {
+    const text = writeJson(resultsOf(batch, { epcFormat, queryName: query.name, subscriptionID }));
+    const isDivisible = batch.events.length > 1;
+    if (isDivisible && text.length >= refusedLength) return false;
+    try {
+      await send(text);
+    } catch (error) {
+      if (!(error instanceof TooLarge)) throw error;
+      if (!isDivisible)
+        throw new Error(`${error.message}; let it take ${Buffer.byteLength(text)} bytes, which cannot be divided`);
+      refusedLength = text.length;
+      return false;
+    }
+    lastNotifiedAt = Date.now();
+    return true;
+  }
 
   async function notify(batch: Batch): Promise<void> {
-    await send(writeJson(resultsOf(batch, { epcFormat, queryName: query.name, subscriptionID })));
-    lastNotifiedAt = Date.now();
+    if (await persist(() => offer(batch))) return;
+    const middle = Math.ceil(batch.events.length / 2);
+    await notify({ ...batch, events: batch.events.slice(0, middle) });
+    minRecordTime = recordTimeOf(batch.events[middle - 1]!);
+    advance();
+    await notify({ ...batch, events: batch.events.slice(middle) });
   }
 
   function advance(): void {
@@ -79,7 +104,7 @@ export async function deliver(subscription: Subscription, ports: DeliveryPorts):
   }
 
   /** The same text is sent until it is taken, so that a failure repeats nothing else. */
-  async function persist(attempt: () => Promise<void>): Promise<void> {
+  async function persist<T>(attempt: () => Promise<T>): Promise<T> {
     for (;;)
       try {
         return await attempt();
@@ -101,12 +126,12 @@ export async function deliver(subscription: Subscription, ports: DeliveryPorts):
     for await (const batch of ledger.batches({ params, extensions: query.extensions }, minRecordTime, until, signal)) {
       if (mayHaveGap && Date.parse(batch.recordedSince) > minRecordTime)
         await persist(() => send(JSON.stringify(lostEvents(minRecordTime, batch).problem)));
-      if (batch.events.length > 0) await persist(() => notify(batch));
+      if (batch.events.length > 0) await notify(batch);
       [last, count, minRecordTime, mayHaveGap] = [batch, count + batch.events.length, batch.resumeAt, false];
       advance();
     }
     if (schedule === null) return;
-    if (count === 0 && reportIfEmpty) await persist(() => notify(last!));
+    if (count === 0 && reportIfEmpty) await notify(last!);
     dueAt = nextRun(schedule, Math.max(Date.now(), dueAt!));
     advance();
   }

@@ -13,7 +13,11 @@ export interface Target {
   readonly signatureToken: string | null;
 }
 
+/** The receiver asks for smaller batches. */
+export class TooLarge extends Error {}
+
 const ANSWER_MS = 30_000;
+const CONTENT_TOO_LARGE = 413;
 
 export function checkTarget(hosts: AllowedHosts, { dest }: Target): void {
   const url = new URL(dest);
@@ -55,8 +59,10 @@ export async function postWebhook(
     request.on('error', () => {}).end(text);
     const answered = once(request, 'response', { signal: AbortSignal.any([signal, timeout]) });
     const [{ statusCode = 0 }] = (await answered) as [IncomingMessage];
+    if (statusCode === CONTENT_TOO_LARGE) throw new TooLarge(`${url.host} did not take the events: status 413`);
     if (statusCode < 200 || statusCode > 299) throw new Error(`status ${statusCode}`);
   } catch (error) {
+    if (error instanceof TooLarge) throw error;
     const { message, code } = error as NodeJS.ErrnoException;
     throw new Error(`${url.host} did not take the events: ${timeout.aborted ? 'no answer in time' : message || code}`);
   } finally {

@@ -93,6 +93,28 @@ it('delivers each event to a webhook, signed and in order, although the receiver
   expect((await scene.call('DELETE', '/queries/kill')).status).toBe(204);
 });
 
+it('sends smaller batches after 413, and waits with an event that is too large by itself', async () => {
+  const taken: number[] = [];
+  let bytesMax = 3_000;
+  const { dest, host } = await receiver(({ text, json }) => {
+    if (text.length > bytesMax) return 413;
+    taken.push(...serialsIn(json));
+    return 200;
+  });
+  await scene.start('--webhook-hosts', host);
+  const path = `${await queryFor('small')}/subscriptions`;
+  await scene.call('POST', path, { dest, stream: true });
+  const notes = (n: number) => (n === 4_020 ? { 'ex:note': 'long '.repeat(800) } : {});
+  await scene.capture(documentOf(range(4_000, 4_030).map(n => made(n, { 'ex:tag': 'small', ...notes(n) }))));
+  const lastError = async () => (await scene.get(path)).json[0].lastError;
+  await eventually('the size is shown', async () => /status 413; let it take \d+ bytes/.test(await lastError()));
+  expect(taken).toEqual(range(4_000, 4_020));
+  bytesMax = 10_000;
+  await eventually('all have arrived', () => taken.includes(4_029));
+  expect(taken).toEqual(range(4_000, 4_030));
+  await scene.call('DELETE', '/queries/small');
+});
+
 it('calls only hosts that the operator allows, also after a redirect and after the list has changed', async () => {
   const other = await receiver();
   const allowed = await receiver(() => 307, other.dest);
