@@ -19,6 +19,10 @@ it('fails for a library without a licence text, unless that of this project appl
     expect(() => noticesOf(license)).toThrow(/^NOTICE_MISSING: .*notices\/some\.txt/);
 });
 
-it('fails for a binary whose parts are not listed', () => {
-  expect(() => noticesOf('MIT', { LICENSE: 'Its text', 'some.node': '' })).toThrow(/^NOTICE_MISSING: .*binaries/);
+it.each(['some.node', 'some.wasm', 'some-wasm.js'])('fails for a binary %s whose parts are not listed', name => {
+  expect(() => noticesOf('MIT', { LICENSE: 'Its text', [name]: '' })).toThrow(/^NOTICE_MISSING: .*binaries/);
+});
+
+it('fails for a library under MPL-2.0 that does not say where its sources are', () => {
+  expect(() => noticesOf('MPL-2.0', { LICENSE: 'Its text' })).toThrow(/^NOTICE_MISSING: .*sources/);
 });

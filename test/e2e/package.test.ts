@@ -203,6 +203,7 @@ describe('the command line', () => {
       expect(licenses).toMatch(new RegExp(`^${name} \\d+\\.\\d+\\.\\d+ .*\\(\\S`, 'm'));
     for (const name of ['libsodium', 'leveldb', 'snappy', 'saxes', 'abstract-logging'])
       expect(licenses).toMatch(new RegExp(`^${name} \\d.*\\n[^]{0,80}Copyright`, 'm'));
+    expect(licenses).toMatch(/^@ethereumjs\/evm .*\(MPL-2\.0\)\n\nIts sources are at https:/m);
     expect(licenses).not.toContain('undefined');
   });
 
@@ -210,7 +211,7 @@ describe('the command line', () => {
     const { components } = JSON.parse(readFileSync(join(installed, 'program', 'sbom.json'), 'utf8'));
     const names = components.map((each: { readonly name: string }) => each.name);
     expect(names).toEqual(expect.arrayContaining(['fastify', 'libp2p', 'classic-level', 'sodium-native']));
-    expect(names).toEqual(expect.arrayContaining(['libsodium', 'leveldb', 'snappy']));
+    expect(names).toEqual(expect.arrayContaining(['libsodium', 'leveldb', 'snappy', 'llhttp', 'zlib-rs']));
     expect(names).not.toContain('vitest');
     expect(new Set(names).size).toBeGreaterThan(100);
   });
