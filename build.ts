@@ -28,7 +28,8 @@ async function main(target: string): Promise<number> {
     maxBuffer: LIST_BYTES_MAX,
   });
   if (status !== 0) return 1;
-  const [{ files }] = JSON.parse(stdout) as [{ readonly files: readonly { readonly path: string }[] }];
+  // A list of packages up to npm 11, and from npm 12 on an object with them by name.
+  const { files } = Object.values<{ readonly files: readonly { readonly path: string }[] }>(JSON.parse(stdout))[0]!;
   // Build beside the target and replace it at the end, so that a failed build leaves it unchanged.
   const draft = `${target}.${process.pid}`;
   try {

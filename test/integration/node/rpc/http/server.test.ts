@@ -491,7 +491,7 @@ describe('plain pages', () => {
 
   test('the version page reports version, network and engine', async () => {
     expect(await json(await fetch(`${rpc.url}/version`))).toMatchObject({
-      version: '0.1.0',
+      version: '0.3.0',
       chainId: CHAIN,
       engine: 'pbft',
     });
