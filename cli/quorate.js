@@ -127,11 +127,16 @@ function isOwn(folder) {
   return process.platform === 'win32' || (uid === process.geteuid() && (mode & 0o022) === 0);
 }
 
-/** Returns the Node of the optional dependency `node`; null if it is not installed, too old, or does not run here. */
+/**
+ * Returns the Node of the optional dependency for this platform; null if it is not installed, too old, or does not run
+ * here. The package `node` would choose among these in an install script, which npm blocks from version 12 on.
+ */
 function pinnedNode() {
   try {
     const require = module.createRequire(import.meta.url);
-    const manifest = require.resolve('node/package.json');
+    const platform = `-${process.platform.replace('win32', 'win')}-${process.arch}`;
+    const name = Object.keys(require('../package.json').optionalDependencies).find(each => each.endsWith(platform));
+    const manifest = require.resolve(`${name}/package.json`);
     const binary = path.join(path.dirname(manifest), require(manifest).bin.node);
     // It must never start itself again and again.
     if (realpathSync(binary) === process.execPath) return null;
@@ -147,6 +152,12 @@ function runWith(node) {
   const args = [...process.execArgv, ...process.argv.slice(1)];
   if (process.execve && process.platform !== 'win32') process.execve(node, [node, ...args], process.env);
   const child = spawn(node, args, { stdio: 'inherit' });
+  // SIGKILL cannot be forwarded. This is `killWithParent` of client/watchdog.ts, which an old Node cannot import.
+  const watchdog = spawn('sh', ['-c', `read _ || kill -s KILL ${child.pid}`], {
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+    windowsHide: true,
+  }).on('error', () => {});
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
   function forward(signal) {
     // A terminal sends Ctrl-C to the child as well, and a second one would cut its clean-up short.
@@ -154,6 +165,7 @@ function runWith(node) {
   }
   for (const name of signals) process.on(name, forward);
   child.on('exit', (code, signal) => {
+    watchdog.kill('SIGKILL');
     for (const name of signals) process.off(name, forward);
     process.exitCode = signal === null ? code : SIGNAL_EXIT_CODE + os.constants.signals[signal];
     if (signal !== null) process.kill(process.pid, signal);
@@ -172,7 +184,7 @@ if (isOlder(process.versions.node, NODE_NEEDED)) {
     fail(
       `NODE_TOO_OLD: this is Node ${process.versions.node}, and quorate needs Node ${NODE_NEEDED} or newer; ` +
         'install a newer one from nodejs.org, ' +
-        'or install quorate again without --omit=optional and --ignore-scripts, which brings its own',
+        'or install quorate again without --omit=optional, which brings its own',
     );
 } else if (!existsSync(SOURCE) && !existsSync(BUILT)) {
   fail('NOT_BUILT: this package was packed without its program; pack or install it again without --ignore-scripts');

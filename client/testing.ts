@@ -20,6 +20,7 @@ import { randomBytes } from './wallet/entropy.ts';
 import { decryptKeys } from './wallet/key-file.ts';
 import { generateMnemonic } from './wallet/mnemonic.ts';
 import { type Wallet, walletFromMnemonic } from './wallet/wallet.ts';
+import { startWatchdog } from './watchdog.ts';
 
 export interface TestNetwork {
   /** Calls any of the nodes. */
@@ -46,8 +47,7 @@ export interface TestNetwork {
 const PROGRAM = fileURLToPath(new URL('../cli/quorate.js', import.meta.url));
 const PASSPHRASE = 'only for tests';
 
-/** `cat` ends together with the tests and the commands that they have started, even if the tests are killed. */
-const CLEAN_UP = 'cat; "$0" "$1" network down "$2/net"; rm -r "$2"';
+const CLEAN_UP = '"$1" "$2" network down "$3/net"; rm -r "$3"';
 
 /** Runs in each node. */
 const CLOCK = `import { readFileSync } from 'node:fs';
@@ -60,9 +60,7 @@ Date.now = () => now() + Number(readFileSync(process.env.QUORATE_TEST_CLOCK, 'ut
  */
 export async function startTestNetwork(validators = 1): Promise<TestNetwork> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-'));
-  const cleanUp = ['-c', CLEAN_UP, process.execPath, PROGRAM, directory];
-  const cleaner = spawn('sh', cleanUp, { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
-  cleaner.unref();
+  const cleaner = startWatchdog(CLEAN_UP, process.execPath, PROGRAM, directory);
 
   const [net, clock] = [join(directory, 'net'), join(directory, 'clock')];
   const env = {
@@ -73,7 +71,7 @@ export async function startTestNetwork(validators = 1): Promise<TestNetwork> {
   };
   async function quorate(...args: readonly string[]) {
     // The command holds the pipe to the clean-up open, too. Otherwise it could write files after these were deleted.
-    const stdio = [cleaner.stdin, 'pipe', 'pipe'] satisfies StdioOptions;
+    const stdio = [cleaner.pipe, 'pipe', 'pipe'] satisfies StdioOptions;
     const command = spawn(process.execPath, [PROGRAM, ...args, '--json'], { env, stdio });
     const [answer, errors, [status]] = await Promise.all([
       text(command.stdout!),

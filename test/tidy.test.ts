@@ -81,7 +81,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   },
   { files: start('modules/collections/client/document.ts'), own: start(LIBRARY), packages: /^@automerge\/automerge\// },
   { files: start('consensus/'), own: start('consensus/', 'ledger/types/'), packages: /^$/ },
-  { files: start('client/testing.ts'), own: start(LIBRARY), packages: /^node:/ },
+  { files: start('client/testing.ts', 'client/watchdog.ts'), own: start(LIBRARY), packages: /^node:/ },
   { files: start('client/rpc/http-post-node.ts'), own: start('client/'), packages: /^node:(http|timers\/promises)$/ },
   {
     files: start(LIBRARY, 'modules/client.ts'),

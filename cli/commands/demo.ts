@@ -10,7 +10,7 @@ import { VALIDATORS } from '../demo/participants.ts';
 import { reportOf, startAgain } from '../demo/report.ts';
 import { runScenario, type ScenarioResult } from '../demo/scenario.ts';
 import { ignoreOwnAddresses } from '../network/directory.ts';
-import { stopNode } from '../network/process.ts';
+import { stopNetworkWithParent, stopNode } from '../network/process.ts';
 import { TERMINATION_SIGNALS } from '../termination-signals.ts';
 import { BASE_PORT_OPTION } from './network.ts';
 
@@ -43,6 +43,7 @@ async function demo({ exit = false, engine, basePort }: DemoOptions, { home, out
   const began = Date.now();
   const network = await createDemoNetwork(home, { engine, basePort }, stop.signal);
   output.note(`${VALIDATORS} validators, files in ${network.home}\n`);
+  const watchdog = stopNetworkWithParent(network.home);
   try {
     await startDemoNetwork(network, output.progress('Nodes and wallets', STARTUP_STEPS));
     output.note(line('Network', `${VALIDATORS} validators are ready`, '', Date.now() - began));
@@ -56,6 +57,7 @@ async function demo({ exit = false, engine, basePort }: DemoOptions, { home, out
     await untilAborted(stop.signal);
   } finally {
     await Promise.all(network.nodes.map(node => stopNode(node.home)));
+    watchdog.cancel();
     output.note('All nodes have stopped.');
     for (const signal of TERMINATION_SIGNALS) process.off(signal, interrupt);
   }

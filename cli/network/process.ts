@@ -16,6 +16,7 @@ import {
 } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { startWatchdog, type Watchdog } from '../../client/watchdog.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { HOME_DEFAULT } from '../context.ts';
 import { LAUNCHER } from '../package-paths.ts';
@@ -54,6 +55,10 @@ export function spawnNode(home: string, ...options: readonly string[]): ChildPro
     closeSync(log);
   }
 }
+
+/** Stops the nodes of the network in `directory` if this process is killed. */
+export const stopNetworkWithParent = (directory: string): Watchdog =>
+  startWatchdog('"$1" "$2" network down "$3"', process.execPath, LAUNCHER, directory);
 
 /** Returns the process id of the node of `home`; null if it is not running. */
 export function runningPid(home: string): number | null {

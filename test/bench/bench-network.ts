@@ -5,7 +5,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeHomes } from '../../cli/network/directory.ts';
 import type { AccountPlan } from '../../cli/network/plan.ts';
-import { killNode, runningPid, stopNode } from '../../cli/network/process.ts';
+import { killNode, runningPid, stopNetworkWithParent, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
@@ -79,8 +79,10 @@ export async function startBenchNetwork({
   let proxy: PeerProxy | null = null;
   const parent = createBenchDirectory(() => homes.forEach(killNode));
   const directory = join(parent.path, 'net');
+  const watchdog = stopNetworkWithParent(directory);
   const close = async () => {
     await Promise.all(homes.map(stopNode));
+    watchdog.cancel();
     proxy?.close();
     parent.remove();
   };

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTerminationSignal } from '../../cli/termination-signals.ts';
+import { killWithParent } from '../../client/watchdog.ts';
 
 /** Runs `cleanup` if a signal or an error ends this process. Returns a function that cancels this. */
 function onEarlyEnd(cleanup: () => void): () => void {
@@ -18,7 +19,7 @@ function onEarlyEnd(cleanup: () => void): () => void {
 /** Keeps a child from outliving this process. It is killed before any directory is removed that was created earlier. */
 export function killOnEarlyEnd<Child extends ChildProcess>(child: Child): Child {
   const cancel = onEarlyEnd(() => child.kill('SIGKILL'));
-  return child.once('close', cancel);
+  return child.once('close', cancel).once('exit', killWithParent(child).cancel);
 }
 
 export interface BenchDirectory {

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { describe, expect, it } from 'vitest';
 import { checkScenarioResult } from '../../cli/demo/check.ts';
 import type { ScenarioResult } from '../../cli/demo/scenario.ts';
@@ -76,6 +77,14 @@ describe('the demo', () => {
     const QUORATE_PASSPHRASE = /QUORATE_PASSPHRASE=(\S+)/.exec(stdout)![1]!;
     const exported = await spawnCli(['wallet', 'export', 'alice', '--json'], { cwd, env: { QUORATE_PASSPHRASE } });
     expect(exported.code).toBe(0);
+  });
+
+  it('takes its nodes with it when it is killed', LONG, async () => {
+    const child = spawn(process.execPath, [PROGRAM, 'demo', '--base-port', '0'], { cwd });
+    for await (const line of createInterface(child.stderr)) if (line.includes('validators are ready')) break;
+    expect(running()).toEqual(NODES);
+    child.kill('SIGKILL');
+    await expect.poll(running).toEqual([]);
   });
 
   it('replaces its previous network, runs until it is interrupted, and stops all nodes', LONG, async () => {

@@ -15,6 +15,7 @@ import type { KeyValue } from '../../../client/api.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
+import { killWithParent } from '../../../client/watchdog.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
@@ -158,6 +159,8 @@ async function run(file: string, args: readonly string[], { fencingToken, lost }
   const isGroup = !IS_WINDOWS && !process.stdin.isTTY;
   const env = { ...process.env, QUORATE_LOCK: String(fencingToken) };
   const child = start(file, args, isGroup, env);
+  // Nobody would renew the lock, so the command gets no time to end in an orderly way.
+  const watchdog = killWithParent(child, isGroup);
   /** Returns false if none of its processes is running any more. */
   const sendSignal = (signal: NodeJS.Signals | 0): boolean => {
     try {
@@ -195,6 +198,7 @@ async function run(file: string, args: readonly string[], { fencingToken, lost }
   } catch (error) {
     throw notStarted(file, error as NodeJS.ErrnoException);
   } finally {
+    watchdog.cancel();
     lost.removeEventListener('abort', onLost);
     process.off('SIGINT', interrupt).off('SIGTERM', forward).off('SIGHUP', forward);
   }

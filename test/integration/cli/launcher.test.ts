@@ -107,15 +107,16 @@ describe('under an old Node', () => {
   const SHOWS_ITS_NODE = `export function main(args) {
     process.on('SIGTERM', () => process.exit(7));
     process.stdout.write([process.versions.node, ...args].join());
-    if (args[0] === 'wait') process.stdin.resume();
+    if (args[0] === 'wait') setTimeout(() => {}, 600_000);
     else process.exitCode = 3;
   }`;
 
   /** Returns the arguments for Node that start a package, as if with Node 20. `pinned` is its optional Node. */
   function packageWith(pinned: string | null, hasExecve = false): string[] {
+    const name = `node-${process.platform}-${process.arch}`;
     const folder = temporaryDirectory();
     const files = {
-      'package.json': '{"type":"module"}',
+      'package.json': JSON.stringify({ type: 'module', optionalDependencies: { 'node-other-x64': '1', [name]: '1' } }),
       'cli/quorate.js': readFileSync(PROGRAM, 'utf8'),
       'program/main.js': SHOWS_ITS_NODE,
       'old.js': `Object.defineProperty(process.versions, 'node', { value: '20.20.2' });
@@ -123,8 +124,8 @@ describe('under an old Node', () => {
         process.argv[1] = import.meta.dirname + '/cli/quorate.js';
         await import('./cli/quorate.js');`,
       ...(pinned !== null && {
-        'node_modules/node/package.json': '{"bin":{"node":"bin/node"}}',
-        'node_modules/node/bin/node': `#!/bin/sh\n${pinned}`,
+        [`node_modules/${name}/package.json`]: '{"bin":{"node":"bin/node"}}',
+        [`node_modules/${name}/bin/node`]: `#!/bin/sh\n${pinned}`,
       }),
     };
     for (const [path, text] of Object.entries(files)) {
@@ -145,6 +146,14 @@ describe('under an old Node', () => {
     await once(child.stdout, 'data');
     child.kill('SIGTERM');
     expect(await once(child, 'exit')).toEqual([7, null]);
+  });
+
+  it('takes the pinned one with it when it is killed', async () => {
+    const child = spawn(process.execPath, [...packageWith(THIS_NODE), 'wait']);
+    await once(child.stdout, 'data');
+    child.kill('SIGKILL');
+    // The output closes only when both processes have ended.
+    expect(await once(child, 'close')).toEqual([null, 'SIGKILL']);
   });
 
   it.each([

@@ -277,7 +277,7 @@ it('kv lock runs one command at a time, and the next one after it has ended or i
     child.stderr.on('data', part => (output.err += part));
     return { child, output, ended: once(child, 'close') };
   };
-  const hold = "console.log('has', process.env.QUORATE_LOCK, process.pid); setInterval(() => {}, 1e3)";
+  const hold = "console.log('has', process.env.QUORATE_LOCK); setInterval(() => {}, 1e3)";
   const first = locked('org0', hold);
   await eventually('the first runs', () => first.output.out.startsWith('has '));
   const impatient = locked('treasury', "console.log('has')");
@@ -296,9 +296,9 @@ it('kv lock runs one command at a time, and the next one after it has ended or i
     second.output.err.includes('waiting: org0 holds the lock jobs/nightly until '),
   );
   expect(second.output.out).toBe('');
-  // Kill the command as well, as in a power failure. Then the lock is not released, but expires.
+  // The lock is not released, but expires. The output closes only when the command has ended as well.
   first.child.kill('SIGKILL');
-  process.kill(Number(first.output.out.split(' ')[2]), 'SIGKILL');
+  expect(await first.ended).toEqual([null, 'SIGKILL']);
   expect(await second.ended).toEqual([7, null]);
   expect(second.output.out).toMatch(/^has [1-9]\d*\n$/);
   expect(Number(second.output.out.slice(4))).toBeGreaterThan(Number(first.output.out.split(' ')[1]));
