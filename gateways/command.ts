@@ -1,5 +1,6 @@
 /** `quorate gateway`: etcd and ZooKeeper. */
 import type { Command } from 'commander';
+import { withListenOptions } from '../cli/auth/listen-options.ts';
 import { contextOf } from '../cli/context.ts';
 import { usageError } from '../cli/fault.ts';
 import { integer, parseDuration } from '../cli/input/parse.ts';
@@ -33,19 +34,16 @@ function parseLockDelay(text: string): number {
 
 function register(program: Command): void {
   const group = program.command('gateway').description('serve unmodified clients of etcd and ZooKeeper');
-  for (const { protocol, of, port, revisions, load } of GATEWAYS)
-    withAccessOptions(
-      group
-        .command(protocol)
-        .description(`serve a namespace to clients of ${of}, until Ctrl-C`)
-        .requiredOption('--wallet <name>', 'an account that signs for all clients')
-        .requiredOption('--namespace <name>', 'created at its first use, with --writers and --readers', parseNamespace),
-    )
+  for (const { protocol, of, port, revisions, load } of GATEWAYS) {
+    const gateway = group
+      .command(protocol)
+      .description(`serve a namespace to clients of ${of}, until Ctrl-C`)
+      .requiredOption('--wallet <name>', 'an account that signs for all clients')
+      .requiredOption('--namespace <name>', 'created at its first use, with --writers and --readers', parseNamespace);
+    withAccessOptions(gateway)
       .option('--port <number>', 'the port to listen on; 0 picks a free one', integer(0, 65_535), port)
-      .option('--host <address>', 'the address to listen on; other machines need --trusted-ca-file', '127.0.0.1')
-      .option('--cert-file <file>', 'serve TLS with this certificate, in PEM')
-      .option('--key-file <file>', 'its private key')
-      .option('--trusted-ca-file <file>', 'admit only clients with a certificate of these authorities')
+      .option('--host <address>', 'the address to listen on; other machines need --trusted-ca-file', '127.0.0.1');
+    withListenOptions(gateway)
       .option('--allow-anyone', 'admit clients of other machines without a certificate')
       .option(
         '--lock-delay <time>',
@@ -59,6 +57,7 @@ function register(program: Command): void {
         const { runGateway } = await import('./namespace/gateway.ts');
         await runGateway(protocol, await load(), options, contextOf(command));
       });
+  }
 }
 
 export const gatewayCli: ModuleCli = { name: 'gateway', commands: [{ after: 'coordination', register }] };

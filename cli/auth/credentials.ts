@@ -55,5 +55,5 @@ async function applyTls(credentials: Credentials): Promise<void> {
   if (files.ca === undefined && files.cert === undefined) return;
   const [{ checkTlsFiles }, undici] = await Promise.all([import('../../node/auth/tls.ts'), import('./undici.ts')]);
   checkTlsFiles(files, TLS_OPTIONS);
-  undici.connectWith(files);
+  undici.connectWith({ ...files, allowPartialTrustChain: true });
 }

@@ -4,7 +4,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
-import type { Namespace } from '../namespace/namespace.ts';
+import { isForThisHost } from '../../cli/auth/listen-options.ts';
+import type { Backend } from '../namespace/gateway.ts';
 import type { Method } from './call.ts';
 import { EtcdError, etcdError } from './errors.ts';
 import { REQUEST_BYTES_MAX } from './grpc.ts';
@@ -113,7 +114,7 @@ async function call(method: Method, request: IncomingMessage, response: ServerRe
 }
 
 export function jsonServer(
-  namespace: Namespace,
+  { namespace, hostNames }: Backend,
   methods: readonly Method[],
   explain: (error: unknown) => EtcdError,
 ): (socket: Socket) => void {
@@ -122,6 +123,8 @@ export function jsonServer(
   async function answer(request: IncomingMessage, response: ServerResponse): Promise<object | null> {
     // Any web page can post to this machine, and would write in the name of the wallet.
     if (request.headers.origin !== undefined) throw new EtcdError(status.PERMISSION_DENIED, 'browsers may not call');
+    if (!isForThisHost(request, hostNames))
+      throw new EtcdError(status.PERMISSION_DENIED, 'not served under that host name: add it to --host-names');
     const path = request.url!.split('?')[0]!;
     if (path === '/version') return { etcdserver: VERSION, etcdcluster: VERSION };
     if (path === '/livez') return { health: 'true' };

@@ -12,10 +12,7 @@ const PREFACE = 'PR';
 export const serveEtcd: Serve = backend => {
   const methods = methodsOf(backend);
   const explain = (error: unknown) => toEtcdError(error, backend.onError);
-  const [toGrpc, toJson] = [
-    grpcServer(backend.namespace, methods, explain),
-    jsonServer(backend.namespace, methods, explain),
-  ];
+  const [toGrpc, toJson] = [grpcServer(backend.namespace, methods, explain), jsonServer(backend, methods, explain)];
   return socket => {
     const timer = setTimeout(() => socket.destroy(), GREETING_MS).unref();
     socket.on('readable', function choose() {

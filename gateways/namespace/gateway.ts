@@ -29,6 +29,7 @@ export interface Backend {
   readonly namespace: Namespace;
   readonly keeper: Keeper;
   readonly isSecure: boolean;
+  readonly hostNames: readonly string[];
   /** Reports an exception that has ended a request or a connection. */
   onError(error: unknown): void;
 }
@@ -43,12 +44,12 @@ export async function runGateway(
   context: Context,
 ): Promise<void> {
   const { home, output, urls } = context;
-  const { namespace: name, lockDelay = 0 } = options;
+  const { namespace: name, lockDelay = 0, hostNames = [] } = options;
   const isDue = createWarningLimit();
   function onFault(fault: Fault): void {
     if (isDue(fault.code)) output.warn(faultLine(fault).replace(/^error/, 'warning'));
   }
-  const [listener, stop] = [await listen(options), new AbortController()];
+  const [listener, stop] = [await listen(options, onFault), new AbortController()];
   try {
     const wallet = await openWallet(home, options.wallet, options);
     let showProgress: ((done: number) => void) | undefined;
@@ -76,7 +77,7 @@ export async function runGateway(
     const isSecure = options.certFile !== undefined;
     const onError = (error: unknown): void =>
       onFault({ code: 'INTERNAL_ERROR', message: String((error as Error).stack ?? error), hint: 'report it' });
-    listener.serve(serve({ namespace, keeper: new Keeper(namespace, lockDelay), isSecure, onError }));
+    listener.serve(serve({ namespace, keeper: new Keeper(namespace, lockDelay), isSecure, hostNames, onError }));
     const { address } = listener;
     output.answerLine(
       { protocol, address, namespace: name, writers, readers },

@@ -5,7 +5,7 @@ import { cancelled, fault } from '../errors.ts';
 import type { Config } from '../home/settings.ts';
 import type { Requester, Scheduler } from '../scheduling/scheduler.ts';
 import { SCOPES, type Scope } from './scopes.ts';
-import { openTls, type Tls } from './tls.ts';
+import { certificateFault, openTls, type Tls } from './tls.ts';
 import { openTokens, type Verdict } from './tokens.ts';
 import type { Watching } from './watch.ts';
 
@@ -59,8 +59,8 @@ export async function openGuard(home: string, settings: GuardSettings, watching:
     tls,
     needsToken: tokens !== null,
     check(request, token, applicant) {
-      if (needsCertificate && Reflect.get(request.socket, 'authorized') !== true)
-        return err(fault('AUTH_CERTIFICATE_MISSING', 'the caller has no certificate that this server trusts'));
+      const certificateError: string | null = needsCertificate ? Reflect.get(request.socket, 'certificateError') : null;
+      if (certificateError !== null) return err(certificateFault(certificateError));
       if (tokens === null) return NO_GUARD.check(request, token, applicant);
       if (token === null) return err(fault('AUTH_TOKEN_MISSING', 'this server answers only callers with a token'));
       return tokens.recall(token) ?? verify(token, applicant());

@@ -7,16 +7,16 @@ export interface Certificate {
   readonly key: string;
 }
 
-/** Writes NAME.pem and NAME.key, and returns their paths. Without an issuer, it is an authority. */
+/** Writes NAME.pem and NAME.key, and returns their paths. Without an issuer, or without a host, it is an authority. */
 export function createCertificate(
   directory: string,
   name: string,
   issuer?: Certificate,
-  host = 'IP:127.0.0.1',
+  host: string | null = 'IP:127.0.0.1',
 ): Certificate {
   const [cert, key] = [join(directory, `${name}.pem`), join(directory, `${name}.key`)];
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2'.split(' ');
-  const extensions = ['-addext', `subjectAltName=${host}`, '-addext', 'basicConstraints=CA:FALSE'];
+  const extensions = host === null ? [] : ['-addext', `subjectAltName=${host}`, '-addext', 'basicConstraints=CA:FALSE'];
   const signed = issuer ? ['-CA', issuer.cert, '-CAkey', issuer.key, ...extensions] : [];
   execFileSync('openssl', [...request, '-subj', `/CN=${name}`, '-out', cert, '-keyout', key, ...signed], {
     stdio: 'pipe',

@@ -1,6 +1,6 @@
 /** The options of `quorate commit agent`. */
-import { isIP } from 'node:net';
 import { type Command, Option } from 'commander';
+import { withListenOptions } from '../../../cli/auth/listen-options.ts';
 import { contextOf } from '../../../cli/context.ts';
 import { usageError } from '../../../cli/fault.ts';
 import { integer, parseKey, repeatable } from '../../../cli/input/parse.ts';
@@ -42,17 +42,16 @@ function peersOf(home: string, { peer = [], peerKey = [] }: AgentOptions): Peers
   return peers;
 }
 
-function checkOptions({ database, host, port, peer }: AgentOptions): void {
+function checkOptions({ database, port, peer }: AgentOptions): void {
   // The text is not shown, because it may have a password.
   if (!/^postgres(ql)?:\/\//.test(database))
     throw usageError('--database is not a URL of PostgreSQL', 'write it like postgres://user@host/database');
-  if (isIP(host) === 0) throw usageError(`--host ${host} is no IP address`, 'write it like 127.0.0.1, 0.0.0.0 or ::1');
   if ((port === undefined) !== (peer === undefined))
     throw usageError('3pc needs both --port and --peer', 'give both, or neither for 2pc alone');
 }
 
 export function registerAgent(group: Command): void {
-  group
+  const agent = group
     .command('agent')
     .description('finish what applications have left in doubt in a database, and speak 3pc for them, until Ctrl-C')
     .addOption(
@@ -64,7 +63,8 @@ export function registerAgent(group: Command): void {
     .option('--peer <account=url>', 'for 3pc: the agent of another participant; repeat it', pairOf('org1=http://…'))
     .option('--peer-key <account=key>', 'the key of a peer that has replaced its first one', pairOf('org1=ed25519:…'))
     .option('--port <number>', 'for 3pc: the port on which peers reach this agent', integer(1, 65_535))
-    .option('--host <address>', 'the address to listen on', '127.0.0.1')
+    .option('--host <address>', 'the address to listen on', '127.0.0.1');
+  withListenOptions(agent)
     .option(...PASSPHRASE_OPTION)
     .addHelpText('after', paragraph('It prints a line for each transaction that it finishes. PGPASSWORD is honoured.'))
     .addHelpText('after', '\nExample:\n  quorate commit agent --database postgres://shop@localhost/shop --wallet org0')

@@ -1,17 +1,31 @@
 /** The port on which an agent takes the messages of its peers. */
-import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
+import { isForThisHost, type ListenOptions } from '../../../cli/auth/listen-options.ts';
+import { type Listener, listen as openPort } from '../../../cli/auth/listener.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
+import type { Fault } from '../../../ledger/types/errors.ts';
 import { MESSAGE_BYTES_MAX } from '../client/message.ts';
 
-const CONNECTIONS_MAX = 2_048;
 const REQUEST_MS = 5_000;
 
-export async function listen(host: string, port: number, receive: (bytes: Bytes) => Fault | null): Promise<Server> {
+const OTHER_HOST: Fault = {
+  code: 'HOST_REFUSED',
+  message: 'this agent was called under a host name that it does not know',
+  hint: 'give the name that its peers use with --host-names',
+};
+
+export async function listen(
+  options: ListenOptions,
+  receive: (bytes: Bytes) => Fault | null,
+  onFault: (fault: Fault) => void,
+): Promise<Pick<Listener, 'close'>> {
   const limits = { requestTimeout: REQUEST_MS, headersTimeout: REQUEST_MS, connectionsCheckingInterval: REQUEST_MS };
   const server = createServer(limits, async (request, response) => {
+    if (!isForThisHost(request, options.hostNames ?? [])) {
+      onFault(OTHER_HOST);
+      return void response.writeHead(403, { connection: 'close' }).end();
+    }
     if (request.method !== 'POST' || !(Number(request.headers['content-length']) <= MESSAGE_BYTES_MAX))
       return void response.writeHead(request.method === 'POST' ? 413 : 405, { connection: 'close' }).end();
     const body = await buffer(request).catch(() => null);
@@ -19,10 +33,9 @@ export async function listen(host: string, port: number, receive: (bytes: Bytes)
     const fault = receive(new Uint8Array(body));
     response.writeHead(fault === null ? 204 : fault.code === 'BUSY' ? 503 : 403).end();
   });
-  server.maxConnections = CONNECTIONS_MAX;
-  await once(server.listen({ host, port }), 'listening').catch(({ code }) => {
-    const hint = 'stop what listens there, or choose another --port or --host';
-    throw new FaultError({ code: 'PORT_IN_USE', message: `cannot listen on ${host}:${port} (${code})`, hint });
-  });
-  return server;
+  const listener = await openPort(options, onFault);
+  // It has no port of its own, and starts the timer for requests that never end with this event.
+  server.emit('listening');
+  listener.serve(socket => server.emit('connection', socket));
+  return listener;
 }

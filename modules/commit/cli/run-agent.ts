@@ -1,8 +1,8 @@
 /** Runs an agent for PostgreSQL until it is told to stop. */
 
-import type { Server } from 'node:http';
 import { Socket } from 'node:net';
 import pg from 'pg';
+import type { ListenOptions } from '../../../cli/auth/listen-options.ts';
 import type { Context } from '../../../cli/context.ts';
 import { faultLine } from '../../../cli/fault.ts';
 import { printable } from '../../../cli/output/layout.ts';
@@ -21,10 +21,9 @@ import { listen } from './listener.ts';
 /** A database that has frozen would otherwise keep the connections of the pool for ever. */
 const QUERY_MS = 30_000;
 
-export interface AgentSettings extends PassphraseOptions {
+export interface AgentSettings extends PassphraseOptions, Omit<ListenOptions, 'port'> {
   readonly database: string;
   readonly wallet: string;
-  readonly host: string;
   readonly port?: number;
 }
 
@@ -37,7 +36,7 @@ function warningsTo(output: Output): (fault: Fault) => void {
 }
 
 export async function runAgent({ home, rpc, output }: Context, settings: AgentSettings, peers: Peers): Promise<void> {
-  const { database, host, port } = settings;
+  const { database, port } = settings;
   const wallet = await openWallet(home, settings.wallet, settings);
   const onFault = warningsTo(output);
   let socket: Socket | undefined;
@@ -77,9 +76,9 @@ export async function runAgent({ home, rpc, output }: Context, settings: AgentSe
     if (fault !== null) onFault(fault);
     return fault;
   }
-  let server: Server | undefined;
+  let server: { close(): void } | undefined;
   try {
-    if (port !== undefined) server = await listen(host, port, receive);
+    if (port !== undefined) server = await listen({ ...settings, port }, receive, onFault);
     const stopped = new Promise(resolve => {
       for (const signal of TERMINATION_SIGNALS) process.once(signal, resolve);
     });
@@ -91,7 +90,6 @@ export async function runAgent({ home, rpc, output }: Context, settings: AgentSe
     await stopped;
   } finally {
     server?.close();
-    server?.closeAllConnections();
     await agent.stop();
     await pool.end();
   }

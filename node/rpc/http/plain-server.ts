@@ -6,7 +6,7 @@ import type { Scheduler } from '../../scheduling/scheduler.ts';
 import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
 
 export { createScheduler, type Scheduler } from '../../scheduling/scheduler.ts';
-export { checkOrigin } from './origin-check.ts';
+export { checkOrigin, hostName } from './origin-check.ts';
 export { discardBody } from './request-body.ts';
 export { isPipelined } from './response.ts';
 

@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { assert } from '../../../ledger/types/assert.ts';
-import type { Tls } from '../../auth/tls.ts';
+import { certificateErrorOf, type Tls } from '../../auth/tls.ts';
 import { callerOf } from '../../scheduling/caller.ts';
 import { endOfTurn, type Scheduler, type Slices } from '../../scheduling/scheduler.ts';
 
@@ -39,7 +39,8 @@ class ScheduledSocket extends Duplex {
   readonly remoteAddress: string | undefined;
   /** As in a socket with TLS. */
   readonly encrypted: boolean;
-  readonly authorized: boolean;
+  /** Null if the client has a certificate that counts. */
+  readonly certificateError: string | null;
   readonly #socket: Socket;
   readonly #slices: Slices;
   /** What is left of the last read. The socket is paused while there is any. */
@@ -52,7 +53,7 @@ class ScheduledSocket extends Duplex {
     super({ decodeStrings: false });
     this.remoteAddress = socket.remoteAddress;
     this.encrypted = socket instanceof TLSSocket;
-    this.authorized = socket instanceof TLSSocket && socket.authorized;
+    this.certificateError = socket instanceof TLSSocket ? certificateErrorOf(socket) : 'no TLS';
     this.#socket = socket;
     this.#slices = slices;
     socket.on('data', (data: Buffer) => {

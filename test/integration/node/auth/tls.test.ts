@@ -1,9 +1,11 @@
 import { once } from 'node:events';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { connect as connectPlainly } from 'node:net';
-import { connect } from 'node:tls';
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import https from 'node:https';
+import { connect as connectPlainly, Socket } from 'node:net';
+import { connect, TLSSocket } from 'node:tls';
 import { Agent } from 'undici';
 import { expect, test } from 'vitest';
+import { certificateErrorOf } from '../../../../node/auth/tls.ts';
 import { type Certificate, createCertificate } from '../../../support/certificates.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
@@ -50,6 +52,45 @@ test('mutual TLS admits only clients of the authority, and health probes', async
   expect(await call(createCertificate(home, 'client', authority))).toBe('200 ok');
   expect([await call(), await call(stranger)]).toEqual(new Array(2).fill('401 AUTH_CERTIFICATE_MISSING'));
   expect((await fetch(`${url}/health/ready`, as() as object)).status).toBe(200);
+});
+
+test('a resumed session counts only with the certificate of its first connection', async () => {
+  const { home, authority, ca, tls } = setUp();
+  const { url } = await guardedServer({ tls: { ...tls, clientAuthorities: 'authority.pem' } }, home);
+  async function askTwice(client?: Certificate) {
+    const agent = new https.Agent({
+      ca,
+      ...(client && { cert: readFileSync(client.cert), key: readFileSync(client.key) }),
+    });
+    await once((await once(https.get(`${url}/version`, { agent }), 'response'))[0].resume(), 'end');
+    const [second] = await once(https.get(`${url}/version`, { agent }), 'response');
+    return { status: second.resume().statusCode, isResumed: second.socket.isSessionReused() };
+  }
+  expect(await askTwice()).toEqual({ status: 401, isResumed: true });
+  expect(await askTwice(createCertificate(home, 'client', authority))).toEqual({ status: 200, isResumed: true });
+});
+
+test('what Node 24.14 reports of a resumed session without a certificate is refused', () => {
+  const resumed = Object.assign(new TLSSocket(new Socket(), { isServer: true }), { authorized: true });
+  expect(certificateErrorOf(resumed)).not.toBeNull();
+  resumed.destroy();
+});
+
+test('an issuing authority counts without its root, and its clients go when it is removed', async () => {
+  const { home, authority, as, tls } = setUp();
+  const [issuing, sibling] = ['issuing', 'sibling'].map(name => createCertificate(home, name, authority, null));
+  const [client, nephew] = [createCertificate(home, 'client', issuing), createCertificate(home, 'nephew', sibling)];
+  appendFileSync(nephew.cert, readFileSync(sibling!.cert));
+  const { url } = await guardedServer({ tls: { ...tls, clientAuthorities: 'issuing.pem' } }, home);
+  const [connected, other] = [as(client), as(nephew)];
+  expect(await callWith(url, null, 'chain_getStatus', connected)).toBe('200 ok');
+  expect(await (await fetch(`${url}/version`, other as object)).text()).toContain('UNABLE_TO_GET_ISSUER_CERT');
+
+  copyFileSync(sibling!.cert, issuing!.cert);
+  const ends = (init: object, answer: string) => async () =>
+    (await callWith(url, null, 'chain_getStatus', init).catch(String)) === answer;
+  await eventually('the client is refused', ends(connected, '401 AUTH_CERTIFICATE_MISSING'));
+  await eventually('the other one is admitted', ends(other, '200 ok'));
 });
 
 test('a large request and a large response pass', async () => {
