@@ -9,6 +9,7 @@ import { checkNotRunning } from '../network/process.ts';
 import { paragraph } from '../output/help.ts';
 import { fieldTable } from '../output/layout.ts';
 import type { Output } from '../output/output.ts';
+import { checkPlace } from '../output/protected-files.ts';
 import { quoted } from '../output/shell.ts';
 import { abortOnTerminationSignal } from '../termination-signals.ts';
 
@@ -58,6 +59,7 @@ const fieldsOf = ({ chainId, height, createdAt, withKeys }: Description) =>
   ] as const;
 
 async function backup(file: string, withKeys: boolean, { home, output }: Context): Promise<void> {
+  checkPlace(file);
   const { writeBackup } = await import('../../node/backup/backup.ts');
   const written = await withProgress(output, progress => writeBackup(home, file, withKeys, progress));
   if (withKeys && configOf(home).validator.signer !== null)

@@ -11,9 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { parseKeyFile } from '../../client/wallet/key-file.ts';
-import { FaultError } from '../../ledger/types/errors.ts';
-import { readLossyText } from '../input/input-files.ts';
+import { checkContent, checkPlace } from './protected-files.ts';
 
 /**
  * Errors if a file may be written but not replaced: its directory or the file itself belongs to somebody else, or the
@@ -22,18 +20,15 @@ import { readLossyText } from '../input/input-files.ts';
 const NOT_REPLACEABLE: readonly (string | undefined)[] = ['EACCES', 'EPERM', 'EBUSY', 'EROFS'];
 
 /**
- * Writes the output of a command to a file. Overwrites any existing file except a wallet: completely or not at all, if
- * this user may replace it. Its owner and its permissions stay the same; a new file gets those of `mode`.
+ * Writes the output of a command to a file. Overwrites any existing file that is not protected: completely or not at
+ * all, if this user may replace it. Its owner stays the same, and it keeps those of its permissions that `mode` has.
+ * Throws FILE_PROTECTED and WALLET_EXISTS.
  */
 export function writeOutputFile(path: string, content: string | Uint8Array, mode = 0o666): void {
   const existing = statSync(path, { throwIfNoEntry: false });
+  if (existing === undefined || existing.isFile()) checkPlace(path);
   if (!existing?.isFile()) return void writeFileSync(path, content, { mode });
-  if (parseKeyFile(readLossyText(path)).ok)
-    throw new FaultError({
-      code: 'WALLET_EXISTS',
-      message: `${path} is a wallet`,
-      hint: 'choose another name: a key file is never overwritten',
-    });
+  checkContent(path);
   // The system would let this user replace a file that is write-protected.
   closeSync(openSync(path, 'r+'));
   // The file may be the only one with the signatures that were collected so far.
@@ -42,10 +37,12 @@ export function writeOutputFile(path: string, content: string | Uint8Array, mode
   try {
     writeFileSync(draft, content, { flag: 'wx', mode: 0o600 });
     chownSync(draft, existing.uid, existing.gid);
-    chmodSync(draft, existing.mode);
+    chmodSync(draft, existing.mode & mode);
     renameSync(draft, target);
   } catch (error) {
     if (!NOT_REPLACEABLE.includes((error as NodeJS.ErrnoException).code)) throw error;
+    // A private value must not go into a file that others can read.
+    if ((existing.mode & 0o044 & ~mode) !== 0) chmodSync(target, existing.mode & mode);
     writeFileSync(target, content);
   } finally {
     rmSync(draft, { force: true });

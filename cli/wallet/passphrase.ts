@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { readLossyText } from '../input/input-files.ts';
+import { protectFile } from '../output/protected-files.ts';
 
 const VARIABLE = 'QUORATE_PASSPHRASE';
 
@@ -35,6 +36,7 @@ function givenPassphrase({ passphraseFile }: PassphraseOptions): string | null {
       message: `${passphraseFile ?? VARIABLE} holds an empty passphrase`,
       hint: 'set a passphrase: it protects the keys if somebody copies the file',
     });
+  if (passphraseFile !== undefined) protectFile(passphraseFile);
   return given ?? null;
 }
 

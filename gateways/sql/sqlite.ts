@@ -1,5 +1,7 @@
 /** The export's adapter for SQLite, which is part of Node. */
+
 import { DatabaseSync } from 'node:sqlite';
+import { checkPlace } from '../../cli/output/protected-files.ts';
 import { type Cell, rowOf } from './cells.ts';
 import { CHANGED_TABLE_HINT, type Database, insertion, quoted, refused, type Target, unavailable } from './database.ts';
 import type { Table } from './table.ts';
@@ -30,6 +32,8 @@ const HINTS: Readonly<Record<number, string>> = {
 };
 
 export function sqliteAt(path: string): Target {
+  // SQLite takes any empty file for a new database, also a log of a node.
+  checkPlace(path);
   const name = `sqlite:${path}`;
 
   async function guarded<T>(work: () => T | Promise<T>): Promise<T> {

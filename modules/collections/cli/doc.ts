@@ -8,10 +8,10 @@ import { usageError } from '../../../cli/fault.ts';
 import { readBytes } from '../../../cli/input/input-files.ts';
 import { paragraph } from '../../../cli/output/help.ts';
 import { fieldTable, table } from '../../../cli/output/layout.ts';
-import { writeOutputFile } from '../../../cli/output/output-file.ts';
 import { readWallet } from '../../../cli/wallet/store.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { replaceFile } from '../../../node/home/replace-file.ts';
 import { type AnchorOptions, anchorVersion, paymentOf, withPayment } from './anchoring.ts';
 import {
   openCollection,
@@ -44,7 +44,7 @@ async function openCopy({ home }: Context, name: string, key: string, { wallet }
         hint: 'run this one again',
       });
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeOutputFile(file, document.save(), 0o600);
+    replaceFile(file, document.save(), 0o600);
   }
   return { document, file, save };
 }
