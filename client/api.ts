@@ -903,7 +903,10 @@ export interface EvmReceipt {
   readonly quorateTransaction: TransactionId;
 }
 
-/** A block of the ledger. Its hash and roots are the ledger’s, and what Quorate lacks is 0. */
+/**
+ * A block of the ledger. Its hash and roots are the ledger’s, and what Quorate lacks is 0. If it has run
+ * no contract, its transactions and receipts have Ethereum’s empty root.
+ */
 export interface EvmHeader {
   readonly number: string;
   readonly hash: string;
@@ -936,14 +939,14 @@ export interface EvmBlock extends EvmHeader {
 
 /**
  * Selects logs by their block, their contract, and their topics by position. A list matches any of its
- * items.
+ * items. null, also in a list, matches any topic that is there.
  */
 export interface EvmLogFilter {
   readonly fromBlock?: string | null;
   readonly toBlock?: string | null;
   readonly blockHash?: string | null;
   readonly address?: string | readonly string[] | null;
-  readonly topics?: readonly (string | readonly string[] | null)[] | null;
+  readonly topics?: readonly (string | readonly (string | null)[] | null)[] | null;
 }
 
 /** A private collection: who is in it, and how many of them writes and reads need by default. */

@@ -1,6 +1,7 @@
 /** The compiled contracts that the program uses, which must work without solc. */
 import { join } from 'node:path';
-import { compile, SOLIDITY } from '../../modules/evm/cli/compile.ts';
+import { compile } from '../../modules/evm/cli/compile.ts';
+import { SOLIDITY } from '../../modules/evm/cli/imports.ts';
 import type { GeneratedFiles } from '../main.ts';
 
 export const files = (): GeneratedFiles =>

@@ -14,7 +14,7 @@ import { wordOf } from '../rules/native/abi.ts';
 import { type Hex, NATIVE_CODE } from '../rules/port.ts';
 import { accountAt, codes, evmAccounts, memberOf, nonceOf, senders, slots } from '../rules/state.ts';
 import { isNative } from '../rules/world.ts';
-import { type BlockReference, finalHeightOf } from './block-views.ts';
+import { type BlockReference, finalHeightOf, isTagOfNewest } from './block-views.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, blockReference, data, hash, lower, quantity, quantityOf } from './schemas.ts';
 
@@ -30,8 +30,7 @@ export const STATE_ERRORS = ['EVM_REFUSED', 'NOT_FINAL_YET', 'PRUNED'] as const;
 
 /** undefined stands for the newest state, which is never out of reach. */
 export function stateHeightOf({ chain }: EvmPorts, block?: BlockReference): Result<number | undefined, Fault> {
-  const height = finalHeightOf(chain, block);
-  return height.ok && height.value === chain.finalHeight ? ok(undefined) : height;
+  return isTagOfNewest(block) ? ok(undefined) : finalHeightOf(chain, block);
 }
 
 export function accountMethods(ports: EvmPorts): Method[] {

@@ -53,10 +53,18 @@ export const createBlockViews = (chain: ChainReader): BlockViews =>
 
 export type BlockReference = v.InferOutput<typeof blockReference>;
 
+/** Whether a reference follows the newest block, as `latest` does, instead of naming one. */
+export function isTagOfNewest(reference: BlockReference | null = null): boolean {
+  const tag = tagIn(reference ?? 'latest');
+  return !tag.startsWith('0x') && tag !== 'earliest';
+}
+
+const tagIn = (given: BlockReference): string =>
+  typeof given === 'string' ? given : 'blockHash' in given ? given.blockHash : given.blockNumber;
+
 /** The height that a reference names, which may be yet to come; null for an unknown hash. */
 export function heightOf(chain: ChainReader, reference: BlockReference | null = null): Height | null {
-  const given = reference ?? 'latest';
-  const tag = typeof given === 'string' ? given : 'blockHash' in given ? given.blockHash : given.blockNumber;
+  const tag = tagIn(reference ?? 'latest');
   if (!tag.startsWith('0x')) return tag === 'earliest' ? 0 : chain.finalHeight;
   if (tag.length < 66) return Number(tag);
   return chain.blockSummary(tag.slice(2).toLowerCase() as BlockId)?.header.height ?? null;

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type Method, method } from '../../../node/rpc/method.ts';
@@ -27,8 +28,8 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
   }
 
   /** Blocks that the node has no longer must not appear empty. */
-  const prunedFault = ({ header: { height } }: BlockView): Fault | null =>
-    height > 0 && height < chain.oldestHeight ? noBlock(height, chain) : null;
+  const prunedFault = ({ header: { height, transactionsRoot } }: BlockView): Fault | null =>
+    height < chain.oldestHeight && transactionsRoot !== EMPTY_ROOT ? noBlock(height, chain) : null;
 
   function* eachRun<T>(
     view: BlockView | null,
@@ -51,6 +52,8 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
 
   function* block(view: BlockView | null, isFull: boolean) {
     if (view === null) return ok(null);
+    const pruned = prunedFault(view);
+    if (pruned) return err(pruned);
     const listed = isFull ? yield* eachRun(view, transaction) : ok(view.runs.map(run => run.hash));
     if (!listed.ok) return listed;
     return ok({ ...(yield* presentHeader(view)), size: '0x0', uncles: [], transactions: listed.value! });

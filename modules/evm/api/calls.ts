@@ -1,9 +1,11 @@
 /** Runs contracts for clients, without recording anything. */
 
 import * as v from 'valibot';
+import { rulesVersionOf } from '../../../ledger/modules/validators/rules.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { Millis } from '../../../ledger/types/ids.ts';
 import { fault } from '../../../node/errors.ts';
 import { readVersion } from '../../../node/rpc/history.ts';
 import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
@@ -16,7 +18,7 @@ import { linkAccount } from '../rules/link.ts';
 import { revertReasonOf } from '../rules/native/abi.ts';
 import type { Message } from '../rules/port.ts';
 import { STATE_ERRORS, stateHeightOf } from './accounts.ts';
-import type { BlockReference } from './block-views.ts';
+import { type BlockReference, isTagOfNewest } from './block-views.ts';
 import type { EvmPorts } from './ports.ts';
 import { blockReference, callObject, data, evmFault, lower, quantity, quantityOf } from './schemas.ts';
 
@@ -26,11 +28,19 @@ const LONG_RUN_MS = 5;
 /** Gas is free, so an estimate is generous: the transaction may meet another state. */
 const ESTIMATE_MARGIN = 1.25;
 
+/** A contract can do more in a new second, as the price oracles of exchanges do. */
+const NEXT_SECOND_MS = 1_000;
+
+/** A call runs in a final block, or in the next one with a time that lies `delayMs` from now. */
+type Moment = { readonly block: BlockReference | undefined } | { readonly delayMs: Millis };
+
 type Trial = Message & { readonly accounts: readonly Address[] };
 
 function messageOf(call: v.InferOutput<typeof callObject>): Result<Trial, Fault> {
   if (BigInt(call.value ?? 0) !== 0n)
     return err(evmFault('insufficient funds for transfer: this network has no ether'));
+  if (call.input && call.data && lower(call.input) !== lower(call.data))
+    return err(evmFault('both "data" and "input" are set and not equal', 'give only one of them'));
   const message: Trial = {
     accounts: (call.accounts ?? []).filter(isAddress),
     from: lower(call.from ?? ZERO_ADDRESS),
@@ -64,15 +74,15 @@ export function callMethods(ports: EvmPorts): Method[] {
   const { chain, state } = ports;
   let pausedUntil = 0;
 
-  /** On the newest state, it runs as it would in the next block: an idle ledger's last one can be hours old. */
-  function runOnce(message: Trial, block: BlockReference | undefined, context: CallContext) {
-    const wanted = stateHeightOf(ports, block);
+  function runOnce(message: Trial, moment: Moment, context: CallContext) {
+    const wanted = stateHeightOf(ports, 'block' in moment ? moment.block : 'latest');
     if (!wanted.ok) return wanted;
     return runInTurn('contractRun', context, async () => {
       if (pausedUntil > performance.now()) await sleep(pausedUntil - performance.now(), context.signal);
       return readVersion(state, wanted.value, context, (version, at): Result<Execution, Fault> => {
-        const { chainId, now, limits, rulesVersion } = chain.status();
-        const [height, time] = wanted.value === undefined ? [at + 1, now] : [at, chain.header(at)!.header.time];
+        const { chainId, now, limits } = chain.status();
+        const [height, time] = 'block' in moment ? [at, chain.header(at)!.header.time] : [at + 1, now + moment.delayMs];
+        const rulesVersion = rulesVersionOf(version);
         const overlay = new Overlay(version);
         for (const account of message.accounts) linkAccount(overlay, account);
         // With a limit, the meter weighs what it does in a transaction.
@@ -86,20 +96,32 @@ export function callMethods(ports: EvmPorts): Method[] {
     });
   }
 
-  async function estimate(message: Trial, block: BlockReference | undefined, context: CallContext) {
-    const most = await runOnce(message, block, context);
-    if (!most.ok) return most;
-    if (most.value.outcome !== 'success') return err(failureOf(most.value));
-    const least = gasLimitMin(message);
-    if (most.value.grossGas <= least && message.data.length === 0) return ok(quantityOf(least));
-    // Code can need more than it uses: each call keeps a 64th back.
-    const first = Math.ceil(Math.max(most.value.grossGas, least) * ESTIMATE_MARGIN);
-    for (let gasLimit = first; gasLimit < message.gasLimit; gasLimit *= 2) {
-      const run = await runOnce({ ...message, gasLimit }, block, context);
-      if (!run.ok) return run;
-      if (run.value.outcome === 'success') return ok(quantityOf(gasLimit));
+  /** The limit has to suffice at each of the moments. Only a failure at the first is reported. */
+  async function estimate(message: Trial, moments: readonly Moment[], context: CallContext) {
+    let limit = 0;
+    for (const moment of moments) {
+      const most = await runOnce(message, moment, context);
+      if (!most.ok) return most;
+      if (most.value.outcome !== 'success' && moment === moments[0]) return err(failureOf(most.value));
+      if (most.value.outcome !== 'success') continue;
+      const enough = await limitFor(message, most.value, moment, context);
+      if (!enough.ok) return enough;
+      limit = Math.max(limit, enough.value);
     }
-    return ok(quantityOf(message.gasLimit));
+    return ok(quantityOf(limit));
+  }
+
+  async function limitFor(message: Trial, { grossGas }: Execution, moment: Moment, context: CallContext) {
+    const least = gasLimitMin(message);
+    if (grossGas <= least && message.data.length === 0) return ok(least);
+    // Code can need more than it uses: each call keeps a 64th back.
+    const first = Math.ceil(Math.max(grossGas, least) * ESTIMATE_MARGIN);
+    for (let gasLimit = first; gasLimit < message.gasLimit; gasLimit *= 2) {
+      const run = await runOnce({ ...message, gasLimit }, moment, context);
+      if (!run.ok) return run;
+      if (run.value.outcome === 'success') return ok(gasLimit);
+    }
+    return ok(message.gasLimit);
   }
 
   const shared = {
@@ -122,11 +144,15 @@ export function callMethods(ports: EvmPorts): Method[] {
       ...shared,
       name: 'eth_call',
       summary: 'Runs a call with the limits of a transaction, and returns its result. Nothing is recorded.',
-      notes: ['The `data` of `EXECUTION_REVERTED` is what the contract has reverted with, in hex.'],
+      notes: [
+        'The call sees the number and time of its block. With `pending`, these are what the next block would have now.',
+        'The `data` of `EXECUTION_REVERTED` is what the contract has reverted with, in hex.',
+      ],
       result: data,
       async handler({ call, block }, context) {
         const message = messageOf(call);
-        const run = message.ok ? await runOnce(message.value, block, context) : message;
+        const moment = block === 'pending' ? { delayMs: 0 } : { block };
+        const run = message.ok ? await runOnce(message.value, moment, context) : message;
         if (!run.ok) return run;
         return run.value.outcome === 'success' ? ok(hexOf(run.value.output)) : err(failureOf(run.value));
       },
@@ -135,10 +161,12 @@ export function callMethods(ports: EvmPorts): Method[] {
       ...shared,
       name: 'eth_estimateGas',
       summary: 'Returns a gas limit with which a call succeeds: at least a quarter more than it uses.',
+      notes: ['Unless `block` is a number or hash, the limit suffices for the next block, now and a second later.'],
       result: quantity,
       handler({ call, block }, context) {
         const message = messageOf(call);
-        return message.ok ? estimate(message.value, block, context) : message;
+        const moments = isTagOfNewest(block) ? [{ delayMs: 0 }, { delayMs: NEXT_SECOND_MS }] : [{ block }];
+        return message.ok ? estimate(message.value, moments, context) : message;
       },
     }),
   ];

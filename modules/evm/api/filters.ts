@@ -9,7 +9,16 @@ import { type CallContext, type Method, method } from '../../../node/rpc/method.
 import { heightNumber, note, nullable } from '../../../node/rpc/schemas.ts';
 import type { CallerId } from '../../../node/scheduling/caller.ts';
 import { Quota } from '../../../node/scheduling/quota.ts';
-import { allLogs, criteriaOf, type LogFilter, rangeOf, searchLogs } from './logs.ts';
+import {
+  allLogs,
+  boundsOf,
+  criteriaOf,
+  firstLogs,
+  type LogFilter,
+  OPEN_RANGE,
+  type Range,
+  searchLogs,
+} from './logs.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, evmFault, hash, logFilterObject, logObject, lower, quantity } from './schemas.ts';
 
@@ -24,6 +33,7 @@ interface Installed {
   readonly caller: CallerId;
   /** null for a filter of blocks. */
   readonly filter: LogFilter | null;
+  readonly bounds: Range;
   next: Height;
   polledAt: Millis;
 }
@@ -42,12 +52,14 @@ export function filterMethods(ports: EvmPorts): Method[] {
   }
 
   function install(filter: LogFilter | null, { caller }: CallContext): Result<string, Fault> {
+    const bounds = boundsOf(ports, filter ?? {}, OPEN_RANGE);
+    if (!bounds.ok) return bounds;
     const polledAt = performance.now();
     for (const [id, each] of filters) if (polledAt - each.polledAt > IDLE_MS_MAX) uninstall(id);
     if (quota.availableTo(caller, FILTERS_MAX) === 0)
       return err(fault('BUSY', 'too many filters are installed', { hint: 'end some with eth_uninstallFilter' }));
     const id = `0x1${randomBytes(16).toString('hex').slice(1)}`;
-    filters.set(id, { caller, filter, next: chain.finalHeight + 1, polledAt });
+    filters.set(id, { caller, filter, bounds: bounds.value, next: chain.finalHeight + 1, polledAt });
     quota.add(caller, 1);
     return ok(id);
   }
@@ -58,29 +70,19 @@ export function filterMethods(ports: EvmPorts): Method[] {
     return installed;
   }
 
-  function logsOf(filter: LogFilter, context: CallContext) {
-    const range = rangeOf(ports, filter);
-    return range.ok ? allLogs(ports, criteriaOf(filter), range.value, context) : range;
-  }
-
   async function changesOf(installed: Installed, context: CallContext) {
-    const { filter, next } = installed;
+    const { filter, bounds, next } = installed;
     const last = Math.min(chain.finalHeight, next + POLL_BLOCKS_MAX - 1);
     // Moved at once, so that two polls do not get the same.
     installed.next = last + 1;
     if (filter === null)
       return ok(Array.from({ length: last + 1 - next }, (_, i) => `0x${chain.header(next + i)!.id}`));
-    const bound = (tag: string | null | undefined, other: Height) => (tag?.startsWith('0x') ? Number(tag) : other);
-    const from = Math.max(next, bound(filter.fromBlock, 0));
-    let to = Math.min(last, bound(filter.toBlock, last));
-    for (;;) {
-      const found = await searchLogs(ports, criteriaOf(filter), [from, to], context);
-      if (!found.ok) installed.next = next;
-      if (!found.ok || found.value.stoppedAt === null) return found.ok ? ok(found.value.logs) : found;
-      // The later blocks are left to the next poll.
-      to = found.value.stoppedAt;
-      installed.next = to + 1;
-    }
+    const range = [Math.max(next, bounds[0]), Math.min(last, bounds[1])] as const;
+    const found = await firstLogs(ports, criteriaOf(filter), range, context);
+    // What did not fit is left to the next poll.
+    const unread = found.ok ? found.value.stoppedAt : next;
+    if (unread !== null) installed.next = Math.min(installed.next, unread);
+    return found.ok ? ok(found.value.logs) : found;
   }
 
   const searching = {
@@ -94,9 +96,13 @@ export function filterMethods(ports: EvmPorts): Method[] {
       ...searching,
       name: 'eth_getLogs',
       summary: 'Returns the logs that match a filter, up to 10,000. It reads only the blocks that an index names.',
+      notes: [
+        'A range that ends after the newest block is refused. If there are more logs, the error names a range from ' +
+          '`fromBlock` on that fits.',
+      ],
       params: { filter: logFilterObject },
       result: logs,
-      handler: ({ filter }, context) => logsOf(filter, context),
+      handler: ({ filter }, context) => allLogs(ports, filter, context),
     }),
     method({
       ...searching,
@@ -114,7 +120,7 @@ export function filterMethods(ports: EvmPorts): Method[] {
       summary: 'Installs a filter of logs on this node, until it is not polled for five minutes.',
       params: { filter: logFilterObject },
       result: quantity,
-      errors: ['BUSY'],
+      errors: ['BUSY', 'EVM_REFUSED'],
       handler: ({ filter }, context) => install(filter, context),
     }),
     method({
@@ -144,7 +150,7 @@ export function filterMethods(ports: EvmPorts): Method[] {
       result: logs,
       handler({ id }, context) {
         const filter = polled(id)?.filter;
-        return filter ? logsOf(filter, context) : err(notFound());
+        return filter ? allLogs(ports, filter, context) : err(notFound());
       },
     }),
     method({

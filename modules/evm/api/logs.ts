@@ -3,14 +3,14 @@ import type * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { cancelled } from '../../../node/errors.ts';
+import { cancelled, fault } from '../../../node/errors.ts';
 import type { CallContext } from '../../../node/rpc/method.ts';
 import { noBlock } from '../../../node/rpc/methods/chain.ts';
 import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
-import { ANY_LOG, blocksWith, runIndex, topicTerm } from '../indexes/runs.ts';
+import { ANY_LOG, ascendingBlocksWith, blocksWith, runIndex, topicTerm } from '../indexes/runs.ts';
 import type { RecordedLog } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
-import { type BlockView, finalHeightOf, heightOf } from './block-views.ts';
+import { type BlockView, heightOf, isTagOfNewest } from './block-views.ts';
 import type { EvmPorts } from './ports.ts';
 import { type LogJson, presentLog } from './presentation.ts';
 import { evmFault, type logFilterObject, lower, quantityOf } from './schemas.ts';
@@ -29,7 +29,10 @@ export interface Criteria {
   readonly topics: readonly (readonly Hex[])[];
 }
 
-const choicesIn = (given: string | readonly string[] | null = null): Hex[] => [given ?? []].flat().map(lower);
+function choicesIn(given: string | readonly (string | null)[] | null = null): Hex[] {
+  const choices = [given].flat();
+  return choices.every(choice => choice !== null) ? choices.map(lower) : [];
+}
 
 export const criteriaOf = ({ address, topics }: LogFilter): Criteria => ({
   addresses: choicesIn(address),
@@ -39,7 +42,9 @@ export const criteriaOf = ({ address, topics }: LogFilter): Criteria => ({
 const isAmong = (choices: readonly Hex[], value?: Hex): boolean => choices.length === 0 || choices.includes(value!);
 
 export const matches = ({ addresses, topics }: Criteria, log: RecordedLog): boolean =>
-  isAmong(addresses, log.address) && topics.every((choices, at) => isAmong(choices, log.topics[at]));
+  isAmong(addresses, log.address) &&
+  topics.length <= log.topics.length &&
+  topics.every((choices, at) => isAmong(choices, log.topics[at]));
 
 function* logsIn(view: BlockView, criteria: Criteria): Coroutine<LogJson[]> {
   const found: LogJson[] = [];
@@ -56,16 +61,27 @@ function termsOf({ addresses, topics }: Criteria): (readonly string[])[] {
   return given.length === 0 ? [[ANY_LOG]] : given;
 }
 
-/** The first and the last block that a filter names. */
-export function rangeOf({ chain }: EvmPorts, filter: LogFilter): Result<readonly [Height, Height], Fault> {
-  if (filter.blockHash) {
-    const height = finalHeightOf(chain, filter.blockHash);
-    return height.ok ? ok([height.value, height.value]) : height;
-  }
-  const [from, to] = [heightOf(chain, filter.fromBlock), heightOf(chain, filter.toBlock)];
-  const isReversed = filter.toBlock?.startsWith('0x') && from! > to!;
-  return from === null || to === null || isReversed ? err(evmFault('invalid block range params')) : ok([from, to]);
+export type Range = readonly [from: Height, to: Height];
+
+/** Indexers look for these words of go-ethereum, and for the number of the error. */
+const rangeFault = (message: string, hint: string): Fault => fault('INVALID_PARAMS', message, { hint });
+
+/** The blocks that a filter names. An end that is missing, or a tag such as `latest`, is taken from `open`. */
+export function boundsOf({ chain }: Pick<EvmPorts, 'chain'>, filter: LogFilter, open: Range): Result<Range, Fault> {
+  const { blockHash, fromBlock, toBlock } = filter;
+  if (blockHash && (fromBlock || toBlock))
+    return err(rangeFault('cannot specify both BlockHash and FromBlock/ToBlock', 'give one or the other'));
+  const [from, to] = [fromBlock, toBlock].map((end, at) =>
+    isTagOfNewest(blockHash ?? end) ? open[at]! : heightOf(chain, blockHash ?? end),
+  ) as [Height | null, Height | null];
+  if (from === null || to === null) return err(evmFault('unknown block', 'name a block that this node has reached'));
+  return from > to
+    ? err(rangeFault('invalid block range params', 'fromBlock must not be after toBlock, which is latest by default'))
+    : ok([from, to]);
 }
+
+/** The bounds of a filter for blocks that are yet to come. */
+export const OPEN_RANGE: Range = [0, Number.POSITIVE_INFINITY];
 
 export interface Found {
   /** Oldest first. */
@@ -74,24 +90,26 @@ export interface Found {
   readonly stoppedAt: Height | null;
 }
 
-/** Searches from the newest block down, until it has more logs than an answer takes, or at least `enough`. */
+/** Searches until it has more logs than an answer takes. With `latestCount` it begins at the end, and stops at so many. */
 export function searchLogs(
   { chain, viewAt }: EvmPorts,
   criteria: Criteria,
-  [from, to]: readonly [Height, Height],
+  [from, to]: Range,
   context: CallContext,
-  enough = Number.POSITIVE_INFINITY,
+  latestCount?: number,
 ): Promise<Result<Found, Fault>> {
+  const search = latestCount === undefined ? ascendingBlocksWith : blocksWith;
   return runInTurn('search', context, async () => {
     const blocks: LogJson[][] = [];
-    const found = (stoppedAt: Height | null) => ok({ logs: blocks.reverse().flat(), stoppedAt });
+    const found = (stoppedAt: Height | null) =>
+      ok({ logs: (search === blocksWith ? blocks.reverse() : blocks).flat(), stoppedAt });
     let [steps, count, length] = [0, 0, 0];
     const last = Math.min(to, chain.finalHeight);
-    for await (const { height, isCandidate } of blocksWith(chain.index(runIndex), termsOf(criteria), from, last)) {
+    for await (const { height, isCandidate } of search(chain.index(runIndex), termsOf(criteria), from, last)) {
       const limited = context.isCancelled ? cancelled() : ++steps % BLOCKS_PER_CALL === 0 && context.charge(1);
       if (limited) return err(limited);
       if (!isCandidate) continue;
-      if (count >= enough) return found(height);
+      if (latestCount !== undefined && count >= latestCount) return found(height);
       const logs = await runSteps('search', context, logsIn(viewAt(height)!, criteria));
       if (!logs.ok) return logs;
       count += logs.value.length;
@@ -103,19 +121,35 @@ export function searchLogs(
   });
 }
 
-/** All logs of a range. An answer that lacked some would look complete, so that is a fault. */
-export async function allLogs(
+/** The oldest logs of a range, without a gap. An answer that lacked some would look complete, so that is a fault. */
+export async function firstLogs(
   ports: EvmPorts,
   criteria: Criteria,
-  range: readonly [Height, Height],
+  range: Range,
+  context: CallContext,
+): Promise<Result<Found, Fault>> {
+  const found = await searchLogs(ports, criteria, range, context);
+  // Blocks can be pruned during the search.
+  const first = Math.max(1, range[0]);
+  return first <= range[1] && first < ports.chain.oldestHeight ? err(noBlock(first, ports.chain)) : found;
+}
+
+export async function allLogs(
+  ports: EvmPorts,
+  filter: LogFilter,
   context: CallContext,
 ): Promise<Result<LogJson[], Fault>> {
-  const found = await searchLogs(ports, criteria, range, context);
+  const head = ports.chain.finalHeight;
+  const range = boundsOf(ports, filter, [head, head]);
+  if (!range.ok) return range;
+  const [from, to] = range.value;
+  if (to > head)
+    return err(rangeFault('block range extends beyond current head block', `this node has reached block ${head}`));
+  const found = await firstLogs(ports, criteriaOf(filter), range.value, context);
   if (!found.ok) return found;
   const { logs, stoppedAt } = found.value;
-  const first = Math.max(1, range[0]);
-  if (first < ports.chain.oldestHeight) return err(noBlock(first, ports.chain));
   if (stoppedAt === null) return ok(logs);
-  const fitting = `[${quantityOf(stoppedAt + 1)}, ${quantityOf(range[1])}]`;
+  // Indexers read this range, and go on after its end.
+  const fitting = `[${quantityOf(from)}, ${quantityOf(stoppedAt - 1)}]`;
   return err(evmFault(`query returned more than ${LOGS_MAX} results. Try with this block range ${fitting}.`));
 }

@@ -23,6 +23,8 @@ import {
 const BLOOM_BYTES = 256;
 /** The hash of an empty list in RLP. */
 const NO_UNCLES = '0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0a142fd40d49347';
+/** The root of Ethereum's trie without entries. Go's client demands it of exactly the blocks that list no transaction. */
+const EMPTY_TRIE = '0x56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e363b421';
 
 /** Section 4.4.1 of the Yellow Paper. */
 function* bloomOf(logs: readonly RecordedLog[]): Coroutine<Hex> {
@@ -49,8 +51,8 @@ export function* presentHeader(view: BlockView): Coroutine<ValueOf<typeof header
     parentHash: `0x${header.parent}`,
     timestamp: timestampOf(view),
     stateRoot: `0x${header.stateRoot}`,
-    transactionsRoot: `0x${header.transactionsRoot}`,
-    receiptsRoot: `0x${header.receiptsRoot}`,
+    transactionsRoot: runs.length === 0 ? EMPTY_TRIE : `0x${header.transactionsRoot}`,
+    receiptsRoot: runs.length === 0 ? EMPTY_TRIE : `0x${header.receiptsRoot}`,
     logsBloom: view.bloom,
     gasLimit: quantityOf(BLOCK_GAS_MAX),
     gasUsed: quantityOf(runs.at(-1)?.cumulativeGas ?? 0),

@@ -67,19 +67,20 @@ export const callObject = v.pipe(
 
 /** Each is looked for in the index. */
 const CHOICES_MAX = 256;
-const oneOrAny = <S extends v.GenericSchema>(schema: S) =>
-  v.union([schema, v.pipe(v.array(schema), v.maxLength(CHOICES_MAX)), v.null()]);
+const oneOrAny = <S extends v.GenericSchema, C extends v.GenericSchema>(one: S, choice: C) =>
+  v.union([one, v.pipe(v.array(choice), v.maxLength(CHOICES_MAX)), v.null()]);
 
 export const logFilterObject = v.pipe(
   named(
     'EvmLogFilter',
-    'Selects logs by their block, their contract, and their topics by position. A list matches any of its items.',
+    'Selects logs by their block, their contract, and their topics by position. A list matches any of its items. ' +
+      'null, also in a list, matches any topic that is there.',
     v.object({
       fromBlock: maybe(blockTag),
       toBlock: maybe(blockTag),
       blockHash: maybe(hash),
-      address: v.optional(oneOrAny(address)),
-      topics: maybe(v.pipe(v.array(oneOrAny(hash)), v.maxLength(4))),
+      address: v.optional(oneOrAny(address, address)),
+      topics: maybe(v.pipe(v.array(oneOrAny(hash, nullable(hash))), v.maxLength(4))),
     }),
   ),
   v.description(
@@ -156,7 +157,8 @@ export const receiptObject = named(
 
 export const headerObject = named(
   'EvmHeader',
-  'A block of the ledger. Its hash and roots are the ledger’s, and what Quorate lacks is 0.',
+  'A block of the ledger. Its hash and roots are the ledger’s, and what Quorate lacks is 0. If it has run no ' +
+    'contract, its transactions and receipts have Ethereum’s empty root.',
   v.object({
     number: quantity,
     hash,

@@ -5,7 +5,7 @@ import type { Topic } from '../../../node/rpc/module-api.ts';
 import { oneOf } from '../../../node/rpc/schemas.ts';
 import type { Frame } from '../../../node/rpc/subscriptions/subscriber.ts';
 import { needsWebSocket, tooManySubscriptions } from '../../../node/rpc/subscriptions/subscription.ts';
-import { type Criteria, criteriaOf, matches } from './logs.ts';
+import { boundsOf, type Criteria, criteriaOf, matches, OPEN_RANGE, type Range } from './logs.ts';
 import type { EvmPorts } from './ports.ts';
 import { presentHeader, presentLog } from './presentation.ts';
 import { logFilterObject, quantity, quantityOf } from './schemas.ts';
@@ -16,15 +16,16 @@ const frame: Frame = (subscription, result) => ({
   params: { subscription: quantityOf(subscription), result },
 });
 
-export function subscriptionMethods({ viewAt, feedOf }: EvmPorts): Method[] {
+export function subscriptionMethods({ chain, viewAt, feedOf }: EvmPorts): Method[] {
   const heads: Pick<Topic, 'read'> = {
     *read(_chain, height, index) {
       if (index === 0) yield { index, result: yield* presentHeader(viewAt(height)!) as Generator<undefined> };
     },
   };
 
-  const logs = (criteria: Criteria): Pick<Topic, 'read'> => ({
+  const logs = (criteria: Criteria, [first, last]: Range): Pick<Topic, 'read'> => ({
     *read(_chain, height, from) {
+      if (height < first || height > last) return;
       const view = viewAt(height)!;
       for (const run of view.runs) {
         yield undefined;
@@ -43,10 +44,12 @@ export function subscriptionMethods({ viewAt, feedOf }: EvmPorts): Method[] {
       needsWebSocket: true,
       params: { topic: oneOf('newHeads', 'logs'), filter: v.optional(logFilterObject) },
       result: quantity,
-      errors: ['TOO_MANY_SUBSCRIPTIONS'],
+      errors: ['TOO_MANY_SUBSCRIPTIONS', 'EVM_REFUSED'],
       handler({ topic, filter = {} }, { subscriptions }) {
         if (subscriptions === null) return err(needsWebSocket('eth_subscribe'));
-        const id = subscriptions.add(feedOf(topic === 'logs' ? logs(criteriaOf(filter)) : heads, frame));
+        const bounds = boundsOf({ chain }, filter, OPEN_RANGE);
+        if (!bounds.ok) return bounds;
+        const id = subscriptions.add(feedOf(topic === 'logs' ? logs(criteriaOf(filter), bounds.value) : heads, frame));
         return id === null ? err(tooManySubscriptions()) : ok(quantityOf(id));
       },
     }),

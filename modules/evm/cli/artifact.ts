@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { usageError } from '../../../cli/fault.ts';
 import { readText } from '../../../cli/input/input-files.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { type Compiled, compile, SOLIDITY } from './compile.ts';
+import { type Compiled, compile } from './compile.ts';
+import { SOLIDITY } from './imports.ts';
 
 export const artifactFault = (file: string, what: string): FaultError =>
   new FaultError({

@@ -1,13 +1,9 @@
 /** Compiles Solidity with the package `solc`, which is not part of Quorate. */
-import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, join } from 'node:path';
 import { readText } from '../../../cli/input/input-files.ts';
-import { moduleFolder } from '../../../cli/package-paths.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-
-export const SOLIDITY = moduleFolder('evm/solidity');
-const OWN_PREFIX = 'quorate/solidity/';
+import { importsOf, sourceName } from './imports.ts';
 
 export interface Compiled {
   readonly abi: readonly unknown[];
@@ -39,33 +35,37 @@ function loadSolc(file: string): Solc {
   });
 }
 
-/** The compiler names each file by one path. Those of the project are absolute, and those of packages are not. */
-function locate(path: string, from: string): string | undefined {
-  if (path.startsWith(OWN_PREFIX)) return join(SOLIDITY, path.slice(OWN_PREFIX.length));
-  const packages = createRequire(from).resolve.paths('any') ?? [];
-  return [dirname(from), process.cwd(), ...packages].map(folder => resolve(folder, path)).find(existsSync);
-}
-
 /** Returns the contracts that a file defines, by name. Throws COMPILE_FAILED or SOLC_MISSING. */
 export function compile(file: string): ReadonlyMap<string, Compiled> {
-  const path = resolve(file).replaceAll('\\', '/');
+  const path = sourceName(file);
+  const content = readText(file);
+  const { remappings, locate } = importsOf(file);
   const input = {
     language: 'Solidity',
-    sources: { [path]: { content: readText(file) } },
+    sources: { [path]: { content } },
     settings: {
+      remappings,
       optimizer: { enabled: true },
       // The hash of the metadata would make the code depend on the path.
       metadata: { bytecodeHash: 'none' },
       outputSelection: { [path]: { '*': ['abi', 'evm.bytecode.object'] } },
     },
   };
+  // An exception must not pass through the compiler.
+  const thrown: unknown[] = [];
   const read = (imported: string) => {
-    const found = locate(imported, path);
-    return found && existsSync(found) ? { contents: readText(found) } : { error: 'no such file or installed package' };
+    const found = locate(imported);
+    try {
+      return 'path' in found ? { contents: readText(found.path) } : found;
+    } catch (error) {
+      thrown.push(error);
+      return { error: String(error) };
+    }
   };
   const { errors = [], contracts }: SolcOutput = JSON.parse(
     loadSolc(path).compile(JSON.stringify(input), { import: read }),
   );
+  if (thrown.length > 0) throw thrown[0];
   const failures = errors.filter(({ severity }) => severity === 'error').map(error => error.formattedMessage);
   if (failures.length > 0)
     throw new FaultError({

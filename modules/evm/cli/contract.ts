@@ -121,7 +121,8 @@ async function tryOut(context: Context, { abi, to, data, accounts }: Invocation,
       message: `there is no ${tokenAt(to) === null ? `contract at ${to}` : `token ${tokenAt(to)}`}`,
       hint: 'check the address, and that --rpc names the right network',
     });
-  const result = await rpc.call('eth_call', { call: { from, to, data, accounts: [...own, ...accounts] } });
+  const trial = { from, to, data, accounts: [...own, ...accounts] };
+  const result = await rpc.call('eth_call', { call: trial, block: 'pending' });
   if (result.ok || result.error.code !== 'EXECUTION_REVERTED') return unwrap(result) as Hex;
   const { revertText } = await import('./abi.ts');
   const output = result.error.data!.output as Hex;

@@ -37,13 +37,19 @@ export const runIndex: BlockIndex<boolean> = {
   },
 };
 
+/** A block that a search has come to. Callers count those that are no candidates as work, too. */
+export interface Step {
+  readonly height: Height;
+  readonly isCandidate: boolean;
+}
+
 /** Yields the blocks from `to` down to `from` that may have a term of each list. There must be at least one list. */
 export async function* blocksWith(
   index: BlockIndexReader<boolean>,
   lists: readonly (readonly string[])[],
   from: Height,
   to: Height,
-): AsyncGenerator<{ readonly height: Height; readonly isCandidate: boolean }, void> {
+): AsyncGenerator<Step, void> {
   await index.written(to);
   const cursors = lists.map(terms => terms.map(term => index.cursor(keyOf(term))));
   for (let at = to; at >= from; ) {
@@ -55,4 +61,25 @@ export async function* blocksWith(
     yield { height, isCandidate };
     at = isCandidate ? height - 1 : height;
   }
+}
+
+/** Steps that are held for each halving of a range. */
+const HELD_MAX = 32;
+
+/** Like {@link blocksWith}, but oldest first. The index is only read downwards, so this halves the range. */
+export async function* ascendingBlocksWith(
+  ...[index, lists, from, to]: Parameters<typeof blocksWith>
+): AsyncGenerator<Step, void> {
+  const newest: Step[] = [];
+  for await (const step of blocksWith(index, lists, from, to)) {
+    if (newest.length < HELD_MAX) {
+      newest.push(step);
+      continue;
+    }
+    const middle = Math.floor((from + step.height) / 2);
+    yield* ascendingBlocksWith(index, lists, from, middle);
+    yield* ascendingBlocksWith(index, lists, middle + 1, step.height);
+    break;
+  }
+  yield* newest.reverse();
 }

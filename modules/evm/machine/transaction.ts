@@ -10,6 +10,7 @@ import { bytesOf, hexOf } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import type { EthereumTransaction, Hex, Machine } from '../rules/port.ts';
 import { recover } from './recover.ts';
+import { isNestedLikeTransaction } from './rlp-nesting.ts';
 
 type Item = Uint8Array | NestedUint8Array | undefined;
 
@@ -39,11 +40,11 @@ function numberIn(item: Item, bytesMax = 32): bigint {
 }
 
 function fieldsIn(encoded: Bytes, count: number): NestedUint8Array {
+  check(isNestedLikeTransaction(encoded), 'rlp: the lists are nested too deeply, or have too many items');
   let fields: Item;
   try {
     fields = RLP.decode(encoded);
   } catch {
-    // Also if lists are nested beyond the stack. No valid transaction has that, so all nodes refuse it.
     throw new Invalid('rlp: the transaction does not decode');
   }
   return listIn(fields, count);

@@ -1,3 +1,4 @@
+import { type Input, RLP } from '@ethereumjs/rlp';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -42,6 +43,20 @@ describe('the machine', () => {
     const changed = [...raw.keys()].flatMap(at => [raw.with(at, raw[at]! ^ 1), raw.subarray(0, at)]);
     for (const bytes of [...changed, Uint8Array.of(...raw, 0)])
       expect(Object(machine.decodeTransaction(bytes)).from).not.toBe(SIGNER);
+  });
+
+  it('refuses lists that no transaction has before it decodes them', async () => {
+    const nested = (depth: number): Input => (depth === 0 ? [] : [nested(depth - 1)]);
+    const refusalOf = (fields: Input) => machine.decodeTransaction(Uint8Array.of(2, ...RLP.encode(fields)));
+    for (const fields of [nested(4), nested(500), ['0x01', new Uint8Array(300), nested(3)], Array(1_000).fill([])])
+      expect(refusalOf(fields)).toContain('nested too deeply, or have too many items');
+    expect(refusalOf(nested(3))).toBe('rlp: a list is malformed');
+    const accessList = [
+      ...Array(200).fill({ address: SIGNER, storageKeys: [] }),
+      { address: SIGNER, storageKeys: [ZERO_HASH] },
+    ];
+    const raw = await signer.signTransaction({ type: 'eip1559', chainId: 1, gas: 21_000n, accessList });
+    expect(machine.decodeTransaction(bytesOf(raw))).toMatchObject({ from: SIGNER, accessList });
   });
 
   it('stops at a depth of 1,024, without using the stack of the host', () => {

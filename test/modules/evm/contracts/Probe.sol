@@ -32,6 +32,14 @@ contract Probe {
         return (order, flag, tag);
     }
 
+    function moment() external view returns (uint256, uint256) {
+        return (block.number, block.timestamp);
+    }
+
+    function countAfter(uint256 time) external {
+        if (block.timestamp > time) count += 1;
+    }
+
     function spin() external {
         for (count = 7; ; ) {}
     }
