@@ -17,7 +17,7 @@
 name: quorate
 
 x-node: &node
-  image: quorate
+  image: quorate:0.3.0
   build:
     context: ..
     dockerfile: docker/Dockerfile
@@ -30,6 +30,11 @@ x-node: &node
   volumes:
     - network:/var/lib/quorate
 
+# Callers need no token: the ports are published on loopback only, and no other container is in this network.
+x-open: &open
+  QUORATE_RPC_OPEN: "true"
+  QUORATE_METRICS_OPEN: "true"
+
 services:
   create:
     <<: *node
@@ -39,6 +44,7 @@ services:
   node0:
     <<: *node
     environment:
+      <<: *open
       QUORATE_HOME: /var/lib/quorate/net/node0
       QUORATE_NETWORK_PEERS: /dns4/node1/tcp/7400,/dns4/node2/tcp/7400,/dns4/node3/tcp/7400
       QUORATE_RPC_HOSTS: node0
@@ -49,6 +55,7 @@ services:
   node1:
     <<: *node
     environment:
+      <<: *open
       QUORATE_HOME: /var/lib/quorate/net/node1
       QUORATE_NETWORK_PEERS: /dns4/node0/tcp/7400,/dns4/node2/tcp/7400,/dns4/node3/tcp/7400
       QUORATE_RPC_HOSTS: node1
@@ -59,6 +66,7 @@ services:
   node2:
     <<: *node
     environment:
+      <<: *open
       QUORATE_HOME: /var/lib/quorate/net/node2
       QUORATE_NETWORK_PEERS: /dns4/node0/tcp/7400,/dns4/node1/tcp/7400,/dns4/node3/tcp/7400
       QUORATE_RPC_HOSTS: node2
@@ -69,6 +77,7 @@ services:
   node3:
     <<: *node
     environment:
+      <<: *open
       QUORATE_HOME: /var/lib/quorate/net/node3
       QUORATE_NETWORK_PEERS: /dns4/node0/tcp/7400,/dns4/node1/tcp/7400,/dns4/node2/tcp/7400
       QUORATE_RPC_HOSTS: node3

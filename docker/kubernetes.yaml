@@ -18,7 +18,7 @@
 # Kubernetes also restarts a node that has stopped by itself. Read why, and keep it stopped until the cause is removed:
 #   kubectl logs quorate-0 --previous
 # To try the demo of four validators in one pod instead, at http://127.0.0.1:7401:
-#   kubectl run demo --image=quorate -- demo
+#   kubectl run demo --image=quorate:0.3.0 -- demo
 #   kubectl port-forward pod/demo 7401
 apiVersion: v1
 kind: Service
@@ -80,7 +80,8 @@ spec:
         # Creates the keys, and waits for the genesis file. With the variable STOPPED it waits, too, so that commands can open the data.
         - &node
           name: prepare
-          image: quorate
+          # With a version. Without one, any restart could pull another, and upgrade the validator.
+          image: quorate:0.3.0
           command:
             - sh
             - -c
@@ -91,6 +92,12 @@ spec:
             # Other pods in this namespace call http://quorate:7401.
             - name: QUORATE_RPC_HOSTS
               value: quorate
+            # They need no token, and the NetworkPolicy below keeps out all others. If the cluster does not enforce such policies,
+            # remove both, and give the node tokens and TLS: docs/access.md.
+            - name: QUORATE_RPC_OPEN
+              value: "true"
+            - name: QUORATE_METRICS_OPEN
+              value: "true"
           resources:
             requests:
               cpu: 500m
@@ -113,21 +120,20 @@ spec:
           command: ["quorate", "node", "start"]
           # An hour, because the node first reads its state.
           startupProbe:
-            httpGet:
-              path: /health/live
-              port: 7401
+            exec:
+              command: ["quorate", "node", "health", "--live"]
+            timeoutSeconds: 15
             failureThreshold: 360
-          # Not /health/ready: that would restart all nodes whenever the network has no quorum.
+          # Not whether it is ready: that would restart all nodes whenever the network has no quorum.
           livenessProbe:
-            httpGet:
-              path: /health/live
-              port: 7401
-            timeoutSeconds: 10
+            exec:
+              command: ["quorate", "node", "health", "--live"]
+            timeoutSeconds: 15
             failureThreshold: 6
           readinessProbe:
-            httpGet:
-              path: /health/ready
-              port: 7401
+            exec:
+              command: ["quorate", "node", "health"]
+            timeoutSeconds: 15
       volumes:
         - name: tmp
           emptyDir:
@@ -142,3 +148,23 @@ spec:
         resources:
           requests:
             storage: 100Gi
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: quorate
+spec:
+  podSelector:
+    matchLabels:
+      app: quorate
+  policyTypes: ["Ingress"]
+  ingress:
+    # The ledger decides which nodes may connect.
+    - ports:
+        - port: 7400
+    # The pods of this namespace. Add a namespaceSelector for a Prometheus in another one.
+    - from:
+        - podSelector: {}
+      ports:
+        - port: 7401
+        - port: 7402

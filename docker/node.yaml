@@ -1,6 +1,6 @@
 # Runs the node of one organisation: see "A network of several organisations" in docs/operations.md.
 # Build the image in a checkout, and create the keys of the node once. This prints the public ones:
-#   docker build -f docker/Dockerfile -t quorate .
+#   docker build -f docker/Dockerfile -t quorate:0.3.0 .
 #   docker compose -f docker/node.yaml run --rm node node create
 # Put the genesis file into the volume, and list the other nodes in QUORATE_NETWORK_PEERS below. Then check and start the node:
 #   docker compose -f docker/node.yaml run --rm -T --entrypoint tee node genesis.json < genesis.json
@@ -15,13 +15,13 @@
 #   First read "A validator that decides alone" in docs/recovery.md.
 # - All callers through a published port, or through a proxy in another container, have one address for the node. They
 #   share rpc.callsPerSecond and half of rpc.connectionsMax: raise both.
-# - Nothing starts the container after a reboot: let the machine run the last command above. After `docker build`, the
-#   same command upgrades the node.
+# - Nothing starts the container after a reboot: let the machine run the last command above. To upgrade the node,
+#   build the new version, change the tag of the image below, and run that command.
 name: quorate-node
 
 services:
   node:
-    image: quorate
+    image: quorate:0.3.0
     init: true
     read_only: true
     tmpfs:
@@ -33,6 +33,9 @@ services:
       QUORATE_NETWORK_PEERS: /dns4/south.example/tcp/7400,/dns4/east.example/tcp/7400
       # Other containers in the network of this one call http://node:7401.
       QUORATE_RPC_HOSTS: node
+      # They and this machine need no token. Remove both before you publish 7401 or 7402 beyond loopback: docs/access.md.
+      QUORATE_RPC_OPEN: "true"
+      QUORATE_METRICS_OPEN: "true"
     ports:
       - 7400:7400
       - 127.0.0.1:7401:7401

@@ -257,6 +257,11 @@ export const ERRORS = {
     hint: 'send the same again later: the log of the node names the cause',
   },
 
+  TLS_NEEDED: {
+    number: NO_ACCESS,
+    status: 403,
+    hint: 'call it with https; its operator sets [tls], or rpc.plainHttp if the network encrypts by itself',
+  },
   HOST_REFUSED: { number: -32600, status: 403, hint: 'add the name to rpc.hosts in config.toml' },
   ORIGIN_REFUSED: { number: -32600, status: 403, hint: 'add the origin to rpc.origins in config.toml' },
   NO_SUCH_PAGE: { number: -32601, status: 404, hint: 'JSON-RPC is served at POST /' },

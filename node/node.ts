@@ -4,8 +4,8 @@
  */
 
 import { join } from 'node:path';
-import type { Fault } from '../ledger/types/errors.ts';
-import { exposureFault } from './auth/exposure.ts';
+import { type Fault, FaultError } from '../ledger/types/errors.ts';
+import { exposureFault, unencryptedFault } from './auth/exposure.ts';
 import { type Guard, openGuard } from './auth/guard.ts';
 import '../ledger/warm-up.ts';
 import { randomBytes } from 'node:crypto';
@@ -92,12 +92,14 @@ interface Endpoints {
 /** Starts the node of a home directory. Rejects with a {@link FaultError} if it cannot start. */
 export async function startNode({ home: path, votesLost = false }: StartOptions): Promise<Running<Endpoints>> {
   const home = loadHome(path, process.env);
+  const exposure = exposureFault(home.config);
+  if (exposure) throw new FaultError(exposure);
   const log = createLog({ level: home.config.log.level });
   for (const fault of [
     openFilesFault(home.config, openFilesLimit(process.pid)),
     memoryFault(home.config),
     tlsFault(home.config),
-    exposureFault(home.config),
+    unencryptedFault(home.config),
     sodiumFault(),
     genesisTimeFault(home.genesis, Date.now()),
   ])
@@ -153,7 +155,8 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   const server = await openApi(context, ports, guard);
   onStop(() => server.close());
   if (home.config.metrics.enabled) {
-    const metricsServer = await startMetricsServer(metrics, home.config.metrics.listen, scheduler);
+    const access = { guard, hosts: home.config.rpc.hosts, isOpen: home.config.metrics.open };
+    const metricsServer = await startMetricsServer(metrics, home.config.metrics.listen, scheduler, access);
     onStop(() => metricsServer.close());
   }
   onStop(() => consensus.waiters.close());

@@ -137,7 +137,14 @@ async function revoke(given: string, { home, output }: Context): Promise<void> {
   const { isOwnToken, issuedDirectory, namesLocalIssuer, revokedDirectory, tokenId } = await localTokens();
   const isToken = /^eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*$/.test(given);
   const id = isToken ? tokenId(given) : given.toLowerCase();
-  const wasIssued = /^\w+$/.test(id) && existsSync(join(issuedDirectory(home), `${id}.json`));
+  const { relatedHomes } = await import('../../node/auth/related-homes.ts');
+  const related = relatedHomes(home);
+  const homes = related.filter(path => existsSync(configPath(path)));
+  const elsewhere = related.filter(path => !homes.includes(path));
+  // A home that has moved may have issued it.
+  const mayBeIssued =
+    (!isToken && elsewhere.length > 0) || homes.some(path => existsSync(join(issuedDirectory(path), `${id}.json`)));
+  const wasIssued = /^[\da-f]{24}$/.test(id) && mayBeIssued;
   // A token of another node would stay valid there.
   const isValidHere = async (): Promise<boolean> =>
     namesLocalIssuer(given) ? auth.local && isOwnToken(home, given) : auth.keys !== null;
@@ -147,7 +154,16 @@ async function revoke(given: string, { home, output }: Context): Promise<void> {
       message: `that is neither a token for the node of ${home} nor the id of one that was issued there`,
       hint: `quorate auth list --home ${quoted(home)} shows the ids`,
     });
-  mkdirSync(revokedDirectory(home), { recursive: true });
-  writeFileSync(join(revokedDirectory(home), id), '', { flush: true });
-  output.answer({ id, state: 'revoked' }, () => `Token ${id} is revoked for the node of ${home}.`);
+  for (const path of homes) {
+    mkdirSync(revokedDirectory(path), { recursive: true });
+    writeFileSync(join(revokedDirectory(path), id), '', { flush: true });
+  }
+  if (elsewhere.length > 0)
+    throw new FaultError({
+      code: 'AUTH_REVOKED_IN_PART',
+      message: `token ${id} is revoked here, but not for the nodes that have moved from ${elsewhere.join(', ')}`,
+      hint: `run quorate auth revoke ${id} for them too; remove a node that is gone from auth/related-homes`,
+      data: { id },
+    });
+  output.answer({ id, state: 'revoked' }, () => `Token ${id} is revoked for the node of ${homes.join(' and of ')}.`);
 }

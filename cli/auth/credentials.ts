@@ -3,7 +3,9 @@ import { type Command, Option } from 'commander';
 import { bareToken } from '../../client/rpc/node-url.ts';
 import { readNamedFile } from '../../node/auth/files.ts';
 import type { TlsFiles } from '../../node/auth/tls.ts';
-import { usageError } from '../fault.ts';
+import { watch } from '../../node/auth/watch.ts';
+import type { Context } from '../context.ts';
+import { faultLine, faultOf, usageError } from '../fault.ts';
 
 export interface Credentials {
   readonly authToken?: string | undefined;
@@ -26,7 +28,7 @@ export function addCredentialOptions(program: Command): void {
       new Option('--tls-client-cert <file>', 'your certificate, for mutual TLS').env('QUORATE_TLS_CLIENT_CERT'),
     )
     .addOption(new Option('--tls-client-key <file>', 'its private key').env('QUORATE_TLS_CLIENT_KEY'))
-    .hook('preAction', () => applyTls(program.opts<Credentials>()));
+    .hook('preAction', () => applyTls(program.opts()));
 }
 
 /** Throws a usage error without showing the text, which may be a secret. */
@@ -49,11 +51,14 @@ export async function readTlsFiles({ tlsCa, tlsClientCert, tlsClientKey }: Crede
   };
 }
 
-/** Makes `fetch` and `WebSocket` of this process use the files. */
-async function applyTls(credentials: Credentials): Promise<void> {
-  const files = await readTlsFiles(credentials);
-  if (files.ca === undefined && files.cert === undefined) return;
+/** Makes `fetch` and `WebSocket` of this process use the files. A gateway outlives its certificate, so it follows them. */
+async function applyTls({ output, ...credentials }: Credentials & Pick<Context, 'output'>): Promise<void> {
+  if (!(credentials.tlsCa || credentials.tlsClientCert || credentials.tlsClientKey)) return;
   const [{ checkTlsFiles }, undici] = await Promise.all([import('../../node/auth/tls.ts'), import('./undici.ts')]);
-  checkTlsFiles(files, TLS_OPTIONS);
-  undici.connectWith({ ...files, allowPartialTrustChain: true });
+  function apply(files: TlsFiles): void {
+    checkTlsFiles(files, TLS_OPTIONS);
+    undici.connectWith({ ...files, allowPartialTrustChain: true });
+  }
+  const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
+  await watch(() => readTlsFiles(credentials), apply, { signal: new AbortController().signal, onFault });
 }

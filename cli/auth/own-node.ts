@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { withoutPassword } from '../../client/rpc/node-url.ts';
+import { PLAIN_HTTP, withoutPassword } from '../../client/rpc/node-url.ts';
 import type { RpcOptions } from '../../client/rpc/rpc.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import { readNamedFile } from '../../node/auth/files.ts';
@@ -30,7 +30,8 @@ export async function ownNode(
   const url = ownRpcUrl(config);
   return {
     url,
-    urls: [url],
+    // The address at which a node of this machine listens is reached without a network.
+    urls: [url + PLAIN_HTTP],
     authToken: config.auth.local ? await ownToken(home, scope) : credentials.authToken || undefined,
     ...(certificate !== null && { fetch: await pinnedFetch(resolve(home, certificate), credentials) }),
   };
@@ -44,7 +45,7 @@ export async function administeredNode(command: Command): Promise<{ readonly url
     isGiven('home') && !isGiven('rpc')
       ? await ownNode(home, configOf(home), credentials, 'admin')
       : { urls: urls.slice(0, 1) };
-  return { url: withoutPassword(node.urls[0]!), rpc: rpcClient(node) };
+  return { url: withoutPassword(node.urls[0]!).replace(PLAIN_HTTP, ''), rpc: rpcClient(node) };
 }
 
 async function ownToken(home: string, scope: Scope): Promise<string> {

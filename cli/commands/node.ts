@@ -21,6 +21,7 @@ import { fieldTable, printable } from '../output/layout.ts';
 import type { Output } from '../output/output.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { registerBackup } from './backup.ts';
+import { registerHealth } from './node-health.ts';
 import { registerNodeMembers } from './node-members.ts';
 import { registerStandby } from './standby.ts';
 
@@ -62,6 +63,7 @@ export function registerNode(program: Command): void {
       const answer = { chain: status, node: info, peers };
       output.answer(answer, () => indentedText(withNames(answer, validators)));
     });
+  registerHealth(node);
   registerNodeMembers(node);
   node
     .command('log-level')

@@ -4,11 +4,12 @@ import { publicKeyOf } from '#crypto';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { prepareChange } from '../../node/home/change-config.ts';
-import { signerAddressText } from '../../node/home/config.ts';
+import { loadConfig, signerAddressText } from '../../node/home/config.ts';
 import { loadHome } from '../../node/home/home.ts';
 import { administeredNode } from '../auth/own-node.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
+import { ownRpcUrl } from '../network/directory.ts';
 import { checkNewDirectory, createDirectory } from '../network/new-directory.ts';
 import { choosePorts } from '../network/ports.ts';
 import { checkNotRunning } from '../network/process.ts';
@@ -57,9 +58,10 @@ export function registerStandby(node: Command): void {
 }
 
 async function create(options: CreateOptions, { home, output }: Context): Promise<void> {
-  const [{ judgementOf }, homes] = await Promise.all([
+  const [{ judgementOf }, homes, { relateHomes }] = await Promise.all([
     import('../../node/signer/server.ts'),
     import('../../node/standby/create.ts'),
+    import('../../node/auth/related-homes.ts'),
   ]);
   const primary = loadHome(home, process.env);
   const { validator, genesis, config } = primary;
@@ -92,10 +94,11 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
       return key;
     }),
   );
+  if (config.auth.local || config.auth.keys !== null) relateHomes(home, out);
   changeConfig();
   if (signerHome !== null) await homes.removeMovedKey(home, signerHome);
 
-  const rpcUrl = `http://127.0.0.1:${ports!.rpc}`;
+  const rpcUrl = ownRpcUrl(loadConfig(join(out, 'config.toml'), {}));
   const { name = 'NAME', member = 'MEMBER' } =
     genesis.nodes.find(node => node.key === publicKeyOf(primary.nodeKey)) ?? {};
   const wallet = member === 'MEMBER' ? 'WALLET' : member;
@@ -109,7 +112,7 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
       ...(signerHome === null
         ? []
         : [`Keep a copy of ${join(signerHome, 'keys', 'validator.key')}: no backup of a node has it.`]),
-      `The standby answers at ${rpcUrl}, without tokens or TLS. Its settings are in ${join(out, 'config.toml')}.`,
+      `The standby answers at ${rpcUrl}, and admits the same callers. Its settings are in ${join(out, 'config.toml')}.`,
     ].join('\n'),
   );
 }

@@ -1,18 +1,22 @@
 /** Checks who may call the node: the files for TLS and tokens, and whether its port is open to all. */
-import { exposureFault, needsCredentials } from '../../node/auth/exposure.ts';
+import { exposureFault, isBeyondLoopback, needsCredentials, unencryptedFault } from '../../node/auth/exposure.ts';
 import type { Config } from '../../node/home/config.ts';
-import { type Finding, fine, runCheck, warning } from './finding.ts';
+import { atFault, type Finding, fine, runCheck, warning } from './finding.ts';
 
 /** Says nothing of a node that only its own machine can call. */
 export async function examineAccess(home: string, config: Config): Promise<Finding[]> {
   const exposure = exposureFault(config);
+  if (exposure) return [atFault('access', exposure)];
   if (!needsCredentials(config) && config.tls.certificate === null)
-    return exposure ? [warning('access', exposure)] : [];
+    return isBeyondLoopback(config.rpc.listen) ? [fine('access', 'open to all on purpose, by rpc.open')] : [];
   const finding = await runCheck('access', async () => {
     const { openGuard } = await import('../../node/auth/guard.ts');
     const guard = await openGuard(home, config, { signal: AbortSignal.abort(), onFault() {} });
     const needs = [guard.tls && 'TLS', config.tls.clientAuthorities && 'a certificate', guard.needsToken && 'a token'];
-    return exposure ? warning('access', exposure) : fine('access', `callers need ${needs.filter(Boolean).join(', ')}`);
+    const unencrypted = unencryptedFault(config);
+    return unencrypted
+      ? warning('access', unencrypted)
+      : fine('access', `callers need ${needs.filter(Boolean).join(', ')}`);
   });
   return [finding];
 }

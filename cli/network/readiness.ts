@@ -17,9 +17,13 @@ interface Answer {
 }
 
 /** Returns null if nothing answers at this address. */
-export async function readiness(rpcUrl: string, fetch = globalThis.fetch): Promise<Readiness | null> {
+export async function readiness(
+  rpcUrl: string,
+  fetch = globalThis.fetch,
+  timeoutMs = ASK_TIMEOUT_MS,
+): Promise<Readiness | null> {
   try {
-    const answer = await fetch(`${rpcUrl}/health/ready`, { signal: AbortSignal.timeout(ASK_TIMEOUT_MS) });
+    const answer = await fetch(`${rpcUrl}/health/ready`, { signal: AbortSignal.timeout(timeoutMs) });
     const { reasons, blocksBehind = 0 } = (await answer.json()) as Partial<Answer>;
     const messages = reasons?.map(reason => reason.message) ?? [`it answers ${answer.status}`];
     const codes = reasons?.map(reason => reason.code) ?? [];

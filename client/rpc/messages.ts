@@ -7,7 +7,7 @@ import type { ErrorObject, MethodName, Methods } from '../api.ts';
 import { type Batcher, batchText, callText, createBatcher, responsesIn, unnumberedCall } from './call-batcher.ts';
 import type { Post, Reply } from './http-post.ts';
 import { badAnswerFault, faultOf } from './node-faults.ts';
-import type { NodeUrl } from './node-url.ts';
+import { isPrivateMethod, type NodeUrl } from './node-url.ts';
 import { isResultOf } from './result-check.ts';
 import { objectOf } from './untrusted-json.ts';
 
@@ -18,13 +18,19 @@ export const BRIEF_POLL_MS = 1_000;
 
 export interface Node {
   readonly url: string;
+  readonly isPlain: boolean;
   readonly post: Post;
   readonly batchers: Readonly<Record<Lane, Batcher>>;
 }
 
 export function nodeAt(address: NodeUrl, fetch?: typeof globalThis.fetch): Node {
   const post = postTo(address, fetch);
-  return { url: address.url, post, batchers: forEachLane(() => createBatcher(post)) };
+  return {
+    url: address.url,
+    isPlain: address.isPlain === true,
+    post,
+    batchers: forEachLane(() => createBatcher(post)),
+  };
 }
 
 /** The calls of one lane share requests. They take about equally long, and their answers are small. */
@@ -53,6 +59,7 @@ function laneOf(method: MethodName, params: unknown): Lane | null {
 
 /** What is sent to a node, and how to read the JSON of its response. */
 export interface Message<T> {
+  readonly isPrivate: boolean;
   /** null: it cannot share a request. */
   readonly lane: Lane | null;
   /** `lane` is that of the message, or null to give it a request of its own. */
@@ -63,6 +70,7 @@ export interface Message<T> {
 export function singleCall<M extends MethodName>(method: M, params: unknown): Message<Methods[M]['result']> {
   const call = unnumberedCall(method, params);
   return {
+    isPrivate: isPrivateMethod(method),
     lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null,
     send: ({ post, batchers }, signal, lane) => (lane ? batchers[lane](call, signal) : post(callText(call, 0), signal)),
     parse: (url, json) => resultOf(url, method, json),
@@ -75,6 +83,7 @@ export function batchCall<M extends MethodName>(
 ): Message<Result<Methods[M]['result'], Fault>[]> {
   const text = batchText(params.map(callParams => unnumberedCall(method, callParams)));
   return {
+    isPrivate: isPrivateMethod(method),
     lane: null,
     send: ({ post }, signal) => post(text, signal),
     parse(url, json) {

@@ -1,5 +1,5 @@
 /** URLs of nodes as users enter them, optionally with a token, or the user name and password for a proxy. */
-import { FaultError } from '../../ledger/types/errors.ts';
+import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 
 /** A bearer token, or a function that returns the current one. That is called for each request, so it should cache. */
 export type AuthToken = string | (() => string | Promise<string>);
@@ -15,14 +15,32 @@ export interface AuthOptions {
 /** The user name that makes the password of a URL a bearer token. */
 const BEARER = 'bearer';
 
+/** The end of a URL that says that its network encrypts by itself, as a VPN or a service mesh does. */
+export const PLAIN_HTTP = '#plain-http';
+
 export interface NodeUrl extends AuthOptions {
   /** The URL without user name and password. It is safe to show. */
   readonly url: string;
   /** The headers that each request needs. */
   readonly headers: { readonly authorization?: string };
+  /** Set if requests would cross a network in clear, so that they may carry no secret. */
+  readonly isPlain?: true;
 }
 
 export const URL_HINT = 'write it like http://127.0.0.1:7401, or with IPv6 like http://[::1]:7401';
+
+/** Whether a host of a URL or of the header `Host` is this machine, whatever a name server says. */
+export const isLoopbackName = (host: string): boolean => /^(localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1?\]?)$/.test(host);
+
+/** Whether the parameters or the result of a method hold values of a private collection, or the right to read them. */
+export const isPrivateMethod = (method: string): boolean => method.startsWith('private_');
+
+export const tlsNeededFault = (url: string, secret: string): Fault => ({
+  code: 'TLS_NEEDED',
+  message: `${secret} would travel to ${url} unencrypted`,
+  hint: `use https; if the network encrypts by itself, end the address with ${PLAIN_HTTP}`,
+  data: { url },
+});
 
 /**
  * Parses the URL of a node. Returns null if it is not an HTTP or HTTPS URL. In a web page, the URL can be relative to
@@ -37,10 +55,13 @@ export function parseNodeUrl(text: string): NodeUrl | null {
   // fetch refuses URLs with credentials.
   url.username = '';
   url.password = '';
-  if (username === '' && password === '') return { url: url.href, headers: {} };
+  const isPlain = url.protocol === 'http:' && !isLoopbackName(url.hostname) && url.hash !== PLAIN_HTTP;
+  url.hash = '';
+  const address = { url: url.href, ...(isPlain && { isPlain }) };
+  if (username === '' && password === '') return { ...address, headers: {} };
   const isToken = username === BEARER && /^[\w-]+\.[\w-]+\.[\w-]*$/.test(password);
   const basic = (): string => btoa(`${decodePercent(username)}:${decodePercent(password)}`);
-  return { url: url.href, headers: { authorization: isToken ? `Bearer ${password}` : `Basic ${basic()}` } };
+  return { ...address, headers: { authorization: isToken ? `Bearer ${password}` : `Basic ${basic()}` } };
 }
 
 /** A token that was read from a file or copied from a terminal has white space, and often the name of its scheme. */
@@ -67,7 +88,10 @@ export function withToken(text: string, token: string): string {
 const decodePercent = (text: string): string =>
   text.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 
-/** Parses the URLs of several nodes. Throws a {@link FaultError} with the code BAD_URL if one is invalid. */
+/**
+ * Parses the URLs of several nodes. Throws a {@link FaultError}: BAD_URL if one is invalid, and TLS_NEEDED if others
+ * could read the credentials on their way to it.
+ */
 export function parseNodeUrls(texts: readonly string[], authToken?: AuthToken): NodeUrl[] {
   return texts.map(text => {
     const url = parseNodeUrl(text);
@@ -77,6 +101,8 @@ export function parseNodeUrls(texts: readonly string[], authToken?: AuthToken): 
         message: `${JSON.stringify(withoutPassword(text))} is not a valid URL`,
         hint: URL_HINT,
       });
+    if (url.isPlain && (url.headers.authorization ?? authToken) !== undefined)
+      throw new FaultError(tlsNeededFault(url.url, 'the token or password'));
     return authToken === undefined ? url : { ...url, authToken };
   });
 }

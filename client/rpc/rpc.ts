@@ -15,7 +15,7 @@ import { createFailover, type FailoverCall, isAnswer, retryDelayOf } from './fai
 import { type FinalHeights, parseFinalHeight } from './final-height.ts';
 import { batchCall, type Lane, type Message, type Node, nodeAt, singleCall } from './messages.ts';
 import { accessFault, isNodeSpecific, isTransient, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
-import { type AuthOptions, parseNodeUrls } from './node-url.ts';
+import { type AuthOptions, parseNodeUrls, tlsNeededFault } from './node-url.ts';
 import { pause } from './timer.ts';
 import { createTurns } from './turns.ts';
 import { objectOf } from './untrusted-json.ts';
@@ -204,6 +204,7 @@ async function send<T>(
   cancelled: AbortSignal,
 ): Promise<Result<T, Fault>> {
   const { url } = node;
+  if (node.isPlain && call.message.isPrivate) return err(tlsNeededFault(url, 'private values'));
   const leftMs = Math.max(0, call.endsAt - performance.now());
   const limitMs = Math.ceil(Math.min(call.client.timeoutMs + (call.longPollMs ?? 0), leftMs));
   const deadline = createDeadline(limitMs, cancelled, call.signal);

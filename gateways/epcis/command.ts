@@ -12,7 +12,7 @@ import { onConflictOption } from '../../modules/supply/cli/capture/options.ts';
 import { fieldNames } from '../../modules/supply/cli/commands/conceal.ts';
 import { createConcealer } from '../../modules/supply/cli/disclosures.ts';
 import { contextOption, readLocalContexts } from '../../modules/supply/cli/documents/local-contexts.ts';
-import { needsCredentials } from '../../node/auth/exposure.ts';
+import { needsCredentials, unencryptedFault } from '../../node/auth/exposure.ts';
 import { isLoopback, loadConfig } from '../../node/home/config.ts';
 import type { Access } from './gateway.ts';
 import { type AllowedHosts, parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
@@ -54,7 +54,7 @@ function registerGateway(supply: Command): void {
     .action((options: GatewayOptions, command: Command) => run(options, contextOf(command)));
 }
 
-async function accessOf({ host, authHome }: GatewayOptions, output: Output): Promise<Access> {
+async function accessOf({ host, port, authHome }: GatewayOptions, output: Output): Promise<Access> {
   if (isIP(host) === 0) throw usageError(`--host ${host} is no IP address`, 'write it like 127.0.0.1, 0.0.0.0 or ::1');
   if (authHome === undefined && isLoopback(host)) return { host, hosts: [], guard: null };
   const config = authHome === undefined ? null : loadConfig(join(authHome, 'config.toml'), process.env);
@@ -66,7 +66,8 @@ async function accessOf({ host, authHome }: GatewayOptions, output: Output): Pro
   const { openGuard } = await import('../../node/auth/guard.ts');
   const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
   const guard = await openGuard(authHome!, config, { signal: new AbortController().signal, onFault });
-  if (guard.tls === null && !isLoopback(host)) output.warn(`warning: tokens reach ${host} unencrypted; set [tls]`);
+  const unencrypted = unencryptedFault({ ...config, rpc: { ...config.rpc, listen: { host, port } } });
+  if (unencrypted) output.warn(`warning: ${unencrypted.message}; ${unencrypted.hint}`);
   return { host, hosts: config.rpc.hosts, guard };
 }
 

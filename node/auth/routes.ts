@@ -8,7 +8,7 @@ import type { Fault } from '../../ledger/types/errors.ts';
 import { fault } from '../errors.ts';
 import { beginError, sendError } from '../rpc/http/response.ts';
 import { bearerToken } from './bearer.ts';
-import type { Applicant, Guard, Verdict } from './guard.ts';
+import { type Applicant, type Guard, plainTokenFault, type Verdict } from './guard.ts';
 import { type Scope, scopeFault } from './scopes.ts';
 
 /** What a route needs of its caller: a scope, `read` by default; what each of its `methods` needs; or `nothing`. */
@@ -61,6 +61,9 @@ export function guardRoutes(app: FastifyInstance, guard: Guard, applicantOf: App
   app.addHook('preParsing', (request, reply, _payload, pass) => {
     const { needs = 'read', isPage = false, refuse = sendError } = request.routeOptions.config;
     if (needs === 'nothing') return pass();
+    const isBrowser = isPage && request.headers.accept?.includes('text/html');
+    if (isBrowser && guard.needsToken && guard.isPlainPage(request.raw))
+      return void sendSignIn(reply, plainTokenFault(), request.url);
 
     function decide(verdict: Verdict): void {
       if (verdict.ok) request.scopes = verdict.value;
@@ -69,7 +72,6 @@ export function guardRoutes(app: FastifyInstance, guard: Guard, applicantOf: App
         : needs === 'methods'
           ? null
           : scopeFault(verdict.value, needs as Scope);
-      const isBrowser = isPage && request.headers.accept?.includes('text/html');
       if (reason === null) pass();
       else if (isBrowser && guard.needsToken) sendSignIn(reply, reason, request.url);
       else refuse(reply, reason);
@@ -90,6 +92,7 @@ export function serveSignIn(app: FastifyInstance, guard: Guard, applicantOf: App
   app.post('/sign-in', options, async (request, reply) => {
     const form = new URLSearchParams(String(request.body ?? ''));
     const next = ownPage(form.get('next'));
+    if (guard.isPlainPage(request.raw)) return sendSignIn(reply, plainTokenFault(), next);
     const token = bareToken(form.get('token') ?? '');
     const verdict = await guard.check(request.raw, token, () => applicantOf(request, reply));
     const reason = verdict.ok ? scopeFault(verdict.value, 'read') : verdict.error;

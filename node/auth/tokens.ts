@@ -1,10 +1,11 @@
 /** Checks bearer tokens: JSON Web Tokens (RFC 7519) with scopes, as in RFC 9068. */
 import { createPublicKey } from 'node:crypto';
-import { decodeJwt, errors, type JWTPayload, type JWTVerifyGetKey, type JWTVerifyOptions, jwtVerify } from 'jose';
+import { decodeJwt, errors, type JWTVerifyOptions, jwtVerify } from 'jose';
 import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { fault } from '../errors.ts';
 import type { Config } from '../home/settings.ts';
+import { isAccessToken, scopesOf } from './claims.ts';
 import {
   LOCAL_ALGORITHM,
   LOCAL_AUDIENCE,
@@ -14,8 +15,8 @@ import {
   revokedDirectory,
   tokenId,
 } from './local-tokens.ts';
-import { openProviderKeys } from './provider-keys.ts';
-import { SCOPES, type Scope } from './scopes.ts';
+import { openProviderKeys, type Verify } from './provider-keys.ts';
+import type { Scope } from './scopes.ts';
 import { type Watching, watch } from './watch.ts';
 
 /** How long a valid token is remembered. A signature takes longer to verify than most calls take. */
@@ -33,7 +34,7 @@ export interface Tokens {
 }
 
 interface Issuer extends JWTVerifyOptions {
-  readonly keys: JWTVerifyGetKey;
+  readonly verify: Verify;
 }
 
 interface Verified {
@@ -86,11 +87,12 @@ async function openIssuers(
   const issuers = new Map<string, Issuer>();
   if (local) {
     const key = createPublicKey(loadAuthKey(home));
-    issuers.set(LOCAL_ISSUER, { keys: () => key, audience: LOCAL_AUDIENCE, algorithms: [LOCAL_ALGORITHM] });
+    const verify: Verify = (token, options) => jwtVerify(token, key, options);
+    issuers.set(LOCAL_ISSUER, { verify, audience: LOCAL_AUDIENCE, algorithms: [LOCAL_ALGORITHM] });
   }
   if (keys !== null) {
-    const providerKeys = await openProviderKeys(home, keys, changed, watching);
-    issuers.set(issuer!, { keys: providerKeys, audience: audience!, algorithms: [...algorithms] });
+    const verify = await openProviderKeys(home, keys, changed, watching);
+    issuers.set(issuer!, { verify, audience: audience!, algorithms: [...algorithms] });
   }
   return issuers;
 }
@@ -102,19 +104,15 @@ async function verifySignedClaims(
   try {
     const issuer = issuers.get(decodeJwt(token).iss ?? '');
     if (issuer === undefined) return err(invalid('this node does not know its issuer'));
-    const { keys, ...expected } = issuer;
+    const { verify, ...expected } = issuer;
     const options = { ...expected, requiredClaims: ['exp'], clockTolerance: NOT_BEFORE_TOLERANCE_S };
-    const { payload } = await jwtVerify(token, keys, options);
+    const verified = await verify(token, options);
+    if (!isAccessToken(verified)) return err(invalid('it is no access token, but an ID token or the like'));
+    const { payload } = verified;
     return ok({ scopes: scopesOf(payload), expiresAt: payload.exp! * 1_000, verifiedAt: performance.now() });
   } catch (error) {
     return err(error instanceof FaultError ? error : faultOf(error));
   }
-}
-
-/** Providers write `scope` or `scp`, as a list or with spaces. */
-function scopesOf({ scope, scp }: JWTPayload): readonly Scope[] {
-  const named = [scope, scp].flat().flatMap(value => (typeof value === 'string' ? value.split(' ') : []));
-  return SCOPES.filter(known => named.includes(known));
 }
 
 const expired = (): Fault => fault('AUTH_TOKEN_EXPIRED', 'the token has expired');

@@ -262,10 +262,15 @@ export const settings = {
   },
   rpc: {
     listen: endpoint('127.0.0.1:7401', 'the address that clients call; beyond loopback, set [auth] and [tls]'),
+    open: flag(false, 'whether the node may listen beyond loopback without tokens, so that all who reach it can read'),
+    plainHttp: flag(
+      false,
+      'whether other machines may send tokens and private values without TLS, as the network encrypts by itself',
+    ),
     hosts: texts(
       'host names in lower case',
       isHostName,
-      'host names under which clients call, besides localhost and plain addresses',
+      'host names under which clients call and Prometheus scrapes, besides localhost and plain addresses',
     ),
     origins: texts(
       'origins such as https://explorer.example, or *',
@@ -308,8 +313,8 @@ export const settings = {
   tls: {
     certificate: optionalText(
       'a path',
-      'the certificate of the RPC port with its chain, in PEM, relative to the node’s home. The port then speaks ' +
-        'only TLS. The files of this section are read again when they change',
+      'the certificate of the ports for RPC and metrics with its chain, in PEM, relative to the node’s home. They ' +
+        'then speak only TLS. The files of this section are read again when they change',
     ),
     key: optionalText('a path', 'the private key of that certificate, in PEM'),
     clientAuthorities: optionalText(
@@ -319,7 +324,8 @@ export const settings = {
   },
   metrics: {
     enabled: flag(true, 'whether GET /metrics is served'),
-    listen: endpoint('127.0.0.1:7402', 'the address that Prometheus scrapes'),
+    listen: endpoint('127.0.0.1:7402', 'the address that Prometheus scrapes; beyond loopback it needs a token'),
+    open: flag(false, 'whether all who reach that address may read the metrics, without a token or certificate'),
   },
   validator: {
     signer: signer(

@@ -1,19 +1,32 @@
 /** Serves `GET /metrics` on a port of its own, so that it can be open to a collector while the API is not. */
 
-import type { Server, ServerResponse } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Fault } from '../../ledger/types/errors.ts';
+import { bearerToken, challengeOf } from '../auth/bearer.ts';
+import { isBeyondLoopback } from '../auth/exposure.ts';
+import { type Guard, NO_GUARD } from '../auth/guard.ts';
+import { scopeFault } from '../auth/scopes.ts';
+import { httpStatus } from '../errors.ts';
 import { listenFault } from '../home/listen-fault.ts';
 import { type Endpoint, endpointText } from '../home/settings.ts';
-import { createPlainServer, discardBody, isPipelined } from '../rpc/http/plain-server.ts';
+import { checkOrigin, createPlainServer, discardBody, isPipelined } from '../rpc/http/plain-server.ts';
 import { callerOf } from '../scheduling/caller.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { Metrics } from './metrics.ts';
 
 export interface MetricsServer {
-  /** `http://host:port`, with the actual port. */
+  /** `http://host:port` or `https://host:port`, with the actual port. */
   readonly url: string;
   close(): Promise<void>;
+}
+
+export interface MetricsAccess {
+  readonly guard: Guard;
+  /** The settings `rpc.hosts` and `metrics.open`. */
+  readonly hosts: readonly string[];
+  readonly isOpen: boolean;
 }
 
 /** There are few collectors. Without these limits, idle sockets of strangers use up the node's file descriptors. */
@@ -54,29 +67,45 @@ export async function startMetricsServer(
   metrics: Pick<Metrics, 'text' | 'contentType'>,
   { host, port }: Endpoint,
   scheduler: Scheduler,
+  { guard, hosts, isOpen }: MetricsAccess = { guard: NO_GUARD, hosts: [], isOpen: false },
 ): Promise<MetricsServer> {
   const limits = { headersTimeout: TIMEOUT_MS, requestTimeout: TIMEOUT_MS, keepAliveTimeout: TIMEOUT_MS };
   const options = { ...limits, connectionsCheckingInterval: TIMEOUT_MS };
   const collect = paceCollection(() => metrics.text());
-  const server = createPlainServer(options, scheduler, (request, response) => {
+
+  async function refusalOf(request: IncomingMessage): Promise<Fault | null> {
+    const misdirected = checkOrigin(request.headers, { hosts, origins: [] });
+    if (misdirected || isOpen) return misdirected;
+    if (!isBeyondLoopback({ host, port })) return guard.checkCertificate(request);
+    const applicant = { caller: callerOf(request.socket.remoteAddress).address, scheduler, charge: () => null };
+    const verdict = await guard.check(request, bearerToken(request), () => applicant);
+    return verdict.ok ? scopeFault(verdict.value, 'read') : verdict.error;
+  }
+
+  async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const refusal = await refusalOf(request);
+    const [path] = (request.url ?? '').split('?');
+    if (refusal) refuse(response, refusal);
+    else if (path !== '/metrics') answer(response, 404, 'the metrics are at /metrics\n');
+    else if (request.method !== 'GET' && request.method !== 'HEAD') answer(response, 405, 'only GET\n');
+    else answer(response, 200, await collect(), metrics.contentType);
+  }
+
+  function serve(request: IncomingMessage, response: ServerResponse): void {
     // No collector pipelines requests. Each one of thirty bytes would cost milliseconds and a long response.
     if (isPipelined(response)) return void request.socket.destroy();
     discardBody(request);
-    const [path] = (request.url ?? '').split('?');
-    if (path !== '/metrics') return answer(response, 404, 'the metrics are at /metrics\n');
-    if (request.method !== 'GET' && request.method !== 'HEAD') return answer(response, 405, 'only GET\n');
-    collect().then(
-      text => answer(response, 200, text, metrics.contentType),
-      () => answer(response, 500, 'the metrics could not be collected\n'),
-    );
-  });
+    respond(request, response).catch(() => answer(response, 500, 'the metrics could not be collected\n'));
+  }
+
+  const server = createPlainServer(options, scheduler, serve, guard.tls);
   limitConnections(server);
   await new Promise<void>((resolve, reject) => {
     server.once('error', error => reject(listenFault(error, 'metrics', { host, port }) ?? error));
     server.listen(port, host, resolve);
   });
   return {
-    url: `http://${endpointText({ host, port: (server.address() as AddressInfo).port })}`,
+    url: `${guard.tls ? 'https' : 'http'}://${endpointText({ host, port: (server.address() as AddressInfo).port })}`,
     close() {
       const closed = new Promise<void>(resolve => {
         server.close(() => resolve());
@@ -85,6 +114,12 @@ export async function startMetricsServer(
       return closed;
     },
   };
+}
+
+function refuse(response: ServerResponse, reason: Fault): void {
+  const challenge = challengeOf(reason);
+  if (challenge !== null) response.setHeader('www-authenticate', challenge);
+  answer(response, httpStatus(reason.code), `${reason.code}: ${reason.message}; ${reason.hint}\n`);
 }
 
 function answer(response: ServerResponse, status: number, text: string, type = 'text/plain; charset=utf-8'): void {

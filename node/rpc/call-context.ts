@@ -16,6 +16,8 @@ export interface CallContext {
   /** Identifies the caller, for resources that callers share fairly. */
   readonly caller: CallerId;
   readonly scopes: readonly Scope[];
+  /** Whether the call has crossed a network in clear. */
+  readonly isPlain?: boolean;
   /** Reserves memory until the caller has received its response. Returns false if the caller has used up its share. */
   tryReserve(bytes: number): boolean;
   /**

@@ -6,6 +6,7 @@
 
 import { isGeneratorFunction } from 'node:util/types';
 import * as v from 'valibot';
+import { isPrivateMethod } from '../../client/rpc/node-url.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
@@ -124,6 +125,7 @@ export function method<const P extends v.ObjectEntries, const R extends v.Generi
   const positions = definition.positions ?? names.map(parameter => [parameter]);
   assert(positions.flat().length === names.length, `${name}: a parameter has no position, or two`);
   const parse = createParser(params, positions);
+  const isPrivate = isPrivateMethod(name);
   return {
     ...definition,
     scope,
@@ -133,6 +135,7 @@ export function method<const P extends v.ObjectEntries, const R extends v.Generi
     call(given, context) {
       const refusal = scopeFault(context.scopes, scope);
       if (refusal) return err(refusal);
+      if (isPrivate && context.isPlain) return err(fault('TLS_NEEDED', 'private values do not travel over plain HTTP'));
       const checked = parse(given);
       return checked.ok ? handler(checked.value, context) : checked;
     },

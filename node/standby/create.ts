@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { dirname, join } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import type { PublicKey } from '../../ledger/types/ids.ts';
+import { inheritAccess } from '../auth/related-homes.ts';
 import { configText } from '../home/config.ts';
 import type { Home } from '../home/home.ts';
 import { createKey } from '../home/keys.ts';
@@ -42,9 +43,10 @@ export interface StandbyHome {
   readonly ports: { readonly peer: number; readonly rpc: number; readonly metrics: number };
 }
 
-/** The standby dials the primary and its peers. Returns its node key. */
+/** The standby dials the primary and its peers, and admits the same callers. Returns its node key. */
 export function writeStandbyHome(directory: string, primary: Home, { signer, ports }: StandbyHome): PublicKey {
   const { listen, announce, peers, tls, dissemination } = primary.config.network;
+  const { rpc, metrics, collections } = primary.config;
   const { host, port } = announce ?? listen;
   const config = configText({
     network: {
@@ -53,8 +55,11 @@ export function writeStandbyHome(directory: string, primary: Home, { signer, por
       tls,
       dissemination,
     },
-    rpc: { listen: `127.0.0.1:${ports.rpc}` },
-    metrics: { listen: `127.0.0.1:${ports.metrics}` },
+    // Whether it is open on purpose has to be said for each node.
+    rpc: { ...rpc, listen: `127.0.0.1:${ports.rpc}`, open: false, plainHttp: false },
+    ...inheritAccess(primary.path, primary.config, directory),
+    metrics: { enabled: metrics.enabled, listen: `127.0.0.1:${ports.metrics}` },
+    collections,
     validator: { signer, standby: true },
   });
   writeFileSync(join(directory, 'config.toml'), config);

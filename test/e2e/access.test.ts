@@ -5,6 +5,8 @@ import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import Socket from 'ws';
+import { examineAccess } from '../../cli/doctor/access.ts';
+import { configOf } from '../../cli/network/directory.ts';
 import { logPath } from '../../cli/network/process.ts';
 import { createCertificate } from '../support/certificates.ts';
 import { eventually } from '../support/wait-until.ts';
@@ -96,7 +98,7 @@ test('an operator turns tokens on, issues and revokes them, and runs a gateway w
   expect(readFileSync(logPath(home), 'utf8')).not.toContain(reader.split('.')[2]);
 });
 
-test('commands reach a node with mutual TLS', async () => {
+test('commands and probes reach a node with mutual TLS, and its standby has the same protection', async () => {
   const { home, url, directory, restart, wallet } = await setUp();
   const authority = createCertificate(home, 'authority');
   createCertificate(home, 'node', authority, 'DNS:localhost');
@@ -115,4 +117,12 @@ test('commands reach a node with mutual TLS', async () => {
   expect(JSON.stringify(await run('network', 'status', directory))).toContain('"ready":true');
   expect(JSON.stringify(await run('doctor', '--home', home))).toContain('callers need TLS, a certificate');
   expect(JSON.stringify(await run('network', 'status', directory, ...certified))).toContain('"finalHeight"');
+  expect(await run('node', 'health', '--home', home)).toMatchObject({ ready: true });
+
+  await run('network', 'down', directory);
+  expect(await refusal(['node', 'health', '--live', '--home', home])).toBe('UNREACHABLE');
+  await run('auth', 'init', '--home', home);
+  const { standby, rpcUrl } = await run('node', 'standby', 'create', '--home', home);
+  expect(rpcUrl).toMatch(/^https:/);
+  expect(JSON.stringify(await examineAccess(standby!, configOf(standby!)))).toContain('TLS, a certificate, a token');
 });

@@ -92,7 +92,7 @@ function item(lines: readonly Line[], anchors: Map<string, Yaml>): Yaml {
 }
 
 function scalar(text: string): Yaml {
-  if (/^[["]/.test(text)) return JSON.parse(text);
+  if (/^[["]|^\{\}$/.test(text)) return JSON.parse(text);
   if (/^[&*!|>{"'%@`]/.test(text) || /: | #/.test(text)) refuse(text);
   return text;
 }

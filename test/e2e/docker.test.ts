@@ -111,10 +111,9 @@ async function exited(
 }
 
 function isHealthy(name: string): boolean {
-  const [program, ...args] = healthcheck;
+  const [program, ...args] = healthcheck.map(localPath);
   expect(program).toBe('node');
-  const own = args.map(each => each.replace('127.0.0.1:7401', `127.0.0.1:${portOf(name, '7401')}`));
-  return spawnSync(process.execPath, own, { env: ownEnvironment }).status === 0;
+  return spawnSync(process.execPath, args, { env: { ...ownEnvironment, ...environmentOf(name) } }).status === 0;
 }
 
 /** Requests a page with `host` in the Host header. Returns the HTTP status. */

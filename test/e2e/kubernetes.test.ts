@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { unwrap } from '../../ledger/types/errors.ts';
+import { exposureFault } from '../../node/auth/exposure.ts';
 import { parseConfig } from '../../node/home/config.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { waitUntil } from '../support/wait-until.ts';
@@ -20,7 +21,7 @@ interface Service {
   readonly spec: { readonly selector: object; readonly ports: readonly { readonly port: string }[] };
 }
 interface Probe {
-  readonly httpGet: { readonly path: string; readonly port: string };
+  readonly exec: { readonly command: readonly string[] };
 }
 interface Container {
   readonly image: string;
@@ -30,6 +31,11 @@ interface Container {
   readonly startupProbe: Probe;
   readonly livenessProbe: Probe;
   readonly readinessProbe: Probe;
+}
+interface Compose {
+  readonly services: Readonly<
+    Record<string, { readonly image: string; readonly environment?: Record<string, string> }>
+  >;
 }
 interface StatefulSet {
   readonly spec: {
@@ -69,10 +75,24 @@ it('has the labels, ports, user, home and settings of the image and of the node'
   expect(config.network.peers).toHaveLength(2);
 });
 
+it('lets the image start only with the settings of a file, each of which names its version', () => {
+  const { version } = JSON.parse(read('../package.json'));
+  const ofImage = Object.fromEntries(textsOf('ENV').map(text => text.split('=')));
+  const exposureWith = (env: object) => exposureFault(unwrap(parseConfig('', { ...ofImage, ...env })))?.code;
+  expect(exposureWith({})).toBe('RPC_OPEN');
+  const containers = ['compose.yaml', 'node.yaml']
+    .flatMap(name => Object.values((parseYaml(read(name)) as unknown as Compose).services))
+    .filter(({ environment }) => environment?.QUORATE_NETWORK_PEERS)
+    .concat({ image: node.image, environment: Object.fromEntries(node.env.map(({ name, value }) => [name, value])) });
+  expect(containers.map(({ image, environment }) => [image, exposureWith(environment!)])).toEqual(
+    Array(6).fill([`quorate:${version}`, undefined]),
+  );
+});
+
 it('restarts a node that does not answer, but none that lacks a quorum', () => {
-  const live = { httpGet: { path: '/health/live', port: '7401' } };
+  const live = { exec: { command: ['quorate', 'node', 'health', '--live'] } };
   expect(node).toMatchObject({ startupProbe: live, livenessProbe: live });
-  expect(node.readinessProbe.httpGet.path).toBe('/health/ready');
+  expect(node.readinessProbe.exec.command).toEqual(['quorate', 'node', 'health']);
 });
 
 it('creates the keys once, and waits for the genesis file, and while the node is to be stopped', async () => {

@@ -15,6 +15,7 @@ export class HttpContext implements CallContext {
   readonly signal: AbortSignal;
   readonly subscriptions = null;
   readonly scopes: readonly Scope[];
+  readonly isPlain: boolean;
   readonly scheduler: Scheduler;
   readonly #quota: Quota;
   readonly #response: ServerResponse;
@@ -27,7 +28,9 @@ export class HttpContext implements CallContext {
     signal: AbortSignal,
     scheduler: Scheduler,
     scopes: readonly Scope[] | null = null,
+    isPlain = false,
   ) {
+    this.isPlain = isPlain;
     this.scopes = scopes ?? [];
     this.caller = quota.caller;
     this.charge = quota.charge;

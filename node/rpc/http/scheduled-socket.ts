@@ -37,6 +37,7 @@ type Done = (error?: Error | null) => void;
 /** Stands in for a socket, with as much of its interface as the HTTP server and the WebSocket library use. */
 class ScheduledSocket extends Duplex {
   readonly remoteAddress: string | undefined;
+  readonly localAddress: string | undefined;
   /** As in a socket with TLS. */
   readonly encrypted: boolean;
   /** Null if the client has a certificate that counts. */
@@ -52,6 +53,7 @@ class ScheduledSocket extends Duplex {
   constructor(socket: Socket, slices: Slices) {
     super({ decodeStrings: false });
     this.remoteAddress = socket.remoteAddress;
+    this.localAddress = socket.localAddress;
     this.encrypted = socket instanceof TLSSocket;
     this.certificateError = socket instanceof TLSSocket ? certificateErrorOf(socket) : 'no TLS';
     this.#socket = socket;

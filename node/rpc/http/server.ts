@@ -175,7 +175,14 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   const signalOf = createConnectionSignals(closing);
   const { scheduler, guard } = ports;
   const createContext = (response: ServerResponse, scopes?: FastifyRequest['scopes']) =>
-    new HttpContext(quotaOf(response.req), response, signalOf(response.req.socket), scheduler, scopes);
+    new HttpContext(
+      quotaOf(response.req),
+      response,
+      signalOf(response.req.socket),
+      scheduler,
+      scopes,
+      guard.isPlain(response.req),
+    );
   const contextOf: ContextOf = (request, reply) => createContext(reply.raw, request.scopes);
   guardRoutes(app, guard, contextOf);
   limitPipelining(app.server, createContext);

@@ -9,7 +9,6 @@ import websocket from '@fastify/websocket';
 import type { FastifyInstance } from 'fastify';
 import { bearerToken } from '../../auth/bearer.ts';
 import type { Applicant, Guard } from '../../auth/guard.ts';
-import type { Scope } from '../../auth/scopes.ts';
 import { fault } from '../../errors.ts';
 import { Quota as SharedQuota } from '../../scheduling/quota.ts';
 import { createGroup, type Scheduler } from '../../scheduling/scheduler.ts';
@@ -126,7 +125,7 @@ export async function serveWebSocket(app: FastifyInstance, ports: WebSocketPorts
       const signal = signalOf(raw.socket);
       const applicant = { caller: quota.caller, signal, scheduler: ports.scheduler, charge: () => null };
       const untilEnd = ports.guard.needsToken ? untilTokenEnds(socket, raw, ports.guard, applicant) : signal;
-      serveConnection(socket, quota, scopes ?? [], ports, untilEnd);
+      serveConnection(socket, quota, { scopes: scopes ?? [], isPlain: ports.guard.isPlain(raw) }, ports, untilEnd);
     },
   });
 }
@@ -161,7 +160,7 @@ function refuseConnection(socket: Socket): void {
 function serveConnection(
   socket: Socket,
   quota: Quota,
-  scopes: readonly Scope[],
+  { scopes, isPlain }: Required<Pick<CallContext, 'scopes' | 'isPlain'>>,
   ports: WebSocketPorts,
   signal: AbortSignal,
 ): void {
@@ -194,6 +193,7 @@ function serveConnection(
     const context: CallContext = {
       caller: quota.caller,
       scopes,
+      isPlain,
       charge: quota.charge,
       signal,
       get isCancelled() {

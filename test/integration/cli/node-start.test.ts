@@ -87,6 +87,13 @@ it.runIf(can)('leaves the pid file to a node that uses the same home in another 
   }
 });
 
+it('does not start beyond loopback without tokens', async () => {
+  // The node takes this for another address than loopback, and the system does not.
+  const env = { QUORATE_RPC_LISTEN: '[::ffff:127.0.0.1]:0' };
+  const node = run([process.execPath, PROGRAM, 'node', 'start', '--home', home], 'ignore', { ...process.env, ...env });
+  expect(await text(node.stderr!)).toMatch(/^error: RPC_OPEN: .*QUORATE_RPC_OPEN=true/);
+});
+
 it.runIf(process.platform === 'linux')(
   'is not taken for the node of another home that had its process id',
   async () => {

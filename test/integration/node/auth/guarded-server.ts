@@ -18,7 +18,12 @@ export async function guardedServer(values: ConfigValues, home = temporaryDirect
   const faults: unknown[] = [];
   const config = unwrap(parseConfig(configText(values), {}));
   const guard = await openGuard(home, config, { signal: stopping.signal, onFault: error => faults.push(error) });
-  return { ...(await rpcServer({ origins: ['https://app.example'] }, onTestFinished, guard)), home, faults };
+  return {
+    ...(await rpcServer({ origins: ['https://app.example'], hosts: config.rpc.hosts }, onTestFinished, guard)),
+    guard,
+    home,
+    faults,
+  };
 }
 
 export async function signingKey(kid: string, alg = 'ES256') {
@@ -27,9 +32,9 @@ export async function signingKey(kid: string, alg = 'ES256') {
   return {
     publicKey,
     jwk: { ...(await exportJWK(publicKey)), kid, use: 'sig' },
-    sign: (claims: object = {}) =>
+    sign: (claims: object = {}, header: object = {}) =>
       new SignJWT({ iss: ISSUER, aud: 'quorate', exp: now() + 3_600, scope: 'openid read', ...claims })
-        .setProtectedHeader({ alg, kid })
+        .setProtectedHeader({ alg, kid, ...header })
         .sign(privateKey),
   };
 }
@@ -37,10 +42,11 @@ export async function signingKey(kid: string, alg = 'ES256') {
 /** Serves the public keys of a provider. Without any, it fails. */
 export async function startProvider() {
   const key = await signingKey('first');
-  const provider = { keys: [key.jwk] as object[], fetches: 0 };
+  const provider = { keys: [key.jwk] as object[], fetches: 0, retryAfter: '0' };
   const server = createServer((_, response) => {
     provider.fetches++;
-    response.writeHead(provider.keys.length === 0 ? 500 : 200).end(JSON.stringify({ keys: provider.keys }));
+    response.setHeader('retry-after', provider.retryAfter);
+    response.writeHead(provider.keys.length === 0 ? 429 : 200).end(JSON.stringify({ keys: provider.keys }));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => void server.close().closeAllConnections());

@@ -135,6 +135,30 @@ test('without tokens, only callers on this machine may administer', async () => 
   expect(await callWith(url, null, 'chain_getStatus', proxied)).toBe('200 ok');
 });
 
+test('an access token counts in the form of each provider, and an ID token in none', async () => {
+  const { url, sign } = await setUp();
+  const roles = { scope: undefined, roles: ['read'], sub: 's' };
+  const verdicts: [answer: string, claims: object, header?: object][] = [
+    ['200 ok', { ...roles, oid: 's', azp: 'quorate' }],
+    ['200 ok', { ...roles, idtyp: 'app' }],
+    ['200 ok', { ...roles, appid: 'erp' }],
+    ['200 ok', { nonce: 'n', typ: 'Bearer' }],
+    ['200 ok', { nonce: 'n' }, { typ: 'at+jwt' }],
+    ['200 ok', { nonce: 'n', scope: undefined, scp: 'read' }],
+    ['403 AUTH_SCOPE_MISSING', { ...roles, oid: 'person' }],
+    ['403 AUTH_SCOPE_MISSING', { ...roles, azp: 'quorate' }],
+    ['403 AUTH_SCOPE_MISSING', { ...roles, azp: 'app', scp: 'profile' }],
+    ['401 AUTH_TOKEN_INVALID', { ...roles, nonce: 'n' }],
+    ['401 AUTH_TOKEN_INVALID', { nonce: 'n' }],
+    ['401 AUTH_TOKEN_INVALID', { at_hash: 'h' }],
+    ['401 AUTH_TOKEN_INVALID', { typ: 'ID' }],
+    ['401 AUTH_TOKEN_INVALID', { typ: 'Refresh' }],
+    ['401 AUTH_TOKEN_INVALID', { token_use: 'id' }],
+  ];
+  for (const [answer, claims, header] of verdicts)
+    expect(await callWith(url, await sign(claims, header)), JSON.stringify(claims)).toBe(answer);
+});
+
 describe('the keys of a provider', () => {
   test('are fetched again after a rotation, but not for each token', async () => {
     const { url, sign, provider } = await setUp();
@@ -154,7 +178,41 @@ describe('the keys of a provider', () => {
     expect(await callWith(url, await sign())).toBe('503 AUTH_UNAVAILABLE');
     expect(faults).toMatchObject([{ code: 'AUTH_UNAVAILABLE' }]);
     provider.keys = keys;
-    expect(await callWith(url, await sign())).toBe('200 ok');
+    await eventually('the pause is over', async () => (await callWith(url, await sign())) === '200 ok');
+    expect(provider.fetches).toBe(2);
+  });
+
+  test('are not asked for again while the provider wants a pause', async () => {
+    const { url, sign, provider } = await setUp();
+    Object.assign(provider, { keys: [], retryAfter: '60' });
+    for (let jti = 0; jti < 20; jti++) expect(await callWith(url, await sign({ jti }))).toBe('503 AUTH_UNAVAILABLE');
+    expect(provider.fetches).toBe(1);
+  });
+
+  test('are all tried for a token that names none, also a new one', async () => {
+    const { url, sign, provider } = await setUp();
+    const unnamed = { kid: undefined };
+    expect(await callWith(url, await sign({}, unnamed))).toBe('200 ok');
+    const next = await signingKey('second');
+    provider.keys.push(next.jwk);
+    await eventually(
+      'the new key counts',
+      async () => (await callWith(url, await next.sign({}, unnamed))) === '200 ok',
+    );
+    expect(await callWith(url, await sign({ jti: 'old' }, unnamed))).toBe('200 ok');
+    expect(await callWith(url, await next.sign({ exp: inSeconds(-600) }, unnamed))).toBe('401 AUTH_TOKEN_EXPIRED');
+    expect(await callWith(url, await (await signingKey('other')).sign({}, unnamed))).toBe('401 AUTH_TOKEN_INVALID');
+  });
+
+  test('in a PEM file all count', async () => {
+    const home = temporaryDirectory();
+    const keys = [await signingKey('1'), await signingKey('2', 'RS256'), await signingKey('3')];
+    writeFileSync(
+      join(home, 'keys'),
+      (await Promise.all(keys.map(key => exportSPKI(key.publicKey)))).join('\n# next\n'),
+    );
+    const { url } = await guardedServer({ auth: { keys: 'keys', issuer: ISSUER, audience: 'quorate' } }, home);
+    for (const { sign } of keys) expect(await callWith(url, await sign())).toBe('200 ok');
   });
 
   test('count only with the algorithms of the settings', async () => {
