@@ -167,7 +167,7 @@ describe('imports', () => {
     for (const name of read('test/compat/surface-30d0705c.txt').match(/(?<=^quorate.*: .*)\w+/gm)!) named.add(name);
     // These are imported as a whole, or dynamically.
     const runtimeEntries =
-      /^(cli\/auth\/undici|explorer\/browser\/(chart|proof-check|proof-drop)|node\/(auth\/(local-tokens|tls)|standby\/create|signer\/server|limits|home\/settings|audit\/(succession|store-verification)))\.ts$/;
+      /^(cli\/auth\/undici|explorer\/browser\/(chart|proof-check|proof-drop)|node\/(auth\/(local-tokens|tls)|storage\/directory|standby\/create|signer\/server|limits|home\/settings|audit\/(succession|store-verification)))\.ts$/;
     const unused = product
       .filter(path => !runtimeEntries.test(path))
       .flatMap(path => exportsOf(path).flatMap(name => (named.has(name) ? [] : `${path} ${name}`)));
@@ -244,7 +244,7 @@ describe('imports', () => {
 
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
-      /^node\/(node|errors|(auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(preflight|home|keys|config|change-config|replace-file)|standby\/create|engines|version|network\/multiaddr|signer\/server|rpc\/http\/plain-server)\.ts$/;
+      /^node\/(node|errors|(auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(preflight|home|keys|config|change-config|replace-file)|storage\/directory|standby\/create|engines|version|network\/multiaddr|signer\/server|rpc\/http\/plain-server)\.ts$/;
     for (const path of product.filter(each => /^(cli|gateways|modules\/\w+\/cli)\//.test(each))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
         expect(specifier, path).toMatch(entries);

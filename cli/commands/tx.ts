@@ -15,6 +15,7 @@ import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { readText } from '../input/input-files.ts';
 import { integer, parseAddress, parseDuration, parseHash } from '../input/parse.ts';
+import { AttemptFiles } from '../ledger/attempt-files.ts';
 import { readGenesis } from '../ledger/chain-info.ts';
 import { keepTrying } from '../ledger/keep-trying.ts';
 import { selectSynced, unlessDown } from '../ledger/nodes.ts';
@@ -97,7 +98,9 @@ export function registerTx(program: Command): void {
           hint: await waitHint(rpc, id),
           data: { ...result.error.data, transaction: id },
         });
-      await printReceipt(context, unwrap(result), { finalityDepth });
+      await printReceipt(context, unwrap(result), { finalityDepth }).finally(() =>
+        new AttemptFiles(context.home).forget(id),
+      );
     });
   tx.command('proof <id>')
     .description('write a proof of the transaction and its receipt, for quorate verify')

@@ -6,7 +6,9 @@
 import { type Command, Option } from 'commander';
 import type { FinalReceipt, Inclusion } from '../../client/api.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
+import { type AttemptStore, NO_ATTEMPTS, type Request } from '../../client/transactions/attempts.ts';
 import { type SubmitOptions, submitUntilFinal, waitUntilFinal } from '../../client/transactions/submit.ts';
+import { submitRequest } from '../../client/transactions/submit-request.ts';
 import { createTransactionBody, signTransaction } from '../../client/transactions/transaction.ts';
 import { transactionFile } from '../../client/transactions/transaction-file.ts';
 import type { Wallet } from '../../client/wallet/wallet.ts';
@@ -24,7 +26,8 @@ import type { Output } from '../output/output.ts';
 import { writeOutputFile } from '../output/output-file.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../wallet/passphrase.ts';
-import { openWallet } from '../wallet/store.ts';
+import { openWallet, readWallet } from '../wallet/store.ts';
+import { AttemptFiles } from './attempt-files.ts';
 import { type ChainInfo, chainInfoFromGenesis, chainInfoFromNode, wrongChain } from './chain-info.ts';
 import { selectSynced } from './nodes.ts';
 import { refusalOf, senderRefusal, unknownSenderRefusal } from './refusal.ts';
@@ -69,13 +72,15 @@ export function withSendOptions(command: Command): Command {
     )
     .addOption(validForOption())
     .option('--after <id>', 'id of a transaction that must be recorded first', parseHash)
-    .option(
-      '--once <name>',
-      'a name under which this takes effect only once, however often the command is run',
-      idempotencyOf(command).parseName,
-    )
+    .addOption(onceOption(command))
     .addOption(timeoutOption());
 }
+
+export const onceOption = (command: Command): Option =>
+  new Option(
+    '--once <name>',
+    'a name under which this takes effect only once, however often the command is run',
+  ).argParser(idempotencyOf(command).parseName);
 
 export const OFFLINE_OPTION = [
   '--offline [file]',
@@ -146,23 +151,63 @@ export const sendAction =
 export async function send<O extends SendOptions>(
   given: Context,
   options: O,
-  operations: (context: SigningContext<O>) => BuiltOperations,
+  build: (context: SigningContext<O>) => BuiltOperations,
 ): Promise<void> {
   const { context, chainInfo } = await prepareSend(given, options);
   // Build the operations before asking for the passphrase, so that wrong arguments are reported at once.
-  const built = await operations({ ...context, options, chainInfo });
-  const {
-    operations: wanted,
-    withoutTimestamps,
-    oncePrefix,
-  }: TimestampedOperations = 'withoutTimestamps' in built ? built : { operations: built, withoutTimestamps: built };
+  const { request, operations, objection } = await planRepeatable({ ...context, options, chainInfo }, build);
   const wallet = await openWallet(context.home, options.wallet, options);
-  const { once, digestOf } = context.idempotency;
-  const name = options.once ?? (oncePrefix && oncePrefix + toHex(digestOf(withoutTimestamps)));
-  const idempotency = name === undefined ? [] : [once(wallet.address, name, withoutTimestamps)];
-  const signed = buildSigned(wallet, chainInfo, options, [...idempotency, ...wanted]);
-  if (options.offline !== undefined) writeSigned(context.output, signed, options.offline);
-  else await submit(context, signed, options.timeout, name === undefined ? NOT_REPEATABLE : REPEATABLE);
+  function sign(): IdentifiedTransaction {
+    if (objection !== undefined) throw objection;
+    return buildSigned(wallet, chainInfo, options, operations);
+  }
+  if (options.offline !== undefined) writeSigned(context.output, sign(), options.offline);
+  else await sendRequest(context, request, sign, options.timeout);
+}
+
+interface Plan {
+  readonly request: CommandRequest;
+  readonly operations: readonly Operation[];
+  /** Why no new transaction may be made of them, if the earlier attempt turns out to have expired. */
+  readonly objection?: FaultError;
+}
+
+async function plan<O extends SendOptions>(
+  context: SigningContext<O>,
+  build: (context: SigningContext<O>) => BuiltOperations,
+): Promise<Plan> {
+  const { home, options, idempotency } = context;
+  const built = await build(context);
+  const { operations, withoutTimestamps, oncePrefix }: TimestampedOperations =
+    'withoutTimestamps' in built ? built : { operations: built, withoutTimestamps: built };
+  const { address: sender } = readWallet(home, options.wallet);
+  const name = options.once ?? (oncePrefix && oncePrefix + toHex(idempotency.digestOf(withoutTimestamps)));
+  const named = name === undefined ? [] : [idempotency.once(sender, name, withoutTimestamps)];
+  return { request: { sender, operations: [...named, ...withoutTimestamps] }, operations: [...named, ...operations] };
+}
+
+/**
+ * An earlier attempt that has taken effect can make the checks of its own command fail, such as the trial run of a
+ * contract. So a command that repeats one is not checked again.
+ */
+async function planRepeatable<O extends SendOptions>(
+  context: SigningContext<O>,
+  build: (context: SigningContext<O>) => BuiltOperations,
+): Promise<Plan> {
+  const { home, rpc, output, options } = context;
+  try {
+    return await plan(context, build);
+  } catch (error) {
+    const attempts = new AttemptFiles(home);
+    if (!(error instanceof FaultError) || options.offline !== undefined || attempts.isEmpty()) throw error;
+    const silent = { ...output, note() {}, warn() {} };
+    const unchecked = { ...context, output: silent, options: { ...options, anyway: true } };
+    const planned = await plan(unchecked, build).catch(() => null);
+    if (planned === null) throw error;
+    const { genesisId } = unwrap(await rpc.call('chain_getStatus', {}));
+    if (!attempts.has({ ...planned.request, ledger: genesisId })) throw error;
+    return { ...planned, objection: error };
+  }
 }
 
 /** Signs a transaction of `operations` with the validity and the predecessor that the options of a command ask for. */
@@ -182,53 +227,115 @@ export function buildSigned(
   return signTransaction(body, [key]);
 }
 
-/**
- * Beginnings of the hint if the outcome of a transaction is unknown. Without a name the same command would create
- * another transaction.
- */
-const NOT_REPEATABLE = 'do not run the command again, because that could pay or change something twice; ';
-const REPEATABLE = 'run the same command again, which takes effect once; ';
+type CommandRequest = Omit<Request, 'ledger'>;
 
 /**
- * Sends a signed transaction until it is final, and prints its receipt. If an earlier transaction did the same under
- * the same name, prints the receipt of that one. Throws if the ledger refuses the transaction. If the outcome is
- * unknown after `timeoutMs`, throws OUTCOME_UNKNOWN with a hint that begins with `warning`. Omit `warning` if the
- * transaction may have been sent before: then another node may have accepted it, although this one refuses it.
+ * Sends the transaction that `sign` creates for `request` until it is final, and prints its receipt. The transaction is
+ * kept in the home until then, so that the same command, if it is run again, finishes it instead of calling `sign`.
+ * Throws if the ledger refuses the transaction, and OUTCOME_UNKNOWN after `timeoutMs`.
  */
-export async function submit(
+export async function sendRequest(
   context: Context,
-  signed: IdentifiedTransaction,
+  wanted: CommandRequest,
+  sign: () => Promise<IdentifiedTransaction> | IdentifiedTransaction,
   timeoutMs: number,
-  warning?: string,
 ): Promise<void> {
-  const { rpc, output } = context;
+  const { home, rpc, output, idempotency } = context;
   // Nothing has been sent yet, so fail at once if no node answers.
+  const { genesisId, now, finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
+  const request = { ...wanted, ledger: genesisId };
+  const files = new AttemptFiles(home);
+  const isNamed = idempotency.keysIn(request.operations).length > 0;
+  // Do not send a transaction that was already done: the ledger would record its refusal for ever.
+  if (await printEarlierReceipt(context, request, finalityDepth)) return files.claim(request)?.forget();
+  const hintFor = (signed: IdentifiedTransaction): string =>
+    `run the same command again, which takes effect once; ${waitHint(context, signed)}`;
+  let stopListening = (): void => {};
+  const { transaction, outcome, isRepeated, close } = await submitRequest(rpc, request, {
+    attempts: isNamed ? ifWritable(files) : files,
+    now: Date.parse(now),
+    sign,
+    onSubmit({ transaction: signed, signedAt }, isRepeated) {
+      if (isRepeated) output.note(`finishing the same command of ${formatTimestamp(signedAt)}`);
+      output.note(`transaction ${signed.id}`);
+      stopListening();
+      stopListening = onTerminationSignal(() => output.fault(interrupted(signed, hintFor(signed))));
+      return { timeoutMs, ...inclusionListener(output, finalityDepth) };
+    },
+  }).catch(error => {
+    stopListening();
+    throw error;
+  });
+  let isReported = false;
+  try {
+    if (!outcome.ok) {
+      const fault = await explainFault(context, transaction, outcome.error, hintFor(transaction));
+      const hint = attemptHint(context, fault, transaction.id, files);
+      throw new FaultError({ ...fault, hint, data: { ...fault.data, transaction: transaction.id } });
+    }
+    if (isRepeated && outcome.value.succeeded && !isNamed)
+      output.warn('this has finished an earlier run whose outcome was unknown; another run would do it a second time');
+    await printOutcome(context, transaction, outcome.value, finalityDepth);
+    isReported = !output.isLost();
+  } finally {
+    stopListening();
+    close(isReported);
+  }
+}
+
+/** The ledger remembers a request that has a name, so its command also works in a home that cannot be written. */
+const ifWritable = (files: AttemptFiles): AttemptStore => ({
+  claim: request => files.claim(request),
+  add: (request, attempt) => files.add(request, attempt).catch(() => NO_ATTEMPTS.add(request, attempt)),
+});
+
+/** The hint of a fault, with the way out if repeating the command would never end it. */
+function attemptHint({ urls }: Context, { code, hint, data }: Fault, id: string, files: AttemptFiles): string {
+  if (code === 'DONE_EARLIER')
+    return `to do it a second time, run quorate tx wait ${id}${rpcOptionText(urls)}, and then this command again`;
+  if (code === 'OUTCOME_UNKNOWN' && data?.lastError === 'PRUNED')
+    return `${hint}; if the transaction has had no effect, delete ${files.pathOf(id)} and run the command again`;
+  return hint;
+}
+
+/**
+ * Sends a transaction from a file until it is final, and prints its receipt. It may have been sent before: then another
+ * node may have accepted it, although this one refuses it. Throws like {@link sendRequest}.
+ */
+export async function submit(context: Context, signed: IdentifiedTransaction, timeoutMs: number): Promise<void> {
+  const { rpc, output } = context;
   const { chainId, finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
   if (signed.body.chainId !== chainId) throw wrongChain(signed.body.chainId, chainId);
-  // Do not send a transaction that was already done: the ledger would record its refusal for ever.
-  if (await printEarlierReceipt(context, signed, finalityDepth)) return;
+  if (await printEarlierReceipt(context, signed.body, finalityDepth)) return;
   output.note(`transaction ${signed.id}`);
   const wait = waitHint(context, signed);
-  const hint = `${warning ?? ''}${wait}`;
-  const release = onTerminationSignal(() => output.fault(interrupted(signed, hint)));
+  const release = onTerminationSignal(() => output.fault(interrupted(signed, wait)));
   try {
     const result = await submitUntilFinal(rpc, signed, { timeoutMs, ...inclusionListener(output, finalityDepth) });
     if (!result.ok) {
-      const fault = await explainFault(context, signed, result.error, hint);
-      const isCertain = warning !== undefined || ['OUTCOME_UNKNOWN', 'EXPIRED'].includes(fault.code);
+      const fault = await explainFault(context, signed, result.error, wait);
+      const isCertain = ['OUTCOME_UNKNOWN', 'EXPIRED'].includes(fault.code);
       throw new FaultError({
         ...fault,
         hint: isCertain ? fault.hint : `${fault.hint}; if it was sent before, ${wait}`,
         data: { ...fault.data, transaction: signed.id },
       });
     }
-    const { value: receipt } = result;
-    if (context.idempotency.isTaken(receipt.code) && (await printEarlierReceipt(context, signed, finalityDepth)))
-      return;
-    await printReceipt(context, receipt, { finalityDepth, operations: signed.body.operations });
+    await printOutcome(context, signed, result.value, finalityDepth);
   } finally {
     release();
   }
+}
+
+/** Prints the receipt of a transaction, or that of an earlier one which did the same under the same name. */
+async function printOutcome(
+  context: Context,
+  { body }: IdentifiedTransaction,
+  receipt: FinalReceipt,
+  finalityDepth: number,
+): Promise<void> {
+  if (context.idempotency.isTaken(receipt.code) && (await printEarlierReceipt(context, body, finalityDepth))) return;
+  await printReceipt(context, receipt, { finalityDepth, operations: body.operations });
 }
 
 /**
@@ -237,7 +344,7 @@ export async function submit(
  */
 async function printEarlierReceipt(
   context: Context,
-  { body }: IdentifiedTransaction,
+  body: Pick<CommandRequest, 'sender' | 'operations'>,
   finalityDepth: number,
 ): Promise<boolean> {
   const { rpc, output } = context;

@@ -23,6 +23,8 @@ export interface Output {
    * file.
    */
   answerLine(value: unknown, text: () => string): void;
+  /** Whether the result that was just written has failed to reach stdout, although somebody wanted it. */
+  isLost(): boolean;
   /** Resolves when stdout takes more. Await it between endless results, or a slow reader lets them fill the memory. */
   drained(): Promise<void>;
   /**
@@ -68,6 +70,7 @@ export function outputTo(streams: { stdout: NodeJS.WriteStream; stderr: NodeJS.W
       if (json) writeJson(JSON.stringify(value));
       else write(stdout, text());
     },
+    isLost: () => Boolean(stdout.errored) && (stdout.errored as NodeJS.ErrnoException).code !== 'EPIPE',
     async drained() {
       if (stdout.writableNeedDrain) await once(stdout, 'drain');
     },

@@ -6,11 +6,13 @@ import type { ChainId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../api.ts';
 import { type Rpc, withTimeLimit } from '../rpc/rpc.ts';
+import { type AttemptStore, NO_ATTEMPTS } from './attempts.ts';
 import { refusalFault } from './refusals.ts';
-import { OUTCOME_GRACE_MS, type SubmitOptions, submitUntilFinal } from './submit.ts';
+import { OUTCOME_GRACE_MS, type SubmitOptions } from './submit.ts';
+import { submitRequest } from './submit-request.ts';
 import { signOperations, VALID_MS } from './transaction.ts';
 
-export interface TransactionOptions extends Omit<SubmitOptions, 'wasSent'> {
+export interface TransactionOptions extends Omit<SubmitOptions, 'wasSent' | 'signedAt'> {
   /**
    * The chain id of the ledger. By default the one that the node reports. A dishonest node could report that of another
    * ledger where the account has the same keys, and send the transaction there.
@@ -25,11 +27,12 @@ const TIMEOUT_MS = VALID_MS + OUTCOME_GRACE_MS;
  * Looks for an earlier transaction that did the same, and returns its receipt; null if there is none. It is called
  * before the transaction is sent, and again with its receipt if the ledger has refused it.
  */
-type FindEarlier = (rpc: Rpc, refused: FinalReceipt | null) => Promise<Result<FinalReceipt, Fault> | null>;
+export type FindEarlier = (rpc: Rpc, refused: FinalReceipt | null) => Promise<Result<FinalReceipt, Fault> | null>;
 
 /**
  * Sends the operations as one transaction, and returns its receipt once it has taken effect. If the ledger refuses it,
- * returns a fault with the code of the refusal, and the receipt in `data`.
+ * returns a fault with the code of the refusal, and the receipt in `data`. Give `attempts` unless the ledger refuses
+ * to do the operations twice.
  */
 export async function sendTransaction(
   rpc: Rpc,
@@ -37,6 +40,7 @@ export async function sendTransaction(
   operations: readonly Operation[],
   { chainId, timeoutMs = TIMEOUT_MS, ...options }: TransactionOptions = {},
   findEarlier: FindEarlier = async () => null,
+  attempts: AttemptStore = NO_ATTEMPTS,
 ): Promise<Result<FinalReceipt, Fault>> {
   const deadline = performance.now() + timeoutMs;
   const leftMs = () => Math.max(0, deadline - performance.now());
@@ -46,8 +50,14 @@ export async function sendTransaction(
   if (earlier !== null) return earlier;
   if (!status.ok) return status;
   const ledger = { now: status.value.now, chainId: (chainId ?? status.value.chainId) as ChainId };
-  const signed = signOperations(ledger, account, operations);
-  const sent = await submitUntilFinal(rpc, signed, { ...options, timeoutMs: leftMs() });
+  const request = { ledger: `${ledger.chainId} ${status.value.genesisId}`, sender: account.address, operations };
+  const { outcome: sent, close } = await submitRequest(rpc, request, {
+    attempts,
+    now: Date.parse(ledger.now),
+    sign: () => signOperations(ledger, account, operations),
+    onSubmit: () => ({ ...options, timeoutMs: leftMs() }),
+  });
+  close(true);
   if (!sent.ok || sent.value.succeeded) return sent;
   return (await findEarlier(limited, sent.value)) ?? err(refusalFault(sent.value, operations, account.address));
 }

@@ -12,6 +12,7 @@ import { isTransient } from '../rpc/node-faults.ts';
 import { isResultOf } from '../rpc/result-check.ts';
 import type { Rpc } from '../rpc/rpc.ts';
 import { pause } from '../rpc/timer.ts';
+import { forgetAttempt } from './attempts.ts';
 import { transactionText } from './transaction-file.ts';
 
 export interface SubmitOptions {
@@ -28,6 +29,11 @@ export interface SubmitOptions {
    * outcome, since another node may have accepted the transaction.
    */
   readonly wasSent?: boolean;
+  /**
+   * When the transaction was signed, by the clock of a node. With it, a node that has dropped older blocks can still
+   * tell that the transaction has expired.
+   */
+  readonly signedAt?: Millis;
   /**
    * Called while the transaction is in a block that is not final yet, each time that more blocks follow it. Only
    * happens on networks where finality takes depth. null: the block was dropped, and the transaction waits for another
@@ -128,7 +134,8 @@ export async function submitUntilFinal(
       // Compare the time of the blocks with the clock of a node: the local one may be wrong by hours.
       const status = await rpc.call('chain_getStatus', {}, { ...cancellation, totalTimeoutMs: leftMs() });
       const aheadMs = status.ok ? performance.now() - Date.parse(status.value.now) : Number.NaN;
-      const isExpired = admittedAt !== null && hasAllBlocksSince(answer.error, admittedAt - aheadMs);
+      const since = options.signedAt ?? (admittedAt === null ? null : admittedAt - aheadMs);
+      const isExpired = since !== null && hasAllBlocksSince(answer.error, since);
       return err(isExpired ? expired(id) : unknownOutcome(id, answer.error));
     }
     const isRefused = !isTransient(answer.error) && answer.error.code !== 'NOT_FINAL_YET';
@@ -177,6 +184,8 @@ export function duplicateReceipt(fault: Fault, id: string): Result<FinalReceipt,
  * Waits for the final receipt of a transaction that was submitted before, for `timeoutMs` (10,000 by default). Returns
  * NOT_FINAL_YET if it is not final by then, or another fault of the node. If no node answers, or too many other calls
  * are waiting, it returns UNREACHABLE at most ten seconds later.
+ *
+ * With the receipt, the outcome is known: `sendOperations` with the same operations then makes a new transaction.
  */
 export async function waitUntilFinal(
   rpc: Rpc,
@@ -191,6 +200,7 @@ export async function waitUntilFinal(
     const startedAt = performance.now();
     const waitMs = Math.min(LONG_POLL_MS, Math.max(0, deadline - startedAt));
     const answer = await pollReceipt(rpc, id, waitMs, watch, { shouldSwitchNode, totalLeftMs });
+    if (answer.ok) forgetAttempt(id);
     if (answer.ok || answer.error.code !== 'NOT_FINAL_YET' || performance.now() >= deadline) return answer;
     if (isEarly(answer.error, startedAt, waitMs)) await pause(PAUSE_MS, options.signal);
   }

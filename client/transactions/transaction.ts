@@ -21,7 +21,7 @@ import {
 import type { ChainStatus } from '../api.ts';
 import { type Entropy, randomBytes } from '../wallet/entropy.ts';
 
-type Definition<P> = Pick<OperationDefinition<P>, 'kind' | 'schema' | 'subject'>;
+type Definition<P> = Pick<OperationDefinition<P>, 'kind' | 'schema' | 'subject' | 'overwrites' | 'expires'>;
 
 /** What the operations that were created here were made from. */
 const origins = new WeakMap<Operation, { readonly definition: Definition<unknown>; readonly payload: object }>();
@@ -37,6 +37,14 @@ export function subjectOf(operation: Operation, operations: readonly Operation[]
   const payload: { readonly token?: string } = givenPayload(operation);
   return origins.get(operation)?.definition.subject?.(payload, operations) ?? payload.token ?? '';
 }
+
+/** Names the setting that an operation overwrites; null if it does something else, or was not created here. */
+export const overwrittenBy = (operation: Operation): string | null =>
+  origins.get(operation)?.definition.overwrites?.(givenPayload(operation)) ?? null;
+
+/** Whether what an operation writes expires. */
+export const isExpiring = (operation: Operation): boolean =>
+  origins.get(operation)?.definition.expires?.(givenPayload(operation)) ?? false;
 
 /**
  * Creates an operation from its definition, such as `transfer` of `quorate/tokens`, and its payload. Throws a

@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { tryLockFile } from '../../cli/file-lock.ts';
 import { syncToDisk } from '../../cli/output/output-file.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -152,8 +153,6 @@ function removeOldest(folder: string): void {
   }
 }
 
-const SQLITE_BUSY = 5;
-
 /**
  * Locks the folder for this gateway until that ends, in whatever way: a second one would capture the same documents,
  * and remove those that the first is still writing. Call this before {@link openAcceptedDocuments}. Returns a function
@@ -161,20 +160,11 @@ const SQLITE_BUSY = 5;
  */
 export async function lockFolder(folder: string): Promise<() => void> {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  // Node has no file locks of its own, but SQLite does.
-  const { DatabaseSync } = await import('node:sqlite');
-  const lock = new DatabaseSync(join(folder, 'lock'));
-  try {
-    // A journal on the disk would need space, and what waits must also be captured when the disk is full.
-    lock.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
-  } catch (error) {
-    lock.close();
-    if ((error as { errcode?: number }).errcode !== SQLITE_BUSY) throw error;
-    throw new FaultError({
-      code: 'GATEWAY_RUNS',
-      message: `another gateway for this wallet uses ${folder}`,
-      hint: 'send documents to that one, or stop it first',
-    });
-  }
-  return () => lock.close();
+  const unlock = tryLockFile(join(folder, 'lock'));
+  if (unlock !== null) return unlock;
+  throw new FaultError({
+    code: 'GATEWAY_RUNS',
+    message: `another gateway for this wallet uses ${folder}`,
+    hint: 'send documents to that one, or stop it first',
+  });
 }

@@ -128,6 +128,13 @@ export interface OperationDefinition<P = unknown> {
   readonly refusals?: readonly string[];
   /** Names what the operation is about in the message of a refusal. By default that is its `token`, if it has one. */
   subject?(payload: P, operations: readonly Operation[]): string;
+  /**
+   * For clients: names the setting that the operation overwrites, if it does nothing else. Operations that undo each
+   * other name the same one.
+   */
+  overwrites?(payload: P): string;
+  /** For clients: whether what the operation writes expires, so that it is sent again to renew that. */
+  expires?(payload: P): boolean;
   /** Checks and applies the operation. If it refuses, the caller rolls back its writes. */
   apply(context: Context, payload: P): Outcome;
 }

@@ -23,6 +23,7 @@ export const addNode = operation({
     'KEY_OF_VALIDATOR', // in the set, or declared
     'TOO_MANY_NODES',
   ],
+  overwrites: ({ key }) => `node ${key}`,
   apply(context, { key, name, member: id, role }) {
     const { state, sender, emit } = context;
     if (!mayManage(sender, id)) return refuse('NOT_AUTHORISED', sender.address);

@@ -14,6 +14,7 @@ export const addPrefix = operation({
     // it starts with a registered prefix, or a registered one starts with it; this includes the member's own
     'PREFIX_OVERLAP',
   ],
+  overwrites: ({ digits }) => `prefix ${digits}`,
   apply({ state, sender, emit }, { member, digits }) {
     if (!sender.roles.includes('administer')) return refuse('NOT_AUTHORISED', sender.address);
     if (!memberExists(state, member)) return refuse('UNKNOWN_MEMBER', member);

@@ -18,6 +18,7 @@ export const delegate = operation({
     'UNKNOWN_MEMBER',
     'ALREADY_OWNER',
   ],
+  overwrites: ({ digits, to }) => `delegation ${digits} ${to}`,
   apply({ state, sender, time, emit }, { digits, to, until }) {
     const owner = prefixOwner(state, digits);
     if (owner === null) return refuse('UNKNOWN_PREFIX', digits);

@@ -17,6 +17,7 @@ export const removeNode = operation({
     // final any more, and then no node could be added either
     'NODE_NEEDED',
   ],
+  overwrites: ({ key }) => `node ${key}`,
   apply(context, { key }) {
     const { state, sender } = context;
     const node = nodes.get(state, key);

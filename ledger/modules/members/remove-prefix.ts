@@ -7,6 +7,7 @@ export const removePrefix = operation({
   kind: 'members.removePrefix',
   schema: struct({ digits: prefixDigits }),
   refusals: ['NOT_AUTHORISED', 'UNKNOWN_PREFIX'],
+  overwrites: ({ digits }) => `prefix ${digits}`,
   apply({ state, sender, emit }, { digits }) {
     if (!sender.roles.includes('administer')) return refuse('NOT_AUTHORISED', sender.address);
     const owner = prefixTrie.get(state, digits)?.owner ?? null;

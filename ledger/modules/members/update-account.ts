@@ -26,6 +26,7 @@ export const updateAccount = operation({
     'LAST_ADMINISTRATOR', // nobody could administer the network any more
     'MEMBER_HAS_VALIDATOR', // its member has a validator and could not vote any more
   ],
+  overwrites: ({ account }) => `account ${account}`,
   apply(context, { account: address, roles, suspended }) {
     const { state, sender, emit } = context;
     const account = accounts.get(state, address);

@@ -18,6 +18,7 @@ export const updateMember = operation({
     'LAST_ADMINISTRATOR', // nobody could administer the network any more
     'MEMBER_HAS_VALIDATOR', // it has a validator and could not vote any more
   ],
+  overwrites: ({ member }) => `member ${member}`,
   apply(context, { member: id, name, roles }) {
     const { state, sender, emit } = context;
     if (!sender.roles.includes('administer')) return refuse('NOT_AUTHORISED', sender.address);

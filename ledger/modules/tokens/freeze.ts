@@ -15,6 +15,7 @@ export const freeze = operation({
     'NOT_AUTHORISED', // not an admin of the token
     'ACCOUNT_FROZEN', // already
   ],
+  overwrites: ({ token, account }) => `freeze ${token} ${account}`,
   apply({ state, sender, emit }, { token: symbol, account }) {
     const token = tokens.get(state, symbol);
     if (token === null) return refuse('UNKNOWN_TOKEN', symbol);

@@ -15,6 +15,7 @@ export const setAdmins = operation({
     'NOT_AUTHORISED', // not an admin of the token
     'UNKNOWN_ACCOUNT', // a new admin without an account
   ],
+  overwrites: ({ token }) => `admins ${token}`,
   apply({ state, sender, emit }, { token: symbol, admins }) {
     const token = tokens.get(state, symbol);
     if (token === null) return refuse('UNKNOWN_TOKEN', symbol);

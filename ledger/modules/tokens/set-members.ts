@@ -14,6 +14,7 @@ export const setMembers = operation({
     'NO_MEMBER_LIST', // it was created without one
     'UNKNOWN_MEMBER',
   ],
+  overwrites: ({ token }) => `members ${token}`,
   apply({ state, sender, emit }, { token: symbol, members }) {
     const token = tokens.get(state, symbol);
     if (token === null) return refuse('UNKNOWN_TOKEN', symbol);

@@ -12,6 +12,7 @@ export const unfreeze = operation({
     'NOT_AUTHORISED', // not an admin of the token
     'ACCOUNT_NOT_FROZEN',
   ],
+  overwrites: ({ token, account }) => `freeze ${token} ${account}`,
   apply({ state, sender, emit }, { token: symbol, account }) {
     const token = tokens.get(state, symbol);
     if (token === null) return refuse('UNKNOWN_TOKEN', symbol);

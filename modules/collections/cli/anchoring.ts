@@ -1,16 +1,19 @@
 /** Anchors a version, and pays in the same transaction. */
+import { createHash, createHmac } from 'node:crypto';
 import type { Command } from 'commander';
 import type { Context } from '../../../cli/context.ts';
 import { usageError } from '../../../cli/fault.ts';
 import { chainInfoFromNode, parseBaseUnits } from '../../../cli/ledger/chain-info.ts';
-import { buildSigned, submit, timeoutOption } from '../../../cli/ledger/send.ts';
+import { buildSigned, onceOption, sendRequest, timeoutOption } from '../../../cli/ledger/send.ts';
 import { resolveAddress } from '../../../cli/wallet/store.ts';
+import type { FinalReceipt } from '../../../client/api.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
-import type { Operation } from '../../../ledger/types/transaction.ts';
+import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
 import { anchor } from '../rules/anchor.ts';
 import type { PrivateOptions } from './options.ts';
 
@@ -19,6 +22,7 @@ export interface AnchorOptions extends PrivateOptions {
   readonly to?: string;
   readonly amount?: string;
   readonly token?: string;
+  readonly once?: string;
   readonly timeout: number;
 }
 
@@ -27,11 +31,14 @@ export const withPayment = (command: Command): Command =>
     .option('--to <address>', 'pay this account in the transaction of the anchor, which all members see')
     .option('--amount <amount>', 'with --to: such as 12.50')
     .option('--token <symbol>', 'with --to: such as QRT')
+    .addOption(onceOption(command))
     .addOption(timeoutOption());
 
 /** Call it before the write, so that a wrong payment stops that. */
 export async function paymentOf({ rpc, home }: Context, options: AnchorOptions): Promise<Operation[]> {
   const { to, amount, token } = options;
+  if (options.once !== undefined && !options.anchor)
+    throw usageError('--once needs --anchor', 'add it: only a transaction can have a name');
   if ((to ?? amount ?? token) === undefined) return [];
   if (!options.anchor || to === undefined || amount === undefined || token === undefined)
     throw usageError('a payment needs --anchor, --to, --amount and --token', 'give all of them, or none');
@@ -40,21 +47,57 @@ export async function paymentOf({ rpc, home }: Context, options: AnchorOptions):
   return [operationOf(transfer, { token, to: payee, amount: units })];
 }
 
-/** Prints the receipt, with `fields`. */
+interface Anchoring {
+  /** The id of the version; or, if it has yet to be written, whatever tells this write from others. */
+  readonly subject: Hash | readonly (string | Bytes)[];
+  /** Writes the version if necessary, and returns what to print. It is not called if the command is a repetition. */
+  write(): Promise<{ readonly version: Hash }>;
+}
+
+/**
+ * Stands for the id of a version that is not written yet, as each write has another one. With --once a digest of it is
+ * public, so it is keyed: otherwise others could guess the private value.
+ */
+function standIn({ key }: Wallet, parts: readonly (string | Bytes)[]): Hash {
+  const hmac = createHmac('sha256', key.secret).update('quorate anchor');
+  for (const part of parts) hmac.update(createHash('sha256').update(part).digest());
+  return hmac.digest('hex') as Hash;
+}
+
+/** Anchors a version, and prints the receipt. */
 export async function anchorVersion(
   context: Context,
   { name, wallet }: { readonly name: string; readonly wallet: Wallet },
-  fields: { readonly version: Hash },
+  { subject, write }: Anchoring,
   payment: readonly Operation[],
   options: AnchorOptions,
 ): Promise<void> {
-  const operations = [operationOf(anchor, { name, version: fields.version }), ...payment];
-  const signed = buildSigned(wallet, await chainInfoFromNode(context.rpc), options, operations);
+  const { address: sender } = wallet;
+  const anchoring = (version: Hash): Operation[] => [operationOf(anchor, { name, version }), ...payment];
+  const wanted = anchoring(typeof subject === 'string' ? subject : standIn(wallet, subject));
+  const named = options.once === undefined ? [] : [context.idempotency.once(sender, options.once, wanted)];
+  let written: { readonly version: Hash } | undefined;
+  async function sign(): Promise<IdentifiedTransaction> {
+    written = await write();
+    return buildSigned(wallet, await chainInfoFromNode(context.rpc), options, [
+      ...named,
+      ...anchoring(written.version),
+    ]);
+  }
+  const describeReceipt = ({ events }: FinalReceipt) => ({
+    ...written,
+    version: events.find(({ kind }) => kind === 'collections.anchored')?.attributes.version,
+  });
   try {
-    await submit({ ...context, describeReceipt: () => fields }, signed, options.timeout, '');
+    await sendRequest(
+      { ...context, describeReceipt },
+      { sender, operations: [...named, ...wanted] },
+      sign,
+      options.timeout,
+    );
   } catch (error) {
-    if (!(error instanceof FaultError) || error.code === 'ALREADY_ANCHORED') throw error;
-    const hint = `${error.hint}; the version is written, and quorate collection anchor --id ${fields.version} takes effect only once for it`;
-    throw new FaultError({ code: error.code, message: error.message, hint, data: { ...error.data, ...fields } });
+    if (!(error instanceof FaultError) || error.code === 'ALREADY_ANCHORED' || written === undefined) throw error;
+    const hint = `${error.hint}; the version is written, and quorate collection anchor --id ${written.version} takes effect only once for it`;
+    throw new FaultError({ code: error.code, message: error.message, hint, data: { ...error.data, ...written } });
   }
 }

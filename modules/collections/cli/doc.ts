@@ -70,10 +70,14 @@ async function sync(name: string, key: string, options: AnchorOptions, command: 
       hint: `your copy is now erased too, with ${document.unsent()} unsent changes`,
     });
   }
-  const state = synced.ok && options.anchor ? await document.writeState(collection, options) : null;
   save();
   const counts = unwrap(synced);
-  if (state) await anchorVersion(context, collection, { ...counts, version: unwrap(state).id }, payment, options);
+  async function write() {
+    const state = await document.writeState(collection, options);
+    save();
+    return { ...counts, version: unwrap(state).id };
+  }
+  if (options.anchor) await anchorVersion(context, collection, { subject: [key], write }, payment, options);
   else context.output.answer(counts, () => `sent ${counts.sent} changes, and received ${counts.received} versions`);
 }
 

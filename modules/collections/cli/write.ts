@@ -73,11 +73,12 @@ export function registerWrites(group: Command): void {
       const [value, payment] = [readValue(text, options.file), await paymentOf(context, options)];
       const collection = await openCollection(context, name, options);
       const { ttl: ttlMs, writeQuorum } = options;
-      const fields = fieldsOf(
-        await collection.put(parseKey(key), value, { context: options.context, writeQuorum, ttlMs }),
-      );
-      if (options.anchor) await anchorVersion(context, collection, fields, payment, options);
-      else report(context, fields);
+      const parsed = parseKey(key);
+      const write = async () =>
+        fieldsOf(await collection.put(parsed, value, { context: options.context, writeQuorum, ttlMs }));
+      if (options.anchor)
+        await anchorVersion(context, collection, { subject: [parsed, value], write }, payment, options);
+      else report(context, await write());
     });
   withWallet(group.command('delete <name> <key>').description('remove the value of a key, but not its history'))
     .option(...CONTEXT_OPTION)
@@ -119,6 +120,6 @@ export function registerWrites(group: Command): void {
           message: `${author} has written that version`,
           hint: 'only its author can anchor it',
         });
-      await anchorVersion(context, collection, { version: id }, payment, options);
+      await anchorVersion(context, collection, { subject: id, write: async () => ({ version: id }) }, payment, options);
     });
 }

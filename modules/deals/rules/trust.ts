@@ -23,6 +23,7 @@ export const trust = operation({
     // there
     'LEDGER_AWAITED',
   ],
+  overwrites: ({ ledger }) => `trust ${ledger}`,
   apply({ state, chainId, sender, time, rulesVersion, emit }, { ledger, genesis }) {
     if (!sender.roles.includes('administer')) return refuse('NOT_AUTHORISED', sender.address);
     if (ledger === chainId) return refuse('WRONG_LEDGER', ledger);

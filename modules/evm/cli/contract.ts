@@ -160,7 +160,7 @@ async function sendInvocation(
     const { to, data, accounts } = invocation;
     // With these, the transaction meets another state than the present one, or may have changed it already.
     const isForNow = options.once === undefined && options.after === undefined && options.offline === undefined;
-    if (isChecked(options) && isForNow) await tryOut(synced, invocation, options.wallet);
+    if (isChecked(synced.options) && isForNow) await tryOut(synced, invocation, options.wallet);
     return [...linking(accounts), operationOf(call, { to, data: bytesOf(data.toLowerCase() as Hex) })];
   });
 }

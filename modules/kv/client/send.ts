@@ -3,7 +3,8 @@
 import type { FinalReceipt } from '../../../client/api.ts';
 import { isNodeSpecific, isTransient } from '../../../client/rpc/node-faults.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
-import { sendTransaction, type TransactionOptions } from '../../../client/transactions/send.ts';
+import { ATTEMPTS_IN_MEMORY } from '../../../client/transactions/attempts.ts';
+import { type FindEarlier, sendTransaction, type TransactionOptions } from '../../../client/transactions/send.ts';
 import { waitUntilFinal } from '../../../client/transactions/submit.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -14,21 +15,22 @@ import { findCompletedIn, once } from './idempotency.ts';
 export interface SendOptions extends TransactionOptions {
   /**
    * What the operations are for, such as `invoice-4711`. Under the same name they take effect at most once within a
-   * year, however often this is called: a later call returns the receipt of the transaction that did it. The name can
-   * have letters, digits and punctuation of ASCII, but no spaces.
+   * year, however often this is called: a later call returns the receipt of the transaction that did it. The name has
+   * up to 130 visible characters.
    */
   readonly once?: string;
 }
 
 /**
  * Sends the operations as one transaction, and returns its receipt once it has taken effect. Either all of the
- * operations take effect, or none. With {@link SendOptions.once}, the same call can be repeated after every fault and
- * after a crash.
+ * operations take effect, or none. After OUTCOME_UNKNOWN or an abort, the next call with the same operations finishes
+ * that transaction instead of making another. With {@link SendOptions.once}, a call can be repeated after a crash, too.
  *
  * If the ledger refuses the transaction, returns a fault with the code of the refusal, and the receipt in `data`. Its
- * other faults are those of `submitUntilFinal`, and with `once` also:
+ * other faults are those of `submitUntilFinal`, and:
  *
- * - NAME_TAKEN: the account has used the name for other operations, in the transaction `data.transaction`
+ * - DONE_EARLIER: the transaction `data.id`, whose outcome was unknown, did the same more than twelve hours ago
+ * - NAME_TAKEN: the account has used the name of `once` for other operations, in the transaction `data.transaction`
  * - ALREADY_DONE: an earlier transaction did this, but no node has returned its receipt
  */
 export async function sendOperations(
@@ -39,7 +41,7 @@ export async function sendOperations(
 ): Promise<Result<FinalReceipt, Fault>> {
   const wanted = name === undefined ? operations : [once(account.address, name, operations), ...operations];
   const body = { sender: account.address, operations: wanted };
-  return sendTransaction(rpc, account, wanted, options, async (limited, refused) => {
+  const findEarlier: FindEarlier = async (limited, refused) => {
     if (refused === null) return earlierReceipt(limited, body);
     // Another call with the same name may have been faster.
     const faster = refused.code === 'CONDITION_FAILED' ? await earlierReceipt(limited, body) : null;
@@ -50,7 +52,8 @@ export async function sendOperations(
       hint: 'call it again with the same name',
       data: { id: refused.transaction, lastError: faster.error.code },
     });
-  });
+  };
+  return sendTransaction(rpc, account, wanted, options, findEarlier, ATTEMPTS_IN_MEMORY);
 }
 
 /** Returns the receipt of the transaction that did the same under the same name; null if none did. */

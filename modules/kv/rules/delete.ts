@@ -8,6 +8,7 @@ export const remove = operation({
   schema: struct({ key, condition: option(condition) }),
   refusals: ['UNKNOWN_KEY', 'CONDITION_FAILED', 'KEY_RESERVED', 'KEY_HELD'],
   subject: ({ key }) => key,
+  overwrites: ({ key }) => `key ${key}`,
   apply(context, { key, condition }) {
     const { state, time, emit } = context;
     const entry = keyValues.get(state, key);

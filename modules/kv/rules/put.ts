@@ -29,6 +29,8 @@ export const put = operation({
   schema: struct<Put>({ key, value, ttlMs: option(ttl), condition: option(condition) }),
   refusals: ['CONDITION_FAILED', 'KEY_RESERVED', 'KEY_HELD'],
   subject: ({ key }) => key,
+  overwrites: ({ key }) => `key ${key}`,
+  expires: ({ ttlMs }) => ttlMs !== null,
   apply(context, { key, value, ttlMs, condition }) {
     const { state, sender, time, emit } = context;
     const current = valueAt(state, key, time);

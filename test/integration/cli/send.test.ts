@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -60,6 +60,7 @@ beforeAll(async () => {
 afterAll(() => node.close());
 beforeEach(() => {
   overrides = {};
+  rmSync(join(home, 'pending'), { recursive: true, force: true });
 });
 
 const pay = (...options: string[]) => {
@@ -80,11 +81,11 @@ const receiptOf = (id: unknown, more: object = {}): StubAnswer => ({
   },
 });
 
-it('an unknown outcome warns against a second payment, and names a wait command that works in any terminal', async () => {
+it('an unknown outcome advises to repeat the command, and names a wait command that works in any terminal', async () => {
   overrides = { tx_wait: () => failure('NOT_FINAL_YET', -32011) };
   const { code, stderr } = await pay('--timeout', '1s');
   expect(code).toBe(3);
-  expect(stderr).toMatch(/^error: OUTCOME_UNKNOWN: .+; do not run the command again, because that could pay/m);
+  expect(stderr).toMatch(/^error: OUTCOME_UNKNOWN: .+; run the same command again, which takes effect once/m);
   const id = /^transaction ([0-9a-f]{64})$/m.exec(stderr)![1]!;
   const wait = /quorate (tx wait \S+ --rpc \S+) waits for this transaction/.exec(stderr)![1]!.split(' ');
   expect(wait[2]).toBe(id);
@@ -220,7 +221,7 @@ it('an interrupted payment reports an unknown outcome, and how to find it out', 
   await waitUntil(() => node.calls.at(-1)?.method === 'tx_submit');
   child.kill('SIGINT');
   expect(await once(child, 'close')).toEqual([null, 'SIGINT']);
-  expect(await stderr).toMatch(/^error: OUTCOME_UNKNOWN: .+; do not run the command again.+ quorate tx wait .+\n$/);
+  expect(await stderr).toMatch(/^error: OUTCOME_UNKNOWN: .+; run the same command again.+ quorate tx wait .+\n$/);
   const data = { transaction: expect.stringMatching(/^[0-9a-f]{64}$/) };
   expect(JSON.parse(await stdout)).toMatchObject({ error: { code: 'OUTCOME_UNKNOWN', data } });
 });

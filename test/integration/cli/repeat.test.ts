@@ -1,0 +1,209 @@
+/** Commands and calls that are repeated after their outcome was lost, against a real node. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { stopNode } from '../../../cli/network/process.ts';
+import { networkUp } from '../../../cli/network/up.ts';
+import { openWallet } from '../../../cli/wallet/store.ts';
+import { type Rpc, rpcClient } from '../../../client/rpc/rpc.ts';
+import { waitUntilFinal } from '../../../client/transactions/submit.ts';
+import { operationOf } from '../../../client/transactions/transaction.ts';
+import type { Wallet } from '../../../client/wallet/wallet.ts';
+import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
+import { type SendOptions, sendOperations } from '../../../modules/kv/client/send.ts';
+import { type LossyProxy, startLossyProxy } from '../../support/lossy-proxy.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { waitUntil } from '../../support/wait-until.ts';
+import { type CommandResult, PROGRAM, runCli, spawnCli } from '../../unit/cli/run.ts';
+
+const home = join(temporaryDirectory(), 'net');
+const pending = join(home, 'pending');
+const env = { QUORATE_HOME: home, QUORATE_PASSPHRASE: 'for tests', QUORATE_RPC: 'http://127.0.0.1:1' };
+let proxy: LossyProxy;
+let rpc: Rpc;
+let payee: Address;
+let treasury: Wallet;
+
+const run = (...args: string[]): Promise<CommandResult> => runCli(args, { env });
+
+beforeAll(async () => {
+  (await run('network', 'create', '--validators', '1', '--base-port', '0', '--out', home, '--json')).json();
+  const { rpcUrl } = (await networkUp(home))[0]!;
+  rpc = rpcClient({ urls: [rpcUrl] });
+  proxy = await startLossyProxy(rpcUrl);
+  env.QUORATE_RPC = proxy.url;
+  payee = (await run('wallet', 'show', 'org0', '--json')).json<{ address: Address }>().address;
+  const passphraseFile = join(home, 'passphrase');
+  writeFileSync(passphraseFile, env.QUORATE_PASSPHRASE);
+  treasury = await openWallet(home, 'treasury', { passphraseFile });
+});
+afterAll(async () => {
+  proxy.close();
+  await stopNode(join(home, 'node0'));
+});
+
+async function balance(): Promise<number> {
+  const { balances } = unwrap(await rpc.call('account_get', { address: payee }));
+  return Number(balances[0]?.amount ?? 0) / 100;
+}
+
+/** Returns how much the payee has got during `work`. */
+async function received(work: () => Promise<unknown>): Promise<number> {
+  const before = await balance();
+  await work();
+  return (await balance()) - before;
+}
+
+/** Runs a command as a process, and kills that once the proxy has lost its transaction, or the answer to it. */
+async function killed(loses: 'answers' | 'calls', args: readonly string[], meanwhile = async () => {}): Promise<void> {
+  Object.assign(proxy, { loses, lost: 0 });
+  const child = spawn(process.execPath, [PROGRAM, ...args], { env: { ...process.env, ...env }, stdio: 'ignore' });
+  await waitUntil(() => proxy.lost > 0);
+  proxy.loses = null;
+  child.kill('SIGSTOP');
+  await meanwhile();
+  child.kill('SIGKILL');
+  await once(child, 'close');
+}
+
+const paying = (amount: number): string[] => `wallet send treasury --to org0 --amount ${amount} --token QRT`.split(' ');
+const pendingFiles = (): string[] => readdirSync(pending).filter(name => name.endsWith('.json'));
+
+describe('a command that is run again', () => {
+  it('finishes the attempt that timed out, and pays again once that is known', async () => {
+    const paid = await received(async () => {
+      proxy.loses = 'answers';
+      expect((await run(...paying(1), '--timeout', '1s')).code).toBe(3);
+      proxy.loses = null;
+      expect(await run(...paying(1))).toMatchObject({ code: 0, stderr: expect.stringContaining('an earlier run') });
+    });
+    expect(paid).toBe(1);
+    expect(await received(() => run(...paying(1)))).toBe(1);
+    expect(readdirSync(pending)).toEqual(['.gitignore']);
+  });
+
+  it('sends the transaction of a killed run, but not that of one which still waits', async () => {
+    const beside = async () => expect(await received(() => run(...paying(2)))).toBe(2);
+    await killed('calls', paying(2), beside);
+    const [file] = pendingFiles();
+    const { id } = (await run(...paying(2), '--json')).json<{ id: string }>();
+    expect([`${id}.json`, pendingFiles()]).toEqual([file, []]);
+  });
+
+  it('makes a new transaction if the first has expired', async () => {
+    await killed('calls', [...paying(3), '--valid-for', '1s']);
+    const { validUntil } = JSON.parse(readFileSync(join(pending, pendingFiles()[0]!), 'utf8'));
+    await waitUntil(() => Date.now() > Date.parse(validUntil));
+    await run('kv', 'put', 'org0/tick', '1', '--wallet', 'org0');
+    expect(await received(() => run(...paying(3)))).toBe(3);
+    expect(pendingFiles()).toEqual([]);
+  });
+
+  it('is refused a day later, until tx wait has shown the outcome', async () => {
+    await killed('answers', paying(4));
+    const path = join(pending, pendingFiles()[0]!);
+    const kept = JSON.parse(readFileSync(path, 'utf8'));
+    writeFileSync(path, JSON.stringify({ ...kept, signedAt: new Date(Date.now() - 86_400_000) }));
+    for (const _ of [1, 2]) expect((await run(...paying(4))).stderr).toMatch(/^error: DONE_EARLIER: .+ tx wait /m);
+    expect((await run('tx', 'wait', kept.id)).code).toBe(0);
+    expect(await received(() => run(...paying(4)))).toBe(4);
+  });
+
+  it('sets a value again that another command has changed since', async () => {
+    const putting = (value: string) => ['kv', 'put', 'org0/mode', value, '--wallet', 'org0'];
+    await killed('answers', putting('on'));
+    await run(...putting('off'));
+    await run(...putting('on'));
+    expect((await run('kv', 'get', 'org0/mode')).stdout).toMatch(/^value +"?on"?$/m);
+  });
+
+  it('is not stopped by a trial run that fails because the first attempt took effect', async () => {
+    const all = String((await balance()) * 100);
+    const sending = ['contract', 'send', 'QRT', 'transfer', 'treasury', all, '--wallet', 'org0'];
+    await killed('answers', sending);
+    await waitUntil(async () => (await balance()) === 0);
+    expect((await run(...sending)).code).toBe(0);
+    expect((await run(...sending)).stderr).toMatch(/^error: REVERTED: /);
+  });
+
+  it('anchors and pays once for a private value, although each write has another id', async () => {
+    (await run('collection', 'create', 'prices', '--members', 'org0', '--wallet', 'org0', '--json')).json();
+    const putting = 'collection put prices juice 1.85 --anchor --to org0 --amount 5 --token QRT --wallet treasury';
+    const paid = await received(async () => {
+      await killed('answers', putting.split(' '));
+      for (const more of ['', ' --once juice', ' --once juice'])
+        (await run(...`${putting}${more} --json`.split(' '))).json();
+    });
+    expect(paid).toBe(10);
+    const other = await run(...`${putting.replace('1.85', '1.95')} --once juice`.split(' '));
+    expect(other.stderr).toMatch(/^error: NAME_TAKEN: /);
+  });
+
+  it.runIf(process.platform === 'linux')('does not pay again if its result could not be written', async () => {
+    const paid = await received(async () => {
+      const full = openSync('/dev/full', 'w');
+      const options = { env: { ...process.env, ...env } };
+      const child = spawn(process.execPath, [PROGRAM, ...paying(6)], { ...options, stdio: ['ignore', full, 'ignore'] });
+      expect(await once(child, 'close')).toEqual([3, null]);
+      closeSync(full);
+      await run(...paying(6));
+    });
+    expect(paid).toBe(6);
+  });
+
+  it('sends nothing without a name if it cannot keep the transaction', async () => {
+    const options = { env, isDiskFull: true };
+    expect((await spawnCli(paying(7), options)).stderr).toMatch(/^error: HOME_NOT_WRITABLE: /);
+    expect(await received(() => spawnCli([...paying(7), '--once', 'rent'], options))).toBe(7);
+  });
+
+  it('sends nothing while a kept transaction is damaged', async () => {
+    const path = join(pending, `${'0a'.repeat(32)}.json`);
+    writeFileSync(path, '{');
+    expect((await run(...paying(8))).stderr).toMatch(/^error: PENDING_DAMAGED: /);
+    rmSync(path);
+  });
+});
+
+describe('sendOperations', () => {
+  const pay = (options?: SendOptions) =>
+    sendOperations(
+      rpcClient({ urls: [proxy.url] }),
+      treasury,
+      [operationOf(transfer, { token: 'QRT', to: payee, amount: 100n })],
+      options,
+    );
+
+  it('finishes the attempt that was aborted, and then pays each call, also simultaneous ones', async () => {
+    const paid = await received(async () => {
+      Object.assign(proxy, { loses: 'answers', lost: 0 });
+      const controller = new AbortController();
+      const aborted = pay({ signal: controller.signal }).catch(() => 'aborted');
+      await waitUntil(() => proxy.lost > 0);
+      controller.abort();
+      expect(await aborted).toBe('aborted');
+      proxy.loses = null;
+      unwrap(await pay());
+    });
+    expect(paid).toBe(1);
+    expect(await received(() => Promise.all([pay(), pay()]))).toBe(2);
+  });
+
+  it('finishes the attempt that timed out, unless the program has fetched its receipt', async () => {
+    async function timedOut(): Promise<string> {
+      proxy.loses = 'answers';
+      const sent = await pay({ timeoutMs: 1_000 });
+      proxy.loses = null;
+      expect(sent).toMatchObject({ error: { code: 'OUTCOME_UNKNOWN' } });
+      return sent.ok ? '' : String(sent.error.data!.id);
+    }
+    const id = await timedOut();
+    expect(unwrap(await pay()).transaction).toBe(id);
+    unwrap(await waitUntilFinal(rpc, await timedOut()));
+    expect(await received(pay)).toBe(1);
+  });
+});
