@@ -28,14 +28,19 @@ const isWorkInCheckout =
   existsSync(env.npm_config_local_prefix) &&
   realpathSync(env.npm_config_local_prefix) === ROOT;
 
+/** These undo the options that are inherited from the command that runs this script. */
+const IN_CHECKOUT = '--global=false --location=project --dry-run=false';
+
+// When npm 10 skips the Node of another platform, it also deletes the link to the Node of this one.
+if (has('compile.ts') && has('node_modules/rolldown') && !has('node_modules/.bin/node'))
+  run(`npm rebuild ${IN_CHECKOUT} --ignore-scripts`);
+
 if (has('compile.ts') && !isWorkInCheckout) {
   // npm sets the first variable while it prepares its temporary clone of a git repository.
   if (env._PACOTE_NO_PREPARE_ && isGlobal && env.npm_config_install_links !== 'true')
     refuse('INSTALL_LINKS_NEEDED: npm would link to a temporary clone; repeat the command with --install-links');
   if (has('node_modules') && lstatSync(join(ROOT, 'node_modules')).isSymbolicLink())
     refuse('MODULES_LINKED: npm would leave out dependencies, because node_modules is a link; remove the link');
-  // The options undo those that are inherited from the command that runs this script.
-  if (!has('node_modules/rolldown'))
-    run('npm ci --global=false --location=project --dry-run=false --include=dev --include=optional');
+  if (!has('node_modules/rolldown')) run(`npm ci ${IN_CHECKOUT} --include=dev --include=optional`);
   run('node compile.ts');
 }
