@@ -130,7 +130,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has found damage in its stored data"
-          description: "If other nodes are running, stop this one, delete `data/level/` and nothing else, and start it again. It fetches the blocks from the others, so repair one node at a time."
+          description: "The node's log names the damaged database, and says how to replace it. Keep the rest of `data/`. The node fetches the data from the others, so repair one node at a time."
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_free_bytes / quorate_disk_size_bytes < 0.1
         for: 1m

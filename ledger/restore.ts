@@ -57,7 +57,7 @@ const differs = (code: string, what: string, header: Header): Result<never, Faul
     code,
     message: `the stored ${what} does not match block ${header.height}`,
     hint:
-      'stop the node, delete data/level and start it again: it keeps its votes and fetches the blocks from its ' +
-      'peers',
+      'stop the node, move data/level to another place and start the node again: it keeps its votes and fetches ' +
+      'the blocks from its peers; without peers that have the blocks, restore a backup',
     data: { height: header.height },
   });

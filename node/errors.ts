@@ -43,6 +43,7 @@ export const ERRORS = {
     hint: 'this node has a fault: check its log, and use another node meanwhile',
   },
   STORE_DAMAGED: { number: -32603, status: 500, hint: 'use another node: the log of this one says how to repair it' },
+  DISK_FULL: { number: -32603, status: 500, hint: 'use another node, until the operator of this one has freed space' },
   STORE_FAILED: { number: -32603, status: 500, hint: 'use another node: the log of this one names the cause' },
 
   DUPLICATE: {

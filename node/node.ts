@@ -185,7 +185,7 @@ async function openLedger(context: Context) {
     votedMarker: home.votedMarker,
     failed: fatal,
     synced: metrics.synced,
-    damaged: error => requestFaults.record('history tree', error),
+    damaged: error => requestFaults.record('database', error),
   });
   onStop(() => store.close());
   const disk = watchDisk(dataDirectory, log);

@@ -128,6 +128,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
     file: /^node\/network\/libp2p\/libp2p\.ts$/,
   },
   { library: /^(level|classic-level|abstract-level)$/, file: /^node\/storage\/level\/level\.ts$/ },
+  { library: /^crc-32\//, file: /^node\/storage\/level\/integrity\/encoding\.ts$/ },
   { library: /^sodium-native$/, file: /^ledger\/crypto\/sodium\.ts$/ },
   { library: /^pino$/, file: /^node\/monitoring\/log\.ts$/ },
   { library: /^prom-client$/, file: /^node\/monitoring\/metrics\.ts$/ },

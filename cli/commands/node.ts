@@ -201,7 +201,7 @@ async function verify(_options: unknown, command: Command): Promise<void> {
         `${findings.length} ${findings.length === 1 ? 'problem' : 'problems'} found, ` +
         `the first at height ${first.height}`,
       hint:
-        'keep a copy of the directory, then delete data/level and start the node: ' +
-        'it keeps its votes and fetches the blocks from its peers',
+        'move data/level to another place and start the node: it keeps its votes and fetches the blocks from its ' +
+        'peers; without peers that have the blocks, restore a backup',
     });
 }

@@ -68,7 +68,7 @@ export function checkNewDirectory(directory: string, code: string): string {
   throw new FaultError({
     code,
     message: `${target} is not empty`,
-    hint: 'choose another directory, or empty that one if its content is no longer wanted',
+    hint: 'choose another directory, or move the content of that one to another place',
     data: { directory: target },
   });
 }

@@ -102,9 +102,16 @@ export const isTransient = ({ code, data }: Fault): boolean =>
  */
 export const isNodeSpecific = ({ code }: Fault): boolean =>
   code.startsWith('AUTH_') ||
-  ['PRUNED', 'STORE_DAMAGED', 'STORE_FAILED', 'SIGN_IN_NEEDED', 'ACCESS_REFUSED', 'TLS_NEEDED', 'NOT_READY'].includes(
-    code,
-  );
+  [
+    'PRUNED',
+    'STORE_DAMAGED',
+    'STORE_FAILED',
+    'DISK_FULL',
+    'SIGN_IN_NEEDED',
+    'ACCESS_REFUSED',
+    'TLS_NEEDED',
+    'NOT_READY',
+  ].includes(code);
 
 /**
  * Whether a node has failed to look something up, as it is busy, broken or out of reach. Unlike NOT_FOUND or PRUNED,

@@ -109,7 +109,7 @@ const STALE_RETRY_MS_MAX = 2_000;
 
 /** Whether a node may have executed the call, and then failed or found no room for the result. */
 const mayHaveExecuted = ({ code, data }: Fault): boolean =>
-  ['INTERNAL_ERROR', 'STORE_DAMAGED', 'STORE_FAILED'].includes(code) || data?.executed === true;
+  ['INTERNAL_ERROR', 'STORE_DAMAGED', 'STORE_FAILED', 'DISK_FULL'].includes(code) || data?.executed === true;
 
 /** Errors that occur before a connection exists. After any other error, the node may have received the call. */
 const CONNECT_ERRORS = [

@@ -139,7 +139,7 @@ const otherGenesis = (): FaultError =>
   new FaultError({
     code: 'WRONG_GENESIS',
     message: 'block 0 on disk is not the one that follows from genesis.json',
-    hint: 'put the genesis.json of this network into the home, or remove data/',
+    hint: 'put the genesis.json of this network into the home, or use another data directory',
   });
 
 /**

@@ -53,10 +53,7 @@ const NAMED_MAX = 5;
 /** Prefix of an engine's phase when it is stuck until someone intervenes. */
 const STALLED = 'stalled: ';
 
-const DAMAGED =
-  'a call found damage in the stored blocks or state, see the log: stop the node, ' +
-  'delete data/level and start it again; it keeps its votes ' +
-  'and fetches the blocks from its peers';
+const DAMAGED = 'a database of this node is damaged: the log says which one, and how to replace it';
 
 /** A disk that takes so long for a write hangs. By default, the others have long gone on without this node. */
 const WRITE_WAIT_MS_MAX = 5_000;

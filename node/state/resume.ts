@@ -2,6 +2,7 @@
  * Restores the ledger from the store: loads the final state, and executes the decided blocks that had not reached the
  * database.
  */
+
 import type { Rules } from '../../ledger/admission.ts';
 import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
 import { type Chain, createChain } from '../../ledger/chain.ts';
@@ -20,6 +21,7 @@ import { type Succession, successionOf } from '../../ledger/types/succession.ts'
 import { MODULES } from '../../modules/rules.ts';
 import type { Log } from '../monitoring/log.ts';
 import { PROGRESS_INTERVAL_MS } from '../monitoring/progress-log.ts';
+import { replaceDatabase, WITHOUT_LEDGER } from '../storage/fault.ts';
 import type { CommittedBlock, Store } from '../storage/store.ts';
 import type { StateCache } from './state-cache.ts';
 import { loadTree } from './state-loading.ts';
@@ -44,9 +46,7 @@ const damaged = (what: string): FaultError =>
   new FaultError({
     code: 'STORE_DAMAGED',
     message: what,
-    hint:
-      'stop the node, delete data/level and start it again: it keeps its votes and fetches the blocks from ' +
-      'its peers',
+    hint: replaceDatabase(),
   });
 
 const missing = (what: string, height: Height): FaultError =>
@@ -99,9 +99,7 @@ function checkSuccession({ successions }: Rules, certificate: Certificate | null
   throw new FaultError({
     code: 'UNKNOWN_SUCCESSION',
     message: `this node has applied the succession ${block} at height ${height}, which genesis.json does not contain`,
-    hint:
-      'restore the genesis.json that contains it; if the other members agreed on another succession, remove data/ ' +
-      '(keep keys/) and start again',
+    hint: `restore the genesis.json that contains it; if the other members agreed on another succession, ${WITHOUT_LEDGER}`,
     data: { height, block },
   });
 }
@@ -182,9 +180,8 @@ function successionDiffers({ height, block }: Succession, store: Store): FaultEr
       'at that height',
     hint: (store.certificate(height) ?? loggedAt(store, height)?.certificate)?.signatures.length
       ? 'if this node has more blocks than the one that made the succession, make it again with this node; ' +
-        'otherwise remove data/ (keep keys/) and start again'
-      : 'this node has started with another succession: restore that genesis.json; or, to follow this one, ' +
-        'remove data/ (keep keys/) and start again',
+        `otherwise ${WITHOUT_LEDGER}`
+      : `this node has started with another succession: restore that genesis.json; or, to follow this one, ${WITHOUT_LEDGER}`,
     data: { height, block, stored: storedId(store, height) },
   });
 }

@@ -3,13 +3,30 @@
  * silently. Each fault prevents the start or stops the node, except that of a read for a client or a peer: their
  * request fails, and after damage the node reports that it is not ready.
  */
+import { basename } from 'node:path';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { isServiceDirectory } from './directory.ts';
+
+/**
+ * How to start without the blocks and the votes. No hint says to delete: a directory may be the only copy of a ledger,
+ * and `data/` has the stores of private collections too.
+ */
+export const WITHOUT_LEDGER =
+  'move data/log and data/level* to another place, keep the rest of data/, which can have the only copy of private ' +
+  'collections, and start again';
 
 const ALL_FROM_PEERS =
-  'restore the data directory from a copy of this very node made after its last stop, or delete it and start ' +
-  'again: the node ' +
-  'fetches the blocks from its peers, and as a validator votes again only once a quorum has told it where the ' +
-  'network stands';
+  `${WITHOUT_LEDGER}: the node fetches the blocks from its peers, and as a validator votes again only once a quorum ` +
+  'has told it where the network stands; without peers that have the blocks, restore a backup';
+
+/** How to replace the ledger's database in `path`. */
+export const replaceDatabase = (path = 'data/level'): string =>
+  `stop the node, move ${path} to another place and start the node again: it keeps its votes and fetches the blocks ` +
+  'from its peers; without peers that have the blocks, restore a backup';
+
+const replaceServiceStore = (path: string): string =>
+  `stop the node, move ${path} to another place and keep it, as it can be the only copy of private data; the node ` +
+  'then fetches what other members hold, and the rest is only in backups: see "Damaged collections" in docs/recovery.md';
 
 /** The log has lost records that were durable. `offset` is 0 if the fault does not concern one position in the file. */
 export function logDamaged(path: string, what: string, offset = 0): FaultError {
@@ -21,14 +38,12 @@ export function logDamaged(path: string, what: string, offset = 0): FaultError {
   });
 }
 
-/** The database has lost data that was durable. `path` is its directory, which the operator should delete. */
+/** The database has lost data that was durable. `path` is its directory, which the operator should replace. */
 export function storeDamaged(path: string, what: string): FaultError {
   return new FaultError({
     code: 'STORE_DAMAGED',
     message: `the database in ${path} is damaged: ${what}`,
-    hint:
-      `stop the node, delete ${path} and start the node again: it keeps its votes and fetches the blocks ` +
-      'from its peers',
+    hint: isServiceDirectory(basename(path)) ? replaceServiceStore(path) : replaceDatabase(path),
     data: { path },
   });
 }
@@ -39,7 +54,7 @@ export const isDamage = (error: unknown): error is FaultError =>
 
 /** Whether the database is damaged, or an access to it has failed. */
 export const isDatabaseFault = (error: unknown): error is FaultError =>
-  error instanceof FaultError && ['STORE_DAMAGED', 'STORE_FAILED'].includes(error.code);
+  error instanceof FaultError && ['STORE_DAMAGED', 'STORE_FAILED', 'DISK_FULL'].includes(error.code);
 
 /** Whether the process had no file descriptor left. LevelDB tells that only in the message. */
 export const isOutOfFiles = ({ message }: Error): boolean => /too many open files/i.test(message);
@@ -68,7 +83,7 @@ export function diskFault(code: string, path: string, error: NodeJS.ErrnoExcepti
     return new FaultError({
       code: 'DISK_FULL',
       message: `no space left to write ${path}`,
-      hint: 'free space on the disk that holds the data directory, then start the node again',
+      hint: 'free space on the disk that holds the data directory, and start the node again if it has stopped',
       data: { path, cause: error.code },
     });
   }

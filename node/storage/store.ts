@@ -201,7 +201,7 @@ export async function openStore(dataDirectory: string, options: StoreOptions): P
     checkDirectoryOwner(dataDirectory);
     await makeDirectory(dataDirectory);
     await installSnapshot(dataDirectory);
-    const level = await openLevel(join(dataDirectory, 'level'));
+    const level = await openLevel(join(dataDirectory, 'level'), options.damaged);
     try {
       return await recoverStore(dataDirectory, level, { ...options, failed: once(options.failed) });
     } catch (error) {

@@ -8,6 +8,7 @@ import { copyFile, cp, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/prom
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { PINNED } from './level/integrity/guard.ts';
 
 /** Creates a copy, passes its path to `use`, and removes it in any case. Faults name the original directory. */
 export async function withTemporaryCopy<T>(dataDirectory: string, use: (path: string) => Promise<T>): Promise<T> {
@@ -32,9 +33,9 @@ export async function withTemporaryCopy<T>(dataDirectory: string, use: (path: st
 /** Windows lets only administrators create symbolic links. */
 const share = process.platform === 'win32' ? copyFile : symlink;
 
-/** The names in a LevelDB directory, without its lock file and its text logs, which a copy does not need. */
+/** The names in a LevelDB directory, without its lock file, its text logs and its pins, which a copy does not need. */
 export const levelFiles = async (directory: string): Promise<string[]> =>
-  (await readdir(directory)).filter(name => !['LOCK', 'LOG', 'LOG.old'].includes(name));
+  (await readdir(directory)).filter(name => !['LOCK', 'LOG', 'LOG.old', PINNED].includes(name));
 
 /**
  * The tables that a copy can share with the original: those with a lower number than the newest log or manifest. LevelDB

@@ -1,10 +1,10 @@
-/** A replica's store in LevelDB. */
+/** A replica's store in LevelDB. After a failed write it is opened again, so a full disk does not stop the node. */
 
 import type { ModuleState } from '../../../ledger/modules/operation.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { openLevel } from '../../../node/storage/level/level.ts';
+import { type Level, openLevel } from '../../../node/storage/level/level.ts';
 import type { Entries } from '../replication/replica.ts';
 
 const FORMAT = 1;
@@ -14,6 +14,8 @@ const GROUP_MAX = 16;
 
 /** The effects of `replication/replica.ts` of these names. */
 export interface Database extends StateReader {
+  /** Must be awaited before `get` and `list`: the store is closed for a while after a failed write. */
+  ready(): Promise<void>;
   list(prefix: string, after: string | null, limit: number): Promise<Entries>;
   commit(change: (draft: ModuleState) => unknown): Promise<unknown>;
   shred(prefixes: readonly string[]): Promise<void>;
@@ -24,16 +26,46 @@ interface Waiting extends PromiseWithResolvers<unknown> {
   change(draft: ModuleState): unknown;
 }
 
-export async function openDatabase(directory: string): Promise<Database> {
-  const level = await openLevel(directory);
-  if (level.isNew) {
-    await level.write(batch => batch.put(FORMAT_KEY, Uint8Array.of(FORMAT)), true);
-    await level.finishCreation();
-  }
-  if (level.get(FORMAT_KEY)?.[0] !== FORMAT) {
-    await level.close();
+type OnDamage = (fault: FaultError) => void;
+
+async function openStore(directory: string, damaged?: OnDamage): Promise<Level> {
+  const level = await openLevel(directory, damaged);
+  try {
+    if (level.isNew) {
+      await level.write(batch => batch.put(FORMAT_KEY, Uint8Array.of(FORMAT)), true);
+      await level.finishCreation();
+    }
+    if (level.get(FORMAT_KEY)?.[0] === FORMAT) return level;
     throw new FaultError({ code: 'FORMAT_TOO_NEW', message: `a later release wrote ${directory}`, hint: 'upgrade' });
+  } catch (error) {
+    await level.close();
+    throw error;
   }
+}
+
+/** `damaged` is called with damage that is found in the background. */
+export async function openDatabase(directory: string, damaged?: OnDamage): Promise<Database> {
+  let level = await openStore(directory, damaged);
+  let isOpen = true;
+  let reopening: Promise<void> | null = null;
+
+  async function reopen(): Promise<void> {
+    const wasOpen = isOpen;
+    isOpen = false;
+    if (wasOpen) await level.close();
+    level = await openStore(directory, damaged);
+    isOpen = true;
+  }
+
+  /** Only a write reopens the store. That needs space, and reads should go on while the disk is full. */
+  async function ready(use: 'read' | 'write'): Promise<void> {
+    if (isOpen && !(use === 'write' && level.hasFailed)) return;
+    reopening ??= reopen().finally(() => {
+      reopening = null;
+    });
+    await reopening;
+  }
+
   const get: Database['get'] = key => level.get(utf8(key));
   const waiting: Waiting[] = [];
   let isWriting = false;
@@ -43,6 +75,7 @@ export async function openDatabase(directory: string): Promise<Database> {
     while (waiting.length > 0) {
       const group = waiting.splice(0, GROUP_MAX);
       try {
+        await ready('write');
         const draft = new Overlay({ get });
         const results = group.map(({ change }) => change(draft));
         const writes = [...draft.writes()];
@@ -59,6 +92,7 @@ export async function openDatabase(directory: string): Promise<Database> {
   }
 
   return {
+    ready: () => ready('read'),
     get,
     list: async (prefix, after, limit) =>
       (await level.page(utf8(prefix), after === null ? null : utf8(after), limit)).map(([key, value]) => [
@@ -77,6 +111,7 @@ export async function openDatabase(directory: string): Promise<Database> {
      */
     async shred(prefixes) {
       const ranges = prefixes.map(prefix => [utf8(prefix), utf8(`${prefix}\x7f`)] as const);
+      await ready('write');
       await level.flush();
       await level.write(batch => {
         for (const key of ranges.flat()) batch.delete(key);
@@ -87,6 +122,9 @@ export async function openDatabase(directory: string): Promise<Database> {
       await level.write(batch => batch.delete(ranges[0]![0]));
       await level.flush();
     },
-    close: () => level.close(),
+    async close() {
+      await reopening?.catch(() => {});
+      if (isOpen) await level.close();
+    },
   };
 }

@@ -9,6 +9,7 @@ import { cancelled } from '../../../node/errors.ts';
 import { MIB } from '../../../node/limits.ts';
 import { sleep } from '../../../node/scheduling/sleep.ts';
 import type { Service, ServicePorts } from '../../../node/services.ts';
+import { isDamage } from '../../../node/storage/fault.ts';
 import { hasDatabase } from '../../../node/storage/level/level.ts';
 import { compareOnce } from '../replication/anti-entropy.ts';
 import { eraseDue } from '../replication/erasure.ts';
@@ -89,11 +90,19 @@ export function startHost(ports: ServicePorts): Host {
     }
   }
 
+  /** The next use tries again if, for example, the disk was full. */
+  const open = (): Promise<Database> =>
+    openDatabase(directory, report).catch(error => {
+      if (!isDamage(error)) opening = null;
+      throw error;
+    });
+
   async function drive<T>(task: Task<T>): Promise<T> {
-    if (!signal.aborted) opening ??= openDatabase(directory);
+    if (!signal.aborted) opening ??= open();
     database = (await opening)!;
     for (let result: unknown; ; ) {
       await scheduler.runStep('peerDownload', () => {});
+      await database.ready();
       if (signal.aborted) throw new FaultError(cancelled());
       const step = task.next(result);
       if (step.done) return step.value;

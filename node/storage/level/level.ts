@@ -1,6 +1,7 @@
 /**
- * The adapter for LevelDB, and the only file that imports it. It never repairs a damaged database: the operator deletes
- * it, and the node fetches the data again.
+ * The adapter for LevelDB, and the only file that imports it. It reports damage (`integrity/`), and never repairs it.
+ * After a failed write it refuses all further ones: LevelDB would append them to a torn log, and drop them when it is
+ * opened again.
  */
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
@@ -22,7 +23,9 @@ import { scratchAllocator } from '../scratch.ts';
 import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
 import { PageTooLarge, readCheckedPage } from './checked-page.ts';
-import { BUCKET, type Bucket, heightOf } from './database-keys.ts';
+import { BUCKET, type Bucket, heightOf, textKey } from './database-keys.ts';
+import { type Guard, guardDatabase } from './integrity/guard.ts';
+import { isLogFile, markSynced } from './integrity/synced-log.ts';
 import { levelOptions } from './options.ts';
 
 /**
@@ -85,6 +88,8 @@ export interface Level {
   readonly path: string;
   /** Whether the database is not set up yet, in this or an earlier run: {@link finishCreation} has not been called. */
   readonly isNew: boolean;
+  /** Whether a write has failed. Only a database that is closed and opened again accepts further ones. */
+  readonly hasFailed: boolean;
   /** Ends the creation. What the database must contain from then on has to be durable. */
   finishCreation(): Promise<void>;
   get(key: Bytes): Bytes | null;
@@ -115,7 +120,7 @@ export interface Level {
   firstKey(prefix: Bytes): Promise<Bytes | null>;
   /**
    * Yields all entries whose keys begin with `prefix`, in order of key and in pages. Later writes do not change what an
-   * iteration yields once it has begun. Rely on the pages only after the last: an unreadable table is reported then.
+   * iteration yields once it has begun. Rely on the pages only after the last: a failed read is reported then.
    */
   scan(prefix: Bytes): AsyncGenerator<(readonly [key: Bytes, value: Bytes])[]>;
   /** Same as {@link scan} for a bucket whose keys are text, and faster. Yields the keys without their bucket. */
@@ -202,9 +207,8 @@ function prefixEnd(prefix: Bytes): Bytes {
 const allocateSealed = scratchAllocator();
 
 /**
- * Every value carries a checksum, because LevelDB does not verify its own on ordinary reads. It covers the key too,
- * which detects a value that ended up under another key. The checksum of a pointer is inverted, which tells it from a
- * value.
+ * Every value carries a checksum that lasts through compactions, unlike LevelDB's own. It covers the key too, which
+ * detects a value that ended up under another key. The checksum of a pointer is inverted, which tells it from a value.
  */
 function checksumOf(key: Bytes | string, value: Bytes, isPointer: boolean): number {
   const checksum = crc32(value, crc32(key));
@@ -271,40 +275,56 @@ type OpenDatabase = Database<Uint8Array, Uint8Array> & {
   compactRange(start: Bytes, end: Bytes): Promise<void>;
 };
 
-async function openDatabase(path: string): Promise<OpenDatabase> {
+async function openDatabase(path: string, errorIfExists = false): Promise<OpenDatabase> {
   const database = new Database<Uint8Array, Uint8Array>(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
+    errorIfExists,
     ...levelOptions(),
   }) as OpenDatabase;
   await database.open();
   return database;
 }
 
-/** Opens the database, or creates it. Rejects with DATA_DIRECTORY_IN_USE, STORE_DAMAGED, DISK_FULL or STORE_FAILED. */
-export async function openLevel(path: string): Promise<Level> {
-  const directory = resolve(path);
-  if (openDirectories.has(directory)) throw inUse(path);
-  openDirectories.add(directory);
+/** Rejects if another process has an existing database open. LevelDB takes its lock before it refuses to open it. */
+async function checkNotInUse(path: string): Promise<void> {
+  const refusal: LevelError = await openDatabase(path, true).catch(error => error);
+  if (causeOf(refusal).code === 'LEVEL_LOCKED') throw inUse(path);
+}
+
+async function openOrCreate(path: string, isNew: boolean): Promise<OpenDatabase> {
   try {
-    const isNew = await prepareDirectory(path);
-    const database = await openDatabase(path).catch(async (error: unknown) => {
-      if (!isNew || levelFault(path, error).code !== 'STORE_DAMAGED') throw error;
-      // LevelDB does not sync the first files that it creates. Without this one it creates them again.
-      await rm(join(path, 'CURRENT'), { force: true });
-      return openDatabase(path);
-    });
-    return levelOf(database, path, isNew);
+    return await openDatabase(path);
   } catch (error) {
-    openDirectories.delete(directory);
-    throw error instanceof FaultError ? error : levelReadFault(path, error);
+    if (!isNew || levelFault(path, error).code !== 'STORE_DAMAGED') throw error;
+    // LevelDB does not sync the first files that it creates. Without this one it creates them again.
+    await rm(join(path, 'CURRENT'), { force: true });
+    return openDatabase(path);
   }
 }
 
-async function compact(database: OpenDatabase, from: Bytes, until: Bytes): Promise<void> {
-  await database.compactRange(from, until);
-  // LevelDB does not say whether that failed, but then refuses all writes.
-  await database.del(UNUSED_KEY);
+/**
+ * Opens the database, or creates it. Rejects with DATA_DIRECTORY_IN_USE, STORE_DAMAGED, DISK_FULL or STORE_FAILED.
+ * `damaged` is called with damage that is found in the background.
+ */
+export async function openLevel(path: string, damaged: (fault: FaultError) => void = () => {}): Promise<Level> {
+  const directory = resolve(path);
+  if (openDirectories.has(directory)) throw inUse(path);
+  openDirectories.add(directory);
+  let guard: Guard | undefined;
+  let database: OpenDatabase | undefined;
+  try {
+    const isNew = await prepareDirectory(path);
+    if (!isNew) await checkNotInUse(path);
+    guard = await guardDatabase(path, isNew, damaged);
+    database = await openOrCreate(path, isNew);
+    guard.start();
+    return levelOf(database, guard, path, isNew);
+  } catch (error) {
+    await database?.close();
+    openDirectories.delete(directory);
+    throw levelReadFault(path, error);
+  }
 }
 
 const FLUSH_ATTEMPTS_MAX = 100;
@@ -314,23 +334,43 @@ const FLUSH_ATTEMPTS_MAX = 100;
  * not the previous one. Compacting an empty range does just that, unless LevelDB merges the request with a concurrent
  * write and thereby drops it (`DBImpl::BuildBatchGroup`). So it is repeated until LevelDB has removed the files.
  */
-async function emptyLogFiles(database: OpenDatabase, path: string): Promise<void> {
-  const files = (await readdir(path)).filter(name => /^\d+\.log$/.test(name));
+async function emptyLogFiles(path: string, compact: Level['compact']): Promise<void> {
+  const files = (await readdir(path)).filter(isLogFile);
   for (let attempt = 0; attempt < FLUSH_ATTEMPTS_MAX; attempt++) {
-    await compact(database, KEY_END, KEY_END);
+    await compact(KEY_END, KEY_END);
     // `existsSync` would take a failing disk for a removed file.
     if (!files.some(name => statSync(join(path, name), { throwIfNoEntry: false }))) return;
   }
   throw new Error(`LevelDB does not remove ${files.join(', ')}`);
 }
 
-function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
+function levelOf(database: OpenDatabase, guard: Guard, path: string, isNew: boolean): Level {
   const blobs = openBlobs(path);
   const readFault = (error: unknown): FaultError => levelReadFault(path, error);
   const readers = createPermits(LOCAL_WORK.databasePage);
   const mutex = createPermits(LOCAL_WORK.compaction);
-  const inTurn = async (caller: string, work: () => Promise<void>) => void (await mutex({ caller }, work));
-  const flush = (): Promise<void> => inTurn('flush', () => emptyLogFiles(database, path)).catch(fail);
+  const flush = (): Promise<void> => inTurn('flush', () => emptyLogFiles(path, compact));
+  let lastWrite: Promise<void> = Promise.resolve();
+  let hasFailed = false;
+
+  /** Writes wait for each other, so that none follows one that has failed: each rejects with the first fault. */
+  function writeInTurn(write: () => Promise<void>): Promise<void> {
+    lastWrite = lastWrite.then(write).catch(error => {
+      hasFailed = true;
+      return fail(error);
+    });
+    return lastWrite;
+  }
+  async function compact(from: Bytes, until: Bytes): Promise<void> {
+    await lastWrite;
+    await database.compactRange(from, until);
+    // LevelDB does not say whether that failed, but then refuses all writes.
+    await writeInTurn(() => database.del(UNUSED_KEY));
+  }
+  /** Runs a flush or a compaction. When it resolves, the tables that it has replaced are gone. */
+  async function inTurn(caller: string, work: () => Promise<void>): Promise<void> {
+    await mutex({ caller }, work).then(guard.release).catch(fail);
+  }
 
   function fail(error: unknown): never {
     throw levelFault(path, error);
@@ -345,6 +385,7 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
   function read(key: Bytes, options: ReadOptions): Bytes | null {
     let sealed: Uint8Array | undefined;
     try {
+      guard.checkKey(key);
       sealed = database.getSync(key, options);
     } catch (error) {
       throw readFault(error);
@@ -357,18 +398,33 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
     return blobs.read(series, heightOf(key), decodeTrusted(blobPointer, pointer));
   }
 
-  /** Yields the pages of an iterator. LevelDB reads each page while the caller processes the one before. */
-  async function* pages<K, T>(iterator: PageIterator<K>, convert: (key: K, sealed: Bytes) => T): AsyncGenerator<T[]> {
+  /**
+   * Yields the pages of an iterator over the keys that begin with `prefix`. LevelDB reads each page while the caller
+   * processes the one before.
+   */
+  async function* pages<K, T>(
+    iterator: PageIterator<K>,
+    prefix: Bytes,
+    bytesOf: (key: K) => Bytes,
+    convert: (key: K, sealed: Bytes) => T,
+  ): AsyncGenerator<T[]> {
     try {
+      let checkedUpTo = prefix;
+      guard.checkRange(prefix, prefix);
       for (let entries = await iterator.nextv(PAGE_ENTRIES_MAX); entries.length > 0; ) {
         const next = iterator.nextv(PAGE_ENTRIES_MAX);
         // The caller may never ask for it.
         next.catch(() => {});
-        yield entries.map(([key, sealed]) => convert(key, sealed));
+        const page = entries.map(([key, sealed]) => convert(key, sealed));
+        const last = bytesOf(entries.at(-1)![0]);
+        guard.checkRange(checkedUpTo, last);
+        checkedUpTo = last;
+        yield page;
         entries = await next;
       }
+      guard.checkRange(checkedUpTo, prefixEnd(prefix));
     } catch (error) {
-      throw error instanceof FaultError ? error : readFault(error);
+      throw readFault(error);
     } finally {
       await iterator.close();
     }
@@ -386,7 +442,12 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
       const convert = (key: string, sealed: Bytes) =>
         [key.slice(1), tryUnseal(key, sealed) ?? damaged(path, bucket)] as const;
-      return { inspected, pages: pages(iterator, convert), close: () => iterator.close() };
+      const bytesOf = (key: string): Bytes => textKey(bucket, key.slice(1));
+      return {
+        inspected,
+        pages: pages(iterator, Uint8Array.of(bucket), bytesOf, convert),
+        close: () => iterator.close(),
+      };
     });
 
   const iterate = (prefix: Bytes, after: Bytes | null, options: { limit: number } | typeof SCAN_OPTIONS) =>
@@ -394,19 +455,26 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       database.iterator({ ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix), ...options, snapshot }),
     );
 
-  const sealedPage = (prefix: Bytes, after: Bytes | null, limit: number, bytesMax?: number) =>
-    readCheckedPage(
-      iterate(prefix, after, { limit: Math.min(limit, PAGE_ENTRIES_MAX) }),
-      readers,
-      prefix[0]!,
-      bytesMax,
-    ).catch(error => {
+  async function sealedPage(prefix: Bytes, after: Bytes | null, wanted: number, bytesMax?: number) {
+    const limit = Math.min(wanted, PAGE_ENTRIES_MAX);
+    const from = after ?? prefix;
+    try {
+      // Where the page ends is known only afterwards. LevelDB can abort the process if it seeks in a damaged block.
+      guard.checkRange(from, from);
+      const entries = await readCheckedPage(iterate(prefix, after, { limit }), readers, prefix[0]!, bytesMax);
+      guard.checkRange(from, entries.length < limit ? prefixEnd(prefix) : (entries.at(-1)?.[0] ?? from));
+      return entries;
+    } catch (error) {
       throw error instanceof PageTooLarge ? error : readFault(error);
-    });
+    }
+  }
 
   return {
     path,
     isNew,
+    get hasFailed() {
+      return hasFailed;
+    },
     async finishCreation() {
       await syncDirectory(path);
       await rm(join(path, NEW_MARK), { force: true });
@@ -423,7 +491,10 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
         const separate = sealed.separateBlobs();
         const long = separate.length > 0 ? await blobs.append(separate) : [];
         for (const [{ key }, pointer] of long) sealed.putPointer(key, pointer);
-        await batch.write({ sync }).catch(fail);
+        await writeInTurn(async () => {
+          await batch.write({ sync });
+          if (sync && !existsSync(join(path, NEW_MARK))) markSynced(path);
+        });
         if (long.length > 0) await blobs.trim();
       } finally {
         await batch.close();
@@ -437,22 +508,27 @@ function levelOf(database: OpenDatabase, path: string, isNew: boolean): Level {
       await blobs.removeBelow(HISTORY, height);
     },
     approximateSize: (from, until) => database.approximateSize(from, until).catch(fail),
-    compact: (from, until) => inTurn('compact', () => compact(database, from, until)).catch(fail),
+    compact: (from, until) => inTurn('compact', () => compact(from, until)),
     page: async (prefix, after, limit, bytesMax) =>
       (await sealedPage(prefix, after, limit, bytesMax)).map(
         ([key, sealed]) => [key, unseal(path, key, sealed)] as const,
       ),
     firstKey: async prefix => (await sealedPage(prefix, null, 1))[0]?.[0] ?? null,
     async *scan(prefix) {
-      yield* pages(iterate(prefix, null, SCAN_OPTIONS), (key, sealed) => [key, unseal(path, key, sealed)] as const);
+      const convert = (key: Bytes, sealed: Bytes) => [key, unseal(path, key, sealed)] as const;
+      yield* pages(iterate(prefix, null, SCAN_OPTIONS), prefix, key => key, convert);
     },
     async *scanTexts(bucket) {
       yield* view(bucket, () => {}).pages;
     },
     view,
     async close() {
+      await lastWrite.catch(() => {});
       await database.close();
-      openDirectories.delete(resolve(path));
+      await guard
+        .close()
+        .catch(fail)
+        .finally(() => openDirectories.delete(resolve(path)));
     },
   };
 }
@@ -475,14 +551,18 @@ const causeOf = (error: LevelError): NodeJS.ErrnoException =>
 /** The fault of a failed read. An I/O error means that the disk has a bad sector, which is damage too. */
 function levelReadFault(path: string, error: unknown): FaultError {
   const { message } = causeOf(error as LevelError);
-  return /input\/output error/i.test(message) ? storeDamaged(path, message) : levelFault(path, error);
+  return !(error instanceof FaultError) && /(input\/output|i\/o) error/i.test(message)
+    ? storeDamaged(path, message)
+    : levelFault(path, error);
 }
 
 function levelFault(path: string, error: unknown): FaultError {
+  if (error instanceof FaultError) return error;
   const failure = error as LevelError;
   const { code, message } = causeOf(failure);
   if (code === 'LEVEL_LOCKED') return inUse(path);
-  if (/no space left/i.test(message)) return diskFault('STORE_FAILED', path, { ...failure, code: 'ENOSPC', message });
+  if (/no space left|quota exceeded|file too large/i.test(message))
+    return diskFault('STORE_FAILED', path, { ...failure, code: 'ENOSPC', message });
   // LevelDB reports a missing or truncated file as an I/O error, but it is damage too.
   if (code === 'LEVEL_CORRUPTION' || /no such file|missing files|truncated|invalid argument/i.test(message)) {
     return storeDamaged(path, message);

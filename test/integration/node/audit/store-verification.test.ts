@@ -82,14 +82,14 @@ test('reports the first hundred findings', async () => {
   expect(await verifyStore(home, () => {})).toMatchObject({ findings, complete: false });
 });
 
-test('the command advises to delete damaged data, but not the evidence of a forgery', async () => {
+test('the command advises to replace damaged data, but not the evidence of a forgery', async () => {
   const { home, damage } = await createStore(3, 1, i => i === 0);
   const verify = () => runCli(['node', 'verify', '--home', home]);
   expect(await verify()).toMatchObject({ code: 1, stderr: expect.stringMatching(/SIGNATURE_INVALID.*keep the data/s) });
   await damage(deleteSecond(BUCKET.body));
   const { stdout, stderr } = await verify();
   expect(stdout).toContain('stopped early');
-  expect(stderr).toMatch(/STORE_DAMAGED.*delete data/s);
+  expect(stderr).toMatch(/STORE_DAMAGED.*move data/s);
 });
 
 test('keeps its findings when it comes to a value that cannot be read', async () => {

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import {
   cpSync,
   mkdirSync,
@@ -56,16 +56,6 @@ function flip(path: string, at: number): void {
   writeFileSync(path, bytes);
 }
 
-/** Returns the outcome for each directory. LevelDB aborts its process if a compaction finds keys out of order. */
-function readInChild(directories: readonly string[]): string[] {
-  const script = join(import.meta.dirname, 'read-damaged.ts');
-  const { stdout, stderr, status } = spawnSync(process.execPath, [script, ...directories], { encoding: 'utf8' });
-  const outcomes = stdout.split('\n').slice(0, -1);
-  if (status === 0) return outcomes;
-  expect(stderr).toMatch(/leveldb.*Assertion/);
-  return [...outcomes, 'aborted', ...readInChild(directories.slice(outcomes.length + 1))];
-}
-
 describe('a damaged database', () => {
   const used = temporaryDirectory();
   beforeAll(() => useAndKill(used));
@@ -107,34 +97,29 @@ describe('a damaged database', () => {
           code: 'STORE_DAMAGED',
           data: { path: join(directory, 'level') },
         });
-        expect(result.hint).toMatch(/delete .*level and start the node again/);
+        expect(result.hint).toMatch(/move .*level to another place and start the node again/);
         return;
       }
       expect(['STORE_DAMAGED', 'whole']).toContain(await readBack(result));
     },
   );
 
-  it('with a flipped bit anywhere never returns wrong data', () => {
+  it('with a flipped bit anywhere is reported, or has all its data', async () => {
     const level = join(used, 'level');
-    const files = [...filesIn(level, /\.(ldb|log)$/), ...filesIn(join(level, 'blobs'), /^/)];
-    const outcomes = files.flatMap(path => {
+    const files = [...filesIn(level, /\.(ldb|log)$|^MANIFEST/), ...filesIn(join(level, 'blobs'), /^/)];
+    const outcomes = new Set<string>();
+    for (const path of files) {
       const { length } = readFileSync(path);
-      const copies = Array.from({ length: 8 }, (_, i) => {
+      for (let i = 0; i < 8; i++) {
         const copy = join(temporaryDirectory(), 'data');
         cpSync(used, copy, { recursive: true });
-        if (length > 0) flip(join(copy, relative(used, path)), Math.floor((length * (i + 0.5)) / 8));
-        return copy;
-      });
-      const found = readInChild(copies);
-      for (const copy of copies) rmSync(copy, { recursive: true });
-      return found;
-    });
-    expect(outcomes).toHaveLength(8 * files.length);
-    // A damaged key can hide its entry, or abort LevelDB: see the costs in docs/decisions/storage.md.
-    const unreported = outcomes.filter(each => each !== 'STORE_DAMAGED' && each !== 'whole');
-    for (const each of unreported) expect(['incomplete', 'aborted']).toContain(each);
-    expect(unreported.length).toBeLessThan(outcomes.length / 10);
-    expect(outcomes.filter(each => each === 'STORE_DAMAGED').length).toBeGreaterThan(5);
+        flip(join(copy, relative(used, path)), Math.floor((length * (i + 0.5)) / 8));
+        const result = await tryOpen(copy);
+        outcomes.add('code' in result ? result.code : await readBack(result));
+        rmSync(copy, { recursive: true });
+      }
+    }
+    expect(outcomes).toEqual(new Set(['STORE_DAMAGED', 'whole']));
   });
 
   it('that has lost a batch in the middle is detected by the missing block', async () => {
@@ -182,7 +167,7 @@ describe('a log that does not fit its database', () => {
     const directory = join(temporaryDirectory(), 'data');
     await useAndKill(directory);
     damage(join(directory, 'log'));
-    const hint = expect.stringMatching(/votes again only once a quorum/);
+    const hint = expect.stringMatching(/^move data\/log and data\/level\* .* keep the rest .* only once a quorum/);
     await expect(open(directory)).rejects.toMatchObject({ code: 'LOG_DAMAGED', hint });
   });
 

@@ -1,4 +1,4 @@
-/** Reads stores that may be damaged. As a program, it prints the outcome for each directory that it is given. */
+/** Reads stores that may be damaged. */
 import assert from 'node:assert/strict';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
@@ -33,9 +33,3 @@ export async function readBack(store: Store): Promise<string> {
     await store.close().catch(() => {});
   }
 }
-
-if (import.meta.main)
-  for (const directory of process.argv.slice(2)) {
-    const result = await tryOpen(directory);
-    process.stdout.write(`${'code' in result ? result.code : await readBack(result)}\n`);
-  }

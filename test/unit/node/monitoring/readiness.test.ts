@@ -125,7 +125,7 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
     { forkReason: 'of another succession', peers: [] },
     /^FORKED of another/,
   ],
-  ['not ready: a store with damage', { isDamaged: true }, /^STORE_DAMAGED a call found damage/],
+  ['not ready: a store with damage', { isDamaged: true }, /^STORE_DAMAGED a database of this node is damaged/],
   [
     'names damage and a missing quorum together',
     { isDamaged: true, peers: [] },
