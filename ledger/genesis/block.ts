@@ -11,7 +11,7 @@ import { rewardPool, stakingParams } from '../modules/staking/params.ts';
 import { stakes } from '../modules/staking/stake.ts';
 import { addToHolding, holdingOf, putHolding, tokens } from '../modules/tokens/token.ts';
 import { putActiveSet } from '../modules/validators/active-set.ts';
-import { putRulesVersion, rulesVersionOf } from '../modules/validators/rules.ts';
+import { GENESIS_RULES_KEPT, genesisRules, putRulesVersion, rulesVersionOf } from '../modules/validators/rules.ts';
 import { createSenderCache } from '../sender-cache.ts';
 import { Overlay } from '../state/overlay.ts';
 import { emptyTree, treeRoot, update } from '../state/tree.ts';
@@ -74,6 +74,7 @@ function install(state: ModuleState, genesis: Genesis): void {
   for (const { key, name, member, role } of genesis.nodes) putNode(state, key, { name, member, role }, true);
   putActiveSet(state, { since: 0, validators: genesis.validators });
   putRulesVersion(state, genesis.rulesVersion);
+  if (genesis.rulesVersion >= GENESIS_RULES_KEPT) genesisRules.set(state, genesis.rulesVersion);
   for (const token of genesis.tokens) {
     const { symbol, name, decimals, admins, holders } = token;
     const supply = supplyOf(genesis, token);

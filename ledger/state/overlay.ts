@@ -180,6 +180,18 @@ export class Overlay implements StateReader {
     return this.#undoCells.slice(checkpoint, this.#undoCount).map(cell => cell.key);
   }
 
+  /** Returns the keys that have a value and had none at `checkpoint`, in order of first write. It is no access. */
+  keysAddedSince(checkpoint: number): string[] {
+    const seen = new Set<Cell>();
+    const added: string[] = [];
+    for (let i = checkpoint; i < this.#undoCount; i++) {
+      const cell = this.#undoCells[i]!;
+      if (!seen.has(cell) && this.#undoContents[i] === ABSENT && cell.content !== ABSENT) added.push(cell.key);
+      seen.add(cell);
+    }
+    return added;
+  }
+
   /**
    * Returns whether at most eight writes, all of short values and ordinary keys, were made since `checkpoint`. These
    * have at most {@link FEW_WRITES_BYTES_MAX}, so they need not be measured.

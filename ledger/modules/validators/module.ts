@@ -3,7 +3,7 @@ import { activeSet, setHistory } from './active-set.ts';
 import { changedAt, openProposals, proposals } from './proposal.ts';
 import { propose } from './propose.ts';
 import { proposeReplacement } from './propose-replacement.ts';
-import { adopted } from './rules.ts';
+import { adopted, genesisRules } from './rules.ts';
 import { succeed } from './succeed.ts';
 import { vote } from './vote.ts';
 import { withdraw } from './withdraw.ts';
@@ -27,6 +27,10 @@ export const validators = ledgerModule({
         "The height at which a vote last changed the target: a validator's `<public key>`, whether the account at " +
         'an `<address>` administers the network, or the rules to a `<version>`. For a `<member>`, the height at ' +
         'which an account of another member last changed who represents it.',
+    },
+    'validators/genesisRules': {
+      entry: genesisRules,
+      text: 'The version of the rules that genesis names, if that is 7 or later. Only genesis writes it.',
     },
     'validators/rules': {
       entry: adopted,

@@ -30,6 +30,10 @@ export const rulesVersionOf = (state: StateReader): number => adopted.get(state)
 export const putRulesVersion = (state: ModuleState, version: number): void =>
   adopted.set(state, version === FIRST_VERSION ? null : version);
 
+/** The version with which the ledger began. Absent if that is before {@link GENESIS_RULES_KEPT}. */
+export const genesisRules = entry(rulesVersionNumber, () => 'validators/genesisRules');
+export const GENESIS_RULES_KEPT = 7;
+
 /** Refuses with NOT_NEXT_VERSION: the rules change one version at a time, and never back. */
 export function checkRulesChange(state: StateReader, { version }: RulesChange): Outcome {
   const next = rulesVersionOf(state) + 1;

@@ -11,6 +11,7 @@ import { readVersion } from '../../../node/rpc/history.ts';
 import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
 import { runInTurn } from '../../../node/rpc/work.ts';
 import { sleep } from '../../../node/scheduling/sleep.ts';
+import { supplyIndex as indexOfSupply } from '../../supply/indexes/supply-index.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import { type Execution, execute } from '../rules/execute.ts';
 import { gasLimitMin, INIT_CODE_BYTES_MAX, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
@@ -83,12 +84,13 @@ export function callMethods(ports: EvmPorts): Method[] {
         const { chainId, now, limits } = chain.status();
         const [height, time] = 'block' in moment ? [at, chain.header(at)!.header.time] : [at + 1, now + moment.delayMs];
         const rulesVersion = rulesVersionOf(version);
+        const supplyIndex = at === chain.finalHeight ? state.index(indexOfSupply) : null;
         const overlay = new Overlay(version);
         for (const account of message.accounts) linkAccount(overlay, account);
         // With a limit, the meter weighs what it does in a transaction.
         overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
         const began = performance.now();
-        const run = execute({ chainId, state: overlay, height, time, limits, rulesVersion }, message);
+        const run = execute({ chainId, state: overlay, height, time, limits, rulesVersion, supplyIndex }, message);
         const usedMs = performance.now() - began;
         if (usedMs > LONG_RUN_MS) pausedUntil = performance.now() + PAUSE_FACTOR * usedMs;
         return ok(run);

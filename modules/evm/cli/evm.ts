@@ -11,6 +11,7 @@ import type { MemberId } from '../../../ledger/types/ids.ts';
 import { isDeadEnd, numericChainId } from '../rules/addresses.ts';
 import { allow, revoke } from '../rules/allow.ts';
 import { linking, readAddress } from './addresses.ts';
+import { registerIndexSupply } from './index-supply.ts';
 
 interface AllowOptions extends SendOptions {
   readonly member: MemberId;
@@ -70,4 +71,5 @@ export function registerEvm(program: Command): void {
         output.note(`the address does not stand for that account yet: run quorate evm link ${text} --wallet NAME`);
       output.answer(shown, () => fieldTable(Object.entries(shown).filter(([, value]) => value !== null)));
     });
+  registerIndexSupply(evm);
 }

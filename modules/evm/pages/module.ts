@@ -66,6 +66,7 @@ export const evmPages: ModulePages = {
     'evm.call': described<{ to: string | null }>(({ to }) =>
       to === null ? html`Deployment of a contract` : html`Call of the contract ${addressLink(to)}`,
     ),
+    'evm.indexSupply': described(() => html`Index of earlier goods for contracts`),
     'evm.transact': described(() => html`Ethereum transaction`),
   },
 };

@@ -1,7 +1,9 @@
 import { ledgerModule } from '../../../ledger/modules/module.ts';
 import { allow, revoke } from './allow.ts';
 import { call } from './call.ts';
+import { indexSupply } from './index-supply.ts';
 import { link } from './link.ts';
+import { supplyIndexed } from './native/recalls.ts';
 import { allowances } from './native/token.ts';
 import { aliases, codes, evmAccounts, senders, slots } from './state.ts';
 import { transact } from './transact.ts';
@@ -9,8 +11,8 @@ import { transact } from './transact.ts';
 /** Smart contracts for the Ethereum Virtual Machine. */
 export const evm = ledgerModule({
   name: 'evm',
-  uses: ['members', 'tokens', 'supply'],
-  operations: [allow, revoke, link, call, transact],
+  uses: ['members', 'validators', 'tokens', 'supply'],
+  operations: [allow, revoke, link, call, transact, indexSupply],
   state: {
     'evm/account/<address>': {
       entry: evmAccounts,
@@ -27,6 +29,7 @@ export const evm = ledgerModule({
       entry: allowances,
       text: 'An ERC-20 allowance, unless it is 0, with the hash of the keys that its owner had.',
     },
+    'evm/supplyIndexed': { entry: supplyIndexed, text: 'An administrator has sent the last `evm.indexSupply`.' },
   },
   events: {
     'evm.allowed': { address: 'text', account: 'address', member: 'member', mayDeploy: 'text' },

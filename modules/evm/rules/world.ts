@@ -65,7 +65,7 @@ export function createWorld(context: NativeContext, state: Overlay, weightMax: n
     callNative(call) {
       spend(NATIVE_CALL_WEIGHT + Math.floor(call.data.length / 4));
       const token = tokenAt(call.address);
-      return token === null ? callLedger(state, call) : callToken(context, token, call);
+      return token === null ? callLedger(context, spend, call) : callToken(context, token, call);
     },
     extraWeight: () => extra,
   };

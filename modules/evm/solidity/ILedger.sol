@@ -17,7 +17,13 @@ interface ILedger {
     /// The same for what is directly inside a container.
     function amountIn(string calldata lot, string calldata unit, string calldata container) external view returns (uint256);
 
-    /// Whether any member has recalled the id, its lot or its product. It does not follow ingredients or contents.
+    /// Whether an item or container came into a member's custody from somebody else in `fromBlock` or later, by itself
+    /// or inside another. It does not matter what the member did with it then, nor whether it declared the receipt an
+    /// error. Only deliveries under version 7 of the rules or later count. It reverts before that, and for a lot.
+    function wasDelivered(string calldata id, string calldata member, uint256 fromBlock) external view returns (bool);
+
+    /// What `quorate supply item` says: whether any member has recalled the id, its lot or product, what it was made
+    /// from, a container that it was in, or what is or was in it. It reverts if that is not certain.
     function isRecalled(string calldata id) external view returns (bool);
 
     /// The same for the recalls of one member, such as the maker. Any member can state a recall of anything.

@@ -9,12 +9,15 @@ interface Token {
 }
 
 /// An escrow. The buyer deploys it and deposits the price, which goes to the seller once the ledger shows that the
-/// buyer's member holds the goods, or back to the buyer after the deadline.
+/// goods were delivered to the buyer's member, or back to the buyer if that has not happened by the deadline. A delivery
+/// counts whatever has become of the goods since.
 contract PayOnDelivery {
     Token public immutable token;
     address public immutable buyer;
     address public immutable seller;
     uint256 public immutable deadline;
+    /// Deliveries before this block belong to earlier trades. It is 0 if the goods were there already.
+    uint256 private immutable firstBlock;
     string public goods;
     string public receiver;
     uint256 public deposited;
@@ -29,8 +32,13 @@ contract PayOnDelivery {
         (token, buyer, seller, goods, deadline) = (token_, msg.sender, seller_, goods_, deadline_);
         receiver = LEDGER.memberOf(msg.sender);
         require(bytes(receiver).length > 0, "the buyer has no member");
-        // Reverts for a malformed id, with which nothing could ever be paid or refunded.
-        LEDGER.holderOf(goods_);
+        // Reverts for a malformed id or a lot, with which nothing could ever be paid or refunded.
+        try LEDGER.wasDelivered(goods_, receiver, block.number) {} catch Error(string memory reason) {
+            revert(reason);
+        } catch {
+            revert("the network needs version 7 of the rules");
+        }
+        firstBlock = isHeld() ? 0 : block.number;
     }
 
     /// The sender must have approved the amount.
@@ -50,6 +58,10 @@ contract PayOnDelivery {
     }
 
     function isDelivered() public view returns (bool) {
+        return firstBlock == 0 || isHeld() || LEDGER.wasDelivered(goods, receiver, firstBlock);
+    }
+
+    function isHeld() private view returns (bool) {
         return keccak256(bytes(LEDGER.holderOf(goods))) == keccak256(bytes(receiver));
     }
 

@@ -1,5 +1,5 @@
 import type { Context, ModuleState, Role } from '../../../ledger/modules/operation.ts';
-import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';
+import type { Hash, Height, MemberId, Millis } from '../../../ledger/types/ids.ts';
 import { storeAlert } from './alerts.ts';
 import { createJournal, type Journal } from './journal.ts';
 import type { AlertReason } from './refusals.ts';
@@ -17,6 +17,7 @@ export interface SupplyContext {
   readonly eventTime: Millis;
   /** Block time. */
   readonly blockTime: Millis;
+  readonly height: Height;
   readonly rulesVersion: number;
   /** Ids that the record affects without naming them. The event is added to their histories. */
   readonly affectedIds: Set<string>;
@@ -44,6 +45,7 @@ export function createSupplyContext(context: Context, recordHash: Hash, eventTim
     recordHash,
     eventTime,
     blockTime: context.time,
+    height: context.height,
     rulesVersion: context.rulesVersion,
     affectedIds: new Set(),
     isTrial: false,

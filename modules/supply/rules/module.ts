@@ -1,6 +1,7 @@
 import { ledgerModule } from '../../../ledger/modules/module.ts';
 import { admit, retract } from './admit.ts';
 import { capture, captureOrFlag } from './capture.ts';
+import { keepingLists } from './key-lists.ts';
 import { describe } from './master-data/describe.ts';
 import { ALERTS, refusals } from './refusals.ts';
 import { state } from './state.ts';
@@ -9,7 +10,7 @@ import { state } from './state.ts';
 export const supply = ledgerModule({
   name: 'supply',
   uses: ['members'],
-  operations: [capture, admit, retract, captureOrFlag, describe],
+  operations: [...[capture, admit, retract, captureOrFlag].map(keepingLists), describe],
   state,
   events: {
     'supply.admitted': { transaction: 'hash', count: 'number' },

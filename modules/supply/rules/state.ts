@@ -4,6 +4,7 @@ import type { LedgerModule } from '../../../ledger/modules/module.ts';
 import { alerts } from './alerts.ts';
 import { conflicts, conflictsByParty } from './conflicts/conflict.ts';
 import { admitters, claims } from './custody/claims.ts';
+import { deliveries } from './custody/deliveries.ts';
 import { conditions } from './custody/dispositions.ts';
 import { recallStatements } from './custody/recall-statements.ts';
 import { ends, recalls } from './custody/recalls.ts';
@@ -21,6 +22,7 @@ import {
 } from './items/item.ts';
 import { inputs, makings, outputs, uses } from './items/transformations.ts';
 import { journalEntries } from './journal.ts';
+import { fullPages, lastPages } from './key-lists.ts';
 import { pendingAmounts } from './lots/acceptance.ts';
 import { balances, shippers, uncounted, uncountedMoves } from './lots/balances.ts';
 import { sums, surpluses } from './lots/surplus.ts';
@@ -82,7 +84,13 @@ export const state: LedgerModule['state'] = {
   },
   'supply/recallStatements/<id>': {
     entry: recallStatements,
-    text: 'Since version 6: the last 64 events of these two indexes for an id, by member.',
+    text: 'Only in version 6: the last 64 events of these two indexes for an id, by member.',
+  },
+  'supply/list/<family>/<id>': { entry: lastPages, text: 'Since version 7: the last page of a list of keys.' },
+  'supply/listPage/<family>/<id>/<number>': { entry: fullPages, text: 'Its earlier pages, from 0.' },
+  'supply/deliveries/<SHA-256 of id>': {
+    entry: deliveries,
+    text: 'Since version 7: the last delivery of an item to each of up to 16 members, the latest first.',
   },
   'supply/item/<id>': { entry: items, text: 'An instance. `changed` is the hash of the last record that changed it.' },
   'supply/alerts/<id>': { entry: alerts, text: 'The latest alerts about an id. `time` is that of the block.' },

@@ -1,6 +1,7 @@
 /** As much of Solidity's ABI as the native contracts need. */
 import type { Context } from '../../../../ledger/modules/operation.ts';
 import { type Bytes, concatBytes, EMPTY, fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
+import type { Reader } from '../../../supply/rules/queries/reader.ts';
 import { bytesOf, hexOf } from '../addresses.ts';
 import type { Hex, Log, NativeCall, NativeResult } from '../port.ts';
 
@@ -75,7 +76,11 @@ export function revertReasonOf(output: Bytes): string | null {
   }
 }
 
-export type NativeContext = Pick<Context, 'chainId' | 'state' | 'height' | 'time' | 'limits' | 'rulesVersion'>;
+export interface NativeContext
+  extends Pick<Context, 'chainId' | 'state' | 'height' | 'time' | 'limits' | 'rulesVersion'> {
+  /** Set only for a run that is not recorded: the node's index of goods, or null if that is of another state. */
+  readonly supplyIndex?: Reader | null;
+}
 
 /** The functions of a native contract, by selector. */
 export type Functions = Readonly<Record<Hex, (args: Arguments) => NativeResult>>;

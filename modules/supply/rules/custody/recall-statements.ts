@@ -8,7 +8,7 @@ import { isVoidedByRecorder } from '../error-declarations.ts';
 import { attestations, vouchesFor } from '../record.ts';
 import { segment } from '../state-keys.ts';
 
-/** The version of the rules from which on they are kept. */
+/** The only version of the rules that keeps them. Later ones have the lists of `key-lists.ts`. */
 export const STATEMENTS_KEPT = 6;
 const STATEMENTS_MAX = 64;
 

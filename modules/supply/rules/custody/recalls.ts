@@ -52,6 +52,6 @@ export function indexRecall({ state, sender: { member }, rulesVersion }: Context
   for (const uri of dispositionSubjects(event)) {
     if (isEnd) ends.set(state, true, uri, member, time, hash);
     else recalls.set(state, true, uri, time, hash);
-    if (rulesVersion >= STATEMENTS_KEPT) addStatement(state, uri, { member, event: hash, time, isEnd });
+    if (rulesVersion === STATEMENTS_KEPT) addStatement(state, uri, { member, event: hash, time, isEnd });
   }
 }

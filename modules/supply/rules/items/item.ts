@@ -5,6 +5,7 @@ import { assert } from '../../../../ledger/types/assert.ts';
 import { bool, type Codec, list, oneOf, option, struct, text } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type Millis, timestamp } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';
+import { DELIVERIES_KEPT, noteDelivery } from '../custody/deliveries.ts';
 import { ID_BYTES_MAX } from '../epcis/epc-id.ts';
 import { isVoid } from '../record.ts';
 import { refusal } from '../refusals.ts';
@@ -79,6 +80,8 @@ export const reportedLots = entry(text(ID_BYTES_MAX), (uri: string) => `supply/l
 /** Index of the things that a member holds and of those in transit to it. */
 export const thingsByPlace = entry(bool, (path: string, thing: Thing) => `supply/${path}/${thingPath(thing)}`);
 
+export const placeOf = (state: StateReader, uri: string): Place | null => items.get(state, uri)?.place ?? null;
+
 /** The containers around a place with their items, innermost first. */
 export function containersAround(state: StateReader, place: Place): readonly (readonly [string, Item])[] {
   const around: [string, Item][] = [];
@@ -138,6 +141,8 @@ export function joinLot(context: SupplyContext, lot: string, uri: string, origin
 export function createItem(context: SupplyContext, uri: string, origin: Origin, at: Place, lot: string | null): Item {
   const created: Item = { origin, place: at, lot, changed: context.recordHash, changedAt: context.eventTime };
   items.set(context.state, created, uri);
+  if (context.rulesVersion >= DELIVERIES_KEPT && origin !== 'commissioned')
+    noteDelivery(context, placeOf, uri, null, at);
   indexPlace(context.state, at, { type: 'item', uri }, true);
   if (lot !== null) {
     registerLot(context, lot, origin);
@@ -148,6 +153,8 @@ export function createItem(context: SupplyContext, uri: string, origin: Origin, 
 
 /** Moves the item to a place. If it is there already, this only marks it as changed. */
 export function moveItem(context: SupplyContext, uri: string, before: Item, at: Place): void {
+  if (context.rulesVersion >= DELIVERIES_KEPT && at !== before.place)
+    noteDelivery(context, placeOf, uri, before.place, at);
   indexPlace(context.state, before.place, { type: 'item', uri }, false);
   items.set(context.state, { ...before, place: at, changed: context.recordHash, changedAt: context.eventTime }, uri);
   indexPlace(context.state, at, { type: 'item', uri }, true);

@@ -247,7 +247,8 @@ function* recallersOf(reader: Reader, id: string, event: Hash): Coroutine<readon
 
 type Found = Omit<RecallAnswer, 'event'> & { readonly event: Hash };
 
-function* findings(
+/** Contracts run this too, so what it reads and yields is a rule of the ledger: change that only in a new version. */
+export function* findings(
   reader: Reader,
   start: string,
   { unconcerned, isUnreached, itemsByLot }: RecallCandidates,

@@ -91,7 +91,7 @@ it('refuses ranges of logs that are reversed or reach beyond the newest block', 
 });
 
 // So many logs take half a minute.
-it.runIf(LONG)('gives all logs to an indexer that follows the hints, and to a filter', async () => {
+it('gives all logs to an indexer that follows the hints, and to a filter', LONG, async () => {
   const [transactions, logsEach] = [26, 400];
   const filter = await rpc('eth_newFilter', { address: probe });
   const start = Number(await client.getBlockNumber()) + 1;

@@ -35,10 +35,18 @@ export function createEvmLedger(rulesVersion?: number) {
   const ledger = {
     rules,
     state: start,
+    /** All that blocks have written, also those that were deleted since. */
+    keys: new Set<string>(),
     /** Executes a block, and returns the result of its last transaction. Throws if the block is invalid. */
     block(...transactions: IdentifiedTransaction[]) {
-      const { state, receipts } = applyTransactions(rules, ledger.state, transactions, ledger.state.header.time + 100);
+      const { state, receipts, executed } = applyTransactions(
+        rules,
+        ledger.state,
+        transactions,
+        ledger.state.header.time + 100,
+      );
       ledger.state = state;
+      for (const key of executed.changes.keys()) ledger.keys.add(key);
       const receipt = receipts.at(-1)!;
       return { receipt, verdict: verdict(receipt), run: runIn(receipt.events)! };
     },

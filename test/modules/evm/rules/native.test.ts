@@ -116,8 +116,8 @@ describe('a token as an ERC-20', () => {
 });
 
 describe('the ledger contract', () => {
-  function start() {
-    const ledger = createEvmLedger();
+  function start(rulesVersion?: number) {
+    const ledger = createEvmLedger(rulesVersion);
     return {
       ledger,
       ask: (name: string, ...args: unknown[]) =>
@@ -150,8 +150,8 @@ describe('the ledger contract', () => {
     expect([ask('holderOf', 'no id'), ask('amountHeld', LOT('A'), 'é', 'org0')]).toEqual(['REVERTED', 'REVERTED']);
   });
 
-  it('knows a recall until its member ends it or declares it an error', () => {
-    const { ask, record } = start();
+  it.each([6, 7])('knows a recall until its member ends it or declares it an error, in version %i', version => {
+    const { ask, record } = start(version);
     record(alice, commission(1, [SERIAL(1), SERIAL(2)]));
     const recall = (at: number) => inspect(at, [SERIAL(1)], { disposition: 'recalled' });
     const end = (at: number) => inspect(at, [SERIAL(1)], { persistentDisposition: { unset: ['recalled'] } });

@@ -124,6 +124,7 @@ test('statements in the longest records cannot make a pallet too heavy to move',
 test.each([
   [5, 3_000],
   [6, 1_000],
+  [7, 1_000],
 ])(
   '3,000 serial numbers can be commissioned and recalled at once; under version %i, %i can be sold from the deepest containers',
   (version, sold) => {
@@ -173,6 +174,8 @@ test('what was packed with the longest ids cannot be received by name all at onc
   expect(send(clerk, receipt)).toMatchObject({ code: 'TOO_MUCH_WORK', weight: WEIGHT_MAX });
   record(clerk, unpack(4, 'p:c0', [], WITH_LONG));
   record(clerk, ship(5, ['p:d6'], WITH_LONG));
+  record(bob, receive(6, ['p:d6'], WITH_LONG));
+  record(bob, unpack(7, 'p:c1', [], WITH_LONG));
 });
 
 describe('work that is no access to the state', () => {

@@ -1,0 +1,113 @@
+/** Answers `isRecalled` with the search of `supply_getRecalls`, so that contracts and people are told the same. */
+import { entry } from '../../../../ledger/modules/entry.ts';
+import { genesisRules } from '../../../../ledger/modules/validators/rules.ts';
+import type { StateReader } from '../../../../ledger/state/overlay.ts';
+import { compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
+import { bool } from '../../../../ledger/types/codec.ts';
+import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
+import { KEYS_LISTED, readList } from '../../../supply/rules/key-lists.ts';
+import type { Reader, Row } from '../../../supply/rules/queries/reader.ts';
+import { type Concern, findings } from '../../../supply/rules/queries/recall-lookup.ts';
+import type { World } from '../port.ts';
+import { Reverted } from './abi.ts';
+
+/** With their weight, about half of what a run may do. */
+const STEPS_MAX = 4_000;
+const STEP_WEIGHT = 10;
+const READ_WEIGHT = 4;
+const LISTED_KEY_WEIGHT = 1;
+
+/** With these, `supply item` does not say whether the thing itself is recalled. */
+const UNDECIDED: readonly Concern[] = ['perhaps', 'itemsOfIt'];
+
+export const supplyIndexed = entry(bool, () => 'evm/supplyIndexed');
+
+/** Whether the lists also have what was recorded before they were kept. */
+export const isSupplyIndexed = (state: StateReader): boolean =>
+  (genesisRules.get(state) ?? 0) >= KEYS_LISTED || supplyIndexed.get(state) !== null;
+
+/** What a search lists: the name of the list with these keys, and the part of them that it leaves out. */
+function listOf(prefix: string): readonly [name: string, start: string] {
+  const [, ofThing] = /^supply\/((?!history\/)\w+\/[^/]+)\//.exec(prefix) ?? [];
+  if (ofThing !== undefined) return [ofThing, `supply/${ofThing}/`];
+  const [, kind] = /^supply\/recalled\/([^/]+)$/.exec(prefix) ?? [];
+  if (kind !== undefined) return [`recalledOf/${kind}`, 'supply/recalled/'];
+  const [, container] = /^movedTo\/inside\/([^/]+)\/$/.exec(prefix) ?? [];
+  if (container !== undefined) return [`movedInto/${container}`, prefix];
+  throw new Reverted('RECALL_UNCERTAIN');
+}
+
+/** Lists the state as a node's index does, or throws {@link Reverted}. */
+export function readerOfLists(state: StateReader, spend: World['spend']): Reader {
+  const loaded = new Map<string, readonly string[]>();
+
+  function get(key: string) {
+    spend(READ_WEIGHT);
+    return state.get(key);
+  }
+
+  function keysUnder(prefix: string): readonly string[] {
+    // Timelines only let a search skip entries.
+    if (prefix.startsWith('timeline/')) return [];
+    const [name, start] = listOf(prefix);
+    if (!loaded.has(name)) {
+      const rests = readList({ get }, name);
+      if (rests === null) throw new Reverted('TOO_MUCH_HISTORY');
+      spend(LISTED_KEY_WEIGHT * rests.size);
+      loaded.set(name, Array.from(rests, rest => start + rest).sort(compareText));
+    }
+    const keys = loaded.get(name)!;
+    const first = lowerBound(keys.length, at => keys[at]! < prefix);
+    return keys.slice(
+      first,
+      lowerBound(keys.length, at => at < first || keys[at]!.startsWith(prefix)),
+    );
+  }
+
+  function rowsOf(keys: readonly string[], limit: number): readonly Row[] {
+    const rows: Row[] = [];
+    spend(READ_WEIGHT);
+    for (const key of keys) {
+      if (rows.length === limit) break;
+      // The entries behind `movedTo/` are never deleted.
+      const value = key.startsWith('supply/') ? get(key) : EMPTY;
+      if (value !== null) rows.push({ key, value });
+    }
+    return rows;
+  }
+
+  return {
+    get,
+    list: (prefix, after, limit) =>
+      rowsOf(
+        keysUnder(prefix).filter(key => after === null || key > after),
+        limit,
+      ),
+    listBack: (prefix, before, limit) =>
+      rowsOf(
+        keysUnder(prefix)
+          .filter(key => before === null || key < before)
+          .reverse(),
+        limit,
+      ),
+  };
+}
+
+/** Counts only the recalls of `member`, unless that is null. Throws {@link Reverted} if it cannot tell. */
+export function isRecalled(reader: Reader, spend: World['spend'], uri: string, member: string | null): boolean {
+  let steps = 0;
+  let isUncertain = false;
+  for (const found of findings(reader, uri, {
+    unconcerned: new Map(),
+    isUnreached: () => false,
+    itemsByLot: new Map(),
+  })) {
+    if (++steps > STEPS_MAX) throw new Reverted('TOO_MUCH_HISTORY');
+    spend(STEP_WEIGHT);
+    if (found === undefined || !found.members.some(each => member === null || each === member)) continue;
+    if (!UNDECIDED.includes(found.concern)) return true;
+    isUncertain = true;
+  }
+  if (isUncertain) throw new Reverted('RECALL_UNCERTAIN');
+  return false;
+}
