@@ -44,15 +44,17 @@ interface GlobalOptions extends Credentials {
   readonly rpc: readonly string[];
   readonly home: string;
   readonly linearizable?: true;
+  readonly allowStale?: true;
 }
 
 export function contextOf(command: Command): Context {
-  const { output, modules, rpc, home, linearizable, ...credentials } = command.optsWithGlobals<GlobalOptions>();
+  const { output, modules, rpc, home, linearizable, allowStale, ...credentials } =
+    command.optsWithGlobals<GlobalOptions>();
   const { authToken } = credentials;
   const urls = authToken ? rpc.map(url => withToken(url, checkedToken(authToken))) : rpc;
   return {
     home: resolve(home),
-    ...nodesAt(urls, linearizable && 'linearizable'),
+    ...nodesAt(urls, allowStale ? 'local' : linearizable && 'linearizable'),
     credentials,
     output,
     modules,

@@ -2,6 +2,7 @@
 
 import { Command, CommanderError, Option } from 'commander';
 import { parseNodeUrl, URL_HINT, withoutPassword } from '../client/rpc/node-url.ts';
+import { keepSightingsIn } from '../client/rpc/seen-height.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { didYouMean } from '../ledger/types/support/edit-distance.ts';
 import { MODULE_CLIS } from '../modules/cli.ts';
@@ -21,6 +22,7 @@ import { registerTx } from './commands/tx.ts';
 import { registerVerify } from './commands/verify.ts';
 import { HOME_DEFAULT, RPC_URL_DEFAULT } from './context.ts';
 import { answerLost, exitCodeOf, faultLine, faultOf, usageError } from './fault.ts';
+import { seenHeightFiles, seenHeightsDirectory } from './ledger/seen-heights.ts';
 import type { CommandPlace } from './module.ts';
 import { HELP } from './output/help.ts';
 import { outputTo } from './output/output.ts';
@@ -43,12 +45,15 @@ const COMMANDS: readonly ((program: Command) => void)[] = [
   registerCompletion,
 ];
 
+const seenHeights = seenHeightFiles(seenHeightsDirectory);
+
 /** A command must not fail because nobody reads its notes on stderr. */
 const ignore = (): void => {};
 
 /** Runs one command line and sets the exit code: 0 success, 1 failure, 2 wrong usage, 3 outcome unknown. */
 export async function main(args: readonly string[]): Promise<void> {
   process.stderr.off('error', ignore).on('error', ignore);
+  keepSightingsIn(seenHeights);
   // Look for --json before commander parses the arguments: it stops at the first mistake, which has to be reported as
   // JSON, too.
   const output = outputTo(process, args.slice(0, endOfOptions(args)).includes('--json'));
@@ -120,6 +125,9 @@ export function createProgram(): Command {
       new Option('--home <dir>', 'the directory of wallets, or of a node').env('QUORATE_HOME').default(HOME_DEFAULT),
     )
     .option('--linearizable', 'read only what a quorum of validators confirms to be up to date')
+    .addOption(
+      new Option('--allow-stale', 'read what a node has, even if it is behind or cut off').conflicts('linearizable'),
+    )
     .configureHelp(HELP)
     // `main` reports all errors in the same form.
     .configureOutput({ outputError() {} })

@@ -71,6 +71,8 @@ export interface ChainStatus {
   readonly time: string;
   /** The time that a block would get now. Compute `validUntil` from it: the local clock may be wrong. */
   readonly now: string;
+  /** false if the node knows that it is behind or cut off. */
+  readonly current: boolean;
   readonly syncing: boolean;
   readonly blocksBehind: number;
   /** The number of validators. */
@@ -1120,8 +1122,8 @@ export interface Methods {
   /** Returns the status of this node and of its ledger. */
   readonly chain_getStatus: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     ChainStatus
   >;
@@ -1136,8 +1138,8 @@ export interface Methods {
       full?: boolean;
       /** How long to wait, in ms. */
       timeoutMs?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     Block
   >;
@@ -1149,8 +1151,8 @@ export interface Methods {
     {
       from?: number;
       to?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<{ readonly id: Hash; readonly header: BlockHeader }>
   >;
@@ -1189,8 +1191,8 @@ export interface Methods {
   readonly tx_get: Method<
     {
       id: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     KnownTransaction
   >;
@@ -1198,8 +1200,8 @@ export interface Methods {
   readonly tx_simulate: Method<
     {
       tx: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     Receipt
   >;
@@ -1207,8 +1209,8 @@ export interface Methods {
   readonly tx_getProof: Method<
     {
       id: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     { readonly bundle: string }
   >;
@@ -1221,8 +1223,8 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     { readonly key: string; readonly value: string | null; readonly height: number }
   >;
@@ -1230,8 +1232,8 @@ export interface Methods {
   readonly state_list: Method<
     {
       prefix?: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<{ readonly key: string; readonly value: string }> & {
       /** The block after which the entries were read. */
@@ -1250,8 +1252,8 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     { readonly bundle: string; readonly height: number }
   >;
@@ -1259,8 +1261,8 @@ export interface Methods {
   readonly account_get: Method<
     {
       address: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     AccountState
   >;
@@ -1277,8 +1279,8 @@ export interface Methods {
       until?: string;
       /** The last block to include. */
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     AccountHistory
   >;
@@ -1289,16 +1291,16 @@ export interface Methods {
   readonly token_get: Method<
     {
       token: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     TokenState
   >;
   /** Lists all tokens in the order of their symbols. */
   readonly token_list: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<TokenState>
   >;
@@ -1306,8 +1308,8 @@ export interface Methods {
   readonly token_listHolders: Method<
     {
       token: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<TokenHolder>
   >;
@@ -1315,8 +1317,8 @@ export interface Methods {
   readonly token_listTransfers: Method<
     {
       token: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<TokenTransfer> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
@@ -1332,8 +1334,8 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     KeyValue & { readonly height: number }
   >;
@@ -1346,8 +1348,8 @@ export interface Methods {
       prefix?: string;
       expired?: boolean;
       after?: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<KeyValue>
   >;
@@ -1364,8 +1366,8 @@ export interface Methods {
       until?: string;
       /** The last block to include. */
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<KeyChange> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
@@ -1376,8 +1378,8 @@ export interface Methods {
   readonly deal_get: Method<
     {
       deal: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     DealState
   >;
@@ -1385,16 +1387,16 @@ export interface Methods {
   readonly deal_list: Method<
     {
       address: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<DealState>
   >;
   /** Lists the other ledgers whose proofs this ledger trusts, or has trusted. */
   readonly deal_listLedgers: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<TrustedLedger>
   >;
@@ -1402,8 +1404,8 @@ export interface Methods {
   readonly validator_list: Method<
     {
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<ValidatorState> & { readonly height: number; readonly totalPower: number }
   >;
@@ -1413,8 +1415,8 @@ export interface Methods {
    */
   readonly validator_listProposals: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<ProposalState>
   >;
@@ -1425,8 +1427,8 @@ export interface Methods {
   readonly validator_getActivity: Method<
     {
       blocks?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     {
       readonly blocks: readonly { readonly height: number; readonly time: string; readonly transactions: number }[];
@@ -1436,8 +1438,8 @@ export interface Methods {
   /** Lists every declared validator with what is staked on it, including those without voting power. */
   readonly staking_list: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<StakeState>
   >;
@@ -1448,8 +1450,8 @@ export interface Methods {
   readonly staking_listBonds: Method<
     {
       address: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<BondState>
   >;
@@ -1461,8 +1463,8 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<MemberState>
   >;
@@ -1470,8 +1472,8 @@ export interface Methods {
   readonly member_listAccounts: Method<
     {
       member: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<AccountRecord & { readonly address: Address }>
   >;
@@ -1479,16 +1481,16 @@ export interface Methods {
   readonly member_listPrefixes: Method<
     {
       member: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<string>
   >;
   /** Lists the nodes that may connect to the network, in the order of their keys. */
   readonly member_listNodes: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<RegisteredNode>
   >;
@@ -1499,8 +1501,8 @@ export interface Methods {
   readonly supply_getItem: Method<
     {
       epc: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     ItemState | LotState
   >;
@@ -1513,8 +1515,8 @@ export interface Methods {
     {
       epc: string;
       includeContainers?: boolean;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<SupplyEvent>
   >;
@@ -1526,8 +1528,8 @@ export interface Methods {
     {
       epc: string;
       direction: 'upstream' | 'downstream';
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<TraceStep>
   >;
@@ -1538,8 +1540,8 @@ export interface Methods {
   readonly supply_recall: Method<
     {
       epc: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<RecallStep>
   >;
@@ -1551,8 +1553,8 @@ export interface Methods {
   readonly supply_getRecalls: Method<
     {
       epc: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<Recall>
   >;
@@ -1560,8 +1562,8 @@ export interface Methods {
   readonly supply_checkRecalls: Method<
     {
       epcs: readonly string[];
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     readonly (
       | 'none'
@@ -1588,8 +1590,8 @@ export interface Methods {
       addressee?: string;
       container?: string;
       includeRecalls?: boolean;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<StockLine>
   >;
@@ -1601,8 +1603,8 @@ export interface Methods {
     {
       number: string;
       exact?: boolean;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<string>
   >;
@@ -1613,8 +1615,8 @@ export interface Methods {
   readonly supply_findItems: Method<
     {
       number: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<string>
   >;
@@ -1652,8 +1654,8 @@ export interface Methods {
       readPoint?: string;
       /** Exactly this place in that field. */
       bizLocation?: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<FoundEvent> & { readonly oldestHeight: number }
   >;
@@ -1664,8 +1666,8 @@ export interface Methods {
   readonly supply_listConflicts: Method<
     {
       member?: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<SupplyConflict>
   >;
@@ -1674,8 +1676,8 @@ export interface Methods {
     {
       ids: readonly string[];
       namesOnly?: boolean;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     readonly MasterData[]
   >;
@@ -1687,8 +1689,8 @@ export interface Methods {
   readonly supply_findByName: Method<
     {
       name: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<NameMatch>
   >;
@@ -1696,8 +1698,8 @@ export interface Methods {
   readonly evm_getAddress: Method<
     {
       address: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     {
       readonly address: string;
@@ -1717,8 +1719,8 @@ export interface Methods {
   /** Lists the deployed contracts, in the order of their addresses. */
   readonly evm_listContracts: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<{ readonly address: string; readonly codeHash: string }>
   >;
@@ -1792,8 +1794,8 @@ export interface Methods {
     {
       address: string;
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     {
       readonly logs: readonly EvmLog[];
@@ -1848,8 +1850,8 @@ export interface Methods {
   readonly collection_get: Method<
     {
       name: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     Collection & {
       readonly changes: readonly {
@@ -1869,8 +1871,8 @@ export interface Methods {
   /** Lists the collections. */
   readonly collection_list: Method<
     {
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<Collection>
   >;
@@ -1993,8 +1995,8 @@ export interface Methods {
       until?: string;
       /** The last block to include. */
       height?: number;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<{ readonly transaction: TransactionId; readonly tenures: readonly LockTenure[] }> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
@@ -2005,8 +2007,8 @@ export interface Methods {
   readonly commit_get: Method<
     {
       id: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     },
     DistributedTransaction
   >;
@@ -2014,8 +2016,8 @@ export interface Methods {
   readonly commit_list: Method<
     {
       address: string;
-      /** `linearizable`: the answer covers all that was final anywhere when the call began. */
-      consistency?: 'local' | 'linearizable';
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<DistributedTransaction>
   >;

@@ -137,12 +137,15 @@ export const ERRORS = {
     hint: 'wait until the status of the node says that syncing is false, or ask another node',
   },
 
+  NOT_CURRENT: {
+    number: -32008,
+    status: 503,
+    hint: 'try again, or ask another node; to read its old state, give a height, consistency "local" or --allow-stale',
+  },
   NO_READ_QUORUM: {
     number: -32008,
     status: 503,
-    hint:
-      'try again, or ask a node that is connected to enough validators; without consistency, this one answers with ' +
-      'what it has',
+    hint: 'try again, or ask a node that is connected to enough validators',
   },
   NOT_LINEARIZABLE: {
     number: -32602,

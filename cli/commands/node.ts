@@ -13,6 +13,7 @@ import { createKey, createValidatorKey } from '../../node/home/keys.ts';
 import { administeredNode } from '../auth/own-node.ts';
 import { type Context, contextOf } from '../context.ts';
 import { readTextBytes } from '../input/input-files.ts';
+import { nodesAt } from '../ledger/nodes.ts';
 import { createDirectory } from '../network/new-directory.ts';
 import { acquirePidFile, checkNotRunning, listeningText } from '../network/process.ts';
 import { paragraph } from '../output/help.ts';
@@ -55,7 +56,8 @@ export function registerNode(program: Command): void {
     .description('show the identity, status and peers of a node')
     .addHelpText('after', '\nExample:\n  quorate node status --rpc http://127.0.0.1:7401')
     .action(async (_options, command: Command) => {
-      const { rpc, output } = contextOf(command);
+      const { urls, output } = contextOf(command);
+      const { rpc } = nodesAt(urls, 'local');
       const status = unwrap(await rpc.call('chain_getStatus', {}));
       const info = unwrap(await rpc.call('node_getInfo', {}));
       const peers = unwrap(await everyItem(rpc, 'node_getPeers', {}));

@@ -1,11 +1,13 @@
 /** The nodes of a ledger that a command can call. */
 
+import type { ChainStatus } from '../../client/api.ts';
 import type { Consistency } from '../../client/rpc/consistency.ts';
 import { RETRY_INTERVAL_MS } from '../../client/rpc/failover.ts';
 import { withoutPassword } from '../../client/rpc/node-url.ts';
-import { RETRY_TIMEOUT_MS, type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
+import { RETRY_TIMEOUT_MS, type Rpc, readingLocally, rpcClient } from '../../client/rpc/rpc.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
+import type { Output } from '../output/output.ts';
 
 export interface Nodes {
   /**
@@ -33,13 +35,30 @@ export const nodesAt = (urls: readonly string[], consistency?: Consistency): Nod
  * behind for longer than {@link RETRY_TIMEOUT_MS}, and UNREACHABLE if none answers.
  */
 export async function selectSynced<T extends Nodes>(nodes: T): Promise<T> {
+  return (await findSynced(nodes)).nodes;
+}
+
+/**
+ * Like {@link selectSynced}, for a command that sends a transaction. That can wait on a node which is cut off, and the
+ * ledger checks it in any case. So such a node may answer what is needed to build it.
+ */
+export async function selectForSending<T extends Nodes & { readonly output: Output }>(given: T): Promise<T> {
+  const { nodes, isCutOff } = await findSynced(given);
+  if (nodes.consistency !== undefined) return nodes;
+  if (isCutOff)
+    nodes.output.warn('warning: the node is cut off from its network, so this command relies on its last known state');
+  return { ...nodes, rpc: readingLocally(nodes.rpc) };
+}
+
+async function findSynced<T extends Nodes>(nodes: T): Promise<{ readonly nodes: T; readonly isCutOff: boolean }> {
   const { urls, rpc } = nodes;
   for (const began = performance.now(); ; await pause(RETRY_INTERVAL_MS)) {
-    const lag = unwrap(await lagOf(rpc));
-    if (lag === null) return nodes;
-    const lags = await Promise.all(urls.map(url => lagOf(rpcClient({ urls: [url], retryTimeoutMs: 0 }))));
-    const current = urls.filter((_, i) => lags[i]!.ok && lags[i]!.value === null);
-    if (current.length > 0) return { ...nodes, ...nodesAt(current, nodes.consistency) };
+    const status = unwrap(await rpc.call('chain_getStatus', {}));
+    const lag = unwrap(await lagOf(rpc, status));
+    if (lag === null) return { nodes, isCutOff: status.current === false && status.blocksBehind === 0 };
+    const areSynced = await Promise.all(urls.map(isSynced));
+    const current = urls.filter((_, i) => areSynced[i]);
+    if (current.length > 0) return { nodes: { ...nodes, ...nodesAt(current, nodes.consistency) }, isCutOff: false };
     if (performance.now() - began < RETRY_TIMEOUT_MS) continue;
     throw new FaultError({
       code: 'SYNCING',
@@ -49,11 +68,16 @@ export async function selectSynced<T extends Nodes>(nodes: T): Promise<T> {
   }
 }
 
-/** Returns why a node may not know the present state of the ledger; null if it does. */
-async function lagOf(rpc: Rpc): Promise<Result<string | null, Fault>> {
+async function isSynced(url: string): Promise<boolean> {
+  const rpc = rpcClient({ urls: [url], retryTimeoutMs: 0 });
   const status = await rpc.call('chain_getStatus', {});
-  if (!status.ok) return status;
-  const { syncing, blocksBehind, height, validators } = status.value;
+  const lag = status.ok ? await lagOf(rpc, status.value) : status;
+  return lag.ok && lag.value === null;
+}
+
+/** Returns why a node may not know the present state of the ledger; null if it does. */
+async function lagOf(rpc: Rpc, status: ChainStatus): Promise<Result<string | null, Fault>> {
+  const { syncing, blocksBehind, height, validators } = status;
   if (syncing) return ok(`${blocksBehind} blocks behind`);
   if (height !== 0 || validators === 1) return ok(null);
   // A node without data learns only from its peers whether there are blocks to fetch.
@@ -67,7 +91,7 @@ export const unlessDown = (rpc: Rpc): Rpc => ({
   ...rpc,
   async call(method, params, options) {
     const answer = await rpc.call(method, params, { ...options, retryTimeoutMs: 0 });
-    const isBusy = !answer.ok && ['BUSY', 'RATE_LIMITED'].includes(answer.error.code);
+    const isBusy = !answer.ok && ['BUSY', 'RATE_LIMITED', 'NOT_CURRENT'].includes(answer.error.code);
     return isBusy ? rpc.call(method, params, options) : answer;
   },
 });

@@ -29,7 +29,7 @@ import { PASSPHRASE_OPTION, type PassphraseOptions } from '../wallet/passphrase.
 import { openWallet, readWallet } from '../wallet/store.ts';
 import { AttemptFiles } from './attempt-files.ts';
 import { type ChainInfo, chainInfoFromGenesis, chainInfoFromNode, wrongChain } from './chain-info.ts';
-import { selectSynced } from './nodes.ts';
+import { selectForSending } from './nodes.ts';
 import { refusalOf, senderRefusal, unknownSenderRefusal } from './refusal.ts';
 
 /** Options of a command that sends transactions. */
@@ -123,7 +123,7 @@ export async function prepareSend(
   options: SendOptions,
 ): Promise<{ context: Context; chainInfo: ChainInfo }> {
   const { genesis, validFor = 0 } = options;
-  const context = isWithoutNode(options) ? given : await selectSynced(given);
+  const context = isWithoutNode(options) ? given : await selectForSending(given);
   const known = genesis === undefined ? null : chainInfoFromGenesis(genesis);
   const chainInfo = known && isWithoutNode(options) ? known : await chainInfoFromNode(context.rpc, known);
   const { offlineWindowMs } = chainInfo.limits;

@@ -1,7 +1,7 @@
 /** Finds the symbols and decimals with which amounts are shown. */
 
 import { fetchEntry } from '../../client/reading/state-reader.ts';
-import type { Rpc } from '../../client/rpc/rpc.ts';
+import { type Rpc, readingLocally } from '../../client/rpc/rpc.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { stakingParams } from '../../ledger/modules/staking/params.ts';
 
@@ -21,7 +21,9 @@ export type UnitOf = (token: string | null, ledger?: unknown) => Promise<Unit | 
  * Finds units through a node, and remembers them. If the node does not answer, amounts appear in base units: a command
  * never fails because of this.
  */
-export function unitsOfNode(rpc: Rpc): UnitOf {
+export function unitsOfNode(given: Rpc): UnitOf {
+  // Units never change.
+  const rpc = readingLocally(given);
   const unitOf = remembered(async (token: string | null): Promise<Unit | null> => {
     const symbol = token ?? (await fetchEntry(rpc, stakingParams).catch(() => null))?.token;
     const known = symbol === undefined ? null : await rpc.call('token_get', { token: symbol });

@@ -11,7 +11,7 @@ export interface FinalHeights {
   readonly hasCaughtUp: boolean;
 }
 
-/** Without a valid header, the answer counts as current. */
+/** Without a valid header, an answer cannot be seen to be old, nor to cover any height. */
 export function parseFinalHeight(header: string | null): FinalHeights {
   const [, received, answered, mark] = /^(\d{1,15}) (\d{1,15})(?: (not-ready|caught-up))?$/.exec(header ?? '') ?? [];
   return {

@@ -7,6 +7,7 @@ import http, { type IncomingMessage, type RequestOptions } from 'node:http';
 import { setImmediate } from 'node:timers/promises';
 import {
   FINAL_HEIGHT_HEADER,
+  GENESIS_HEADER,
   headersFor,
   type Post,
   postTo as postByFetch,
@@ -69,7 +70,8 @@ function send(url: URL, options: RequestOptions, body: string, signal: AbortSign
         // A server that answers early may never read the rest.
         if (!request.writableFinished) request.destroy();
         const finalHeight = response.headers[FINAL_HEIGHT_HEADER]?.toString() ?? null;
-        resolve({ status, finalHeight, json: tryParseJson(decoder.decode(Buffer.concat(chunks))) });
+        const genesisId = response.headers[GENESIS_HEADER]?.toString() ?? null;
+        resolve({ status, finalHeight, genesisId, json: tryParseJson(decoder.decode(Buffer.concat(chunks))) });
       });
       if (REDIRECTS.includes(status)) fail(new Error('unexpected redirect'));
     }

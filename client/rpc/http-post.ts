@@ -9,6 +9,7 @@ export const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 export const TOO_LARGE = `an answer of more than ${RESPONSE_BYTES_MAX} bytes`;
 
 export const FINAL_HEIGHT_HEADER = 'quorate-final-height';
+export const GENESIS_HEADER = 'quorate-genesis';
 
 export const headersFor = (node: NodeUrl) => ({ 'content-type': 'application/json', ...node.headers });
 
@@ -16,6 +17,8 @@ export interface Reply {
   readonly status: number;
   /** The header `Quorate-Final-Height` (docs/rpc.md). */
   readonly finalHeight: string | null;
+  /** The header `Quorate-Genesis`: the network that the height belongs to. */
+  readonly genesisId: string | null;
   /** The body; undefined if it is not JSON. */
   readonly json: unknown;
 }
@@ -28,7 +31,8 @@ export function postTo(node: NodeUrl, fetch = globalThis.fetch): Post {
     const headers = { ...headersFor(node), ...(node.authToken !== undefined && (await credentialsOf(node))) };
     const response = await fetch(node.url, { method: 'POST', headers, body, redirect: 'error', signal });
     const json = tryParseJson(await readText(response));
-    return { status: response.status, finalHeight: response.headers.get(FINAL_HEIGHT_HEADER), json };
+    const finalHeight = response.headers.get(FINAL_HEIGHT_HEADER);
+    return { status: response.status, finalHeight, genesisId: response.headers.get(GENESIS_HEADER), json };
   };
 }
 

@@ -2,9 +2,11 @@
 
 import { postTo } from '#http-post';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import type { Height } from '../../ledger/types/ids.ts';
 import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { ErrorObject, MethodName, Methods } from '../api.ts';
 import { type Batcher, batchText, callText, createBatcher, responsesIn, unnumberedCall } from './call-batcher.ts';
+import { staysTrue, subjectOf } from './consistency.ts';
 import type { Post, Reply } from './http-post.ts';
 import { badAnswerFault, faultOf } from './node-faults.ts';
 import { isPrivateMethod, type NodeUrl } from './node-url.ts';
@@ -65,6 +67,8 @@ export interface Message<T> {
   /** `lane` is that of the message, or null to give it a request of its own. */
   send(node: Node, signal: AbortSignal, lane: Lane | null): Promise<Reply>;
   parse(url: string, json: unknown): Result<T, Fault>;
+  /** Whether no block after `finalHeight` can change the answer. */
+  staysTrue(answer: Result<T, Fault>, finalHeight: Height): boolean;
 }
 
 export function singleCall<M extends MethodName>(method: M, params: unknown): Message<Methods[M]['result']> {
@@ -74,6 +78,7 @@ export function singleCall<M extends MethodName>(method: M, params: unknown): Me
     lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null,
     send: ({ post, batchers }, signal, lane) => (lane ? batchers[lane](call, signal) : post(callText(call, 0), signal)),
     parse: (url, json) => resultOf(url, method, json),
+    staysTrue: (answer, finalHeight) => staysTrue(subjectOf(method, objectOf(params)), finalHeight, answer),
   };
 }
 
@@ -93,6 +98,9 @@ export function batchCall<M extends MethodName>(
       const isRefused = !Array.isArray(json) && first?.ok === false;
       return isRefused ? first : ok(results);
     },
+    staysTrue: (answers, finalHeight) =>
+      !answers.ok ||
+      answers.value.every((answer, i) => staysTrue(subjectOf(method, objectOf(params[i])), finalHeight, answer)),
   };
 }
 

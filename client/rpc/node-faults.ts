@@ -90,7 +90,14 @@ export function accessFault(url: string, status: number): Fault | null {
 }
 
 /** Errors that concern only this node or this moment: the same call may succeed on another node, or later. */
-const TRANSIENT_CODES: readonly string[] = ['BUSY', 'SYNCING', 'RATE_LIMITED', 'UNREACHABLE', 'BAD_ANSWER'];
+const TRANSIENT_CODES: readonly string[] = [
+  'BUSY',
+  'SYNCING',
+  'NOT_CURRENT',
+  'RATE_LIMITED',
+  'UNREACHABLE',
+  'BAD_ANSWER',
+];
 
 /** Whether the same call may succeed on another node, or later. */
 export const isTransient = ({ code, data }: Fault): boolean =>

@@ -3,7 +3,7 @@
  *
  * Every call can safely be repeated, including `tx_submit` of the same bytes. So if a node does not answer, or is
  * stale, the call goes to the next one. A client that has once seen that something is final therefore finds it again,
- * whichever node answers.
+ * whichever node answers, or gets NOT_CURRENT.
  */
 
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
@@ -12,7 +12,8 @@ import type { MethodName, Methods } from '../api.ts';
 import { type Consistency, readsLedger } from './consistency.ts';
 import { createDeadline } from './deadline.ts';
 import { createFailover, type FailoverCall, isAnswer, retryDelayOf } from './failover.ts';
-import { type FinalHeights, parseFinalHeight } from './final-height.ts';
+import { createClientHeights, Freshness } from './freshness.ts';
+import type { Reply } from './http-post.ts';
 import { batchCall, type Lane, type Message, type Node, nodeAt, singleCall } from './messages.ts';
 import { accessFault, isNodeSpecific, isTransient, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { type AuthOptions, parseNodeUrls, tlsNeededFault } from './node-url.ts';
@@ -33,7 +34,10 @@ export interface RpcOptions extends AuthOptions {
    * asked once.
    */
   readonly retryTimeoutMs?: number;
-  /** Applies to every read of the ledger whose parameters do not name one; `local` by default. */
+  /**
+   * Applies to every read of the ledger whose parameters do not name one; `current` by default. With `local`, the client
+   * also disregards what other clients of this process have seen.
+   */
   readonly consistency?: Consistency | undefined;
   /** Whether simultaneous calls may share a request; true by default. Some proxies refuse JSON-RPC batches. */
   readonly shouldBatch?: boolean;
@@ -61,7 +65,7 @@ export interface CallOptions {
   readonly shouldSwitchNode?: boolean;
   /**
    * The answer must cover the blocks up to this height, such as the height of an event that a subscription has
-   * delivered. If no node gets there within two seconds, the newest answer counts.
+   * delivered. If no node gets there in time, the call returns NOT_CURRENT.
    */
   readonly minHeight?: Height;
   /** Called for each answer, used or not, with the height that it covers (0 if not said) and the node's URL. */
@@ -102,10 +106,10 @@ export const BATCH_CALLS_MAX = 1_000;
 /** Defaults of {@link RpcOptions}. */
 const TIMEOUT_MS = 10_000;
 export const RETRY_TIMEOUT_MS = 5_000;
-/** Delay before the nodes are tried again if all of them were stale. */
-const STALE_PAUSE_MS = 100;
-/** How long to look for a current answer once a node has given a stale one. */
+/** How long to look for a current answer once a node has given a stale one that may be returned. */
 const STALE_RETRY_MS_MAX = 2_000;
+/** How long nodes may stay below a height that was seen before the client doubts that height, and doubts it again. */
+const DOUBT_AFTER_MS = 500;
 
 /** Whether a node may have executed the call, and then failed or found no room for the result. */
 const mayHaveExecuted = ({ code, data }: Fault): boolean =>
@@ -127,7 +131,8 @@ export function rpcClient(options: RpcOptions): Rpc {
   const nodes = parseNodeUrls(options.urls, options.authToken).map(address => nodeAt(address, options.fetch));
   const inTurn = createTurns(shouldBatch, timeoutMs);
   const failOver = createFailover(nodes);
-  const client: ClientState = { timeoutMs, highestSeen: 0 };
+  const { consistency = 'current' } = options;
+  const heights = createClientHeights(consistency === 'local');
 
   async function tryNodes<T>(call: Call<T>, lane: Lane | null): Promise<Result<T, Fault>> {
     if (nodes.length === 0) return err(unreachableFault('no node', 'no address was given'));
@@ -143,49 +148,49 @@ export function rpcClient(options: RpcOptions): Rpc {
   async function callWithRetries<T>(message: Message<T>, callOptions: CallOptions): Promise<Result<T, Fault>> {
     let leftMs = callOptions.retryTimeoutMs ?? retryTimeoutMs;
     const endsAt = performance.now() + (callOptions.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
-    const minHeight = Math.max(client.highestSeen, callOptions.minHeight ?? 0);
+    const freshness = new Freshness(heights, message, callOptions);
     const mayRetry = leftMs > 0;
     const call: Call<T> = {
       ...callOptions,
-      client,
+      timeoutMs,
       message,
       endsAt,
       mayRetry,
-      minHeight,
+      freshness,
       transient: null,
-      stale: new Map(),
     };
     let answer: Result<T, Fault> = err(NOT_SENT);
+    let doubtsAt = performance.now() + DOUBT_AFTER_MS;
+    /** Only once, or a faulty node could keep the call going by conceding one height at a time. */
+    let hasRefuted = false;
     for (;;) {
       const attempt = await inTurn(call, lane => tryNodes(call, lane));
       // Without another permit, the last fault of a node still tells the most.
       if (attempt !== null) answer = attempt.answer;
       if (answer.ok || isAnswer(answer)) return answer;
       const pauseMs = retryDelayOf(answer.error);
-      if (call.stale.size > 0) leftMs = Math.min(leftMs, STALE_RETRY_MS_MAX);
+      if (freshness.hasUsableAnswer) leftMs = Math.min(leftMs, STALE_RETRY_MS_MAX);
       // A node that accepts connections and never answers uses up most of the time by itself. The time that it was
       // asked to wait does not count.
       leftMs -= Math.max(0, (attempt?.ms ?? 0) - (callOptions.longPollMs ?? 0)) + pauseMs;
-      const awaitsAll = call.retryTimeoutMs !== undefined && call.stale.size === 0;
+      const awaitsAll = call.retryTimeoutMs !== undefined && !freshness.hasUsableAnswer;
       const reason = isTransient(answer.error) ? answer.error : awaitsAll ? call.transient : null;
-      if (reason === null || leftMs < 0 || performance.now() + pauseMs >= endsAt) {
-        const [newest] = [...call.stale.values()].sort((one, other) => other.received - one.received);
-        if (newest === undefined) return answer;
-        // No node that answers has reached the highest height seen. Either a node reported a wrong one, or the network
-        // was created again.
-        client.highestSeen = newest.answered;
-        return newest.answer;
+      const isOver = reason === null || leftMs < 0 || performance.now() + pauseMs >= endsAt;
+      if (!hasRefuted && freshness.hasStaleAnswer && (isOver || performance.now() >= doubtsAt)) {
+        const began = performance.now();
+        hasRefuted = await refuteSeenHeights(call);
+        if (hasRefuted) continue;
+        leftMs -= performance.now() - began;
+        doubtsAt = performance.now() + DOUBT_AFTER_MS;
       }
+      if (isOver) return freshness.settle() ?? answer;
       callOptions.onRetry?.(reason);
       await pause(pauseMs, callOptions.signal);
     }
   }
 
-  const { consistency = 'local' } = options;
   const complete = <P>(method: MethodName, params: P): P =>
-    consistency === 'local' || !readsLedger(method)
-      ? params
-      : { ...params, consistency: objectOf(params).consistency ?? consistency };
+    consistency === 'current' ? params : withConsistency(method, params, consistency);
   return {
     call: (method, params, callOptions = {}) =>
       callWithRetries(singleCall(method, complete(method, params)), callOptions),
@@ -206,13 +211,13 @@ async function send<T>(
   const { url } = node;
   if (node.isPlain && call.message.isPrivate) return err(tlsNeededFault(url, 'private values'));
   const leftMs = Math.max(0, call.endsAt - performance.now());
-  const limitMs = Math.ceil(Math.min(call.client.timeoutMs + (call.longPollMs ?? 0), leftMs));
+  const limitMs = Math.ceil(Math.min(call.timeoutMs + (call.longPollMs ?? 0), leftMs));
   const deadline = createDeadline(limitMs, cancelled, call.signal);
   try {
     const reply = await call.message.send(node, deadline.signal, lane);
     const answer = call.message.parse(url, reply.json);
     if (!answer.ok && mayHaveExecuted(answer.error)) call.onResponseLost?.();
-    if (answer.ok || answer.error.code !== 'BAD_ANSWER') return acceptIfCurrent(answer, node, reply.finalHeight, call);
+    if (answer.ok || answer.error.code !== 'BAD_ANSWER') return acceptIfCurrent(answer, node, reply, call);
     const refusal = accessFault(url, reply.status);
     if (refusal !== null) return err(refusal);
     // This may be a proxy's error page, and the node behind it may have executed the call.
@@ -229,29 +234,20 @@ async function send<T>(
   }
 }
 
-/**
- * Returns an answer that is current, and the fault {@link STALE} or {@link NOT_READY} for one that another node could
- * improve on. Such answers are kept in `call.stale`, in case no node has a better one.
- */
-function acceptIfCurrent<T>(
-  answer: Result<T, Fault>,
-  node: Node,
-  finalHeight: string | null,
-  call: Call<T>,
-): Result<T, Fault> {
-  const { received, answered, isReady, hasCaughtUp } = parseFinalHeight(finalHeight);
+function acceptIfCurrent<T>(answer: Result<T, Fault>, node: Node, reply: Reply, call: Call<T>): Result<T, Fault> {
   // NOT_FINAL_YET after a wait is an answer, even from a node that is stale. Whether to wait on another node is for
   // the caller to decide.
   if (!isAnswer(answer) || (!answer.ok && answer.error.code === 'NOT_FINAL_YET')) return answer;
-  call.onAnswer?.(Math.min(received, answered), node.url);
-  const isOld = received < call.minHeight || hasCaughtUp;
-  if (isReady && (!isOld || isPermanent(answer, call))) {
-    call.client.highestSeen = Math.max(call.client.highestSeen, answered);
-    return answer;
+  return call.freshness.judge(answer, node, reply);
+}
+
+async function refuteSeenHeights<T>({ freshness, timeoutMs, endsAt, signal }: Call<T>): Promise<boolean> {
+  const deadline = createDeadline(Math.ceil(Math.max(0, Math.min(timeoutMs, endsAt - performance.now()))), signal);
+  try {
+    return await freshness.refuteSeenHeights(deadline.signal);
+  } finally {
+    deadline.release();
   }
-  if (answer.ok) call.onResponseLost?.();
-  call.stale.set(node, { answer, received, answered });
-  return err(isOld ? STALE : NOT_READY);
 }
 
 async function callInBatches<M extends MethodName>(
@@ -315,26 +311,33 @@ export function withTimeLimit(rpc: Rpc, leftMs: () => number, signal?: AbortSign
   };
 }
 
-/** What the calls of one client share. */
-interface ClientState {
-  readonly timeoutMs: number;
-  /** The highest final height that any node has reported. */
-  highestSeen: Height;
-}
+/** Parameters that are given by position stay as they are. */
+const withConsistency = <P>(method: MethodName, params: P, consistency: Consistency): P =>
+  readsLedger(method) && !Array.isArray(params)
+    ? { ...params, consistency: objectOf(params).consistency ?? consistency }
+    : params;
+
+/**
+ * Returns a client that also gets answers from a node that is cut off, though none older than what it has seen. It is
+ * for values that never change, and for building transactions, which the ledger checks itself.
+ */
+export const readingLocally = (rpc: Rpc): Rpc => ({
+  call: (method, params, options) => rpc.call(method, withConsistency(method, params, 'local'), options),
+  callMany: (method, params, options) =>
+    rpc.callMany(
+      method,
+      params.map(each => withConsistency(method, each, 'local')),
+      options,
+    ),
+});
 
 /** A call while it is tried on one node after another. */
 interface Call<T> extends CallOptions, FailoverCall {
-  readonly client: ClientState;
+  readonly timeoutMs: number;
   readonly message: Message<T>;
-  /**
-   * The highest height that this client or its caller has seen before the call. An answer from a lower height may miss
-   * something that the caller already knows.
-   */
-  readonly minHeight: Height;
+  readonly freshness: Freshness<T>;
   /** From the latest attempt, the fault of a node that may serve the call later. */
   transient: Fault | null;
-  /** Answers of nodes that are stale or not ready. */
-  readonly stale: Map<Node, { readonly answer: Result<T, Fault> } & Pick<FinalHeights, 'received' | 'answered'>>;
 }
 
 /** The time limit of a call has passed before its turn. */
@@ -343,19 +346,6 @@ const NOT_SENT: Fault = {
   message: 'no node was asked in time, because too many other calls were waiting',
   hint: 'make fewer calls at a time, or allow them more time',
 };
-
-/** Internal reasons to try another node. No call returns them. */
-const STALE: Fault = {
-  code: 'STALE',
-  message: 'the nodes are behind',
-  hint: '',
-  data: { retryAfterMs: STALE_PAUSE_MS },
-};
-const NOT_READY: Fault = { code: 'NOT_READY', message: '', hint: '' };
-
-/** Whether later blocks cannot change an answer: it is what a long poll waited for, or the receipt of a transaction. */
-const isPermanent = <T>(answer: Result<T, Fault>, { longPollMs }: CallOptions): boolean =>
-  answer.ok ? longPollMs !== undefined : answer.error.code === 'DUPLICATE';
 
 /**
  * Browsers do not tell a page why a request failed. A node that refuses the page's origin looks like one that is down.

@@ -16,6 +16,7 @@ import {
 } from './node-faults.ts';
 import { type AuthOptions, credentialsOf, type NodeUrl, parseNodeUrls } from './node-url.ts';
 import { RETRY_TIMEOUT_MS } from './rpc.ts';
+import { behindFault, type SeenHeight, seenOf } from './seen-height.ts';
 import { pause } from './timer.ts';
 import { objectOf, tryParseJson } from './untrusted-json.ts';
 
@@ -76,7 +77,7 @@ const QUEUE_LENGTH_MAX = 8 * 1024 * 1024;
  * is missed or repeated, whichever of the nodes at `urls` delivers it. `urls` must not be empty.
  *
  * Throws a {@link FaultError}: BAD_URL; OTHER_NETWORK if a node belongs to another network; PRUNED if no node has
- * blocks that old; UNREACHABLE if no node has answered for `retryTimeoutMs`; or the error with which a node refused the
+ * blocks that old; NOT_CURRENT if there is no `from` and all nodes are behind; UNREACHABLE if no node has answered for `retryTimeoutMs`; or the error with which a node refused the
  * subscription. Throws the reason of `signal` when that is aborted.
  *
  * In Node, the connection to a frozen node keeps the process alive until the node closes it. Call `process.exit` if the
@@ -154,6 +155,7 @@ async function* listen<T extends keyof Topics>(
   let queuedLength = 0;
   let end: Fault | null | undefined;
   let hasConnectionError = false;
+  let seen: SeenHeight | undefined;
   let wake = (): void => {};
   let idleTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -209,10 +211,16 @@ async function* listen<T extends keyof Topics>(
         return fault.code === 'AUTH_TOKEN_EXPIRED' ? null : fault;
       }
       if (id === 'chain_getStatus') {
-        const { genesisId } = objectOf(result);
+        const { genesisId, finalHeight } = objectOf(result);
         if (typeof genesisId !== 'string') return badAnswerFault(url);
         progress.genesisId ??= genesisId;
         if (genesisId !== progress.genesisId) return otherNetworkFault(url, progress.genesisId, genesisId);
+        seen = seenOf(genesisId);
+        // The next block of a node that is behind would bring old items as if they were new.
+        if (progress.next === undefined && Number(finalHeight) < seen.height) {
+          await seen.verifyWith(postTo(node), AbortSignal.timeout(FIRST_RESPONSE_MS));
+          if (Number(finalHeight) < seen.height) return behindFault(url, Number(finalHeight), seen.height);
+        }
         const from = progress.next === undefined ? {} : { from: progress.next };
         send('subscribe', { topic, filter, ...from } satisfies SocketMethods['subscribe']['params']);
         continue;
@@ -224,6 +232,7 @@ async function* listen<T extends keyof Topics>(
       if (item === undefined && objectOf(params).ready === false)
         return unreachableFault(url, 'it is cut off from its network');
       if (params !== undefined) progress.faults.length = 0;
+      if (item !== undefined) seen?.note(heightOf(item));
       if (item !== undefined) yield { item: item as Topics[T], next };
       else if (params !== undefined) onCursor?.(next);
     }
@@ -234,6 +243,9 @@ async function* listen<T extends keyof Topics>(
     socket.close();
   }
 }
+
+/** The height of a block is in its header, that of any other item in the item itself. */
+const heightOf = (item: unknown): number => Number(objectOf(objectOf(item).header ?? item).height);
 
 /** Finds out whether access was denied. A refused WebSocket gives no reason, but an ordinary request does. */
 async function accessFaultOf(url: string, headers: NodeUrl['headers']): Promise<Fault | null> {

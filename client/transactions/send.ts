@@ -5,7 +5,7 @@ import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../api.ts';
-import { type Rpc, withTimeLimit } from '../rpc/rpc.ts';
+import { type Rpc, readingLocally, withTimeLimit } from '../rpc/rpc.ts';
 import { type AttemptStore, NO_ATTEMPTS } from './attempts.ts';
 import { refusalFault } from './refusals.ts';
 import { OUTCOME_GRACE_MS, type SubmitOptions } from './submit.ts';
@@ -46,7 +46,10 @@ export async function sendTransaction(
   const leftMs = () => Math.max(0, deadline - performance.now());
   const limited = withTimeLimit(rpc, leftMs, options.signal);
   // A refused transaction stays on the ledger, so do not send what was already done.
-  const [status, earlier] = await Promise.all([limited.call('chain_getStatus', {}), findEarlier(limited, null)]);
+  const [status, earlier] = await Promise.all([
+    limited.call('chain_getStatus', {}),
+    findEarlier(readingLocally(limited), null),
+  ]);
   if (earlier !== null) return earlier;
   if (!status.ok) return status;
   const ledger = { now: status.value.now, chainId: (chainId ?? status.value.chainId) as ChainId };

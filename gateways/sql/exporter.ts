@@ -113,7 +113,8 @@ async function fetchFinalHeight(rpc: Rpc, genesisId: string, options: CallOption
       hint: 'give --rpc and --genesis of the same network',
     });
   unwrap(checkRulesKnown(status.rulesVersion, RULES_VERSION_MAX));
-  return status.finalHeight;
+  // A node that is behind or cut off tells its status, but not its newest block.
+  return unwrap(await rpc.call('chain_getBlock', {}, options)).header.height;
 }
 
 async function checkHistory(rpc: Rpc, options: CallOptions): Promise<void> {

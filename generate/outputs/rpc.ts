@@ -164,7 +164,7 @@ const indexPage = (): string =>
 const errorsPage = (): string =>
   page('Errors', 'node/errors.ts', [
     '`error.data` always has `code`, a word that never changes and that programs should use, and `hint`, which says ' +
-      'what to do next. Any method can return those about the request itself, the rate limit, or a fault of the node.',
+      'what to do next. Any method can return those about the request itself, the rate limit, or a fault of the node, and a read `NOT_CURRENT`.',
     'If a transaction is recorded but a rule refuses one of its operations, that is no error of a call: the code ' +
       'is in ' +
       `its receipt, and [the module](${MODULES_PAGE}) explains it. An error whose code is not in this table is ` +

@@ -42,7 +42,7 @@ const FAREWELL_MS = 20;
 
 export interface Agreement {
   readonly network: Network;
-  readonly membership: Pick<Membership, 'members' | 'reachedValidators'>;
+  readonly membership: Pick<Membership, 'members' | 'reachedValidators' | 'knownValidators'>;
   /** null if the engine makes no certificates. */
   readonly readIndex: ReadIndex | null;
   /** null unless this node is one of a standby pair. */

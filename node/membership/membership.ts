@@ -54,7 +54,9 @@ export interface Membership {
    * within a period, even if this node is slow itself.
    */
   reachedValidators(promptly?: boolean): ReadonlySet<NodeId>;
-  /** Checks some of these now, out of turn. */
+  /** The validators that this node has heard of, whether they still answer or not. */
+  knownValidators(): ReadonlySet<NodeId>;
+  /** Checks some of those that answer now, out of turn. */
   probeValidators(): void;
   members(): readonly MemberRecord[];
 }
@@ -157,6 +159,8 @@ export function createMembership(ports: MembershipPorts): Membership {
         ...reached().flatMap(([node, validator]) => (promptly && swim.isLate(node) ? [] : validator)),
         ...network.peers().flatMap(({ hello, hasMembership }) => (hasMembership ? [] : (hello.validator?.key ?? []))),
       ]),
+    knownValidators: () =>
+      new Set([...swim.members.values()].flatMap(({ signed }) => signed?.statement.validator?.key ?? [])),
     probeValidators: () => post({ type: 'probe', nodes: reached().map(([node]) => node) }),
     members() {
       const peers = new Map(network.peers().map(peer => [peer.key, peer]));

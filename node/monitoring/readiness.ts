@@ -105,6 +105,8 @@ export interface ReadinessInput extends Pick<Status, 'voting' | 'votesFrom' | 'a
   readonly peers: readonly (NodeId | null)[];
   /** The validators that answer, directly or through other nodes. */
   readonly reached: ReadonlySet<NodeId>;
+  /** The validators that this node has heard of since it started. */
+  known(): ReadonlySet<NodeId>;
   /** Time since the last block, at most since the node started. */
   readonly idleMs: Millis;
   /** How long a block has been overdue. */
@@ -135,16 +137,15 @@ export const forkReasonOf = ({ phase, forkReason }: Pick<ReadinessInput, 'phase'
 /**
  * Returns why a node does not do its part; null if it does. A validator has to vote and to reach enough
  * others for a quorum, and blocks have to become final. Observers, validators that are not in the set yet, and miners
- * that are not alone have to be connected to any other node.
+ * that are not alone have to be in touch with the network.
  */
 function inactiveReason(input: ReadinessInput): UnreadyReason | null {
   const { self, validators, rule, peers, idleMs } = input;
   const forkReason = forkReasonOf(input);
   if (forkReason !== null) return reason('FORKED', forkReason);
   const decides = self !== null && validators.some(({ key }) => key === self);
-  if (!decides || (rule === null && validators.length > 1))
-    return peers.length > 0 ? null : reason('NO_PEERS', 'connected to no other node; quorate doctor says why');
   const connected = new Set<NodeId | null>([self, ...peers, ...input.reached]);
+  if (!decides || (rule === null && validators.length > 1)) return isolationReason(input, connected);
   const power = powerOf(validators, key => connected.has(key));
   const quorum = rule?.quorum(totalPower(validators)) ?? 0;
   if (power < quorum)
@@ -162,6 +163,24 @@ function inactiveReason(input: ReadinessInput): UnreadyReason | null {
     'NO_PROGRESS',
     'no block becomes final, though enough validators are connected' +
       (silent === '' ? '' : `: nothing arrives from ${silent}; ask their operators what /health/ready says there`),
+  );
+}
+
+/**
+ * Returns why a node that does not vote may not hear of new blocks. It need not have heard of every validator yet, so
+ * it only counts those as lost that have fallen silent.
+ */
+function isolationReason(input: ReadinessInput, connected: ReadonlySet<NodeId | null>): UnreadyReason | null {
+  const { validators, rule, peers } = input;
+  if (peers.length === 0) return reason('NO_PEERS', 'connected to no other node; quorate doctor says why');
+  if (rule === null) return null;
+  const known = input.known();
+  const reachesAny = validators.some(({ key }) => connected.has(key));
+  const isLost = (key: NodeId): boolean => !connected.has(key) && (known.has(key) || !reachesAny);
+  if (powerOf(validators, key => !isLost(key)) >= rule.quorum(totalPower(validators))) return null;
+  return reason(
+    'NO_QUORUM',
+    `reaches fewer validators than a block needs; check the network and these validators: ${namesOf(input, isLost)}`,
   );
 }
 

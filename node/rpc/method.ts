@@ -96,6 +96,8 @@ export interface Method extends MethodDescription {
   readonly positions: readonly (readonly string[])[];
   readonly result: v.GenericSchema;
   readonly errors: readonly ErrorCode[];
+  /** The same method without the check that this node is up to date, for callers that warn of old state themselves. */
+  readonly local?: Method;
   /** Checks the scope and the parameters of a call, then runs the handler. */
   call(params: Params, context: CallContext): Awaitable<Result<unknown, Fault>>;
 }

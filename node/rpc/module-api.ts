@@ -4,6 +4,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
+import type { Lag } from '../read-index/lag.ts';
 import type { Service, ServicePorts } from '../services.ts';
 import type { StateIndex } from '../state/ordered/state-index.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
@@ -49,6 +50,8 @@ export interface ModuleMethodPorts extends ModulePorts {
 }
 
 export interface RoutePorts extends ModulePorts, Pick<Reporter, 'recordCall'> {
+  /** A route that answers about the present has to ask it first. */
+  readonly lag: Lag;
   /** The caller of a request, its quota and its cancellation. */
   contextOf(request: FastifyRequest, reply: FastifyReply): CallContext;
   /** Call it when a request arrives, and its result for the header `Quorate-Final-Height` of the answer. */

@@ -99,7 +99,8 @@ function serve(store: Store, { genesis }: BenchNetwork, last: Awaited<ReturnType
     scheduler,
   };
   const app = fastify();
-  serveEpcis(app, { chain, state, contextOf: () => context, beginHeader: () => () => '0', recordCall() {} });
+  const lag = { isCurrent: () => true, awaitCurrent: async () => null };
+  serveEpcis(app, { chain, state, lag, contextOf: () => context, beginHeader: () => () => '0', recordCall() {} });
   return app;
 }
 

@@ -313,6 +313,22 @@ it('payments are proved from genesis even after the validators changed', async (
   }
 });
 
+it('a signed message counts only with the key that controls the account now', async () => {
+  const first = await send<{ publicKey: string }>('wallet', 'create', 'robbed');
+  const second = await send<{ publicKey: string }>('wallet', 'create', 'renewed');
+  await send('members', 'add-account', 'org1', '--key', first.publicKey, '--roles', 'submit', '--wallet', 'org1');
+  async function verification(signer: string): Promise<string[]> {
+    const { signature } = await send<{ signature: string }>('wallet', 'sign', signer, '--message', 'pay me');
+    return ['wallet', 'verify', 'robbed', '--message', 'pay me', '--signature', signature];
+  }
+  const byFirst = await verification('robbed');
+  const bySecond = await verification('renewed');
+  expect(await run(...byFirst)).toMatchObject({ valid: true, checkedOnLedger: true });
+  await send('members', 'rotate-keys', '--key', second.publicKey, '--wallet', 'robbed');
+  expect(await expectRefusal([...byFirst, ...at()])).toBe('KEY_NOT_OF_ADDRESS');
+  expect(await run(...bySecond)).toMatchObject({ valid: true, publicKey: second.publicKey });
+});
+
 it('a payment submitted without a quorum is made once, after the quorum is back', async () => {
   const before = BigInt((await balanceOf('org2'))!);
   for (const home of network.homes.slice(2)) expect(await stopNode(home)).toBe('stopped');

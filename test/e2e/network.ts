@@ -95,7 +95,7 @@ export const isVoting = async (node: TestNode): Promise<boolean> =>
   (await callNode(node, 'node_getInfo', {})).consensus.voting;
 
 function testNode({ name, home, rpcUrl }: { name: string; home: string; rpcUrl: string }): TestNode {
-  const rpc = rpcClient({ urls: [rpcUrl], timeoutMs: 30_000, retryTimeoutMs: 0 });
+  const rpc = rpcClient({ urls: [rpcUrl], timeoutMs: 30_000, retryTimeoutMs: 0, consistency: 'local' });
   const keyPath = join(home, 'keys', 'validator.key');
   const validatorKey = existsSync(keyPath) ? publicKeyText(publicKeyOf(loadKey(keyPath))) : '';
   return { name, home, url: rpcUrl, rpc, validatorKey };

@@ -1,7 +1,8 @@
 /** Reads from the query interface of the nodes (modules/supply/API.md), from the first that is up to date. */
 import { parseFinalHeight } from '../../../client/rpc/final-height.ts';
-import { FINAL_HEIGHT_HEADER, readText } from '../../../client/rpc/http-post.ts';
+import { FINAL_HEIGHT_HEADER, GENESIS_HEADER, postTo, readText } from '../../../client/rpc/http-post.ts';
 import { type NodeUrl, parseNodeUrls } from '../../../client/rpc/node-url.ts';
+import { SeenHeight, seenOf } from '../../../client/rpc/seen-height.ts';
 import { pause } from '../../../client/rpc/timer.ts';
 import { tryParseJson } from '../../../client/rpc/untrusted-json.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
@@ -70,9 +71,11 @@ interface Miss {
 export function createRepository(urls: readonly string[]): Repository {
   const nodes = parseNodeUrls(urls);
   let heightMin = 0;
+  let seen = new SeenHeight();
 
   async function ask(node: NodeUrl, target: string, { extensions = '', signal }: Reading): Promise<NodePage | Miss> {
     const needed = heightMin;
+    const seenBefore = seen.height;
     const response = await fetch(`${node.url.replace(/\/?$/, '/')}epcis/${target}`, {
       headers: { ...node.headers, 'gs1-extensions': extensions },
       redirect: 'error',
@@ -80,8 +83,12 @@ export function createRepository(urls: readonly string[]): Repository {
     });
     const { status, headers } = response;
     const text = await readText(response);
-    const { received, isReady } = parseFinalHeight(headers.get(FINAL_HEIGHT_HEADER));
+    const { received, answered, isReady } = parseFinalHeight(headers.get(FINAL_HEIGHT_HEADER));
     if (received < needed) return { reason: 'is behind', isBrief: true };
+    if (received < seenBefore && !(await seen.verifyWith(postTo(node), AbortSignal.timeout(ANSWER_MS))))
+      return { reason: 'is behind', isBrief: true };
+    if (headers.has(GENESIS_HEADER)) seen = seenOf(headers.get(GENESIS_HEADER));
+    seen.note(answered);
     // What is final stays so. But a node that has only begun would call an empty ledger complete.
     if (!isReady && needed === 0) return { reason: 'is not ready', isBrief: true };
     if (status === 200) {

@@ -37,6 +37,7 @@ export type ContextOf = (request: FastifyRequest, reply: FastifyReply) => CallCo
 export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: CallPorts, contextOf: ContextOf): void {
   const { chain, node, submitter } = ports;
   const { slices } = dispatcher;
+  const { genesisId } = chain.status();
   const beginHeader = finalHeightHeader(chain, node);
   // Small requests that arrive together pass each stage together, while its code is in the processor's caches (Larus
   // and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002). Waiting would stall the body of a large
@@ -63,7 +64,7 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
     const header = beginHeader();
     const { text, refused } = await respond(body.toString('utf8'), dispatcher, context);
     if (text === null) return reply.code(204).send();
-    reply.header('quorate-final-height', header());
+    reply.header('quorate-final-height', header()).header('quorate-genesis', genesisId);
     await endOfTurn();
     return refused && CODES_WITH_STATUS.includes(refused.code)
       ? sendError(reply, refused, text)

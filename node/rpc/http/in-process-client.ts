@@ -38,7 +38,14 @@ export function inProcessClient(sharedDispatcher: Dispatcher, context: CallConte
     if (limited) return err(limited);
     if (pendingCalls++ === 0) transactionBytes = 0;
     const method = dispatcher.methods.get(name)!;
-    const answer = await invokeMethod(method, params, dispatcher, context, name === 'tx_get' ? keep : ok);
+    // Each page says so itself if this node is not up to date.
+    const answer = await invokeMethod(
+      method.local ?? method,
+      params,
+      dispatcher,
+      context,
+      name === 'tx_get' ? keep : ok,
+    );
     pendingCalls--;
     return context.isCancelled ? never() : answer;
   }

@@ -11,6 +11,7 @@ import type { Fault } from '../../../ledger/types/errors.ts';
 import type { Guard } from '../../auth/guard.ts';
 import { guardRoutes, type Needs } from '../../auth/routes.ts';
 import { fault } from '../../errors.ts';
+import { watchLag } from '../../read-index/lag.ts';
 import { callerOf, trustProxies } from '../../scheduling/caller.ts';
 import { Quota } from '../../scheduling/quota.ts';
 import { noteShortStep, type Scheduler } from '../../scheduling/scheduler.ts';
@@ -45,7 +46,14 @@ const KEEP_ALIVE_MS = 30_000;
 const PIPELINED_BYTES = 2 * LARGE_BYTES;
 
 /** Headers that pages of other origins may read, in addition to those that browsers always expose. */
-const EXPOSED_HEADERS = ['Link', 'Quorate-Final-Height', 'Quorate-Recorded-Since', 'Retry-After', 'WWW-Authenticate'];
+const EXPOSED_HEADERS = [
+  'Link',
+  'Quorate-Final-Height',
+  'Quorate-Genesis',
+  'Quorate-Recorded-Since',
+  'Retry-After',
+  'WWW-Authenticate',
+];
 
 export interface ServerOptions extends AllowedOrigins, QuotaOptions {
   /** Where to listen. Port 0 picks a free one. */
@@ -198,9 +206,10 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
     serveWebSocket(sockets, { dispatcher, scheduler, guard, connectionsMax, quotaOf, signalOf, recordRefusal }),
   );
   const { chain, state, node } = ports;
-  const routePorts = { chain, state, contextOf, recordCall, beginHeader: finalHeightHeader(chain, node) };
+  const lag = watchLag(chain, node);
+  const routePorts = { chain, state, lag, contextOf, recordCall, beginHeader: finalHeightHeader(chain, node) };
   for (const { routes } of ports.modules) if (routes) app.register(async scope => routes(scope, routePorts));
-  app.register(async pages => servePages(pages, { ...ports, dispatcher }, contextOf));
+  app.register(async pages => servePages(pages, { ...ports, dispatcher, lag }, contextOf));
   return app;
 }
 

@@ -15,6 +15,7 @@ import { cookieToken, serveSignIn } from '../../auth/routes.ts';
 import { cancelled, fault } from '../../errors.ts';
 import { formatTimestamp } from '../../json.ts';
 import { PROTOCOL_VERSION } from '../../network/hello.ts';
+import type { Lag } from '../../read-index/lag.ts';
 import { VERSION } from '../../version.ts';
 import type { Dispatcher } from '../json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from '../method.ts';
@@ -30,6 +31,7 @@ export interface PagePorts {
   readonly dispatcher: Dispatcher;
   readonly chain: ChainReader;
   readonly node: NodeReader;
+  readonly lag: Lag;
   readonly guard: Guard;
   readonly genesisFile?: string;
 }
@@ -64,11 +66,12 @@ export function servePages(app: FastifyInstance, ports: PagePorts, contextOf: Co
 }
 
 function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: ContextOf): void {
-  const { dispatcher, chain, node } = ports;
+  const { dispatcher, chain, node, lag } = ports;
   const layoutOf = (address: string, { q = '' }: Query): PageLayout => {
     const { chainId, finalHeight, time } = chain.status();
     const asOf = formatTimestamp(chain.header(finalHeight)?.header.time ?? time);
-    return { chainId, version: VERSION, searchText: q, asOf, address, isReady: readiness(chain, node).ready };
+    const isReady = lag.isCurrent() && readiness(chain, node).ready;
+    return { chainId, version: VERSION, searchText: q, asOf, address, isReady };
   };
 
   const serve =
@@ -80,7 +83,7 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
       const isSignedIn = ports.guard.needsToken && cookieToken(request.raw) !== null;
       const layout = { ...layoutOf(request.url, query), isSignedIn };
       const handled = await handle(inProcessClient(dispatcher, context), query);
-      const answer = handled.ok ? await begin(handled.value, request, context) : handled;
+      const answer = handled.ok ? await begin(handled.value, request, context, lag) : handled;
       if (!answer.ok) beginError(reply, answer.error);
       const content = answer.ok ? answer.value : faultPage(answer.error);
       if (content.type === 'redirect') return reply.redirect(content.to);
@@ -114,8 +117,12 @@ async function begin(
   content: PageResponse,
   { method }: FastifyRequest,
   context: CallContext,
+  lag: Lag,
 ): Promise<Result<BegunResponse, Fault>> {
   if (content.type !== 'archive') return ok(content);
+  // Unlike a page, a spreadsheet has no place for a warning.
+  if (!lag.isCurrent())
+    return err(fault('NOT_CURRENT', 'this node is behind or cut off', { hint: 'use another node' }));
   // The framework would read the whole archive, after the response and so outside of all limits.
   if (method === 'HEAD') return ok({ ...content, stream: Readable.from([]) });
   if (!context.tryReserve(ARCHIVE_BYTES)) return err(fault('BUSY', 'too many downloads are under way'));

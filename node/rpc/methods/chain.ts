@@ -6,6 +6,7 @@ import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { totalSize } from '../../../ledger/types/transaction.ts';
 import { fault } from '../../errors.ts';
 import { formatTimestamp } from '../../json.ts';
+import type { Lag } from '../../read-index/lag.ts';
 import { VERSION } from '../../version.ts';
 import { tooLarge } from '../json-rpc.ts';
 import { type CallContext, type Method, method, RESPONSE_BYTES_MAX } from '../method.ts';
@@ -77,6 +78,7 @@ const statusObject = named(
       'The time that a block would get now. Compute `validUntil` from it: the local clock may be wrong.',
       timeText,
     ),
+    current: note('false if the node knows that it is behind or cut off.', showing(true, v.boolean())),
     syncing: v.boolean(),
     blocksBehind: showing(0, countNumber),
     validators: note('The number of validators.', countNumber),
@@ -118,7 +120,7 @@ const blockObject = named(
   }),
 );
 
-export function chainMethods(chain: ChainReader): Method[] {
+export function chainMethods(chain: ChainReader, lag: Lag): Method[] {
   return [
     method({
       name: 'chain_getStatus',
@@ -130,6 +132,7 @@ export function chainMethods(chain: ChainReader): Method[] {
         return ok({
           ...status,
           ...chain.syncStatus(),
+          current: lag.isCurrent(),
           time: formatTimestamp(status.time),
           now: formatTimestamp(status.now),
           version: VERSION,

@@ -1,5 +1,6 @@
 import type { LogLevel } from '../../monitoring/log.ts';
 import { withConsistency } from '../../read-index/consistency.ts';
+import { watchLag } from '../../read-index/lag.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
 import { promote } from '../../standby/method.ts';
@@ -33,8 +34,9 @@ export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Meth
   const { chain, state, pool, prover, node, submitter, services = new Map() } = ports;
   const { methods: subscriptions, feedOf } = subscriptionApi(ports, modules);
   const purposes = modules.flatMap(module => module.purpose ?? []);
+  const lag = watchLag(chain, node);
   const all = [
-    ...chainMethods(chain),
+    ...chainMethods(chain, lag),
     ...txMethods(ports),
     ...stateMethods(state, prover),
     ...accountMethods(ports, purposes),
@@ -43,6 +45,6 @@ export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Meth
     ...nodeMethods(node, ports.log),
     promote(node, chain),
     ...subscriptions,
-  ].map(method => withConsistency(method, ports.readIndex));
+  ].map(method => withConsistency(method, { chain, lag, readIndex: ports.readIndex }));
   return [discover(all), ...all];
 }

@@ -9,6 +9,7 @@ import { walletFromMnemonic, walletFromSecret } from '../../../client/wallet/wal
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { runCli, spawnCli } from '../../unit/cli/run.ts';
+import { deadUrl } from '../../unit/client/stub-server.ts';
 import { addressOf } from '../../unit/node/rpc/ledger.ts';
 
 const home = temporaryDirectory();
@@ -187,7 +188,8 @@ describe('messages', () => {
     const { address, signature } = signed.json<{ address: string; signature: string }>();
     for (const signer of ['alice', address]) {
       const args = ['wallet', 'verify', signer, '--message', 'I am alice', '--signature', signature, '--json'];
-      expect((await run(...args)).json()).toMatchObject({ valid: true, address });
+      for (const nodes of [['--offline'], ['--rpc', await deadUrl()]])
+        expect((await run(...args, ...nodes)).json()).toMatchObject({ valid: true, address, checkedOnLedger: false });
     }
     const other = await run('wallet', 'verify', 'alice', '--message', 'I am bob', '--signature', signature);
     expect(other).toMatchObject({ code: 1, stdout: '', stderr: expect.stringMatching(/^error: SIGNATURE_INVALID: /) });

@@ -15,6 +15,8 @@ export interface StubServer {
   readonly url: string;
   /** The `Quorate-Final-Height` header of each response; null: none. */
   finalHeight: string | null;
+  /** The header `Quorate-Genesis`; none by default. */
+  genesisId?: string;
   /** Every call, in the order of arrival. */
   readonly calls: { readonly method: string; readonly params: Record<string, unknown> }[];
   close(): Promise<void>;
@@ -90,6 +92,7 @@ export async function startStubServer(
       answers.push({ jsonrpc: '2.0', id, ...answer });
     }
     if (node.finalHeight !== null) response.setHeader('quorate-final-height', node.finalHeight);
+    if (node.genesisId !== undefined) response.setHeader('quorate-genesis', node.genesisId);
     // In another order than the calls, as the specification allows.
     response.end(JSON.stringify(Array.isArray(body) ? answers.reverse() : answers[0]));
   }

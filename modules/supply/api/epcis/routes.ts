@@ -164,7 +164,7 @@ interface Answer {
 }
 
 export function serveEpcis(app: FastifyInstance, ports: RoutePorts): void {
-  const { chain, state, contextOf, beginHeader, recordCall } = ports;
+  const { chain, state, lag, contextOf, beginHeader, recordCall } = ports;
   const reader = state.index(supplyIndex);
   const write = (event: FoundEvent): string | null => writeEvent(reader, event);
 
@@ -284,11 +284,14 @@ export function serveEpcis(app: FastifyInstance, ports: RoutePorts): void {
       const began = performance.now();
       const params = parametersOf(request.url);
       const extensions = String(request.headers['gs1-extensions'] ?? '');
-      const [header, context] = [beginHeader(), contextOf(request, reply)];
+      const context = contextOf(request, reply);
+      const lagging = await lag.awaitCurrent(context);
+      if (lagging) return refuse(reply, lagging);
+      const header = beginHeader();
       const found = await (resource.value.type === 'epcs'
         ? runEpcList(params, context)
         : runQuery(params, extensions, resource.value.pathFilter, context));
-      reply.header('quorate-final-height', header());
+      reply.header('quorate-final-height', header()).header('quorate-genesis', chain.status().genesisId);
       recordCall('epcis_events', found.ok ? null : found.error.code, performance.now() - began);
       if (!found.ok) return refuse(reply, found.error);
       const { text, next } = found.value;

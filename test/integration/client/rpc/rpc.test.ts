@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { getEventListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -9,6 +10,7 @@ import { pause } from '../../../../client/rpc/timer.ts';
 import { settings } from '../../../../node/home/settings.ts';
 import { timeoutsOf } from '../../../support/timers.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
+import { spawnCli } from '../../../unit/cli/run.ts';
 import {
   deadUrl,
   failure,
@@ -371,7 +373,7 @@ describe('a stale node', () => {
     expect(onLost).toHaveBeenCalledOnce();
   });
 
-  it('is asked again until it reaches the highest height seen, and believed if it does not', async () => {
+  it('is asked again until it reaches the highest height seen', async () => {
     const ahead = Object.assign(await startNode(() => ({ result: 'recorded' })), { finalHeight: '8 9' });
     const late = await startNode((_method, _params, count) => {
       late.finalHeight = count < 3 ? '8 9' : '9 9';
@@ -383,24 +385,71 @@ describe('a stale node', () => {
     nodes.splice(nodes.indexOf(ahead), 1);
     expect(await rpc.call('token_get', token)).toEqual({ ok: true, value: 'yes' });
     expect(late.calls).toHaveLength(3);
-
-    const anew = Object.assign(await startNode(() => missing), { finalHeight: '9 9' });
-    const moved = rpcClient({ urls: [anew.url], ...noRetries });
-    await moved.call('token_get', token);
-    anew.finalHeight = '1 1';
-    expect(await moved.call('token_get', token)).toMatchObject({ error: { code: 'NOT_FOUND' } });
-    await moved.call('token_get', token, { retryTimeoutMs: 5_000 });
-    expect(anew.calls).toHaveLength(3);
   });
 
-  it('counts as current once the node that reported a higher height is gone, which may have been wrong', async () => {
-    const wrong = await startNode((_method, _params, count) => (count > 1 ? 'drop' : { result: 'yes' }));
+  /** A node that cannot ask a quorum, and has made no block lately. */
+  async function startAt(height: number, genesisId?: string): Promise<StubServer> {
+    const node = await startNode((method, { consistency }) => {
+      if (method !== 'chain_getStatus') return { result: 'yes' };
+      const time = '2026-01-01T00:00:00.000Z';
+      const status = { height, finalHeight: height, time, driftMs: 500 };
+      return consistency === 'linearizable' ? failure('NO_READ_QUORUM') : { result: status };
+    });
+    return Object.assign(node, { finalHeight: `${height} ${height}`, genesisId });
+  }
+  const notCurrent = { error: { code: 'NOT_CURRENT', data: { finalHeight: 8, minHeight: 9 } } };
+
+  it('is refused for the present, singly and in batches, however often it is asked, but not for the past', async () => {
+    const node = await startAt(8);
+    const rpc = rpcClient({ urls: [node.url], ...noRetries });
+    expect(await rpc.call('token_get', token, { minHeight: 9 })).toMatchObject(notCurrent);
+    node.finalHeight = '9 9';
+    await rpc.call('token_get', token);
+    node.finalHeight = '8 8';
+    expect(await rpc.call('chain_getStatus', {})).toMatchObject({ value: { finalHeight: 8 } });
+    expect(await rpc.call('token_get', token)).toMatchObject(notCurrent);
+    expect(await rpc.callMany('token_get', [token, token])).toMatchObject([notCurrent, notCurrent]);
+    expect(await everyItem(rpc, 'token_list', {})).toMatchObject(notCurrent);
+    expect(await rpc.call('state_get', { key: 'a', height: 8 })).toEqual({ ok: true, value: 'yes' });
+  });
+
+  it('is refused by other clients of the process too, unless they read locally or it is of another network', async () => {
+    const [genesisId, otherId] = [randomBytes(32).toString('hex'), randomBytes(32).toString('hex')];
+    const read = async (node: Promise<StubServer>, consistency?: 'local') =>
+      rpcClient({ urls: [(await node).url], consistency, ...noRetries }).call('token_get', token);
+    await read(startAt(9, genesisId));
+    expect(await read(startAt(8, genesisId))).toMatchObject(notCurrent);
+    expect(await read(startAt(8, genesisId), 'local')).toMatchObject({ ok: true });
+    expect(await read(startAt(8, otherId))).toMatchObject({ ok: true });
+  });
+
+  it('is refused by the next run of the command line', async () => {
+    const genesisId = randomBytes(32).toString('hex');
+    const listFrom = async (height: number, ...options: string[]) => {
+      const node = await startNode(() => ({ result: { items: [], next: null } }));
+      Object.assign(node, { finalHeight: `${height} ${height}`, genesisId });
+      return spawnCli(['token', 'list', '--rpc', node.url, ...options]);
+    };
+    expect(await listFrom(9)).toMatchObject({ code: 0 });
+    expect(await listFrom(8)).toMatchObject({ code: 1, stderr: expect.stringContaining('NOT_CURRENT') });
+    expect(await listFrom(8, '--allow-stale')).toMatchObject({ code: 0 });
+  });
+
+  it.each([
+    ['a quorum confirms it', { time: '2026-01-01T00:00:00.000Z' }, true],
+    ['its newest block is younger than that report', { time: '2026-12-21T00:00:00.000Z' }, false],
+  ])('is believed against a node that has reported a false height if %s', async (_, block, hasQuorum) => {
+    const wrong = await startNode((_method, _params, count) => (count > 1 ? 'drop' : { result: 'no' }));
     wrong.finalHeight = '999999999999999 999999999999999';
-    const good = Object.assign(await startNode(() => ({ result: 'yes' })), { finalHeight: '9 9' });
-    const rpc = rpcClient({ urls: [wrong.url, good.url], ...noRetries });
-    for (let i = 0; i < 2; i++) await rpc.call('token_get', token);
-    await rpc.call('token_get', token, { retryTimeoutMs: 5_000 });
-    expect(good.calls).toHaveLength(2);
+    const good = await startNode((method, { consistency }) => {
+      if (method !== 'chain_getStatus') return { result: 'yes' };
+      const status = { height: 9, finalHeight: 9, driftMs: 0, ...block };
+      return consistency === 'linearizable' && !hasQuorum ? failure('NOT_LINEARIZABLE') : { result: status };
+    });
+    good.finalHeight = '9 9';
+    const rpc = rpcClient({ urls: [wrong.url, good.url] });
+    await rpc.call('token_get', token);
+    expect(await rpc.call('token_get', token)).toEqual({ ok: true, value: 'yes' });
   });
 
   it('is passed over if the caller has seen a later block elsewhere', async () => {

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { CONSISTENCIES } from '../../../../client/rpc/consistency.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
 import { createTestNetwork, startAll, startTestNetwork, type TestNode, waitForSameHead } from '../../../e2e/network.ts';
@@ -8,6 +7,7 @@ import { checkKvHistory } from '../../../linearizability/kv-model.ts';
 import { longCases, sized } from '../../../support/long.ts';
 import { WAIT_TIMEOUT_MS } from '../../../support/timeouts.ts';
 import { eventually } from '../../../support/wait-until.ts';
+import { spawnCli } from '../../../unit/cli/run.ts';
 import { type HistoryEvent, readLinearizable, transact } from './client.ts';
 import { completeHistory } from './linearizability.ts';
 
@@ -42,7 +42,7 @@ it.for([['pbft', 4], ...longCases(['pos', 4], ['raft', 3], ['paxos', 3])] as con
     /** Reads from all nodes in both ways. Returns which nodes have answered the linearizable read. */
     async function readAll(): Promise<boolean[]> {
       const [, answers] = await Promise.all(
-        CONSISTENCIES.map(consistency => {
+        (['local', 'linearizable'] as const).map(consistency => {
           const record = (event: HistoryEvent) => void reads[consistency].push(event);
           return Promise.all(
             nodes.map(({ rpc }, i) => readLinearizable({ process: 1 + i, rpc, record }, key, consistency)),
@@ -86,6 +86,13 @@ it.for([['pbft', 4], ...longCases(['pos', 4], ['raft', 3], ['paxos', 3])] as con
     expect(refusal).toContain('NO_READ_QUORUM');
     const { stdout } = await runCommand(['kv', 'get', key, '--linearizable', '--json', '--rpc', nodes[1]!.url]);
     expect(JSON.parse(stdout)).toMatchObject({ key, revision: value });
+
+    // Another process has no more than the files of the commands before it to tell that this node is behind.
+    await runCommand(['kv', 'get', key, '--rpc', nodes[1]!.url], spawnCli);
+    const cutOff = ['kv', 'get', key, '--rpc', nodes[0]!.url];
+    expect(await expectRefusal(cutOff, 1, spawnCli)).toBe('NOT_CURRENT');
+    const old = await runCommand([...cutOff, '--allow-stale', '--json']);
+    expect(JSON.parse(old.stdout).revision).toBeLessThan(value);
   },
 );
 

@@ -24,6 +24,7 @@ const validator: ReadinessInput = {
   writeWaitMs: 4_999,
   signerFault: null,
   reached: new Set(),
+  known: () => new Set(),
 };
 
 const reasonsFor = (changes: Partial<ReadinessInput>): string =>
@@ -106,7 +107,7 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
     { validators: four.slice(0, 1), peers: [], voting: false },
     /^VOTES_LOST .* decides alone .* --votes-lost/,
   ],
-  ['ready: a validator outside the set, with a peer', { self: stranger, voting: false, peers: [null] }, null],
+  ['ready: a validator outside the set, with a peer', { self: stranger, voting: false, peers: [b] }, null],
   [
     'not ready: a validator outside the set, without peers',
     { self: stranger, voting: false, peers: [] },
@@ -132,6 +133,9 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
     /^STORE_DAMAGED .*; NO_QUORUM .* of power 1/,
   ],
   ['ready: an observer with a peer', { self: null, voting: false, peers: [b] }, null],
+  ['not ready: an observer whose peers reach no validator', { self: null, peers: [null] }, /^NO_QUORUM/],
+  ['ready: an observer that reaches one through them', { self: null, peers: [null], reached: new Set([b]) }, null],
+  ['not ready: an observer in a minority', { self: null, peers: [b], known: () => new Set([b, c, d]) }, /^NO_QUORUM/],
   ['not ready: an observer without peers', { self: null, voting: false, peers: [] }, /no other node/],
 ])('%s', (_what, changes, expected) => {
   const reason = reasonsFor(changes);

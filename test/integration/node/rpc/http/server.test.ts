@@ -128,7 +128,7 @@ describe('JSON-RPC over HTTP', () => {
   });
 
   test('marks answers until the node has caught up completely before the call', async () => {
-    const { ledger, post, url } = await rpcServer();
+    const { ledger, post } = await rpcServer();
     const clock = vi.spyOn(performance, 'now');
     onTestFinished(() => clock.mockRestore());
     const markOf = async (response = post(STATUS)) =>
@@ -139,7 +139,6 @@ describe('JSON-RPC over HTTP', () => {
     };
     aSecondLater(1);
     expect(await markOf(), 'the last block is missing').toBe('not-ready');
-    expect(await markOf(fetch(`${url}/epcis/events`))).toBe('not-ready');
     aSecondLater(3);
     const params = { height: ledger.chain.finalHeight + 1, timeoutMs: 9_000 };
     const slow = post(JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'chain_getBlock', params }));
@@ -357,7 +356,7 @@ describe('access control and limits', () => {
     expect([answer.status, answer.headers.vary]).toEqual([200, 'Origin']);
     expect(answer.headers['access-control-allow-origin']).toBe('https://explorer.example');
     expect(answer.headers['access-control-expose-headers']).toBe(
-      'Link, Quorate-Final-Height, Quorate-Recorded-Since, Retry-After, WWW-Authenticate',
+      'Link, Quorate-Final-Height, Quorate-Genesis, Quorate-Recorded-Since, Retry-After, WWW-Authenticate',
     );
     // Caches may serve this response to other origins as well.
     const plain = await send(open.url, 'POST', {}, STATUS);

@@ -1,6 +1,7 @@
 import fastify from 'fastify';
 import { expect, onTestFinished } from 'vitest';
 import { serveEpcis } from '../../../../../modules/supply/api/epcis/routes.ts';
+import { watchLag } from '../../../../../node/read-index/lag.ts';
 import { finalHeightHeader } from '../../../../../node/rpc/http/health.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { unlimited } from '../../../../unit/node/rpc/context.ts';
@@ -17,6 +18,7 @@ export async function repository(context = unlimited) {
   serveEpcis(app, {
     chain: ledger.reader,
     state: { index: () => ledger.supply } as never,
+    lag: watchLag(ledger.reader, { unreadyReasons: () => [] }),
     contextOf: () => context,
     beginHeader: finalHeightHeader(ledger.reader, { unreadyReasons: () => [] } as never),
     recordCall: (...what) => void called.push(what),
