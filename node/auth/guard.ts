@@ -32,10 +32,12 @@ export interface Guard extends Encryption {
 const EVERYONE: Verdict = ok<readonly Scope[]>(['read', 'submit']);
 const OPERATOR: Verdict = ok(SCOPES);
 
-/** A proxy on this machine calls for others, and mostly says so. */
+/** A proxy on this machine calls for others, and mostly says so with one of these. */
+const PROXY_HEADERS = ['x-forwarded-for', 'forwarded', 'x-real-ip', 'x-forwarded-proto', 'x-forwarded-host', 'via'];
+
 const isFromThisMachine = ({ socket, headers }: IncomingMessage): boolean =>
   /^(::1$|(::ffff:)?127\.)/.test(socket.remoteAddress ?? '') &&
-  (headers['x-forwarded-for'] ?? headers.forwarded) === undefined;
+  PROXY_HEADERS.every(name => headers[name] === undefined);
 
 export const plainTokenFault = (): Fault =>
   fault('TLS_NEEDED', 'this server needs a token, and takes none over plain HTTP');

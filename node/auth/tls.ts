@@ -76,8 +76,11 @@ const NO_CERTIFICATE = 'none';
 /** Why the certificate of a client does not count; null if it does. */
 export function certificateErrorOf(socket: TLSSocket): string | null {
   // Some versions of Node call a resumed session authorized, although it has never had a certificate.
-  if (socket.getPeerX509Certificate() === undefined) return NO_CERTIFICATE;
-  return socket.authorized ? null : String(socket.authorizationError);
+  const certificate = socket.getPeerX509Certificate();
+  if (certificate === undefined) return NO_CERTIFICATE;
+  if (!socket.authorized) return String(socket.authorizationError);
+  // A resumed session keeps the verdict of its first connection, and each resumption renews it.
+  return certificate.validToDate.getTime() < Date.now() ? 'CERT_HAS_EXPIRED' : null;
 }
 
 export const certificateFault = (error: string): Fault =>

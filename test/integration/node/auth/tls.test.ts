@@ -4,7 +4,7 @@ import https from 'node:https';
 import { connect as connectPlainly, Socket } from 'node:net';
 import { connect, TLSSocket } from 'node:tls';
 import { Agent } from 'undici';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { certificateErrorOf } from '../../../../node/auth/tls.ts';
 import { type Certificate, createCertificate } from '../../../support/certificates.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
@@ -57,17 +57,22 @@ test('mutual TLS admits only clients of the authority, and health probes', async
 test('a resumed session counts only with the certificate of its first connection', async () => {
   const { home, authority, ca, tls } = setUp();
   const { url } = await guardedServer({ tls: { ...tls, clientAuthorities: 'authority.pem' } }, home);
-  async function askTwice(client?: Certificate) {
+  async function askTwice(client?: Certificate, between = (): unknown => null) {
     const agent = new https.Agent({
       ca,
       ...(client && { cert: readFileSync(client.cert), key: readFileSync(client.key) }),
     });
     await once((await once(https.get(`${url}/version`, { agent }), 'response'))[0].resume(), 'end');
+    between();
     const [second] = await once(https.get(`${url}/version`, { agent }), 'response');
     return { status: second.resume().statusCode, isResumed: second.socket.isSessionReused() };
   }
   expect(await askTwice()).toEqual({ status: 401, isResumed: true });
-  expect(await askTwice(createCertificate(home, 'client', authority))).toEqual({ status: 200, isResumed: true });
+  const client = createCertificate(home, 'client', authority);
+  expect(await askTwice(client)).toEqual({ status: 200, isResumed: true });
+  onTestFinished(() => void vi.useRealTimers());
+  const expire = () => vi.setSystemTime(Date.now() + 3 * 24 * 3_600_000);
+  expect(await askTwice(client, expire)).toEqual({ status: 401, isResumed: true });
 });
 
 test('what Node 24.14 reports of a resumed session without a certificate is refused', () => {

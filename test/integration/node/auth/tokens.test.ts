@@ -130,6 +130,7 @@ test('a page of another origin may ask whether it can send a token, and read a r
 test('without tokens, only callers on this machine may administer', async () => {
   const { url } = await guardedServer({});
   expect(await callWith(url, null, 'node_setLogLevel')).toBe('200 ok');
+  expect(await callWith(url, null, 'node_setLogLevel', { headers: { 'x-real-ip': '192.0.2.1' } })).toMatch(/^403/);
   const proxied = { headers: { 'x-forwarded-for': '192.0.2.1' } };
   expect(await callWith(url, null, 'node_setLogLevel', proxied)).toBe('403 AUTH_SCOPE_MISSING');
   expect(await callWith(url, null, 'chain_getStatus', proxied)).toBe('200 ok');

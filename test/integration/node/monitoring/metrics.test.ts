@@ -205,7 +205,7 @@ describe('the metrics server', () => {
       testScheduler(),
     );
     const socket = connect(Number(new URL(server.url).port), '127.0.0.1').resume();
-    socket.on('error', () => {}).write('GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(100));
+    socket.on('error', () => {}).write('GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(100));
     await waitUntil(() => socket.closed);
     expect(text).toHaveBeenCalledOnce();
   });
