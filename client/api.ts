@@ -606,7 +606,10 @@ export interface SupplyEventRecord {
   readonly correctedBy: readonly Hash[];
   /** Other members that recorded the same event. */
   readonly attestedBy: readonly string[];
-  /** Whether it is flagged: only a claim of the member, which has moved no custody and no quantity. */
+  /**
+   * Whether it is flagged: only a claim of the member, which has moved no custody and no quantity. In a
+   * history, also whether the thing was in `container` only according to a flagged event.
+   */
   readonly unconfirmed: boolean;
   /** The refusal that a flagged event would have got. */
   readonly conflict: { readonly code: string; readonly concerns: string } | null;
@@ -701,6 +704,8 @@ export interface Recall {
   readonly members: readonly string[];
   /** The event in which the first of these members recalled it. */
   readonly event: SupplyEventRecord;
+  /** Whether that event is flagged, or every way from the recalled thing to yours has a flagged event. */
+  readonly unconfirmed: boolean;
 }
 
 /** An item, or an amount of a lot, in a list of stock. */
@@ -720,6 +725,7 @@ export interface StockLine {
   readonly recall?:
     | 'none'
     | 'unknown'
+    | 'unconfirmed'
     | 'itself'
     | 'itsLot'
     | 'itsClass'
@@ -1568,6 +1574,7 @@ export interface Methods {
     readonly (
       | 'none'
       | 'unknown'
+      | 'unconfirmed'
       | 'itself'
       | 'itsLot'
       | 'itsClass'
@@ -1671,6 +1678,19 @@ export interface Methods {
     } & PageRequest,
     Page<SupplyConflict>
   >;
+  /**
+   * Returns for each of up to 500 `eventIDs` the hashes of the events that a member has captured under it,
+   * and has not taken back. A divided event has several.
+   */
+  readonly supply_checkEventIds: Method<
+    {
+      member: string;
+      eventIDs: readonly string[];
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    readonly (readonly Hash[])[]
+  >;
   /** Returns the names and attributes of up to 500 ids, in the order of `ids`. */
   readonly supply_getMasterData: Method<
     {
@@ -1680,6 +1700,16 @@ export interface Methods {
       consistency?: 'local' | 'current' | 'linearizable';
     },
     readonly MasterData[]
+  >;
+  /** Returns for each of up to 500 ids what it is directly within, according to the master data of a member. */
+  readonly supply_getParents: Method<
+    {
+      member: string;
+      ids: readonly string[];
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    readonly (readonly string[])[]
   >;
   /**
    * Finds products, places and parties by the words of their names, or the beginnings of these, whatever

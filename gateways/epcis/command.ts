@@ -12,6 +12,7 @@ import { onConflictOption } from '../../modules/supply/cli/capture/options.ts';
 import { fieldNames } from '../../modules/supply/cli/commands/conceal.ts';
 import { createConcealer } from '../../modules/supply/cli/disclosures.ts';
 import { contextOption, readLocalContexts } from '../../modules/supply/cli/documents/local-contexts.ts';
+import { attributesOption } from '../../modules/supply/cli/master-data/attributes.ts';
 import { needsCredentials, unencryptedFault } from '../../node/auth/exposure.ts';
 import { isLoopback, loadConfig } from '../../node/home/config.ts';
 import type { Access } from './gateway.ts';
@@ -24,6 +25,7 @@ interface GatewayOptions extends PassphraseOptions {
   readonly authHome?: string;
   readonly conceal?: readonly string[];
   readonly onConflict: 'refuse' | 'flag';
+  readonly attributes?: readonly string[];
   readonly context?: readonly string[];
   readonly webhookHosts?: AllowedHosts;
 }
@@ -42,6 +44,7 @@ function registerGateway(supply: Command): void {
     .option('--auth-home <dir>', 'admit callers as the node of this home does: by its [auth] and [tls] settings')
     .option('--host <address>', 'the address to listen on; other machines need --auth-home', '127.0.0.1')
     .addOption(onConflictOption())
+    .addOption(attributesOption())
     .addOption(contextOption())
     .option('--conceal <names>', 'own fields to conceal in everything that arrives, comma-separated', fieldNames)
     .option(
@@ -72,12 +75,12 @@ async function accessOf({ host, port, authHome }: GatewayOptions, output: Output
 }
 
 async function run(options: GatewayOptions, context: Context): Promise<void> {
-  const { wallet: walletName, port, onConflict, webhookHosts: allowedHosts = [] } = options;
+  const { wallet: walletName, port, onConflict, attributes = [], webhookHosts: allowedHosts = [] } = options;
   const conceal = options.conceal === undefined ? null : createConcealer(options.conceal, context.home);
   const contexts = readLocalContexts(options.context);
   const access = await accessOf(options, context.output);
   const wallet = await openWallet(context.home, walletName, options);
   // Other commands start faster without the server.
   const { serve } = await import('./serve.ts');
-  await serve({ walletName, wallet, port, access, conceal, contexts, onConflict, allowedHosts }, context);
+  await serve({ walletName, wallet, port, access, conceal, contexts, onConflict, attributes, allowedHosts }, context);
 }

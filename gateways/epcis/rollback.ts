@@ -3,44 +3,40 @@ import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { FaultError, ok } from '../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
-import { OPERATIONS_MAX, type Operation } from '../../ledger/types/transaction.ts';
+import { OPERATIONS_MAX } from '../../ledger/types/transaction.ts';
 import {
   type CapturePorts,
   type CaptureResult,
   countsOf,
   failed,
   readTogether,
+  refuseTakenIds,
   resultOf,
 } from '../../modules/supply/cli/capture/capture.ts';
 import { commissioningWarnings } from '../../modules/supply/cli/capture/commissioning-checks.ts';
 import { fetchEarlierRecords } from '../../modules/supply/cli/capture/earlier-records.ts';
 import { shipmentWarnings } from '../../modules/supply/cli/capture/shipment-warnings.ts';
 import { supplyHint } from '../../modules/supply/cli/hints.ts';
-import { keepsMasterData } from '../../modules/supply/cli/master-data/record.ts';
+import {
+  describeOperations,
+  keepsMasterData,
+  masterDataNotices,
+  planMasterData,
+} from '../../modules/supply/cli/master-data/record.ts';
 import { capture, captureOrFlag } from '../../modules/supply/rules/capture.ts';
 import type { SplitDocument } from '../../modules/supply/rules/epcis/document.ts';
-import { tryParse } from '../../modules/supply/rules/epcis/parse-error.ts';
-import {
-  describe,
-  ELEMENTS_MAX,
-  fits,
-  readElement,
-  type VocabularyElement,
-} from '../../modules/supply/rules/master-data/describe.ts';
+import type { VocabularyElement } from '../../modules/supply/rules/master-data/describe.ts';
 import { capturedHashes } from '../../modules/supply/rules/queries/captured-events.ts';
 import { DocumentRefused, mayPass } from './capture-jobs.ts';
 import { LIMIT_EXCEEDED, ROLLBACK_HINT } from './document-limits.ts';
 
-function describeOperations(given: readonly VocabularyElement[]): readonly Operation[] {
-  const elements = given.map(element => {
-    const read = tryParse(() => readElement(element));
-    if (read.ok && fits(read.value)) return read.value;
-    const { code, concerns } = read.ok ? { code: 'MASTER_DATA_TOO_LARGE', concerns: element.id } : read.error;
-    throw new DocumentRefused({ code, message: `master data: ${code} (${concerns})`, hint: supplyHint(code) });
-  });
-  return Array.from({ length: Math.ceil(elements.length / ELEMENTS_MAX) }, (_, i) =>
-    operationOf(describe, { elements: elements.slice(i * ELEMENTS_MAX, (i + 1) * ELEMENTS_MAX), replace: false }),
-  );
+/** Throws {@link DocumentRefused} if any of the master data would be refused. */
+async function planDescribing(elements: readonly VocabularyElement[], ports: CapturePorts) {
+  const { changes, results } = await planMasterData([elements], ports, false);
+  const [refused] = results[0]!.refused;
+  if (refused === undefined) return { changes, described: { ...results[0]!, recorded: changes.length } };
+  const { code, concerns, hint } = refused;
+  throw new DocumentRefused({ code, message: `master data: ${code} (${concerns})`, hint });
 }
 
 /** The events of a receipt by capture. Each capture emits its outcome last. */
@@ -75,6 +71,7 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
     if (isOwn && isVoid && !declaredHere.has(part.event.hash))
       results.set(part.index, failed(part, 'DECLARED_ERROR', ''));
     else if (conflictingId !== null) results.set(part.index, failed(part, 'SAME_CONTENT', conflictingId));
+  for (const [part, result] of await refuseTakenIds(plain, declaredHere, ports)) results.set(part.index, result);
   if (results.size > 0) return resultWith();
 
   // The order of `captureDocuments`: error declarations from the newest on, then events as they happened.
@@ -88,13 +85,18 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
       message: 'the network records master data only from version 6 of the rules on',
       hint: 'leave it out, or send GS1-Capture-Error-Behaviour: proceed',
     });
+  const { changes, described } = await planDescribing(masterData, ports);
+  const ofMasterData = {
+    notices: [...notices, ...masterDataNotices(described)],
+    ...(masterData.length > 0 && { masterData: described }),
+  };
   const operations = [
     ...ordered.map(({ split: { json: event, ignoreFields } }) =>
       operationOf(onConflict === 'flag' ? captureOrFlag : capture, { type: 'event', event, ignoreFields }),
     ),
-    ...describeOperations(masterData),
+    ...describeOperations(changes),
   ];
-  if (operations.length === 0) return resultWith();
+  if (operations.length === 0) return resultWith(ofMasterData);
   const { transactionBytesMax } = chainInfo.limits;
   const tooLarge = () =>
     new DocumentRefused({
@@ -135,8 +137,5 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
   }
   const recorded = [events.filter(({ index }) => results.get(index)!.outcome === 'recorded').map(({ event }) => event)];
   const warnings = await Promise.all([commissioningWarnings(rpc, recorded), shipmentWarnings(rpc, recorded)]);
-  return resultWith({
-    notices: [...notices, ...warnings.flat(2)],
-    ...(masterData.length > 0 && { masterData: { recorded: masterData.length, unchanged: 0, refused: [] } }),
-  });
+  return resultWith({ ...ofMasterData, notices: [...ofMasterData.notices, ...warnings.flat(2)] });
 }

@@ -38,6 +38,7 @@ interface Settings {
   readonly conceal: Conceal | null;
   readonly contexts: LocalContexts;
   readonly onConflict: 'refuse' | 'flag';
+  readonly attributes: readonly string[];
   readonly allowedHosts: AllowedHosts;
 }
 
@@ -63,6 +64,7 @@ export async function serve(settings: Settings, context: Context): Promise<void>
         chainInfo: await chainInfoFromNode(rpc),
         wallet,
         onConflict,
+        attributes: settings.attributes,
         signal,
       };
       const results =

@@ -33,7 +33,7 @@ export interface Rows<C extends Columns = Columns> {
   /** Adds a row, or replaces the one with its key. */
   put(row: Row<C>): void;
   /** `key` has the values of the key's columns. For `before` and the result, null means that there is no row. */
-  change(key: readonly string[], next: (before: Row<C> | null) => Row<C> | null): void;
+  change(key: readonly (string | number)[], next: (before: Row<C> | null) => Row<C> | null): void;
 }
 
 /** A final transaction, with its place. If it was refused, its receipt has no events. */

@@ -4,7 +4,7 @@ import { decodeResponseBase64 } from '../../client/transactions/transaction-file
 import { PLACE, type Recorded, type Table, table } from '../../gateways/sql/table.ts';
 import { type Bytes, EMPTY, fromUtf8 } from '../../ledger/types/bytes.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import { admit } from './rules/admit.ts';
+import { isAdmission } from './rules/admit.ts';
 import { capture, isCapture } from './rules/capture.ts';
 import { formatDecimal, parseDecimal } from './rules/epcis/decimal.ts';
 import { type Id, readId } from './rules/epcis/epc-id.ts';
@@ -40,14 +40,18 @@ function openingStock(hash: string, { heldSince, ids, amounts }: StockJson): Sup
   return { hash, content: { type: 'OpeningStock', time: Date.parse(heldSince), epcs, quantities }, bytes: null };
 }
 
-function readRecords({ transaction: { id, operations }, receipt }: Recorded): readonly SupplyRecord[] {
+/** For `more`, see {@link capturedBy}. */
+function readRecords(
+  { transaction: { id, operations }, receipt }: Recorded,
+  more: readonly string[] = [],
+): readonly SupplyRecord[] {
   const encoded = operations.map(({ kind, payload }) => {
     if (!isCapture({ kind })) return { kind, payload: EMPTY };
     const { event, ignoreFields } = payload as CaptureJson;
     return operationOf(capture, { type: 'event', event: decodeResponseBase64(event), ignoreFields });
   });
-  const events = [...capturedBy({ operations: encoded }, receipt as Receipt)];
-  const admitted = operations.filter(({ kind }) => kind === admit.kind);
+  const events = [...capturedBy({ operations: encoded }, receipt as Receipt, more)];
+  const admitted = operations.filter(isAdmission);
   return [
     ...events.filter(({ declaration }) => declaration === null),
     ...admitted.map(({ payload }) => openingStock(id, payload as StockJson)),
@@ -139,9 +143,12 @@ function itemsOf({ type, parent, ...lists }: SupplyRecord['content']) {
   ];
 }
 
+const hashesOf = ({ receipt }: Recorded, kind: string): readonly string[] =>
+  receipt.events.filter(event => event.kind === kind).map(({ attributes }) => attributes.hash!);
+
 const items = table({
   name: 'supply_event_items',
-  version: 1,
+  version: 2,
   text:
     'The items, containers and lots that each event names. The contents of a container are named when they are ' +
     'packed, not when it moves.',
@@ -152,12 +159,19 @@ const items = table({
     item: ['text', 'Its id in [the canonical form](../../modules/supply/spec/input.md#ids), however it was spelt.'],
     quantity: ['decimal', 'Of a lot or class, if the event states one.', 'or null'],
     unit: ['text', 'Such as `KGM`; null for pieces.', 'or null'],
+    unconfirmed: ['boolean', 'The event is flagged: only the claim of its sender, which has moved nothing.'],
   },
   key: ['event_hash', 'item_index'],
   indexed: ['item'],
   onTransaction(rows, recorded) {
+    const flagged = hashesOf(recorded, 'supply.flagged');
     for (const { hash, content } of recordsOf(recorded))
-      for (const [at, item] of itemsOf(content).entries()) rows.insert({ event_hash: hash, item_index: at, ...item });
+      for (const [at, item] of itemsOf(content).entries())
+        rows.insert({ event_hash: hash, item_index: at, ...item, unconfirmed: flagged.includes(hash) });
+    const confirmed = hashesOf(recorded, 'supply.confirmed');
+    if (confirmed.length === 0) return;
+    for (const { hash, content } of readRecords(recorded, RECORDED_AGAIN).filter(each => confirmed.includes(each.hash)))
+      for (const at of itemsOf(content).keys()) rows.change([hash, at], row => row && { ...row, unconfirmed: false });
   },
 });
 

@@ -16,6 +16,7 @@ import {
   DISPOSITION,
   ERROR_REASON,
   MEASUREMENT,
+  unlistedWordUri,
   type Vocabulary,
 } from '../rules/epcis/vocabulary.ts';
 import { companyIds } from '../rules/queries/search-terms.ts';
@@ -68,7 +69,7 @@ export const wordParser =
 const vocabularyParser =
   (vocabulary: Vocabulary): ParseValue<string> =>
   (text, parameter) => {
-    const uri = anyWordUri(vocabulary, text);
+    const uri = anyWordUri(vocabulary, text) ?? unlistedWordUri(vocabulary, text);
     return uri === null ? unknownWord(parameter, text, [...vocabulary.words]) : ok(uri);
   };
 

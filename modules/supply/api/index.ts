@@ -4,6 +4,7 @@ import { supplyIndex } from '../indexes/supply-index.ts';
 import { timeIndex } from '../indexes/time-index.ts';
 import { listConflicts } from './conflicts.ts';
 import { serveEpcis } from './epcis/routes.ts';
+import { checkEventIds } from './event-ids.ts';
 import { findEvents } from './find-events.ts';
 import { masterDataMethods } from './master-data.ts';
 import { supplyMethods } from './methods.ts';
@@ -13,7 +14,13 @@ export const supplyApi: ModuleApi = {
   name: 'supply',
   methods({ chain, state }) {
     const reader = state.index(supplyIndex);
-    return [...supplyMethods(reader), findEvents(chain, reader), listConflicts(reader), ...masterDataMethods(reader)];
+    return [
+      ...supplyMethods(reader),
+      findEvents(chain, reader),
+      listConflicts(reader),
+      checkEventIds(reader),
+      ...masterDataMethods(reader),
+    ];
   },
   routes: serveEpcis,
   indexes: [eventIndex, timeIndex, supplyIndex],

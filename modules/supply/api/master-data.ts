@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import { fault } from '../../../node/errors.ts';
 import { formatTimestamp } from '../../../node/json.ts';
-import { memberText } from '../../../node/rpc/accounts.ts';
+import { findMember, memberIdText, memberText } from '../../../node/rpc/accounts.ts';
 import { type Method, method } from '../../../node/rpc/method.ts';
 import { encodeCursor, PAGE_ITEMS_MAX, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
 import {
@@ -18,8 +18,10 @@ import {
 } from '../../../node/rpc/schemas.ts';
 import { attributeText, type MemberDescription, masterDataOf, nameOf, namesIn } from '../rules/master-data/lookup.ts';
 import { findByName } from '../rules/master-data/names.ts';
+import { parentsOf } from '../rules/master-data/parents.ts';
 import type { Reader } from '../rules/queries/reader.ts';
 import { parsePlace } from './event-filters.ts';
+import { chargeFor, LIST_COST } from './list-cost.ts';
 import { epcText, idText } from './schemas.ts';
 import { WALK_COST } from './walk-pager.ts';
 
@@ -80,23 +82,23 @@ const present = (described: MemberDescription): ValueOf<typeof descriptionObject
 
 /** Members choose the size of descriptions: 500 ids could have 140 MB. */
 const ANSWER_LENGTH_MAX = 4 * 1024 * 1024;
-const IDS_PER_COST = 25;
+const idList = v.pipe(v.array(epcText), v.maxLength(PAGE_ITEMS_MAX), v.description('a list of at most 500 ids'));
 
 function getMasterData(reader: Reader): Method {
   return method({
     name: 'supply_getMasterData',
     summary: 'Returns the names and attributes of up to 500 ids, in the order of `ids`.',
     notes: ['With `namesOnly`, `record` is null and `claims` is empty, and the answer is never too large.'],
-    cost: `1, and 1 for every ${IDS_PER_COST} ids`,
+    cost: LIST_COST,
     params: {
-      ids: v.pipe(v.array(epcText), v.maxLength(PAGE_ITEMS_MAX), v.description('a list of at most 500 ids')),
+      ids: idList,
       namesOnly: v.optional(v.boolean()),
     },
     result: v.array(masterDataObject),
     errors: ['RATE_LIMITED', 'RESPONSE_TOO_LARGE'],
     work: 'call',
     *handler({ ids, namesOnly }, context) {
-      const limited = ids.length < IDS_PER_COST ? null : context.charge(Math.floor(ids.length / IDS_PER_COST));
+      const limited = chargeFor(ids, context);
       if (limited) return err(limited);
       const answers: ValueOf<typeof masterDataObject>[] = [];
       let length = 0;
@@ -126,6 +128,32 @@ function getMasterData(reader: Reader): Method {
   });
 }
 
+function getParents(reader: Reader): Method {
+  return method({
+    name: 'supply_getParents',
+    summary: 'Returns for each of up to 500 ids what it is directly within, according to the master data of a member.',
+    cost: LIST_COST,
+    example: { member: 'org0', ids: ['urn:epc:id:sgln:4012345.00025.0'] },
+    params: { member: memberIdText, ids: idList },
+    result: v.array(v.array(idText)),
+    errors: ['NOT_FOUND', 'RATE_LIMITED'],
+    work: 'call',
+    *handler({ member, ids }, context) {
+      const found = findMember(reader, member);
+      if (!found.ok) return found;
+      const limited = chargeFor(ids, context);
+      if (limited) return err(limited);
+      const answers: (readonly string[])[] = [];
+      for (const given of ids) {
+        const id = parsePlace(given, 'ids');
+        answers.push(id.ok ? parentsOf(reader, id.value, found.value) : []);
+        yield;
+      }
+      return ok(answers);
+    },
+  });
+}
+
 function searchNames(reader: Reader): Method {
   return method({
     name: 'supply_findByName',
@@ -148,4 +176,8 @@ function searchNames(reader: Reader): Method {
   });
 }
 
-export const masterDataMethods = (reader: Reader): Method[] => [getMasterData(reader), searchNames(reader)];
+export const masterDataMethods = (reader: Reader): Method[] => [
+  getMasterData(reader),
+  getParents(reader),
+  searchNames(reader),
+];

@@ -259,6 +259,7 @@ function getRecalls(walks: WalkPorts): Method {
         'an item of your lot.',
       '`perhaps`: a lot or item of the class that you asked about; or of a class that the thing was made from, if ' +
         'no event names the lot that was used and the recalled thing existed by then. These come last.',
+      'Recalls that are `unconfirmed` follow all others.',
       'An event recalls a thing if its `disposition` is `recalled`, or if it sets `recalled` as a ' +
         '`persistentDisposition`, whoever recorded it and whichever disposition the thing had later.',
       'The recall ends if the member that recorded the event declares it an error, or records one with a later ' +
@@ -313,8 +314,8 @@ function checkRecalls(reader: Reader): Method {
     name: 'supply_checkRecalls',
     summary: 'Says for each of up to 500 items or lots how the most direct recall concerns it, in the order of `epcs`.',
     notes: [
-      'Each answer is the first `concern` that `supply_getRecalls` would return, `none` or `unknown`. **Only ' +
-        '`none` means that no recall is recorded.**',
+      'Each answer is the first `concern` that `supply_getRecalls` would return, `unconfirmed` if that ' +
+        'recall rests on a flagged event, `none` or `unknown`. **Only `none` means that no recall is recorded.**',
       'The things share the search effort of one answer. `unknown` means that a thing needs more, such as the ' +
         'hundredth full pallet of a product that is partly recalled, or that its id is wrong or not recorded: ask ' +
         'for its recalls alone.',

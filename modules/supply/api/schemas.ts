@@ -128,7 +128,8 @@ export const eventRecordObject = named(
     correctedBy: note('The events that replace this one, if it is void.', showing([], v.array(hashText))),
     attestedBy: note('Other members that recorded the same event.', showing([], v.array(memberText))),
     unconfirmed: note(
-      'Whether it is flagged: only a claim of the member, which has moved no custody and no quantity.',
+      'Whether it is flagged: only a claim of the member, which has moved no custody and no quantity. In a ' +
+        'history, also whether the thing was in `container` only according to a flagged event.',
       v.boolean(),
     ),
     conflict: note(
@@ -219,10 +220,14 @@ export const recallObject = named(
       v.array(memberText),
     ),
     event: note('The event in which the first of these members recalled it.', eventRecordObject),
+    unconfirmed: note(
+      'Whether that event is flagged, or every way from the recalled thing to yours has a flagged event.',
+      v.boolean(),
+    ),
   }),
 );
 
-export const nearestRecall = oneOf('none', 'unknown', ...CONCERNS);
+export const nearestRecall = oneOf('none', 'unknown', 'unconfirmed', ...CONCERNS);
 
 export const stockLine = named(
   'StockLine',

@@ -73,9 +73,10 @@ export const eventTable = (events: readonly SupplyEvent[], remarks: ReadonlyMap<
 export const stepText = ({ type, action, bizStep }: Pick<SupplyEvent, 'type' | 'action' | 'bizStep'>): string =>
   [type, action, word(bizStep)].filter(part => part !== null && part !== '').join(' ');
 
-function marked({ voidedBy, conflict }: Pick<SupplyEvent, 'voidedBy' | 'conflict'>, text: string): string {
-  if (voidedBy !== null) return `VOID ${text}`;
-  return conflict ? `UNCONFIRMED ${text} (${conflict.code})` : text;
+function marked(event: Pick<SupplyEvent, 'voidedBy' | 'unconfirmed' | 'conflict'>, text: string): string {
+  if (event.voidedBy !== null) return `VOID ${text}`;
+  if (event.conflict) return `UNCONFIRMED ${text} (${event.conflict.code})`;
+  return event.unconfirmed ? `${text} (UNCONFIRMED that it was inside)` : text;
 }
 
 /** Returns the columns time, event, recorder, height, hash and transaction. */
@@ -182,10 +183,10 @@ export function tree(branches: readonly Branch[]): string {
   return lines.join('\n');
 }
 
-function doubtMark(step: Pick<TraceStep, 'void' | 'unconfirmed'>): string {
-  if (step.void) return ' (only by a void event)';
-  return step.unconfirmed ? ' (unconfirmed)' : '';
-}
+const unconfirmedMark = (of: { readonly unconfirmed?: boolean }): string => (of.unconfirmed ? ' (unconfirmed)' : '');
+
+const doubtMark = (step: Pick<TraceStep, 'void' | 'unconfirmed'>): string =>
+  step.void ? ' (only by a void event)' : unconfirmedMark(step);
 
 const RELATIONS: Readonly<Record<TraceStep['relation'], string>> = {
   start: '',
@@ -229,8 +230,8 @@ export const recallLines = ({ recalled, incompleteReason, asOf, items }: RecallS
     .map(printable)
     .join('\n');
 
-export function recallLine({ id, concern, members, event }: Recall): string {
-  const by = `by ${members.join(', ')}, ${event.eventTime}${event.unconfirmed ? ' (unconfirmed)' : ''}`;
+export function recallLine({ id, concern, members, event, unconfirmed }: Recall): string {
+  const by = `by ${members.join(', ')}, ${event.eventTime}${unconfirmedMark({ unconfirmed })}`;
   if (concern === 'perhaps') return `May be affected by the recall of ${id} ${by}: ${PERHAPS_WORDS}`;
   return concern === 'itself' ? `${RECALL_WORDS.itself} ${by}` : `${RECALL_WORDS[concern]}: ${id}, ${by}`;
 }
@@ -299,11 +300,18 @@ const totalsText = (totals: readonly Total[]): string => totals.map(amountText).
 export function recallSummary({ lots, holders, toInspect, incompleteLots }: RecallSummary, names = NO_NAMES): string {
   const notice = table(
     ['lot', 'unsold', 'sold', 'used up'],
-    lots.map(({ id, unsold, sold, used }) => [namedId(names, id), ...[unsold, sold, used].map(totalsText)]),
+    lots.map(lot => [
+      namedId(names, lot.id) + unconfirmedMark(lot),
+      ...[lot.unsold, lot.sold, lot.used].map(totalsText),
+    ]),
   );
   const calls = table(
     ['where', 'how much', 'lots'],
-    holders.map(({ where, totals, lots }) => [whereaboutsText(where), totalsText(totals), lots.length]),
+    holders.map(each => [
+      whereaboutsText(each.where) + unconfirmedMark(each),
+      totalsText(each.totals),
+      each.lots.length,
+    ]),
   );
   const others =
     'Also to be checked: things that these were packed in or with, ' +

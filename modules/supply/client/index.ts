@@ -1,5 +1,5 @@
 /** What applications import as `quorate/supply`. */
-export { admit, retract } from '../rules/admit.ts';
+export { admit, admitMore, retract } from '../rules/admit.ts';
 export { capture, captureOrFlag } from '../rules/capture.ts';
 export { describe } from '../rules/master-data/describe.ts';
 export { concealFields, type EventDisclosures } from './conceal.ts';

@@ -21,6 +21,8 @@ export interface RecalledLot {
   readonly sold: readonly Total[];
   /** Used to make something else, or decommissioned. */
   readonly used: readonly Total[];
+  /** Only flagged events lead to these amounts. A lot is listed twice if confirmed ones lead to others of it. */
+  readonly unconfirmed?: true;
 }
 
 /** Where recalled things are, how much is there, and of which lots. */
@@ -28,12 +30,14 @@ export interface RecallHolder {
   readonly where: Whereabouts;
   readonly totals: readonly Total[];
   readonly lots: readonly string[];
+  /** Only flagged events lead to these things. */
+  readonly unconfirmed?: true;
 }
 
 export interface RecallSummary {
-  /** Lots of which some was sold come first, then those that somebody still has. */
+  /** Lots of which some was sold come first, then those that somebody still has. Unconfirmed ones come last. */
   readonly lots: readonly RecalledLot[];
-  /** Those who still have something come first. */
+  /** Those who still have something come first. Unconfirmed ones come last. */
   readonly holders: readonly RecallHolder[];
   /**
    * Number of things that are not affected for certain but should be checked: what affected things were packed in or
@@ -129,56 +133,67 @@ export interface RecallSum {
   summary(): RecallSummary;
 }
 
-export function createRecallSum(): RecallSum {
+/** Adds up affected things by lot and by holder. */
+function createAffectedSum(mark: Pick<RecalledLot, 'unconfirmed'>) {
   /**
    * One for each lot, holder and unit. Lots without a recorded amount have none, but the notice has to name them too.
    */
   const shares = new Map<string, Share>();
   const lots = new Set<string>();
-  const incomplete: string[] = [];
-  let toInspect = 0;
-
-  function addAffected(step: RecallStep): void {
-    lots.add(labelOf(step));
-    for (const share of sharesIn(step)) {
-      const { lot, where, amount, unit } = share;
-      const name = JSON.stringify([lot, where.status, where.member, where.to, unit, amount === null]);
-      const before = shares.get(name)?.amount ?? null;
-      shares.set(name, { ...share, amount: amount && before ? addDecimals(before, amount) : amount });
-    }
-  }
-
   return {
-    add(steps) {
-      for (const step of steps) {
-        if (step.stockIncomplete && (isAffected(step) || step.reason === 'perhapsStandsFor')) incomplete.push(step.id);
-        if (isAffected(step)) addAffected(step);
-        if (isToInspect(step)) toInspect += 1;
+    add(step: RecallStep): void {
+      lots.add(labelOf(step));
+      for (const share of sharesIn(step)) {
+        const { lot, where, amount, unit } = share;
+        const name = JSON.stringify([lot, where.status, where.member, where.to, unit, amount === null]);
+        const before = shares.get(name)?.amount ?? null;
+        shares.set(name, { ...share, amount: amount && before ? addDecimals(before, amount) : amount });
       }
     },
-    summary() {
+    lots(): readonly RecalledLot[] {
       const sharesByLot = Map.groupBy(shares.values(), share => share.lot);
       const totalsAt = (lot: string, ...places: readonly Whereabouts['status'][]) =>
         totalsOf((sharesByLot.get(lot) ?? []).filter(share => places.includes(share.where.status)));
       const rank = ({ sold, unsold }: RecalledLot): number => (sold.length > 0 ? 0 : unsold.length > 0 ? 1 : 2);
-      return {
-        lots: [...lots]
-          .map(id => ({
-            id,
-            unsold: totalsAt(id, 'held', 'inside', 'transit'),
-            sold: totalsAt(id, 'leftNetwork'),
-            used: totalsAt(id, 'consumed', 'decommissioned'),
-          }))
-          .sort((a, b) => rank(a) - rank(b)),
-        holders: groupByHolder([...shares.values()]).map(group => ({
-          where: { ...group[0]!.where, container: null },
-          totals: totalsOf(group),
-          lots: [...new Set(group.map(share => share.lot))],
-        })),
-        toInspect,
-        incompleteLots: incomplete,
-      };
+      return [...lots]
+        .map(id => ({
+          id,
+          unsold: totalsAt(id, 'held', 'inside', 'transit'),
+          sold: totalsAt(id, 'leftNetwork'),
+          used: totalsAt(id, 'consumed', 'decommissioned'),
+          ...mark,
+        }))
+        .sort((a, b) => rank(a) - rank(b));
     },
+    holders: (): readonly RecallHolder[] =>
+      groupByHolder([...shares.values()]).map(group => ({
+        where: { ...group[0]!.where, container: null },
+        totals: totalsOf(group),
+        lots: [...new Set(group.map(share => share.lot))],
+        ...mark,
+      })),
+  };
+}
+
+export function createRecallSum(): RecallSum {
+  const confirmed = createAffectedSum({});
+  const claimed = createAffectedSum({ unconfirmed: true });
+  const incomplete: string[] = [];
+  let toInspect = 0;
+  return {
+    add(steps) {
+      for (const step of steps) {
+        if (step.stockIncomplete && (isAffected(step) || step.reason === 'perhapsStandsFor')) incomplete.push(step.id);
+        if (isAffected(step)) (step.unconfirmed ? claimed : confirmed).add(step);
+        if (isToInspect(step)) toInspect += 1;
+      }
+    },
+    summary: () => ({
+      lots: [...confirmed.lots(), ...claimed.lots()],
+      holders: [...confirmed.holders(), ...claimed.holders()],
+      toInspect,
+      incompleteLots: incomplete,
+    }),
   };
 }
 

@@ -1,9 +1,10 @@
 /** Tells whether an item or lot was recalled, and why. */
 
-import type { FoundEvent, MethodName, Methods, Recall, RecallStep } from '../../../client/api.ts';
+import type { FoundEvent, MethodName, Methods, Recall, RecallStep, StockLine } from '../../../client/api.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
+import { UNDECIDED } from '../rules/queries/recall-lookup.ts';
 
 export interface RecallStatus {
   /**
@@ -11,6 +12,8 @@ export interface RecallStatus {
    * were recalled. `items` then has the details.
    */
   readonly recalled: boolean | null;
+  /** Whether it is recalled only according to flagged events. */
+  readonly unconfirmed?: true;
   /** Why the answer is missing or incomplete; null if it is complete. */
   readonly incompleteReason: string | null;
   /** Time of the newest block when the recalls were looked up, RFC 3339. null if the node did not answer. */
@@ -27,12 +30,6 @@ type Call = <M extends MethodName>(
 
 const ITEMS_MAX = 25;
 
-/**
- * These do not decide whether the thing itself is recalled. For example, a lot is not recalled because one bottle of it
- * was.
- */
-const UNDECIDED: readonly Recall['concern'][] = ['perhaps', 'itemsOfIt'];
-
 /** Looks up whether an item or lot is recalled. Never fails: if a call does, `incompleteReason` says so. */
 export async function fetchRecallStatus(call: Call, epc: string): Promise<RecallStatus> {
   const newest = await call('chain_getBlock', {});
@@ -40,10 +37,12 @@ export async function fetchRecallStatus(call: Call, epc: string): Promise<Recall
   const answer = await call('supply_getRecalls', { epc, limit: ITEMS_MAX });
   if (!answer.ok) return { recalled: null, incompleteReason: answer.error.message, asOf, items: [] };
   const { items, next } = answer.value;
-  const recalled = items.some(({ concern }) => !UNDECIDED.includes(concern)) || null;
-  if (next !== null)
-    return { recalled, incompleteReason: 'there is more to look through than is shown here', asOf, items };
-  if (items.length > 0) return { recalled, incompleteReason: null, asOf, items };
+  // Confirmed recalls come first.
+  const decisive = items.find(({ concern }) => !UNDECIDED.includes(concern));
+  const recalled = decisive !== undefined || null;
+  const incompleteReason = next === null ? null : 'there is more to look through than is shown here';
+  if (next !== null || items.length > 0)
+    return { recalled, ...(decisive?.unconfirmed && { unconfirmed: true }), incompleteReason, asOf, items };
   return newest.ok
     ? { recalled: false, incompleteReason: null, asOf, items }
     : { recalled, incompleteReason: newest.error.message, asOf, items };
@@ -80,9 +79,16 @@ export const RECALL_WORDS: Readonly<Record<Exclude<Recall['concern'], 'perhaps'>
   contained: 'Something that was in it was recalled',
   itemsOfIt: 'Some items of it are affected by a recall',
 };
+
+/** What lists say of a thing that is not cleared of recalls. */
+export type ListedConcern = Exclude<NonNullable<StockLine['recall']>, 'none'>;
+
 /** A short form for lists. */
-export const recallText = (concern: Recall['concern'] | 'unknown'): string =>
-  concern === 'unknown' || concern === 'perhaps' ? 'not known whether it is recalled' : RECALL_WORDS[concern];
+export function recallText(concern: ListedConcern): string {
+  if (concern === 'unconfirmed') return 'Affected by a recall according to an unconfirmed event';
+  return concern === 'unknown' || concern === 'perhaps' ? 'not known whether it is recalled' : RECALL_WORDS[concern];
+}
+
 /** Explains `perhaps`: nothing records which lot of a class it was. */
 export const PERHAPS_WORDS = 'the lot that it belongs to, or was made from, is not recorded';
 

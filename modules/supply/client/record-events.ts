@@ -11,12 +11,13 @@ import { err, type Fault } from '../../../ledger/types/errors.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
 import { capture, EVENT_BYTES_MAX } from '../rules/capture.ts';
 import { canonicalUri } from '../rules/epcis/epc-id.ts';
-import { readEvent } from '../rules/epcis/event.ts';
+import { type EpcisEvent, readEvent } from '../rules/epcis/event.ts';
 import { namedBy } from '../rules/record.ts';
+import { findTakenEventIds } from './event-ids.ts';
 
 export interface RecordedEvents<T> {
   readonly recorded: ReadonlySet<T>;
-  /** The events that the ledger refused, or that were not sent because it could not read them. */
+  /** The events that the ledger refused, or that were not sent because it would refuse them. */
   readonly refused: ReadonlyMap<T, Fault>;
   /** Why the other events were not sent, or have no known outcome; null if they only wait for one that was refused. */
   readonly fault: Fault | null;
@@ -44,6 +45,8 @@ const OBJECTS = /^(?:parentID|epcList|childEPCs|(?:in|out)putEPCList|\w*[qQ]uant
 interface Waiting<T> {
   readonly event: T;
   readonly json: Uint8Array;
+  /** Null if it cannot be read. */
+  readonly content: EpcisEvent | null;
   /** What the event names. */
   readonly ids: readonly string[];
   /** Why it is refused without being sent; null if the ledger decides. */
@@ -66,6 +69,19 @@ export async function recordEvents<T extends object>(
   const all = events.map(toWaiting);
   const recorded = new Set<T>();
   const faults = new Map(all.flatMap(entry => (entry.fault === null ? [] : [[entry, entry.fault] as const])));
+  const contents = all.flatMap(({ content }) => content ?? []);
+  const withdrawn = new Set(contents.filter(({ declaration }) => declaration !== null).map(({ hash }) => hash));
+  const taken = await findTakenEventIds(
+    rpc,
+    account.address,
+    contents.map(content => [content]),
+    withdrawn,
+  );
+  if (!taken.ok) return { recorded, refused: holdBack(all, faults).refused, fault: taken.error };
+  for (const entry of all) {
+    const other = entry.content && taken.value.get(entry.content);
+    if (other) faults.set(entry, unsentFault('EVENT_ID_TAKEN', other));
+  }
   let { waiting } = holdBack(all, faults);
   let countMax = OPERATIONS_MAX;
   let [successes, successesToGrow] = [0, 2];
@@ -104,15 +120,15 @@ const operationFor = ({ json: event }: Waiting<unknown>) =>
 function toWaiting<T extends object>(event: T): Waiting<T> {
   const json = new TextEncoder().encode(JSON.stringify(event));
   const read = readEvent(json, [], EVENT_BYTES_MAX);
-  if (read.ok) return { event, json, ids: [...namedBy(read.value)], fault: null };
+  if (read.ok) return { event, json, content: read.value, ids: [...namedBy(read.value)], fault: null };
   // Later events depend on one that cannot be read, too.
   const objects = Object.entries(event).filter(([name]) => OBJECTS.test(name));
   // A long event is sent by itself anyway, and may be refused for its length first.
-  const fault = json.length > BYTES_MAX ? null : unreadableFault(read.error.code, read.error.concerns);
-  return { event, json, ids: urisIn(Object.fromEntries(objects)), fault };
+  const fault = json.length > BYTES_MAX ? null : unsentFault(read.error.code, read.error.concerns);
+  return { event, json, content: null, ids: urisIn(Object.fromEntries(objects)), fault };
 }
 
-const unreadableFault = (code: string, concerns: string): Fault => ({
+const unsentFault = (code: string, concerns: string): Fault => ({
   code,
   message: `the ledger would refuse the event: ${refusalText(code)}${concerns === '' ? '' : ` (${concerns})`}`,
   hint: 'it was not sent: correct it',

@@ -1,5 +1,6 @@
 import type { StateIndex } from '../../../node/rpc/module-api.ts';
 import { createNameIndex } from '../rules/master-data/names.ts';
+import { createParentIndex } from '../rules/master-data/parents.ts';
 import { createTimelines } from '../rules/queries/timelines.ts';
 import { listedKeys } from '../rules/queries/uncounted.ts';
 
@@ -12,14 +13,17 @@ export const supplyIndex: StateIndex = {
   derive(reader, keys) {
     const timelines = createTimelines(reader, keys);
     const indexNames = createNameIndex(reader, keys);
+    const indexParents = createParentIndex(reader, keys);
     return {
       load(entries) {
         timelines.load(entries);
         indexNames(entries);
+        indexParents(entries);
       },
       apply(changes) {
         timelines.apply(changes);
         indexNames(changes);
+        indexParents(changes);
       },
     };
   },

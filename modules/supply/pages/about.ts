@@ -11,6 +11,7 @@ import { descriptionsPart } from './parts/descriptions.ts';
 import { isPlace, itemLabelHtml, itemLabelText } from './parts/labels.ts';
 import { eventsUrl, itemLink, itemUrl } from './parts/links.ts';
 import { fetchRecalledOf } from './parts/recalls.ts';
+import { UNCONFIRMED } from './parts/unconfirmed.ts';
 
 export const about: PageHandler = async (call, { id: wanted = '' }) => {
   const found = await call('supply_getMasterData', { ids: [wanted] });
@@ -25,7 +26,10 @@ export const about: PageHandler = async (call, { id: wanted = '' }) => {
     isPlace(id) ? [] : fetchRecalledOf(call, id),
   ]);
   const recalls = rows(
-    recalled.map(lot => ({ what: itemLink(lot), about: [link(pageUrl('/recall', { id: lot }), 'affected goods')] })),
+    [...recalled].map(([lot, concern]) => ({
+      what: itemLink(lot),
+      about: [concern === 'unconfirmed' ? UNCONFIRMED : null, link(pageUrl('/recall', { id: lot }), 'affected goods')],
+    })),
   );
   return page(
     name?.isClaim === false ? name.text : itemLabelText(id),

@@ -177,9 +177,11 @@ ${view.isProvable ? proofOf(view) : null}`,
   );
 }
 
-/** What sensors have measured in the events on this page. */
+/** What sensors have measured in the confirmed events on this page. */
 function readingsPart({ events, sent }: ItemView): Part {
-  const valid = events.items.flatMap(({ hash, voidedBy }) => (voidedBy === null && sent.get(hash)) || []);
+  const valid = events.items.flatMap(
+    ({ hash, voidedBy, unconfirmed }) => (voidedBy === null && !unconfirmed && sent.get(hash)) || [],
+  );
   const drawn = readingCharts(valid);
   return drawn && section('Sensor readings', drawn, 'readings');
 }

@@ -9,6 +9,7 @@ import { isPlace, itemLabelHtml, itemLabelText } from './parts/labels.ts';
 import { aboutUrl } from './parts/links.ts';
 import { nameText } from './parts/master-names.ts';
 import { fetchRecalledOf } from './parts/recalls.ts';
+import { unconfirmedMark } from './parts/unconfirmed.ts';
 
 const MATCHES_MAX = 25;
 /** Products whose recalls are looked up, with two calls each. */
@@ -18,11 +19,13 @@ const PRODUCTS_MAX = 5;
 async function recallMatches(call: RpcCall, found: readonly NameMatch[]): Promise<readonly SearchMatch[]> {
   const products = [...new Set(found.map(({ id }) => id).filter(id => !isPlace(id)))].slice(0, PRODUCTS_MAX);
   const recalled = await Promise.all(products.map(id => fetchRecalledOf(call, id)));
-  return recalled.flat().map(id => ({
-    to: pageUrl('/recall', { id }),
-    name: html`Recall of ${itemLabelHtml(id)}`,
-    about: html`<strong class="fault">recalled</strong>: what it affects, and who has that`,
-  }));
+  return recalled
+    .flatMap(found => [...found])
+    .map(([id, concern]) => ({
+      to: pageUrl('/recall', { id }),
+      name: html`Recall of ${itemLabelHtml(id)}`,
+      about: html`<strong class="fault">recalled</strong>${unconfirmedMark({ unconfirmed: concern === 'unconfirmed' })}: what it affects, and who has that`,
+    }));
 }
 
 /** With `needsWhole`, finds nothing unless some name is the whole text, so that other kinds of things get their turn. */

@@ -93,6 +93,9 @@ export const operations: OperationDescriptions = {
   'supply.admit': described<Stock>(stock => html`Opening stock: ${summarizeThings(thingsIn(stock))}`, {
     facts: stockFacts,
   }),
+  'supply.admitMore': described<Stock>(stock => html`Further opening stock: ${summarizeThings(thingsIn(stock))}`, {
+    facts: stockFacts,
+  }),
   'supply.retract': described<{ admission: string }>(
     ({ admission }) => html`Retraction of the opening stock admitted by ${transactionLink(admission)}`,
   ),

@@ -21,7 +21,7 @@ import { itemLink, itemUrl, orderLink, thingLink } from './parts/links.ts';
 import { nameBefore } from './parts/master-names.ts';
 import { recallGraph } from './parts/recall-graph.ts';
 import { recallWords } from './parts/recalls.ts';
-import { BY_UNCONFIRMED, UNCONFIRMED } from './parts/unconfirmed.ts';
+import { BY_UNCONFIRMED, UNCONFIRMED, unconfirmedMark } from './parts/unconfirmed.ts';
 import { whereWords } from './parts/whereabouts.ts';
 import { changedListPage } from './trace.ts';
 
@@ -107,7 +107,7 @@ async function overviewOf(call: RpcCall, epc: string, first: Steps, isDue: () =>
 /** The words before and after the name of the thing. They must not claim a recall that nobody has recorded. */
 function headingWords(overview: Overview | null): readonly [before: string, after: string] {
   if (overview === null) return ['Goods affected by a recall of ', ''];
-  const isRecalled = overview.recalls.items.some(({ concern }) => concern === 'itself');
+  const isRecalled = overview.recalls.items.some(({ concern, unconfirmed }) => concern === 'itself' && !unconfirmed);
   return isRecalled ? ['Recall of ', ''] : ['What a recall of ', ' would affect'];
 }
 
@@ -146,7 +146,7 @@ const graphPart = ({ items, next }: Steps, { recalls }: Overview, names: Names):
   section(
     'Where it went',
     [
-      recallGraph(items, names, recalls.recalled === true),
+      recallGraph(items, names, recalls.recalled === true && !recalls.unconfirmed),
       next === null ? null : warning('Incomplete graph', `: it has only the first ${items.length} things.`),
     ],
     'graph',
@@ -163,7 +163,7 @@ const summaryPart = ({ lots, holders, toInspect }: RecallSummary, names: Names):
     table<RecalledLot>(
       'Lots',
       [
-        { name: 'Lot', cell: lot => itemLink(lot.id) },
+        { name: 'Lot', cell: lot => [itemLink(lot.id), unconfirmedMark(lot)] },
         { name: 'Sold', isNumber: true, cell: lot => totalsText(lot.sold) },
         { name: 'Held or in transit', isNumber: true, cell: lot => totalsText(lot.unsold) },
         { name: 'Used up', isNumber: true, cell: lot => totalsText(lot.used) },
@@ -174,8 +174,8 @@ const summaryPart = ({ lots, holders, toInspect }: RecallSummary, names: Names):
 ${section(
   'Whom to contact',
   rows(
-    holders.slice(0, ROWS_MAX).map(({ where, totals, lots }) => ({
-      what: html`${whereWords(names, where)}: ${totalsText(totals)}`,
+    holders.slice(0, ROWS_MAX).map(({ where, totals, lots, unconfirmed }) => ({
+      what: html`${whereWords(names, where)}: ${totalsText(totals)}${unconfirmedMark({ unconfirmed })}`,
       about: [
         ...lots.slice(0, PAGE_SIZE).map(lot => [nameBefore(lot), itemLabelOf(lot).name]),
         lots.length > PAGE_SIZE ? `and ${lots.length - PAGE_SIZE} more` : null,

@@ -58,6 +58,11 @@ function recallRows(step: RecallStep): readonly RecallRow[] {
   return stockIncomplete || places.length === 0 ? [...places, row] : places;
 }
 
+function affectedText(step: RecallStep): string {
+  if (isAffected(step)) return step.unconfirmed ? 'yes, unconfirmed' : 'yes';
+  return isToInspect(step) ? 'to be checked' : 'no';
+}
+
 const recallColumns = (names: Names): readonly SheetColumn<RecallRow>[] => [
   ...THING,
   {
@@ -71,7 +76,7 @@ const recallColumns = (names: Names): readonly SheetColumn<RecallRow>[] => [
     cell: ({ where }, nameOf) => (where?.to ? (names.members.get(where.to) ?? labelsText([where.to], nameOf)) : null),
   },
   { name: 'In', cell: ({ where }, nameOf) => (where?.container ? labelsText([where.container], nameOf) : null) },
-  { name: 'Affected', cell: ({ step }) => (isAffected(step) ? 'yes' : isToInspect(step) ? 'to be checked' : 'no') },
+  { name: 'Affected', cell: ({ step }) => affectedText(step) },
   {
     name: 'Why',
     cell: ({ step: { reason, reachedFrom, void: isVoid, unconfirmed } }, nameOf) =>
@@ -121,12 +126,15 @@ function eventRows(event: FoundEvent): readonly EventRow[] {
   const row = { event, circumstances, lot: null, remark: remarkOn(event) };
   const rows = things.map(thing => ({ ...row, id: thing.id, role: ROLES[thing.role], amount: amountOf(thing) }));
   const others = thingsCount - things.length;
-  const unnamed = { id: null, amount: null, role: null, remark: `${others} more things: see the transaction` };
+  const remark = present([row.remark, `${others} more things: see the transaction`]).join('; ');
+  const unnamed = { id: null, amount: null, role: null, remark };
   return others > 0 ? [...rows, { ...row, ...unnamed }] : rows;
 }
 
-const remarkOn = ({ voidedBy, conflict }: Pick<SupplyEvent, 'voidedBy' | 'conflict'>): string | null =>
-  voidedBy !== null ? 'declared an error' : conflict ? `unconfirmed: ${conflict.code}` : null;
+function remarkOn({ voidedBy, conflict, unconfirmed }: EventRow['event']): string | null {
+  if (voidedBy !== null) return 'declared an error';
+  return unconfirmed ? `unconfirmed: ${conflict?.code ?? 'only a flagged event puts it into the container'}` : null;
+}
 
 const amountOf = ({ quantity, unit }: Thing): ThingRow['amount'] => (quantity === null ? null : { quantity, unit });
 
@@ -198,7 +206,8 @@ function historyRows(entry: HistoryEntry): readonly HistoryRow[] {
   const { id, lot, event, sent, madeBy } = entry;
   const isThis = (other: string | null): boolean => other !== null && canonicalUri(other) === id;
   const missing = sent === null && event.eventID !== null ? 'this node does not have the details: ask another' : null;
-  const remark = [remarkOn(event), missing].filter(text => text !== null).join('; ') || null;
+  const claimed = entry.unconfirmed ? 'unconfirmed: only a flagged event leads to this thing' : null;
+  const remark = present([remarkOn(event), claimed, missing]).join('; ') || null;
   const row = { entry, event, circumstances: sent ?? NO_CIRCUMSTANCES, id, lot, remark };
   const rowOf = (role: NamedThing['role'], amount: ThingRow['amount']): HistoryRow => ({
     ...row,

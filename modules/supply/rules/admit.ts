@@ -1,3 +1,4 @@
+import { entry } from '../../../ledger/modules/entry.ts';
 import {
   type Context,
   done,
@@ -9,7 +10,7 @@ import {
 } from '../../../ledger/modules/operation.ts';
 import { list, option, struct, text } from '../../../ledger/types/codec.ts';
 import type { Result } from '../../../ledger/types/errors.ts';
-import { hash, type Millis, type TransactionId, timestamp } from '../../../ledger/types/ids.ts';
+import { hash, type MemberId, type Millis, type TransactionId, timestamp } from '../../../ledger/types/ids.ts';
 import { FUTURE_MS_MAX } from './capture.ts';
 import { createSupplyContext, type SupplyContext } from './context.ts';
 import { admitters } from './custody/claims.ts';
@@ -23,20 +24,21 @@ import { createItem, isLotCommissioned, items } from './items/item.ts';
 import { heldBy } from './items/place.ts';
 import { isJournalTooLarge, journalEntries } from './journal.ts';
 import { commissionQuantity } from './lots/balances.ts';
-import { eventRecords, histories, recordMetadata } from './record.ts';
+import { eventRecords, histories, isVoid, recordMetadata } from './record.ts';
 import { firstRefusal, refusal } from './refusals.ts';
+import { segment } from './state-keys.ts';
 
 const IDS_MAX = 1_000;
 
 /** An amount of a lot. `quantity` is a plain decimal; `unit` is a UN/ECE Recommendation 20 code, or null for pieces. */
-interface Amount {
+export interface Amount {
   readonly lot: string;
   readonly quantity: string;
   readonly unit: string | null;
 }
 
 /** Stock that a member held before it joined the network. Ids may be in any spelling that events may use. */
-interface OpeningStock {
+export interface OpeningStock {
   readonly heldSince: Millis;
   readonly ids: readonly string[];
   readonly amounts: readonly Amount[];
@@ -55,6 +57,22 @@ const openingStock = struct<OpeningStock>({
   ),
 });
 
+/** The version of the rules from which on a member admits a lot only once, unless it uses {@link admitMore}. */
+export const LOTS_ADMITTED_ONCE = 7;
+
+export const admissions = entry(hash, (lot: string, member: MemberId) => `supply/admission/${segment(lot)}/${member}`);
+
+const ADMISSION_REFUSALS: readonly string[] = [
+  'NOT_AUTHORISED',
+  'ALREADY_ADMITTED',
+  'EVENT_IN_FUTURE',
+  'BAD_ID',
+  'BAD_CHECK_DIGIT',
+  'BAD_QUANTITY',
+  'ALREADY_COMMISSIONED',
+  'EVENT_TOO_LARGE',
+];
+
 /**
  * Admits stock that existed before the ledger. The sender gets custody, and the stock keeps the origin `admitted`.
  * Requires the role `commission` but not the prefix, because stock is often held by members other than its maker.
@@ -62,41 +80,58 @@ const openingStock = struct<OpeningStock>({
 export const admit = operation({
   kind: 'supply.admit',
   schema: openingStock,
-  refusals: [
-    'NOT_AUTHORISED',
-    'ALREADY_ADMITTED',
-    'EVENT_IN_FUTURE',
-    'BAD_ID',
-    'BAD_CHECK_DIGIT',
-    'BAD_QUANTITY',
-    'ALREADY_COMMISSIONED',
-    'EVENT_TOO_LARGE',
-  ],
-  apply(context, stock): Outcome {
-    if (!context.sender.roles.includes('commission')) return refuse('NOT_AUTHORISED', context.sender.address);
-    // A second admission would be stored, and retracted, under the same transaction id.
-    if (eventRecords.get(context.state, context.transaction) !== null)
-      return refuse('ALREADY_ADMITTED', context.transaction);
-    if (stock.heldSince > context.time + FUTURE_MS_MAX) return refuse('EVENT_IN_FUTURE', context.transaction);
-    for (const id of [...stock.ids, ...stock.amounts.map(({ lot }) => lot)]) weigh(context, weightOfId(id));
-    const read = readStock(stock);
-    if (!read.ok) return refuse(read.error.code, read.error.concerns);
-    const { ids, quantities } = read.value;
-    const supply = createSupplyContext(context, context.transaction, stock.heldSince);
-    const refused =
-      firstRefusal(ids, id => admitItem(supply, id)) ??
-      firstRefusal(quantities, quantity => admitQuantity(supply, quantity));
-    if (refused !== null) return refused;
-    const effects = supply.journal.entries();
-    if (isJournalTooLarge(effects)) return refusal('EVENT_TOO_LARGE', `${effects.length} changes`);
-    journalEntries.set(context.state, effects, context.transaction);
-    storeAdmission(context, stock.heldSince, [
-      ...ids.map(id => id.uri),
-      ...quantities.map(({ class: { uri } }) => uri),
-    ]);
-    return done;
-  },
+  refusals: [...ADMISSION_REFUSALS, 'LOT_ADMITTED'],
+  apply: (context, stock) => admitStock(context, stock, { addsToEarlier: false }),
 });
+
+/** Like {@link admit}, but adds to lots that the member has admitted before. */
+export const admitMore = operation({
+  kind: 'supply.admitMore',
+  since: LOTS_ADMITTED_ONCE,
+  schema: openingStock,
+  refusals: ADMISSION_REFUSALS,
+  apply: (context, stock) => admitStock(context, stock, { addsToEarlier: true }),
+});
+
+/** Whether an operation has the payload of {@link admit}. */
+export const isAdmission = ({ kind }: { readonly kind: string }): boolean =>
+  kind === admit.kind || kind === admitMore.kind;
+
+function admitStock(context: Context, stock: OpeningStock, { addsToEarlier }: { addsToEarlier: boolean }): Outcome {
+  if (!context.sender.roles.includes('commission')) return refuse('NOT_AUTHORISED', context.sender.address);
+  // A second admission would be stored, and retracted, under the same transaction id.
+  if (eventRecords.get(context.state, context.transaction) !== null)
+    return refuse('ALREADY_ADMITTED', context.transaction);
+  if (stock.heldSince > context.time + FUTURE_MS_MAX) return refuse('EVENT_IN_FUTURE', context.transaction);
+  for (const id of [...stock.ids, ...stock.amounts.map(({ lot }) => lot)]) weigh(context, weightOfId(id));
+  const read = readStock(stock);
+  if (!read.ok) return refuse(read.error.code, read.error.concerns);
+  const { ids, quantities } = read.value;
+  const lots = quantities.map(quantity => quantity.class.uri);
+  const [repeated] = context.rulesVersion < LOTS_ADMITTED_ONCE ? [] : noteAdmission(context, new Set(lots));
+  if (repeated !== undefined && !addsToEarlier) return refusal('LOT_ADMITTED', repeated);
+  const supply = createSupplyContext(context, context.transaction, stock.heldSince);
+  const refused =
+    firstRefusal(ids, id => admitItem(supply, id)) ??
+    firstRefusal(quantities, quantity => admitQuantity(supply, quantity));
+  if (refused !== null) return refused;
+  const effects = supply.journal.entries();
+  if (isJournalTooLarge(effects)) return refusal('EVENT_TOO_LARGE', `${effects.length} changes`);
+  journalEntries.set(context.state, effects, context.transaction);
+  storeAdmission(context, stock.heldSince, [...ids.map(id => id.uri), ...lots]);
+  return done;
+}
+
+/** Stores that the sender's member admits these lots. Returns those of which an earlier admission stands. */
+function noteAdmission({ state, sender, transaction }: Context, lots: ReadonlySet<string>): readonly string[] {
+  const repeated: string[] = [];
+  for (const lot of lots) {
+    const earlier = admissions.get(state, lot, sender.member);
+    if (earlier === null || isVoid(state, earlier)) admissions.set(state, transaction, lot, sender.member);
+    else repeated.push(lot);
+  }
+  return repeated;
+}
 
 function readStock(stock: OpeningStock): Result<{ ids: readonly Id[]; quantities: readonly Quantity[] }, ParseError> {
   return tryParse(() => ({

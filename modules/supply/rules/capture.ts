@@ -22,6 +22,7 @@ import { type EpcisEvent, readEvent } from './epcis/event.ts';
 import type { EventType } from './epcis/fields.ts';
 import { IGNORE_FIELD_BYTES_MAX, IGNORE_FIELDS_MAX, READ_WIDELY } from './epcis/json-ld-context.ts';
 import { applyDeclaration, declaredBefore, isVoidedByRecorder, storeDeclaration } from './error-declarations.ts';
+import { recordUnderEventId } from './event-ids.ts';
 import { addItem, addQuantity } from './items/commissioning.ts';
 import { applyAggregation, isLocation } from './items/containers.ts';
 import { uncommissionedPart } from './items/late-commissioning.ts';
@@ -72,7 +73,12 @@ export const capturePayload = union({
   commitment: [1, struct<Commitment>({ commitment: hash })],
 });
 
-const OF_OTHER_OPERATIONS: readonly string[] = ['ALREADY_ADMITTED', 'NOT_ADMITTED', 'MASTER_DATA_TOO_LARGE'];
+const OF_OTHER_OPERATIONS: readonly string[] = [
+  'ALREADY_ADMITTED',
+  'LOT_ADMITTED',
+  'NOT_ADMITTED',
+  'MASTER_DATA_TOO_LARGE',
+];
 /** The order of checks depends on the event: see ../spec/refusals.md. */
 const CAPTURE_REFUSALS = Object.keys(REFUSALS).filter(code => !OF_OTHER_OPERATIONS.includes(code));
 
@@ -113,7 +119,8 @@ function applyPayload(context: Context, payload: TypeOf<typeof capturePayload>, 
   if (!read.ok) return refuse(read.error.code, read.error.concerns);
   const event = withRecordedHash(context, read.value);
   if (event.time > context.time + FUTURE_MS_MAX) return refuse('EVENT_IN_FUTURE', event.hash);
-  return (event.declaration === null ? record(context, event) : captureDeclaration(context, event)) ?? done;
+  if (event.declaration !== null) return captureDeclaration(context, event) ?? done;
+  return recordUnderEventId(context, event, () => record(context, event)) ?? done;
 }
 
 /** An event keeps the hash under which it was recorded, or declared an error, in another spelling. */

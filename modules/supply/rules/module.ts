@@ -1,5 +1,5 @@
 import { ledgerModule } from '../../../ledger/modules/module.ts';
-import { admit, retract } from './admit.ts';
+import { admit, admitMore, retract } from './admit.ts';
 import { capture, captureOrFlag } from './capture.ts';
 import { keepingLists } from './key-lists.ts';
 import { describe } from './master-data/describe.ts';
@@ -10,7 +10,7 @@ import { state } from './state.ts';
 export const supply = ledgerModule({
   name: 'supply',
   uses: ['members'],
-  operations: [...[capture, admit, retract, captureOrFlag].map(keepingLists), describe],
+  operations: [...[capture, admit, retract, captureOrFlag, admitMore].map(keepingLists), describe],
   state,
   events: {
     'supply.admitted': { transaction: 'hash', count: 'number' },

@@ -110,7 +110,7 @@ export function updateWitnesses(
   witnesses.set(state, { height, members: change(members).slice(0, WITNESSES_MAX) }, event);
 }
 
-/** Events by the hash of their own `eventID`, which is not verified and need not be unique. */
+/** Events by the hash of their own `eventID`, which several members can use. */
 export const aliases = entry(bool, (alias: string, event: Hash) => `supply/alias/${sha256Hex(utf8(alias))}/${event}`);
 
 /** Time as 15 digits, so that keys sort by time. Enough until the year 33658. */

@@ -27,6 +27,9 @@ export const REFUSALS = {
   BAD_CHECK_DIGIT: 'the check digit of the key is wrong',
   BAD_QUANTITY: 'the number is negative, too large, or has too many decimal places',
   EVENT_IN_FUTURE: 'eventTime is more than five minutes after the time of the block',
+  EVENT_ID_TAKEN:
+    'the member has recorded another event under this eventID: to correct that one, declare it an error first ' +
+    '(quorate supply retract); if this is a further event, give it an eventID of its own',
   EVENT_OUT_OF_ORDER:
     'eventTime is before the last change of the item, or before any of the lot was there; the named event made ' +
     'that change',
@@ -62,6 +65,9 @@ export const REFUSALS = {
   NOT_RECORDER: 'only the recording member or an administrator may declare the event an error',
   ALREADY_ADMITTED:
     'a transaction can admit stock only once: put all of it into one operation, or the rest into another transaction',
+  LOT_ADMITTED:
+    'the member has admitted this lot before: to correct the amount, retract that admission first; admit further ' +
+    'stock of the lot in a file of its own, with a name in --once',
   NOT_ADMITTED: 'the transaction with this id admitted no opening stock',
   EVENT_HAS_DEPENDANTS: 'later events depend on this one: declare those errors first, newest first',
   MASTER_DATA_TOO_LARGE:
@@ -89,6 +95,7 @@ const CONCERNS: Readonly<Record<string, string>> = {
   BAD_CHECK_DIGIT: 'the id as written',
   BAD_QUANTITY: '`⟨at⟩`; in `supply.admit` the quantity as written',
   EVENT_IN_FUTURE: 'the event hash; in `supply.admit` the transaction id',
+  EVENT_ID_TAKEN: 'the hash of the other event',
   EVENT_OUT_OF_ORDER: 'the hash of the record that changed it last',
   ALREADY_COMMISSIONED: 'the id; in `supply.admit` also the lot that an instance names',
   NOT_SHIPPED: 'the id; where void_shipping finds nothing to cancel, the first that the event names, or nothing',

@@ -1,6 +1,7 @@
 /** The state of this module. ../spec/state.md explains the placeholders. */
 
 import type { LedgerModule } from '../../../ledger/modules/module.ts';
+import { admissions } from './admit.ts';
 import { alerts } from './alerts.ts';
 import { conflicts, conflictsByParty } from './conflicts/conflict.ts';
 import { admitters, claims } from './custody/claims.ts';
@@ -9,6 +10,7 @@ import { conditions } from './custody/dispositions.ts';
 import { recallStatements } from './custody/recall-statements.ts';
 import { ends, recalls } from './custody/recalls.ts';
 import { declared } from './error-declarations.ts';
+import { eventsById } from './event-ids.ts';
 import { containments, containmentsByContainer, openContainments } from './items/containers.ts';
 import { contents, links } from './items/contents.ts';
 import {
@@ -63,6 +65,10 @@ export const state: LedgerModule['state'] = {
     text: 'Since version 6: what a member says about an id, with the attributes in ascending order of their ids.',
   },
   'supply/alias/<SHA-256 of eventID>/<hash>': { entry: aliases, text: 'Index of events by their eventID.' },
+  'supply/eventId/<member>/<SHA-256 of eventID>': {
+    entry: eventsById,
+    text: 'Since version 7: the event that the member has captured under an eventID other than its hash.',
+  },
   'supply/declared/<hash>/<member or *>': {
     entry: declared,
     text: 'The hash of a declaration that preceded its event; `*` if it is by an administrator.',
@@ -102,6 +108,10 @@ export const state: LedgerModule['state'] = {
       "of the owner of the prefix and of the item's custodian.",
   },
   'supply/admitter/<id>': { entry: admitters, text: 'The member that admitted the id.' },
+  'supply/admission/<lot>/<member>': {
+    entry: admissions,
+    text: 'Since version 7: the transaction in which the member admitted the lot. Replaced only if it is void.',
+  },
   'supply/lotOf/<id>': {
     entry: reportedLots,
     text: 'The first lot named for a thing whose `supply/item` has no lot or does not exist.',

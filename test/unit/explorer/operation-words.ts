@@ -243,6 +243,11 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     { heldSince: TIME, ids: [SERIAL(1)], amounts: [{ lot: LOT('A'), quantity: '12.5', unit: 'KGM' }] },
     /^Opening stock: Item 1 GTIN 04012345111118 and 1 more$/,
   ],
+  [
+    'supply.admitMore',
+    { heldSince: TIME, ids: [SERIAL(1)], amounts: [] },
+    /^Further opening stock: Item 1 GTIN 04012345111118$/,
+  ],
   ['supply.captureOrFlag', captured(unpack(1, PALLET(1), [])), /^Unpacking of SSCC \d{18}$/],
   [
     'supply.describe',

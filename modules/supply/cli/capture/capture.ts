@@ -16,6 +16,7 @@ import { type Fault, FaultError, type Result, unwrap } from '../../../../ledger/
 import type { Hash, TransactionId } from '../../../../ledger/types/ids.ts';
 import { isJsonObject, parseJson } from '../../../../ledger/types/json.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
+import { findTakenEventIds } from '../../client/event-ids.ts';
 import { unitHint } from '../../client/units.ts';
 import { capture, captureOrFlag, EVENT_BYTES_MAX } from '../../rules/capture.ts';
 import type { SplitDocument, SplitEvent } from '../../rules/epcis/document.ts';
@@ -27,7 +28,7 @@ import { chunkEvent } from '../documents/event-chunks.ts';
 import { type ReadOptions, readDocument } from '../documents/read-document.ts';
 import type { CaptureAlert } from '../format.ts';
 import { supplyHint } from '../hints.ts';
-import { keepsMasterData, type MasterDataResult, recordMasterData, refusedElementText } from '../master-data/record.ts';
+import { keepsMasterData, type MasterDataResult, masterDataNotices, recordMasterData } from '../master-data/record.ts';
 import { adaptiveBatchSize } from './batch-size.ts';
 import { commissioningWarnings } from './commissioning-checks.ts';
 import { createCorrectionLookup, type DeclaredError, declaredErrorIn } from './corrections.ts';
@@ -184,6 +185,9 @@ export async function captureDocuments(
   // Events are recorded in order. So after an interruption, the ledger has the first ones.
   for (let [from, count] = [0, LOOKUP_COUNT]; from < others.length; [from, count] = [from + count, 2 * count])
     if ((await finishRepeated(others.slice(from, from + count))) === 0) break;
+  const withdrawn = new Set(declared.filter(part => outcomeOf(part) !== 'refused').map(part => part.event.hash));
+  for (const [part, result] of await refuseTakenIds(others, withdrawn, ports))
+    if (!results.has(part.index)) finish(part, result);
   const unsent = others.filter(part => !results.has(part.index));
   const stuckEvent = await submitInOrder(unsent, declaredHere, ports, finish);
   for (const part of readable)
@@ -221,6 +225,20 @@ export async function captureDocuments(
   });
 }
 
+/** Refuses the parts of events whose `eventID` names another event. Throws the fault of a node that does not tell. */
+export async function refuseTakenIds(
+  parts: readonly Readable[],
+  withdrawn: ReadonlySet<Hash>,
+  { nodes, wallet }: CapturePorts,
+): Promise<readonly (readonly [Readable, EventResult])[]> {
+  const byEvent = Map.groupBy(parts, ({ document, position }) => `${document} ${position}`);
+  const events = [...byEvent.values()].map(ofOne => ofOne.map(({ event }) => event));
+  const taken = unwrap(await findTakenEventIds(nodes[0]!, wallet.address, events, withdrawn));
+  return parts
+    .filter(({ event }) => taken.has(event))
+    .map(part => [part, failed(part, 'EVENT_ID_TAKEN', taken.get(part.event)!)]);
+}
+
 /** Records the master data of documents. That comes before their events, and depends on none. */
 async function describeAll(
   documents: readonly SplitDocument[],
@@ -232,7 +250,7 @@ async function describeAll(
   return lists.map((list, i) => {
     if (list.length === 0) return { notices: [] };
     if (!isKept) return { notices: ['master data was skipped: the network records it from version 6 of the rules on'] };
-    return { masterData: results[i]!, notices: results[i]!.refused.map(refusedElementText) };
+    return { masterData: results[i]!, notices: masterDataNotices(results[i]!) };
   });
 }
 
@@ -309,7 +327,7 @@ async function partsOf({ events, notices }: SplitDocument, document: number, fir
     const limit = isTooLong ? `${eventBytesMax} bytes` : 'too much work for a transaction';
     divided.push(
       `event ${i + 1} names more items than fit into one (${limit}), and was divided into ${chunks.length} events, ` +
-        'each with its own eventID',
+        'each with its own hash',
     );
   }
   return { parts, notices: [...notices, ...divided] };

@@ -10,8 +10,7 @@ import type { Address } from '../../../../ledger/types/address.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import { conflicts } from '../../rules/conflicts/conflict.ts';
-import type { EpcisEvent } from '../../rules/epcis/event.ts';
-import { hashUri } from '../../rules/epcis/event-hash.ts';
+import { type EpcisEvent, ownEventId } from '../../rules/epcis/event.ts';
 import { eventRecords } from '../../rules/record.ts';
 import { fetchUncommissioned } from './commissioning-checks.ts';
 
@@ -20,10 +19,6 @@ interface RepeatedEvent {
   /** The block in which it was recorded; null if it may not be recorded. */
   readonly recordedAt: number | null;
 }
-
-/** The `eventID` of an event; null if it is only the hash of the content. */
-const ownId = ({ alias, hash }: Pick<EpcisEvent, 'alias' | 'hash'>): string | null =>
-  alias === hashUri(hash) ? null : alias;
 
 /** What is recorded of an event. */
 interface EarlierRecord {
@@ -75,7 +70,7 @@ export async function* fetchEarlierRecords<T extends RepeatedEvent>(
     const { hash } = event.event;
     const record = decodeEntry(eventRecords, value, hash);
     if (record === null) continue;
-    const [first, second] = [ownId({ alias: record.alias, hash }), ownId(event.event)];
+    const [first, second] = [ownEventId({ alias: record.alias, hash }), ownEventId(event.event)];
     const isOwn = account.ok && record.member === account.value.member;
     const conflictingId = isOwn && second !== null && first !== second ? first : null;
     const { height, transaction } = record;

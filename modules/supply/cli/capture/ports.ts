@@ -9,6 +9,8 @@ export interface CapturePorts {
   readonly wallet: Pick<Wallet, 'address' | 'key'>;
   /** What becomes of a valid event that conflicts with the ledger; by default it is refused. */
   readonly onConflict?: 'refuse' | 'flag';
+  /** The attributes of master data that are published besides those of the standard. */
+  readonly attributes?: readonly string[] | undefined;
   readonly onProgress?: (done: number, total: number) => void;
   readonly onMasterData?: (done: number, total: number) => void;
   /**

@@ -1,18 +1,22 @@
 import type { Command } from 'commander';
+import { type Context, contextOf } from '../../../../cli/context.ts';
 import { usageError } from '../../../../cli/fault.ts';
 import { numberReader, readTable, type TableFormat } from '../../../../cli/input/csv.ts';
-import { readText } from '../../../../cli/input/input-files.ts';
+import { readLossyText } from '../../../../cli/input/input-files.ts';
 import { parseTimeOption } from '../../../../cli/input/parse.ts';
-import { type SendOptions, type SigningContext, sendAction, withSendOptions } from '../../../../cli/ledger/send.ts';
+import { isWithoutNode, prepareSend, type SendOptions, send, withSendOptions } from '../../../../cli/ledger/send.ts';
 import { paragraph } from '../../../../cli/output/help.ts';
-import { operationOf } from '../../../../client/transactions/transaction.ts';
-import { FaultError } from '../../../../ledger/types/errors.ts';
+import { resolveAddress } from '../../../../cli/wallet/store.ts';
+import { operationOf, payloadsOf } from '../../../../client/transactions/transaction.ts';
+import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
+import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { isMistakenUnit, unitHint } from '../../client/units.ts';
-import { admit } from '../../rules/admit.ts';
+import { admit, admitMore, LOTS_ADMITTED_ONCE, type OpeningStock } from '../../rules/admit.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { parseDecimal } from '../../rules/epcis/decimal.ts';
 import { classUriOf, type Id } from '../../rules/epcis/epc-id.ts';
+import { checkNoLineTwice, checkNotExtended, fetchEarlierStock, withoutAdmitted } from '../earlier-stock.ts';
 import { supplyHint } from '../hints.ts';
 
 interface AdmitOptions extends SendOptions {
@@ -21,6 +25,8 @@ interface AdmitOptions extends SendOptions {
 
 /** The ledger accepts at most this many items, and as many lots, in one operation. */
 const LINES_MAX = 1_000;
+/** Fewer are looked up within a moment. */
+const PROGRESS_IDS_MIN = 100;
 const UNIT = /^[A-Z0-9]{2,3}$/;
 
 export function registerAdmit(supply: Command): void {
@@ -43,21 +49,66 @@ export function registerAdmit(supply: Command): void {
     .addHelpText(
       'after',
       '\nExample:\n  quorate supply admit stock.csv --since 2026-01-01 --wallet org0\n\n' +
-        'The same file is admitted only once. ' +
-        'To admit it again, also after it was retracted, give it a name with --once.',
+        'Lines that your member has admitted before are left out. ' +
+        'To add further stock of such lots, put it into a file of its own, and give that a name with --once.',
     )
-    .action(
-      sendAction(async ({ options }: SigningContext<AdmitOptions>, file: string) => {
-        const text = readText(file);
-        const stock = (heldSince: number) => [parseStock(text, heldSince)];
-        return {
-          withoutTimestamps: stock(0),
-          operations: stock(parseTimeOption('--since', options.since)),
-          // The ledger would add the amounts of a lot each time.
-          oncePrefix: 'stock-',
-        };
-      }),
-    );
+    .action((file: string, options: AdmitOptions, command: Command) => admitFile(file, options, contextOf(command)));
+}
+
+async function admitFile(file: string, options: AdmitOptions, given: Context): Promise<void> {
+  const heldSince = parseTimeOption('--since', options.since);
+  const stock = payloadsOf(admit, [parseStock(readLossyText(file), heldSince)])[0]!;
+  checkNoLineTwice(stock);
+  if (isWithoutNode(options)) {
+    given.output.note('note: without a node, the file is not compared with what was admitted before');
+    return sendStock(given, options, { operation: admit, stock, name: 'stock-' });
+  }
+  const { context, chainInfo } = await prepareSend(given, options);
+  const { rpc, output, home } = context;
+  const member = await chainInfo.memberOf(resolveAddress(home, options.wallet));
+  let showDone: ((done: number) => void) | undefined;
+  const earlier = await fetchEarlierStock(rpc, member, stock, (done, total) => {
+    if (total >= PROGRESS_IDS_MIN) showDone ??= output.progress('Ids', total);
+    showDone?.(done);
+  });
+  if (options.once !== undefined) checkNotExtended(stock, earlier);
+  const left = options.once === undefined ? await withoutAdmitted(rpc, stock, earlier) : stock;
+  const transactions = [...new Set([...earlier.admissions.values()].flat())];
+  const skipped = lineCount(stock) - lineCount(left);
+  if (lineCount(left) === 0) return reportDone(context, transactions);
+  if (skipped > 0) output.note(`note: ${skipped} of ${lineCount(stock)} lines were admitted before, and are left out`);
+  const addedTo = new Set(left.amounts.map(({ lot }) => lot).filter(lot => earlier.admissions.has(lot)));
+  if (addedTo.size > 0) output.note(`note: this adds to ${addedTo.size} of the lots that were admitted before`);
+  const { rulesVersion } = unwrap(await rpc.call('chain_getStatus', {}));
+  return sendStock(context, options, {
+    operation: addedTo.size > 0 && rulesVersion >= LOTS_ADMITTED_ONCE ? admitMore : admit,
+    stock: left,
+    // After a retraction, the same lines take effect again.
+    name: earlier.transactionCount === 0 ? 'stock-' : `stock-${earlier.transactionCount}-`,
+  });
+}
+
+const lineCount = ({ ids, amounts }: OpeningStock): number => ids.length + amounts.length;
+
+interface Admission {
+  readonly operation: typeof admit;
+  readonly stock: OpeningStock;
+  /** Begins the name under which it takes effect once. */
+  readonly name: string;
+}
+
+const sendStock = (context: Context, options: AdmitOptions, { operation, stock, name }: Admission): Promise<void> =>
+  send(context, options, async () => ({
+    operations: [operationOf(operation, stock)],
+    withoutTimestamps: [operationOf(admit, { ...stock, heldSince: 0 })],
+    oncePrefix: name,
+  }));
+
+async function reportDone({ rpc, output }: Context, transactions: readonly TransactionId[]): Promise<void> {
+  const { finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
+  const id = transactions.length === 1 ? transactions[0]! : null;
+  output.note(`this was already done by transaction ${transactions.join(' and ')}; nothing was done again`);
+  output.answer({ id, status: 'final', finalityDepth, succeeded: true, transactions }, () => 'all lines are admitted');
 }
 
 /**

@@ -26,12 +26,14 @@ import { documentsIn, hasLines } from '../documents/document-files.ts';
 import { contextOption, readLocalContexts } from '../documents/local-contexts.ts';
 import type { ReadOptions } from '../documents/read-document.ts';
 import { captureAlertText } from '../format.ts';
+import { attributesOption } from '../master-data/attributes.ts';
 import { type MasterDataResult, masterDataRefused, masterDataText } from '../master-data/record.ts';
 
 interface CaptureOptions extends PassphraseOptions {
   readonly wallet: string;
   readonly timeout: number;
   readonly onConflict: 'refuse' | 'flag';
+  readonly attributes?: readonly string[];
   readonly context?: readonly string[];
 }
 
@@ -45,6 +47,7 @@ export function registerCapture(supply: Command): void {
     .description('record the events and master data of EPCIS documents, JSON or XML; run it again to resume')
     .requiredOption('--wallet <name>', 'an account with the role commission')
     .addOption(onConflictOption())
+    .addOption(attributesOption())
     .addOption(contextOption())
     .option(...PASSPHRASE_OPTION)
     .addOption(timeoutOption())
@@ -71,6 +74,7 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
     wallet: await openWallet(home, options.wallet, options),
     timeoutMs: options.timeout,
     onConflict: options.onConflict,
+    attributes: options.attributes,
   };
   const release = onTerminationSignal(() => output.fault(outcomeUnknown('interrupted while events were being sent')));
   // Other commands end with success once their reader has seen enough. This one still has work to do.

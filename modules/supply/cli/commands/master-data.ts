@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type Context, contextOf } from '../../../../cli/context.ts';
 import { usageError } from '../../../../cli/fault.ts';
-import { readBytes } from '../../../../cli/input/input-files.ts';
+import { readBytes, readLossyText } from '../../../../cli/input/input-files.ts';
 import { chainInfoFromNode } from '../../../../cli/ledger/chain-info.ts';
 import { roundRobinClients, selectSynced } from '../../../../cli/ledger/nodes.ts';
 import { timeoutOption } from '../../../../cli/ledger/send.ts';
@@ -12,7 +12,6 @@ import { openWallet } from '../../../../cli/wallet/store.ts';
 import type { Description } from '../../../../client/api.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { decodeText } from '../../../../ledger/types/support/byte-order-mark.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN } from '../../rules/epcis/epc-id.ts';
 import { DESCRIPTIONS_KEPT, type VocabularyElement } from '../../rules/master-data/describe.ts';
@@ -20,6 +19,7 @@ import { CBV_ATTRIBUTES } from '../../rules/master-data/vocabularies.ts';
 import { checkRulesVersion } from '../capture/options.ts';
 import { contextOption, readLocalContexts } from '../documents/local-contexts.ts';
 import { isDocument, readDocument } from '../documents/read-document.ts';
+import { attributesOption, leftOutText } from '../master-data/attributes.ts';
 import { masterDataRefused, masterDataText, recordMasterData, refusedElementText } from '../master-data/record.ts';
 import { parseMasterData } from '../master-data/table.ts';
 
@@ -27,6 +27,7 @@ interface DescribeOptions extends PassphraseOptions {
   readonly wallet: string;
   readonly timeout: number;
   readonly replace?: true;
+  readonly attributes?: readonly string[];
   readonly context?: readonly string[];
 }
 
@@ -36,6 +37,7 @@ export function registerMasterData(supply: Command): void {
     .description('record names and other master data, from a CSV file or an EPCIS document')
     .requiredOption('--wallet <name>', 'an account of the member that owns the ids; of others, it records claims')
     .option('--replace', 'drop what your member has recorded of these ids before')
+    .addOption(attributesOption())
     .addOption(contextOption())
     .option(...PASSPHRASE_OPTION)
     .addOption(timeoutOption())
@@ -43,7 +45,8 @@ export function registerMasterData(supply: Command): void {
       'after',
       paragraph(
         'A CSV file has the columns id and name, and may have type (product, place or party) and parent. Every other ' +
-          'column is an attribute. All members can read master data.',
+          'column is an attribute, and is recorded only if the standard has it or --attributes names it. All members ' +
+          'can read master data, for ever.',
       ),
     )
     .addHelpText('after', '\nExample:\n  quorate supply describe names.csv --wallet org0')
@@ -70,7 +73,7 @@ async function describe(file: string, options: DescribeOptions, context: Context
   const bytes = readBytes(file);
   const contexts = readLocalContexts(options.context);
   const document = isDocument(bytes) ? unwrap(readDocument(bytes, { contexts })) : null;
-  const elements = document === null ? parseMasterData(decodeText(bytes)) : (document.masterData ?? []);
+  const elements = document === null ? parseMasterData(readLossyText(file)) : (document.masterData ?? []);
   if (elements.length === 0) throw usageError(`${file} has no master data`, 'see --help of the command');
   const { home, rpc, urls, output } = await selectSynced(context);
   await checkRulesVersion(rpc, DESCRIPTIONS_KEPT, 'master data');
@@ -80,6 +83,7 @@ async function describe(file: string, options: DescribeOptions, context: Context
     chainInfo: await chainInfoFromNode(rpc),
     wallet: await openWallet(home, options.wallet, options),
     timeoutMs: options.timeout,
+    attributes: options.attributes,
     onMasterData(done: number, total: number) {
       if (done < total) showDone ??= output.progress('Ids', total);
       showDone?.(done);
@@ -91,10 +95,12 @@ async function describe(file: string, options: DescribeOptions, context: Context
   const [own] = await recordMasterData([elements.filter(each => !isParentOnly(each))], ports, options.replace);
   const [parents] = await recordMasterData([elements.filter(isParentOnly)], ports);
   const result = {
+    ...own,
     recorded: own!.recorded + parents!.recorded,
     unchanged: own!.unchanged + parents!.unchanged,
     refused: [...own!.refused, ...parents!.refused],
   };
+  if (own!.leftOut !== undefined) output.note(printable(`note: ${leftOutText(own!.leftOut)}`));
   if (document?.events.length)
     output.note('note: the events of the document were left out: quorate supply capture records them');
   output.answer(result, () =>

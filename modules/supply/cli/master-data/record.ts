@@ -5,7 +5,7 @@ import { submitMany } from '../../../../client/transactions/submit-many.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../../client/transactions/transaction.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId, TransactionId } from '../../../../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
+import type { IdentifiedTransaction, Operation } from '../../../../ledger/types/transaction.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import {
   DESCRIPTIONS_KEPT,
@@ -24,6 +24,8 @@ import {
 } from '../../rules/master-data/describe.ts';
 import type { CapturePorts } from '../capture/ports.ts';
 import { supplyHint } from '../hints.ts';
+import { createAttributeFilter, leftOutText } from './attributes.ts';
+import { fetchParents } from './parents.ts';
 
 export interface RefusedElement {
   readonly id: string;
@@ -37,19 +39,26 @@ export interface MasterDataResult {
   readonly recorded: number;
   readonly unchanged: number;
   readonly refused: readonly RefusedElement[];
+  /** The attributes that were not published; absent if there are none. */
+  readonly leftOut?: readonly string[];
 }
 
 interface Pending {
   readonly element: VocabularyElement;
-  readonly result: { recorded: number; unchanged: number; readonly refused: RefusedElement[] };
+  readonly replace: boolean;
+  readonly result: { recorded: number; unchanged: number; readonly refused: RefusedElement[]; leftOut?: string[] };
 }
 
 /** Keeps a transaction far below the limit of its work. */
 const BATCH_BYTES_MAX = 32 * 1024;
 const LOOKUPS_MAX = 100;
 
-const refuse = ({ element, result }: Pending, code: string, concerns: string, hint = supplyHint(code)): void =>
-  void result.refused.push({ id: element.id, code, concerns, hint });
+const refuse = (
+  { element, result }: Omit<Pending, 'replace'>,
+  code: string,
+  concerns: string,
+  hint = supplyHint(code),
+): void => void result.refused.push({ id: element.id, code, concerns, hint });
 
 /** Whether the rules of the network have master data. */
 export const keepsMasterData = async ({ nodes }: Pick<CapturePorts, 'nodes'>): Promise<boolean> =>
@@ -64,35 +73,85 @@ export async function recordMasterData(
   ports: CapturePorts,
   replace = false,
 ): Promise<readonly MasterDataResult[]> {
-  const results = documents.map((): Pending['result'] => ({ recorded: 0, unchanged: 0, refused: [] }));
-  const valid = documents.flatMap((elements, i) => {
-    const result = results[i]!;
-    const readable = elements.flatMap(given => {
-      const read = tryParse(() => readElement(given));
-      if (!read.ok) refuse({ element: given, result }, read.error.code, read.error.concerns);
-      return read.ok ? [read.value] : [];
-    });
-    // A document can have an id in several vocabularies.
-    return mergedById(readable).map(element => ({ element, result }));
-  });
-  const ids = [...new Set(valid.map(({ element }) => element.id))];
-  const known = await fetchDescriptions(ids, ports);
-  const changes = valid.filter(pending => {
-    const { element, result } = pending;
-    const before = known.get(element.id) ?? NO_DESCRIPTION;
-    const after = mergeDescriptions(replace ? NO_DESCRIPTION : before, element);
-    if (!fits(element) || !fits(after)) return refuse(pending, 'MASTER_DATA_TOO_LARGE', element.id);
-    if (isSameDescription(before, after)) return void result.unchanged++;
-    known.set(element.id, after);
-    return true;
-  });
-  if (changes.length > 0) await submit(changes, ports, replace);
+  const { changes, results } = await planMasterData(documents, ports, replace);
+  if (changes.length > 0) await submit(changes, ports);
   return results;
 }
 
-async function fetchDescriptions(ids: readonly string[], { nodes, chainInfo, wallet }: CapturePorts) {
+/** Finds what the elements of several documents change. The results count nothing as recorded yet. */
+export async function planMasterData(
+  documents: readonly (readonly VocabularyElement[])[],
+  ports: CapturePorts,
+  replace: boolean,
+): Promise<{ readonly changes: readonly Pending[]; readonly results: readonly MasterDataResult[] }> {
+  const read = documents.map(elements => readElements(elements, ports, replace));
+  const all = read.flatMap(({ elements }) => elements);
+  const member = all.length === 0 ? null : await ports.chainInfo.memberOf(ports.wallet.address);
+  const parents = await fetchParents(ports.nodes[0]!, member, all);
+  const known = await fetchDescriptions([...new Set([...all.map(({ id }) => id), ...parents.all])], member, ports);
+  const changes: Pending[] = [];
+
+  /** Returns false if it is refused. */
+  function plan(pending: Pending): boolean {
+    const { element } = pending;
+    const before = known.get(element.id) ?? NO_DESCRIPTION;
+    const after = mergeDescriptions(pending.replace ? NO_DESCRIPTION : before, element);
+    if (!fits(element) || !fits(after)) {
+      refuse(pending, 'MASTER_DATA_TOO_LARGE', element.id);
+      return false;
+    }
+    if (!isSameDescription(before, after)) changes.push(pending);
+    known.set(element.id, after);
+    return true;
+  }
+
+  for (const { elements, result } of read) {
+    const first = changes.length;
+    const accepted = elements.filter(element => plan({ element, replace, result }));
+    const unchanged = new Set(accepted.map(({ id }) => id));
+    for (const { element } of changes.slice(first)) unchanged.delete(element.id);
+    for (const [id, gone] of parents.move(accepted)) {
+      const before = known.get(id) ?? NO_DESCRIPTION;
+      const children = before.children.filter(child => !gone.has(child));
+      if (children.length === before.children.length) continue;
+      plan({ element: { ...before, id, children }, replace: true, result });
+      unchanged.delete(id);
+    }
+    result.unchanged = unchanged.size;
+  }
+  return { changes, results: read.map(({ result }) => result) };
+}
+
+/** Returns one element for each id, with the attributes that may be published. */
+function readElements(given: readonly VocabularyElement[], { attributes: named }: CapturePorts, replace: boolean) {
+  const result: Pending['result'] = { recorded: 0, unchanged: 0, refused: [] };
+  const filter = createAttributeFilter(named);
+  const readable = given.flatMap(element => {
+    const attributes = filter.published(element.attributes);
+    // Even the id can be private, such as that of an employee.
+    if (element.attributes.length > 0 && attributes.length + element.children.length === 0 && !replace) return [];
+    const read = tryParse(() => readElement({ ...element, attributes }));
+    if (!read.ok) refuse({ element, result }, read.error.code, read.error.concerns);
+    return read.ok ? [read.value] : [];
+  });
+  if (filter.leftOut.size > 0) result.leftOut = [...filter.leftOut];
+  // A document can have an id in several vocabularies.
+  return { elements: mergedById(readable), result };
+}
+
+/** The operations that make these changes, in their order. */
+export function describeOperations(changes: readonly Pending[]): readonly Operation[] {
+  const payloads: { elements: VocabularyElement[]; replace: boolean }[] = [];
+  for (const { element, replace } of changes) {
+    const last = payloads.at(-1);
+    if (last?.replace === replace && last.elements.length < ELEMENTS_MAX) last.elements.push(element);
+    else payloads.push({ elements: [element], replace });
+  }
+  return payloads.map(payload => operationOf(describe, payload));
+}
+
+async function fetchDescriptions(ids: readonly string[], member: MemberId | null, { nodes }: CapturePorts) {
   const known = new Map<string, Description | null>();
-  const member: MemberId | null = ids.length === 0 ? null : await chainInfo.memberOf(wallet.address);
   for (let from = 0; member !== null && from < ids.length; from += LOOKUPS_MAX) {
     const some = ids.slice(from, from + LOOKUPS_MAX);
     const answers = await nodes[0]!.callMany(
@@ -119,14 +178,14 @@ function* batchesOf(changes: readonly Pending[], bytesMax: number): Generator<re
   yield batch;
 }
 
-async function submit(changes: readonly Pending[], ports: CapturePorts, replace: boolean): Promise<void> {
+async function submit(changes: readonly Pending[], ports: CapturePorts): Promise<void> {
   const { nodes, chainInfo, wallet } = ports;
   const { transactionBytesMax } = chainInfo.limits;
   const sent = new Map<TransactionId, readonly Pending[]>();
   function* transactions(): Generator<IdentifiedTransaction> {
     let after: TransactionId | null = null;
     for (const batch of batchesOf(changes, Math.min(BATCH_BYTES_MAX, transactionBytesMax / 2))) {
-      const operations = [operationOf(describe, { elements: batch.map(({ element }) => element), replace })];
+      const operations = describeOperations(batch);
       const envelope = { chainId: chainInfo.chainId, sender: wallet.address, validUntil: chainInfo.validUntil() };
       const signed = signTransaction(createTransactionBody({ ...envelope, after, operations }), [wallet.key]);
       if (signed.size > transactionBytesMax) {
@@ -168,6 +227,11 @@ export const masterDataText = ({ recorded, unchanged, refused }: MasterDataResul
 
 export const refusedElementText = ({ id, code, concerns, hint }: RefusedElement): string =>
   `the master data of ${id.slice(0, 256)} was refused: ${code} (${concerns}): ${hint}`;
+
+export const masterDataNotices = ({ refused, leftOut }: MasterDataResult): readonly string[] => [
+  ...refused.map(refusedElementText),
+  ...(leftOut === undefined ? [] : [leftOutText(leftOut)]),
+];
 
 export const masterDataRefused = (count: number): FaultError =>
   new FaultError({

@@ -2,36 +2,24 @@
 import { badCsv, readTable } from '../../../../cli/input/csv.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
-import { EPCIS_CONTEXT } from '../../rules/epcis/document.ts';
 import { CANONICAL_DOMAIN, type Id } from '../../rules/epcis/epc-id.ts';
-import { readContext } from '../../rules/epcis/json-ld-context.ts';
 import { mergedById, type VocabularyElement } from '../../rules/master-data/describe.ts';
-import { attributeUri, CBV_ATTRIBUTES, VOCABULARY_TYPES } from '../../rules/master-data/vocabularies.ts';
+import { VOCABULARY_TYPES } from '../../rules/master-data/vocabularies.ts';
 import { supplyHint } from '../hints.ts';
+import { attributeNamed } from './attributes.ts';
 
-/** The words of the column `type`, with their vocabulary, and the key that mere digits are. */
+/** The words of the column `type`, with their vocabulary, and the key that mere digits are, with its length. */
 const TYPES = new Map([
-  ['product', { vocabulary: 'EPCClass', ai: '01' }],
-  ['place', { vocabulary: 'BusinessLocation', ai: '414' }],
-  ['party', { vocabulary: 'SourceDest', ai: '417' }],
+  ['product', { vocabulary: 'EPCClass', ai: '01', digits: 14 }],
+  ['place', { vocabulary: 'BusinessLocation', ai: '414', digits: 13 }],
+  ['party', { vocabulary: 'SourceDest', ai: '417', digits: 13 }],
 ]);
 const NO_ATTRIBUTES = ['id', 'type', 'parent'];
 /** Every id is a URI, or has the digits of a GS1 key, which a spreadsheet may have shortened to 9.52E+12. */
 const ID = /^\S+:\S|\d{8}|\dE\+\d/i;
+/** Of a GTIN-8. One in ten shorter numbers, such as those of articles, would pass the test of the check digit. */
+const DIGITS_MIN = 8;
 const SHORTENED = /^\d[.,]?\d*E\+\d+$/i;
-
-/** `Postal code` is `cbvmda:postalCode`. */
-function attributeOf(column: string): string {
-  if (/^[A-Za-z][\w+.-]*:\S+$/.test(column)) return attributeUri(column, readContext(EPCIS_CONTEXT));
-  const words = column
-    .normalize('NFC')
-    .split(/[\s_]+/)
-    .map(word => (word === word.toUpperCase() ? word.toLowerCase() : word));
-  const cased = words.map(
-    (word, i) => (i === 0 ? word.charAt(0).toLowerCase() : word.charAt(0).toUpperCase()) + word.slice(1),
-  );
-  return CBV_ATTRIBUTES + encodeURIComponent(cased.join(''));
-}
 
 function idIn(cell: string, type: string, line: number): Id {
   // Labels and spreadsheets group digits with spaces.
@@ -42,10 +30,13 @@ function idIn(cell: string, type: string, line: number): Id {
       `line ${line}: a spreadsheet has shortened the id to ${text}`,
       'format the column as text, and enter the ids again',
     );
-  const ai = TYPES.get(type)?.ai;
-  if (/^\d{13}$/.test(text) && ai === undefined)
+  const key = /^\d+$/.test(text) ? TYPES.get(type) : undefined;
+  // Spreadsheets drop leading zeros, so fewer than 13 digits can be a GLN, too.
+  if (/^\d{9,13}$/.test(text) && key === undefined)
     throw badCsv(`line ${line}: ${text} may be a GTIN or a GLN`, 'add a column type, with product, place or party');
-  const id = parseScannedId(/^\d+$/.test(text) && ai !== undefined ? `${CANONICAL_DOMAIN}${ai}/${text}` : text);
+  const id = parseScannedId(
+    key && text.length >= DIGITS_MIN ? `${CANONICAL_DOMAIN}${key.ai}/${text.padStart(key.digits, '0')}` : text,
+  );
   if (id.ok) return id.value;
   const { code } = id.error;
   throw new FaultError({ code, message: `line ${line}: ${text} is not a valid id`, hint: supplyHint(code) });
@@ -74,7 +65,7 @@ export function parseMasterData(text: string): readonly VocabularyElement[] {
       if (columns[i] === '') throw badCsv(`line ${line}: the column of ${value} has no name`, 'name it, or delete it');
       if ((header[i] + value).includes('\ufffd'))
         throw badCsv(`line ${line}: ${value} has a character that is not UTF-8`, 'save the file as CSV in UTF-8');
-      return [{ id: attributeOf(header[i]!), json: JSON.stringify(value.normalize('NFC')) }];
+      return [{ id: attributeNamed(header[i]!), json: JSON.stringify(value.normalize('NFC')) }];
     });
     const said = JSON.stringify([attributes, cell('parent')]);
     const earlier = lines.get(id.uri);

@@ -14,6 +14,8 @@ export interface HistoryEntry {
   readonly id: string;
   /** The lot of an item. */
   readonly lot: string | null;
+  /** Whether only flagged events lead to the thing. */
+  readonly unconfirmed: boolean;
   readonly event: SupplyEvent;
   /** Null if the node cannot show the event as it was sent. */
   readonly sent: EventSummary | null;
@@ -35,15 +37,15 @@ export async function* historyOf(call: RpcCall, epc: string): Entries {
   for (const direction of ['upstream', 'downstream'] as const)
     for await (const steps of everyPage(cursor => call('supply_trace', { epc, direction, limit: ITEMS, cursor }))) {
       if (!steps.ok) return yield steps;
-      for (const { id, void: isVoid } of steps.value) {
+      for (const { id, void: isVoid, unconfirmed } of steps.value) {
         if (isVoid || upstream.has(id)) continue;
         if (direction === 'upstream') upstream.add(id);
-        yield* entriesOf(call, fetchEvents, id);
+        yield* entriesOf(call, fetchEvents, id, unconfirmed);
       }
     }
 }
 
-async function* entriesOf(call: RpcCall, fetchEvents: FetchEvents, id: string): Entries {
+async function* entriesOf(call: RpcCall, fetchEvents: FetchEvents, id: string, unconfirmed: boolean): Entries {
   const fetchPage = (cursor?: string) =>
     call('supply_getEvents', { epc: id, includeContainers: true, limit: ITEMS, cursor });
   // Most things have a single page, which is read twice below.
@@ -62,7 +64,13 @@ async function* entriesOf(call: RpcCall, fetchEvents: FetchEvents, id: string): 
   const made = await fetchEvents(madeBy ? [madeBy] : []);
   if (!made.ok) return yield made;
   const making = madeBy && made.value.get(madeBy.hash);
-  const thing = { id, lot: state?.type === 'item' ? state.lot : null, madeBy, madeAt: making?.places ?? [] };
+  const thing = {
+    id,
+    unconfirmed,
+    lot: state?.type === 'item' ? state.lot : null,
+    madeBy,
+    madeAt: making?.places ?? [],
+  };
   for await (const page of pages()) {
     if (!page.ok) return yield page;
     for (let i = 0; i < page.value.length; i += PAGE_SIZE) {

@@ -8,10 +8,17 @@ import type { Names } from '../../../../explorer/names.ts';
 import { itemsOf, type RpcCall, withinRateLimit } from '../../../../explorer/page-handler.ts';
 import { capitalize } from '../../../../explorer/text.ts';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
-import { isConclusive, PERHAPS_WORDS, RECALL_WORDS, type RecallStatus, recallText } from '../../client/recalls.ts';
+import {
+  isConclusive,
+  type ListedConcern,
+  PERHAPS_WORDS,
+  RECALL_WORDS,
+  type RecallStatus,
+  recallText,
+} from '../../client/recalls.ts';
 import { canonicalUri, classUriOf } from '../../rules/epcis/epc-id.ts';
 import { itemLink } from './links.ts';
-import { UNCONFIRMED } from './unconfirmed.ts';
+import { unconfirmedMark } from './unconfirmed.ts';
 
 /**
  * Says whether the thing or items of it are recalled, that no recall is recorded, or that this is not known.
@@ -35,14 +42,18 @@ export const recallWords = (
 ];
 
 /** The short form for lists. The page of the thing itself has the details. */
-export const concernWords = (concern: Recall['concern'] | 'unknown'): Html =>
+export const concernWords = (concern: ListedConcern): Html =>
   concern === 'unknown' || concern === 'perhaps'
     ? html`${recallText(concern)}`
-    : html`<strong class="fault">${recallText(concern)}</strong>`;
+    : html`<strong class="${concern === 'unconfirmed' ? 'doubt' : 'fault'}">${recallText(concern)}</strong>`;
 
 /** Any member can record a recall, not only the maker. So the line names the members that did. */
-function recallLine({ id, concern, members, event }: Recall, names: Names, recallPageOf: string | null): Html {
-  const by = html`by ${memberLinks(names, members)}, ${timeElement(event.eventTime)}${event.unconfirmed ? [', ', UNCONFIRMED] : null}`;
+function recallLine(
+  { id, concern, members, event, unconfirmed }: Recall,
+  names: Names,
+  recallPageOf: string | null,
+): Html {
+  const by = html`by ${memberLinks(names, members)}, ${timeElement(event.eventTime)}${unconfirmedMark({ unconfirmed })}`;
   if (concern === 'perhaps')
     return html`<p class="state"><strong>May be affected</strong> by the recall of ${itemLink(id)} ${by}: \
 ${PERHAPS_WORDS}.</p>
@@ -79,7 +90,7 @@ export async function recalledStock(
 }
 
 /** How a recall concerns each thing, by its id. Things that none concerns are left out. */
-export type Concerns = ReadonlyMap<string, Recall['concern'] | 'unknown'>;
+export type Concerns = ReadonlyMap<string, ListedConcern>;
 
 /** Looks up the things of a trace, of which there may be 500. */
 export async function fetchConcerns(call: RpcCall, steps: readonly TraceStep[]): Promise<Concerns> {
@@ -96,12 +107,17 @@ export async function fetchConcerns(call: RpcCall, steps: readonly TraceStep[]):
 const LATEST_RECALLS = 10;
 
 /** The lots and items of a product that its latest recalls name, unless their recall has ended. */
-export async function fetchRecalledOf(call: RpcCall, product: string): Promise<readonly string[]> {
+export async function fetchRecalledOf(call: RpcCall, product: string): Promise<Concerns> {
   const events = itemsOf(
     await call('supply_findEvents', { epc: product, disposition: 'recalled', limit: LATEST_RECALLS }),
   );
   const named = new Set(events.flatMap(({ things }) => things.map(({ id }) => canonicalUri(id))));
   const epcs = [...named].filter(id => id === product || classUriOf(id) === product).slice(0, LATEST_RECALLS);
   const found = epcs.length === 0 ? null : await call('supply_checkRecalls', { epcs });
-  return found?.ok ? epcs.filter((_, i) => found.value[i] === 'itself') : [];
+  return new Map(
+    epcs.flatMap((id, i) => {
+      const concern = found?.ok ? found.value[i] : 'none';
+      return concern === 'itself' || concern === 'unconfirmed' ? [[id, concern]] : [];
+    }),
+  );
 }

@@ -10,7 +10,7 @@ import { eventTitle, withDispositions } from './event.ts';
 import { quantityText } from './labels.ts';
 import { itemLink } from './links.ts';
 import { concernWords } from './recalls.ts';
-import { conflictWords, UNCONFIRMED } from './unconfirmed.ts';
+import { conflictWords, unconfirmedMark } from './unconfirmed.ts';
 import { receiver } from './whereabouts.ts';
 
 /**
@@ -34,10 +34,11 @@ export function eventRow(
     when: timeElement(eventTime),
     what:
       event.voidedBy === null
-        ? [what, event.unconfirmed ? [', ', UNCONFIRMED] : null]
+        ? [what, unconfirmedMark(event)]
         : html`<s>${what}</s> <span class="fault">declared an error</span>`,
     about: [
       event.conflict ? conflictWords(event.conflict) : null,
+      event.unconfirmed && !event.conflict && event.container !== null ? 'only a flagged event puts it in there' : null,
       isLate ? html`recorded ${timeElement(recordTime)}` : null,
       html`by ${memberLink(names, event.member)}`,
       event.attestedBy.length === 0 ? null : html`confirmed by ${memberLinks(names, event.attestedBy)}`,

@@ -3,10 +3,11 @@
  * to the page of its thing. Narrow screens show a list instead.
  */
 
-import type { Recall, TraceStep } from '../../../../client/api.ts';
+import type { TraceStep } from '../../../../client/api.ts';
 import { type Html, html, type Part } from '../../../../explorer/html.ts';
 import { link, pageUrl, short } from '../../../../explorer/links.ts';
 import type { Names } from '../../../../explorer/names.ts';
+import type { ListedConcern } from '../../client/recalls.ts';
 import { itemLabelOf } from './labels.ts';
 import { itemLink, itemUrl } from './links.ts';
 import { type MasterNames, nameText } from './master-names.ts';
@@ -157,7 +158,7 @@ function lines({ steps, sign }: Side, points: ReadonlyMap<TraceStep, Point>): Pa
   });
 }
 
-const MARKS: Partial<Record<Recall['concern'] | 'unknown' | 'none', string>> = {
+const MARKS: Partial<Record<ListedConcern | 'none', string>> = {
   itself: 'recalled',
   itsLot: 'recalled with its lot',
   itsClass: 'recalled with its kind',
@@ -167,6 +168,7 @@ const MARKS: Partial<Record<Recall['concern'] | 'unknown' | 'none', string>> = {
   contained: 'held recalled goods',
   itemsOfIt: 'partly recalled',
   perhaps: 'perhaps recalled',
+  unconfirmed: 'unconfirmed recall',
   unknown: 'recalls not checked',
 };
 

@@ -12,6 +12,9 @@ import { itemLabelHtml } from './labels.ts';
 export const UNCONFIRMED = html`<strong class="doubt">unconfirmed</strong>`;
 export const BY_UNCONFIRMED = html`by an ${UNCONFIRMED} event`;
 
+export const unconfirmedMark = (of: { readonly unconfirmed?: boolean | undefined }): Part =>
+  of.unconfirmed ? [', ', UNCONFIRMED] : null;
+
 /** Why an event was flagged. What it concerns is no link, because the ledger may know nothing of it. */
 export function conflictWords({ code, concerns }: { readonly code: string; readonly concerns: string }): Part {
   const what = isHash(concerns) ? shortId(concerns) : parseId(concerns).ok ? itemLabelHtml(concerns) : concerns;

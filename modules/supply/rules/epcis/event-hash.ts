@@ -30,7 +30,7 @@ import {
   type Terms,
 } from './json-ld-context.ts';
 import { fail } from './parse-error.ts';
-import { anyWordUri, type Vocabulary, wordUri } from './vocabulary.ts';
+import { anyWordUri, unlistedWordUri, type Vocabulary, wordUri } from './vocabulary.ts';
 
 /**
  * How to read the names in an event, which fields the hash leaves out, and how much may still be sorted for the
@@ -45,6 +45,8 @@ export interface HashContext {
    * under these versions, if need be after `supply convert`.
    */
   readonly reading: 'narrow' | 'wide' | 'former';
+  /** Whether sensor reports may have words that are not built in. */
+  readonly hasOpenVocabulary?: boolean;
   /** Called if the `former` hash may be another one. */
   readonly onCorrected?: (what: 'word' | 'comment' | 'name') => void;
   /** Whether keys have the namespace of master data without its colon. */
@@ -148,12 +150,13 @@ function scalarText(type: Scalar, value: Json, at: string, context: HashContext)
   return word === null ? fail('BAD_EVENT', `${at}: ${value} is no word of the vocabulary`) : canonicalUri(word);
 }
 
-function wordOf(vocabulary: Vocabulary, text: string, { reading, onCorrected }: HashContext): string | null {
+function wordOf(vocabulary: Vocabulary, text: string, context: HashContext): string | null {
+  const { reading, onCorrected, hasOpenVocabulary } = context;
   const former = wordUri(vocabulary, text);
   if (reading === 'narrow' || (reading === 'former' && former !== null)) return former;
   const word = anyWordUri(vocabulary, text);
   if (former !== null && former !== word) onCorrected?.('word');
-  return word;
+  return word ?? (hasOpenVocabulary ? unlistedWordUri(vocabulary, text) : null);
 }
 
 const items = (value: Json, at: string): readonly Json[] =>

@@ -3,6 +3,7 @@
  * use.
  */
 
+import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { assert } from '../../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Result } from '../../../../ledger/types/errors.ts';
@@ -20,7 +21,15 @@ import {
 import { DAY_MS, parseTime } from '../../../../ledger/types/timestamp.ts';
 import { type Decimal, parseDecimal } from './decimal.ts';
 import { canonicalUri, distinct, type Id, readId } from './epc-id.ts';
-import { createSortBudget, declarationHash, eventHash, type HashContext, prehash, readTime } from './event-hash.ts';
+import {
+  createSortBudget,
+  declarationHash,
+  eventHash,
+  type HashContext,
+  hashUri,
+  prehash,
+  readTime,
+} from './event-hash.ts';
 import { type EventType, isEventType } from './fields.ts';
 import { qualifierOf } from './gs1-keys.ts';
 import {
@@ -35,6 +44,7 @@ import {
 } from './json-ld-context.ts';
 import { fail, type ParseError, tryParse } from './parse-error.ts';
 import {
+  ANY_SENSOR_WORD,
   anyWordUri,
   BIZ_STEP,
   BUSINESS_TRANSACTION,
@@ -119,7 +129,7 @@ export interface RecordedEvent {
 
 export interface EpcisEvent extends EventContent {
   readonly declaration: Declaration | null;
-  /** The event's own `eventID`, an alias that is not verified. */
+  /** The event's own `eventID`. Other members may use the same one. */
   readonly alias: string | null;
   readonly prehash: string;
   readonly hash: Hash;
@@ -130,6 +140,10 @@ export interface EpcisEvent extends EventContent {
 /** Whether an event that is recorded under `hash` is this one. */
 export const hasHash = (event: EpcisEvent, hash: string | null): boolean =>
   hash !== null && (event.hash === hash || event.otherHashes.includes(hash as Hash));
+
+/** The `eventID` of an event; null if it is only the hash of the content. */
+export const ownEventId = ({ alias, hash }: Pick<EpcisEvent, 'alias' | 'hash'>): string | null =>
+  alias === hashUri(hash) ? null : alias;
 
 const CORRECTIVES_MAX = 16;
 /** Maximum number of sources, and of destinations. A receipt looks for each lot at all of them. */
@@ -145,7 +159,7 @@ export function readEvent(
   ignoreFields: readonly string[],
   bytesMax: number,
   weigh?: (weight: number) => void,
-  rulesVersion = READ_WIDELY,
+  rulesVersion = RULES_VERSION_MAX,
 ): Result<EpcisEvent, ParseError> {
   const sortBudget = createSortBudget(bytes.length);
   const budgets = [sortBudget];
@@ -154,7 +168,14 @@ export function readEvent(
     const { json, terms } = open(bytes, bytesMax, reading === 'wide');
     const weight = weigh === undefined ? 0 : weightOfJson(json, terms);
     weigh?.(weight);
-    const context = { terms, ignored: ignoredKeys(ignoreFields, terms), sortBudget, reading } as const;
+    const hasOpenVocabulary = rulesVersion >= ANY_SENSOR_WORD;
+    const context = {
+      terms,
+      ignored: ignoredKeys(ignoreFields, terms),
+      sortBudget,
+      reading,
+      hasOpenVocabulary,
+    } as const;
     const corrected = new Set<string>();
     const event = eventOf(json, { ...context, onCorrected: what => corrected.add(what) });
     if (corrected.size === 0) return event;

@@ -106,6 +106,19 @@ export function anyWordUri(vocabulary: Vocabulary, text: string): string | null 
   return wordUri(vocabulary, word !== undefined && vocabulary.words.has(word) ? word : renamedWord(vocabulary, text));
 }
 
+/** The version of the rules from which on a sensor report may have any word of the GS1 Web Vocabulary. */
+export const ANY_SENSOR_WORD = 7;
+const SENSOR_WORD = /^https?:\/\/(?:www\.)?gs1\.org\/voc\/([\w-]+)$/;
+
+/**
+ * The URI of a word that {@link anyWordUri} lacks, if it is written with the namespace of the GS1 Web Vocabulary, which
+ * keeps growing. No rule depends on these words, and without `=` none can include the next field.
+ */
+export function unlistedWordUri({ base }: Vocabulary, text: string): string | null {
+  const word = base === GS1 ? SENSOR_WORD.exec(text)?.[1] : undefined;
+  return word === undefined ? null : GS1 + word;
+}
+
 export const renamedWord = (vocabulary: Vocabulary, text: string): string =>
   vocabulary === DISPOSITION ? text.replace(OF_CBV_1_0, '$1$2') : text;
 

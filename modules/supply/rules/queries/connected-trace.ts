@@ -3,6 +3,7 @@
  * can have led to it, too.
  */
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
+import { isUnconfirmed } from '../conflicts/conflict.ts';
 import type { Id } from '../epcis/epc-id.ts';
 import { containmentsOf } from './containments.ts';
 import type { Reader } from './reader.ts';
@@ -29,9 +30,9 @@ export interface ConnectedStep extends TraceStep {
 /** Entries that are read for one page. Beyond this, some connections are left out. */
 const ENTRIES_MAX = 10_000;
 
-type Connection = readonly [origin: string, product: string];
+type Connection = readonly [origin: string, product: string, isFlagged: boolean];
 /** `until`: see {@link inputsUntil}. */
-type Input = readonly [id: string, until: number];
+type Input = readonly [id: string, until: number, isFlagged: boolean];
 
 /** What each of the things was made from or is a part of. Omits inputs of transformations that are not among them. */
 function* connectionsOf(reader: Reader, things: ReadonlyMap<string, unknown>): Generator<Connection | undefined, void> {
@@ -43,35 +44,41 @@ function* connectionsOf(reader: Reader, things: ReadonlyMap<string, unknown>): G
     const inputs: Input[] = [];
     for (const [id, event] of thingsOf(reader, 'input', transformation)) {
       yield;
-      if (things.has(id)) inputs.push([id, inputsUntil(reader, event)]);
+      if (things.has(id)) inputs.push([id, inputsUntil(reader, event), isUnconfirmed(reader, event)]);
     }
     inputsByTransformation.set(transformation, inputs);
     return inputs;
   }
   for (const uri of things.keys()) {
-    for (const edge of lotEdges(reader, uri, 'upstream', 'verified')) yield edge && [edge.id, uri];
+    for (const edge of lotEdges(reader, uri, 'upstream', 'verified')) yield edge && [edge.id, uri, edge.unconfirmed];
     for (const [transformation, event] of transformationsOf(reader, 'making', uri)) {
       yield;
       const since = outputsSince(reader, event);
-      for (const [id, until] of yield* inputsOf(transformation)) yield since < until ? [id, uri] : undefined;
+      const isFlagged = isUnconfirmed(reader, event);
+      for (const [id, until, isInputFlagged] of yield* inputsOf(transformation))
+        yield since < until ? [id, uri, isFlagged || isInputFlagged] : undefined;
     }
     for (const containment of containmentsOf(reader, uri))
-      yield containment && isPart(reader, containment) ? [uri, containment.container] : undefined;
+      yield containment && isPart(reader, containment)
+        ? [uri, containment.container, isUnconfirmed(reader, containment.record)]
+        : undefined;
   }
 }
 
-/** Adds the connections to the steps of a page. Void steps have none. */
+/** Adds the connections to the steps of a page. Void steps have none, and confirmed ones none by flagged events. */
 function* withConnections(
   reader: Reader,
   steps: readonly TraceStep[],
   direction: Direction,
 ): Coroutine<readonly ConnectedStep[]> {
   const found = new Map(steps.flatMap(step => (step.void ? [] : [[step.id, new Set<string>()]])));
+  const unconfirmed = new Set(steps.filter(step => step.unconfirmed).map(step => step.id));
   for (const connection of connectionsOf(reader, found).take(ENTRIES_MAX)) {
     yield;
     if (connection === undefined) continue;
-    const [from, to] = direction === 'downstream' ? connection : connection.toReversed();
-    if (found.has(from!)) found.get(to!)?.add(from!);
+    const [origin, product, isFlagged] = connection;
+    const [from, to] = direction === 'downstream' ? [origin, product] : [product, origin];
+    if (found.has(from) && (!isFlagged || unconfirmed.has(to))) found.get(to)?.add(from);
   }
   return steps.map(step => ({
     ...step,

@@ -4,12 +4,12 @@ import { sha256Hex } from '#crypto';
 import { compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Hash, Height, MemberId, Millis } from '../../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
-import { type Conflict, conflicts } from '../conflicts/conflict.ts';
+import { type Conflict, conflicts, isUnconfirmed } from '../conflicts/conflict.ts';
 import type { Id } from '../epcis/epc-id.ts';
 import { hashUri, parseEventHash } from '../epcis/event-hash.ts';
 import { declarationRecords, type EventRecord, eventRecords, sortableTime, witnesses } from '../record.ts';
 import { segment } from '../state-keys.ts';
-import { walkContainments } from './containments.ts';
+import { type Containment, walkContainments } from './containments.ts';
 import { ALWAYS } from './periods.ts';
 import { keysUnder, type Page, type Reader } from './reader.ts';
 
@@ -24,9 +24,9 @@ export interface EventAnswer extends EventRecord {
   readonly attestedBy: readonly MemberId[];
   /** If the event is void: the recorded events that correct it. */
   readonly correctedBy: readonly Hash[];
-  /** Whether it is flagged, and so has no effect. */
+  /** Whether it is flagged, and so has no effect; or the id was in `container` only according to a flagged event. */
   readonly unconfirmed: boolean;
-  /** Why; null if it is confirmed, or the claim was withdrawn. */
+  /** Why it is flagged; null if it is not, or the claim was withdrawn. */
   readonly conflict: Pick<Conflict, 'code' | 'concerns'> | null;
 }
 
@@ -54,6 +54,8 @@ export function* eventsOf(
 export interface Mention extends Pick<EventAnswer, 'container'> {
   /** The event time and hash, which order the history. */
   readonly name: string;
+  /** Whether the id was in the container only according to a flagged event. */
+  readonly isClaimed: boolean;
 }
 
 const hashIn = (name: string): Hash => name.split('/')[1] as Hash;
@@ -66,11 +68,12 @@ export function* findMentions(
   countMax: number,
   containers: boolean,
 ): Coroutine<readonly Mention[]> {
-  const found = new Map<string, string | null>();
+  const found = new Map<string, Omit<Mention, 'name'>>();
   const newest = (): string[] => [...found.keys()].sort((a, b) => compareText(b, a));
   /** Finds the newest events of `uri` between two event times. */
-  function* findEvents(uri: string, container: string | null, from: Millis, until: Millis): Coroutine<void> {
-    const prefix = `supply/history/${segment(uri)}/`;
+  function* findEvents(way: Omit<Mention, 'name'>, from: Millis, until: Millis): Coroutine<void> {
+    const { container } = way;
+    const prefix = `supply/history/${segment(container ?? id.uri)}/`;
     const [first, last] = [sortableTime(from), `${sortableTime(until)}~`];
     const start = cursor !== null && cursor < last ? cursor : last;
     let count = 0;
@@ -79,24 +82,31 @@ export function* findMentions(
       if (count >= countMax || name < first) return;
       const hash = hashIn(name);
       if (found.has(name) || (container !== null && eventRecords.get(reader, hash)?.action !== 'OBSERVE')) continue;
-      found.set(name, container);
+      found.set(name, way);
       count += 1;
     }
   }
-  yield* findEvents(id.uri, null, 0, Number.MAX_SAFE_INTEGER);
-  if (containers) {
-    for (const containment of walkContainments(reader, new Map([[id.uri, ALWAYS]]), 'around', {
-      followed: new Map(),
-    })) {
+  function* findInContainers(isClaimed: boolean, counts: (containment: Containment) => boolean): Coroutine<void> {
+    const options = { counts, followed: new Map() };
+    for (const containment of walkContainments(reader, new Map([[id.uri, ALWAYS]]), 'around', options)) {
       yield;
       if (!containment) continue;
-      yield* findEvents(containment.container, containment.container, containment.from, containment.until);
+      yield* findEvents({ container: containment.container, isClaimed }, containment.from, containment.until);
       // Without this, the events of all cases of a lot could fill the memory.
       if (found.size > 2 * countMax) for (const name of newest().slice(countMax)) found.delete(name);
     }
   }
+  let hasClaims = false;
+  function isConfirmed({ record }: Containment): boolean {
+    const isFlagged = isUnconfirmed(reader, record);
+    hasClaims ||= isFlagged;
+    return !isFlagged;
+  }
+  yield* findEvents({ container: null, isClaimed: false }, 0, Number.MAX_SAFE_INTEGER);
+  if (containers) yield* findInContainers(false, isConfirmed);
+  if (hasClaims) yield* findInContainers(true, () => true);
   const names = newest().slice(0, countMax);
-  return names.map(name => ({ name, container: found.get(name)! }));
+  return names.map(name => ({ name, ...found.get(name)! }));
 }
 
 /** Makes a page of the first events. There must be more `mentions` than `limit`, unless the history ends with them. */
@@ -107,9 +117,10 @@ export function* readMentions(
   isFullWith: (event: EventAnswer) => boolean,
 ): Coroutine<Page<EventAnswer>> {
   const items: EventAnswer[] = [];
-  for (const { name, container } of mentions.slice(0, limit)) {
+  for (const { name, container, isClaimed } of mentions.slice(0, limit)) {
     yield;
-    const event = { ...eventOf(reader, hashIn(name))!, container };
+    const recorded = eventOf(reader, hashIn(name))!;
+    const event = { ...recorded, container, unconfirmed: recorded.unconfirmed || isClaimed };
     items.push(event);
     if (isFullWith(event)) break;
   }

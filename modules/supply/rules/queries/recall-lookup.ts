@@ -2,9 +2,11 @@
 
 import type { Hash, MemberId, Millis } from '../../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
+import { isUnconfirmed } from '../conflicts/conflict.ts';
 import { classUriOf, digitsOf, type Id } from '../epcis/epc-id.ts';
 import { isVoidedByRecorder } from '../error-declarations.ts';
 import { eachContent } from '../items/contents.ts';
+import { beganInLot, lotMembers } from '../items/item.ts';
 import { insideOf, placePath } from '../items/place.ts';
 import { issuerOf } from '../items/registration.ts';
 import { eventRecords } from '../record.ts';
@@ -55,6 +57,27 @@ export interface RecallAnswer {
   readonly members: readonly MemberId[];
   /** The first event, by event time, in which the first of these members recalled it. */
   readonly event: EventAnswer;
+  /** Whether the recall, or every way from it to the thing, has a flagged event. */
+  readonly unconfirmed: boolean;
+}
+
+/** These do not decide whether the thing itself is recalled: a lot is not recalled because one bottle of it was. */
+export const UNDECIDED: readonly Concern[] = ['perhaps', 'itemsOfIt'];
+
+/** How the nearest recall concerns a thing. `unconfirmed`: only through a flagged event. */
+export type NearestRecall = Concern | 'unconfirmed' | 'none' | 'unknown';
+
+/** A search that leaves out flagged events. */
+interface ConfirmedOnly {
+  /** Whether it has met one, so that a search with them may find more. */
+  hasSkipped: boolean;
+}
+
+/** Whether a search follows a link. `isFlagged` is not called for a search with all events, whose `only` is null. */
+function follows(only: ConfirmedOnly | null, isFlagged: () => boolean): boolean {
+  if (only === null || !isFlagged()) return true;
+  only.hasSkipped = true;
+  return false;
 }
 
 /**
@@ -88,6 +111,7 @@ const NEVER_USED = Number.MAX_SAFE_INTEGER;
  * together, so their common history is followed only once.
  */
 interface Followed extends Pick<RecallCandidates, 'unconcerned' | 'isUnreached'> {
+  readonly only: ConfirmedOnly | null;
   readonly reached: Map<string, Reach>;
   /** Transformations, see {@link transformationEdges}. */
   readonly through: Map<string, number>;
@@ -102,7 +126,7 @@ interface Followed extends Pick<RecallCandidates, 'unconcerned' | 'isUnreached'>
 function* causes(
   reader: Reader,
   first: Cause,
-  { reached, through, around, isUnreached }: Followed,
+  { reached, through, around, isUnreached, only }: Followed,
 ): Generator<Cause | undefined, void> {
   const queue = [first];
   // A lot may have been made in thousands of runs from the same inputs. Only for a class does the time of use matter.
@@ -118,11 +142,11 @@ function* causes(
         queue.push({ id: to.id, reach: to.reach, concern: isSame ? concern : cause.concern, usedAt });
     };
     for (const edge of lotEdges(reader, id, 'upstream', 'verified')) {
-      if (edge !== undefined) add('itsLot', { id: edge.id, reach });
+      if (edge !== undefined && follows(only, () => edge.unconfirmed)) add('itsLot', { id: edge.id, reach });
       yield;
     }
     for (const edge of transformationEdges(reader, id, 'upstream', 'verified', through, isUnreached)) {
-      if (edge?.event && !edge.void && !inputs.has(edge.id)) {
+      if (edge?.event && !edge.void && !inputs.has(edge.id) && follows(only, () => edge.unconfirmed)) {
         if (classUriOf(edge.id) !== edge.id) inputs.add(edge.id);
         add('madeFrom', { id: edge.id, reach: REACH.all }, eventRecords.get(reader, edge.event)!.eventTime);
       }
@@ -131,7 +155,7 @@ function* causes(
     // The outer containers of a container were found together with it.
     if (reach < REACH.all) continue;
     for (const containment of walkContainments(reader, new Map([[id, ALWAYS]]), 'around', {
-      counts: each => !isPart(reader, each),
+      counts: each => !isPart(reader, each) && follows(only, () => isUnconfirmed(reader, each.record)),
       isSkipped: isUnreached,
       followed: around,
     })) {
@@ -177,7 +201,7 @@ function* causesOf(
 ): Generator<Cause | undefined, void> {
   const from = (id: string, defaultConcern: Concern): Generator<Cause | undefined, void> =>
     causes(reader, { id, concern: concern ?? defaultConcern, reach: REACH.all, usedAt: NEVER_USED }, followed);
-  const { unconcerned } = followed;
+  const { unconcerned, only } = followed;
   if (isRuledOut(unconcerned, thing)) return;
   yield* from(thing, 'itself');
   for (const id of contentsNow(reader, thing, unconcerned))
@@ -185,7 +209,10 @@ function* causesOf(
     else yield* from(id, 'contains');
   // Former parts are skipped: when a faulty part was replaced, the fault went with it.
   for (const containment of walkContainments(reader, new Map([[thing, ALWAYS]]), 'inside', {
-    counts: each => !isRuledOut(unconcerned, each.thing, [each.from, each.until]) && !isPart(reader, each),
+    counts: each =>
+      !isRuledOut(unconcerned, each.thing, [each.from, each.until]) &&
+      !isPart(reader, each) &&
+      follows(only, () => isUnconfirmed(reader, each.record)),
   })) {
     if (containment === undefined) yield;
     else yield* from(containment.thing, 'contained');
@@ -198,17 +225,29 @@ function* itemsOf(reader: Reader, lot: string): Generator<string | undefined, vo
     for (const edge of lotEdges(reader, lot, 'downstream', trust)) yield edge?.id;
 }
 
+/** Assignments of one item to a lot that are read. Any member can flag more of them. */
+const ASSIGNMENTS_READ_MAX = 16;
+
+/** Whether an item of a lot is one only according to flagged events. */
+function isClaimedItem(reader: Reader, lot: string, id: string): boolean {
+  const events = [...keysUnder(reader, `${lotMembers.path(lot, id)}/`).take(ASSIGNMENTS_READ_MAX)];
+  return (
+    events.length > 0 && events.every(event => isUnconfirmed(reader, event as Hash)) && !beganInLot(reader, lot, id)
+  );
+}
+
 /**
  * Yields the things whose recall concerns items of a lot. A bottle shows only its lot, so people look up the lot, and
  * must learn of recalls of what its bottles were made from.
  */
 function* causesOfItems(
   reader: Reader,
+  lot: string,
   items: Iterable<string | undefined>,
   followed: Followed,
 ): Generator<Cause | undefined, void> {
   for (const id of items) {
-    if (id === undefined) yield;
+    if (id === undefined || !follows(followed.only, () => isClaimedItem(reader, lot, id))) yield;
     else yield* causesOf(reader, id, 'itemsOfIt', followed);
   }
 }
@@ -247,15 +286,38 @@ function* recallersOf(reader: Reader, id: string, event: Hash): Coroutine<readon
 
 type Found = Omit<RecallAnswer, 'event'> & { readonly event: Hash };
 
+/** Yields the recalls to which confirmed events lead, and then those that rest on a flagged one. */
+function* markedFindings(
+  reader: Reader,
+  start: string,
+  candidates: RecallCandidates,
+): Generator<Found | undefined, void> {
+  const only = reader.list('supply/conflict/', null, 1).length === 0 ? null : { hasSkipped: false };
+  const confirmed = new Map<string, Concern>();
+  for (const found of findings(reader, start, candidates, only)) {
+    if (found !== undefined) confirmed.set(found.id, found.concern);
+    yield found && { ...found, unconfirmed: false };
+  }
+  if (!only?.hasSkipped) return;
+  for (const found of findings(reader, start, candidates)) {
+    const before = found && confirmed.get(found.id);
+    const isNew = before === undefined || (UNDECIDED.includes(before) && !UNDECIDED.includes(found!.concern));
+    yield found && isNew ? { ...found, unconfirmed: true } : undefined;
+  }
+}
+
+type FoundRecall = Omit<Found, 'unconfirmed'>;
+
 /** Contracts run this too, so what it reads and yields is a rule of the ledger: change that only in a new version. */
 export function* findings(
   reader: Reader,
   start: string,
   { unconcerned, isUnreached, itemsByLot }: RecallCandidates,
-): Generator<Found | undefined, void> {
+  only: ConfirmedOnly | null = null,
+): Generator<FoundRecall | undefined, void> {
   const checked = new Set<string>();
   /** All valid recalls of a thing as one. */
-  function* recallOf(id: string, concern: Concern): Generator<Found | undefined, void> {
+  function* recallOf(id: string, concern: Concern): Generator<FoundRecall | undefined, void> {
     if (checked.has(id)) return;
     checked.add(id);
     const eventByMember = new Map<MemberId, Hash>();
@@ -263,6 +325,7 @@ export function* findings(
     for (const rest of keysUnder(reader, `supply/recalled/${segment(id)}/`)) {
       yield;
       const event = rest.split('/')[1] as Hash;
+      if (!follows(only, () => isUnconfirmed(reader, event))) continue;
       for (const member of yield* recallersOf(reader, id, event))
         if (!eventByMember.has(member)) eventByMember.set(member, event);
       if (eventByMember.size > 0 && ++repeated === REPEATED_MAX) break;
@@ -280,7 +343,7 @@ export function* findings(
     }
   }
   /** Recalls of lots and items of a class that existed when the class was used. */
-  function* recallsIn(kind: string, usedAt: Millis): Generator<Found | undefined, void> {
+  function* recallsIn(kind: string, usedAt: Millis): Generator<FoundRecall | undefined, void> {
     for (const id of recalledOf(kind)) {
       yield;
       if (id === undefined) continue;
@@ -288,7 +351,7 @@ export function* findings(
     }
   }
   const lastUseByClass = new Map<string, Millis>();
-  function* recallsBy(all: Generator<Cause | undefined, void>): Generator<Found | undefined, void> {
+  function* recallsBy(all: Generator<Cause | undefined, void>): Generator<FoundRecall | undefined, void> {
     for (const cause of all) {
       yield;
       if (cause === undefined) continue;
@@ -300,25 +363,33 @@ export function* findings(
     }
   }
   /** Runs after the certain relations, so that none of those is reported as `perhaps`. */
-  function* uncertainRecalls(): Generator<Found | undefined, void> {
+  function* uncertainRecalls(): Generator<FoundRecall | undefined, void> {
     for (const [kind, usedAt] of lastUseByClass) yield* recallsIn(kind, usedAt);
     lastUseByClass.clear();
   }
   /** Items of a lot that were recalled themselves. */
-  function* recallsOfItems(lot: string): Generator<Found | undefined, void> {
+  function* recallsOfItems(lot: string): Generator<FoundRecall | undefined, void> {
     for (const id of recalledOf(classUriOf(lot))) {
       yield;
-      if (id !== undefined && isItemOf(reader, lot, id)) yield* recallOf(id, 'itemsOfIt');
+      if (id !== undefined && isItemOf(reader, lot, id) && follows(only, () => isClaimedItem(reader, lot, id)))
+        yield* recallOf(id, 'itemsOfIt');
     }
   }
-  const followed: Followed = { reached: new Map(), through: new Map(), around: new Map(), unconcerned, isUnreached };
+  const followed: Followed = {
+    reached: new Map(),
+    through: new Map(),
+    around: new Map(),
+    unconcerned,
+    isUnreached,
+    only,
+  };
   yield* recallsBy(causesOf(reader, start, null, followed));
   if (isListed(reader, 'lot', start)) {
     yield* recallsOfItems(start);
     const items = itemsByLot.get(start);
-    yield* recallsBy(causesOfItems(reader, items?.slice(0, ITEMS_FIRST) ?? [], followed));
+    yield* recallsBy(causesOfItems(reader, start, items?.slice(0, ITEMS_FIRST) ?? [], followed));
     yield* uncertainRecalls();
-    yield* recallsBy(causesOfItems(reader, items?.slice(ITEMS_FIRST) ?? itemsOf(reader, start), followed));
+    yield* recallsBy(causesOfItems(reader, start, items?.slice(ITEMS_FIRST) ?? itemsOf(reader, start), followed));
   }
   yield* uncertainRecalls();
 }
@@ -336,18 +407,15 @@ function* bounded(found: Generator<Found | undefined, void>): Findings<Found> {
  * How the nearest recall concerns each of several things: `none` if there is no recall, `unknown` if the search had to
  * stop. The things share the read limit of one answer. What one of them does not use is left to the others.
  */
-export function* nearestRecalls(
-  reader: Reader,
-  uris: readonly string[],
-): Coroutine<readonly (Concern | 'none' | 'unknown')[]> {
+export function* nearestRecalls(reader: Reader, uris: readonly string[]): Coroutine<readonly NearestRecall[]> {
   yield;
   if (reader.list('supply/recalled/', null, 1).length === 0) return uris.map(() => 'none');
   let remaining = ENTRIES_MAX;
   const candidates = yield* findRecallCandidates(reader, uris);
-  function* nearest(uri: string, others: number): Coroutine<Concern | 'none' | 'unknown'> {
+  function* nearest(uri: string, others: number): Coroutine<NearestRecall> {
     const reserved = (remaining / (others + 1)) * others;
-    for (const found of findings(reader, uri, candidates)) {
-      if (found !== undefined) return found.concern;
+    for (const found of markedFindings(reader, uri, candidates)) {
+      if (found !== undefined) return found.unconfirmed ? 'unconfirmed' : found.concern;
       if (remaining <= reserved) return 'unknown';
       remaining -= 1;
       yield;
@@ -355,7 +423,7 @@ export function* nearestRecalls(
     return 'none';
   }
   const open = [...new Set(uris)].filter(uri => !isRuledOut(candidates.unconcerned, uri));
-  const concerns = new Map<string, Concern | 'none' | 'unknown'>();
+  const concerns = new Map<string, NearestRecall>();
   function* check(things: readonly string[]): Coroutine<void> {
     for (const [i, uri] of things.entries()) concerns.set(uri, yield* nearest(uri, things.length - 1 - i));
   }
@@ -372,7 +440,7 @@ export function recallsOf(
   search = findRecallCandidates(reader, [uri]),
 ): Walk<RecallAnswer> {
   function* all(): Findings<Found> {
-    yield* bounded(findings(reader, uri, yield* search));
+    yield* bounded(markedFindings(reader, uri, yield* search));
   }
   return pagedWalk(all(), found => ({ ...found, event: eventOf(reader, found.event)! }));
 }

@@ -114,12 +114,13 @@ function createContentsReader(reader: Reader, isShown: (uri: string) => boolean)
 
 /**
  * Finds the containers that bad things were in, what else was in those at the same time, and the outer containers.
- * `isShown` returns true for things that are already in the answer.
+ * `isShown` returns true for things that are already in the answer, and `isClaimed` for the unconfirmed ones.
  */
 function* companions(
   reader: Reader,
   bad: Iterable<string | undefined>,
   isShown: (uri: string) => boolean,
+  isClaimed: (uri: string) => boolean,
 ): Generator<Found | undefined, void> {
   const othersIn = createContentsReader(reader, isShown);
   const found = (id: string, reason: Reason, reachedFrom: string, event: Hash, via?: Hash): Found => ({
@@ -131,6 +132,8 @@ function* companions(
     unconfirmed: isUnconfirmed(reader, event) || (via !== undefined && isUnconfirmed(reader, via)),
   });
   const containers = new Map<string, Period[]>();
+  /** The same for containers that a bad thing was in only according to a flagged event. */
+  const claimedContainers = new Map<string, Period[]>();
   for (const uri of bad) {
     yield;
     if (uri === undefined) continue;
@@ -139,7 +142,8 @@ function* companions(
       yield;
       if (containment === undefined) continue;
       const { container, from, until } = containment;
-      const isRepeated = !addPeriod(containers, container, [from, until]);
+      const isFlagged = isClaimed(uri) || isUnconfirmed(reader, containment.record);
+      const isRepeated = !addPeriod(isFlagged ? claimedContainers : containers, container, [from, until]);
       yield found(container, 'contained', uri, containment.record);
       if (isRepeated) continue;
       for (const other of yield* othersIn(container, [from, until]))
@@ -149,6 +153,8 @@ function* companions(
   }
   for (const containment of walkContainments(reader, containers, 'around'))
     yield containment && found(containment.container, 'contained', containment.thing, containment.record);
+  for (const outer of walkContainments(reader, claimedContainers, 'around'))
+    yield outer && { ...found(outer.container, 'contained', outer.thing, outer.record), unconfirmed: true };
 }
 
 /**
@@ -203,8 +209,9 @@ function* perhapsMade(
     }
     const listed = [...made.values()].filter(products => products.size <= productsMax);
     const isIncomplete = listed.length < made.size;
-    if (made.size > 0)
-      yield { id: kind, reason: 'perhapsStandsFor', reachedFrom: things[0]!, event: null, void: false, isIncomplete };
+    const unconfirmed = made.values().every(products => products.values().every(product => product.unconfirmed));
+    const link = { reachedFrom: things[0]!, event: null, void: false, unconfirmed };
+    if (made.size > 0) yield { id: kind, reason: 'perhapsStandsFor', ...link, isIncomplete };
     for (const products of listed) yield* products.values();
   }
 }
@@ -262,7 +269,7 @@ function* findings(reader: Reader, start: string, thingsMax: number): Findings<F
   }
   function* toCheck(): Generator<Found | undefined, void> {
     yield* perhapsMade(reader, followed(REACH.inside), isShown, PERHAPS_PART * thingsMax);
-    yield* companions(reader, followed(REACH.all), isShown);
+    yield* companions(reader, followed(REACH.all), isShown, uri => claimed.has(uri));
   }
   for (const found of toCheck()) {
     if (found === undefined || isShown(found.id)) {

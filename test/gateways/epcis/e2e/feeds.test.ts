@@ -102,6 +102,26 @@ it.each([
   expect(await found()).toEqual([serial]);
 });
 
+it.each([
+  [40, {}],
+  [41, ROLLBACK],
+])('leaves out a private attribute, and refuses an edited event of item %i: %j', async (serial, headers) => {
+  const id = `urn:epc:id:sgln:9521001.000${serial}.0`;
+  const attributes = [
+    { id: 'cbvmda:name', attribute: 'Hall' },
+    { id: 'https://erp.example/contact', attribute: 'private' },
+  ];
+  const epcisHeader = { epcisMasterData: { vocabularyList: [{ vocabularyElementList: [{ id, attributes }] }] } };
+  const event = made(serial, { bizLocation: { id }, eventID: `urn:example:${serial}` });
+  const { warnings } = await scene.capture(documentOf([event], { epcisHeader }), headers);
+  expect(warnings).toEqual([expect.stringMatching(/^note: left out .*erp.example\/contact/)]);
+  const having = async (name: string) => serialsIn((await scene.get(`/events?HASATTR_bizLocation=${name}`)).json);
+  expect(await having('cbvmda:name')).toContain(serial);
+  expect(await having('https://erp.example/contact')).toEqual([]);
+  const edited = await scene.capture(documentOf([{ ...event, action: 'OBSERVE' }]), headers);
+  expect(edited.errors).toMatchObject([{ title: expect.stringContaining('EVENT_ID_TAKEN') }]);
+});
+
 it.skipIf(!existsSync(EXAMPLES))(
   vectorsTitle("returns the standard's examples in XML with the same hashes"),
   async () => {

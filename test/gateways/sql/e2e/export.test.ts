@@ -144,6 +144,7 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
     ]);
     const described = content.supply_events!.map(({ hash, type, voided, conflict }) => {
       const items = content.supply_event_items!.filter(({ event_hash }) => event_hash === hash);
+      for (const { unconfirmed } of items) expect(Boolean(unconfirmed)).toBe(conflict !== null);
       const texts = items.map(({ role, item, quantity, unit }) => `${role} ${item} ${quantity} ${unit}`);
       return `${type}${voided ? ', void' : ''}${conflict ? `, ${conflict}` : ''}: ${texts.join(', ').replaceAll('https://id.gs1.org', '')}`;
     });

@@ -20,7 +20,19 @@ it('reads a row for each id, and a column for each attribute', () => {
   expect(dock!.attributes).toContainEqual({ id: 'https://gs1.org/voc/city', json: '"Riva"' });
 });
 
+it('restores the zeros that a spreadsheet has dropped, and the case of attributes', () => {
+  const [place, product] = parseMasterData(
+    'ID,TYPE,NAME,NET-WEIGHT\n614141000012,place,Yard,\n9521010002019,product,,2',
+  );
+  expect(place!.id).toBe('https://id.gs1.org/414/0614141000012');
+  expect(product).toMatchObject({
+    id: 'https://id.gs1.org/01/09521010002019',
+    attributes: [{ id: `${MDA}netWeight` }],
+  });
+});
+
 it.each([
+  ['id,name\n614141000012,Yard', /line 2: 614141000012 may be a GTIN or a GLN/],
   ['id,name\n9521001000017,Yard', /line 2: 9521001000017 may be a GTIN or a GLN/],
   ['id,name\n9.52E+12,Yard', /line 2: a spreadsheet has shortened/],
   ['id,name,type\n9521001000018,Yard,place', /line 2: 9521001000018 is not a valid id/],

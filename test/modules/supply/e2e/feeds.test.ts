@@ -8,7 +8,7 @@ import { startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts
 import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../../../support/shared-vectors.ts';
 import { runCli } from '../../../unit/cli/run.ts';
 import type { Event } from '../api/epcis/repository.ts';
-import { commission, inspect, receive, ship } from '../rules/event-builders.ts';
+import { commission, declared, inspect, receive, ship, transform } from '../rules/event-builders.ts';
 import { GS1_CONTEXT, read, split } from '../rules/harness.ts';
 import { amount, to } from '../rules/ids.ts';
 
@@ -110,6 +110,65 @@ it('records names from a spreadsheet, shows them, and finds events by them', asy
   };
   for (const [parameters, count] of Object.entries(counts))
     expect(await query(parameters), parameters).toHaveLength(count);
+});
+
+it('moves a place to the parent that a corrected file names', async () => {
+  const [riva, arco, room] = [11, 12, 13].map(n => `urn:epc:id:sgln:9521010.000${n}.0`) as [string, string, string];
+  const describe = (...rows: string[]) =>
+    as('org0', 'supply', 'describe', saved(['id;name;parent', ...rows].join('\n')));
+  const within = async () => {
+    const { stdout } = await ask('supply', 'about', riva);
+    const counts = await Promise.all([riva, arco].map(async id => (await query(`WD_readPoint=${id}`)).length));
+    return [stdout.includes('Riva'), ...counts];
+  };
+  await describe(`${riva};Riva;`, `${room};Room;${riva}`);
+  await capture(saved(inspect(1, [], { readPoint: { id: room } })));
+  expect(await within()).toEqual([true, 1, 0]);
+  expect((await describe(`${room};Room;${arco}`)).code).toBe(0);
+  expect(await within()).toEqual([true, 0, 1]);
+  await describe(`${arco};Arco;${room}`);
+  expect(await within()).toEqual([true, 0, 0]);
+});
+
+it("publishes only the standard's attributes, and those that are named", async () => {
+  const id = 'urn:epc:id:sgln:9521010.00014.0';
+  const sheet = saved(`id;NAME;NETWEIGHT;Phone number;Opening hours\n${id};Depot;2.5;555 0100;8 to 5\n`);
+  const { stderr } = await as('org0', 'supply', 'describe', sheet, '--attributes', 'Opening hours');
+  expect(stderr).toMatch(/left out .*: phoneNumber\./);
+  expect((await ask('supply', 'about', id)).stdout).toMatch(/\nname +Depot\nnetWeight +2.5\nopeningHours +8 to 5\n$/);
+});
+
+it('refuses an event that was edited under the same eventID, unless the first one is declared an error', async () => {
+  const lot = 'urn:epc:class:lgtin:9521010.000888.E1';
+  const harvest = (quantity: number) =>
+    commission(1, [], { quantityList: [amount(lot, quantity)], eventID: 'urn:example:edited' });
+  const list = (...events: Uint8Array[]) => saved(`[${events.map(event => Buffer.from(event))}]`);
+  const { events } = await capture(list(harvest(10), harvest(11)));
+  // Without a transaction, the command has refused it: the ledger does not know the ids of version 6.
+  expect(events).toMatchObject([{ outcome: 'recorded' }, { code: 'EVENT_ID_TAKEN', transaction: null }]);
+  expect((await capture(list(harvest(12)))).events).toMatchObject([{ code: 'EVENT_ID_TAKEN', transaction: null }]);
+  expect(outcomes(await capture(list(declared(harvest(10)), harvest(12))))).toEqual(['recorded', 'recorded']);
+  expect((await ask('supply', 'item', lot)).stdout).toMatch(/ 12 +held by org0/);
+});
+
+it('marks what a recall reaches only by a flagged event, in lists, pages and spreadsheets', async () => {
+  const [milk, cheese] = ['M1', 'C1'].map(lot => `urn:epc:class:lgtin:9521010.000999.${lot}`) as [string, string];
+  await capture(saved(commission(1, [], { quantityList: [amount(milk, 9), amount(cheese, 9)] })));
+  const lists = { inputQuantityList: [amount(milk, 1)], outputQuantityList: [amount(cheese, 1)] };
+  await capture(saved(transform(2, [], [], lists)), FLAG, 'org1');
+  await capture(saved(inspect(3, [], { quantityList: [amount(milk)], disposition: 'recalled' })));
+  const page = async (path: string) => (await fetch(network.urls[0] + path)).text();
+  const command = async (...args: string[]) => (await ask('supply', ...args)).stdout;
+  expect(await command('recall', milk)).toMatch(/\/M1 +9\n.*\/C1 \(unconfirmed\) +9\n.*held by org0 \(unconfirmed\)/s);
+  expect(await command('inventory', '--member', 'org0', '--recalled')).toMatch(
+    /\/C1 .*unconfirmed.*\n.*\/M1 .*Recalled\n/,
+  );
+  expect(await command('item', cheese)).toMatch(/^Made from what was recalled: .*\(unconfirmed\)\n/);
+  expect(await page(`/item?id=${cheese}`)).toMatch(/Made from what was recalled.*unconfirmed/);
+  expect(await page('/member/org0?goods=recalled')).toContain('according to an unconfirmed event');
+  expect(await page(`/recall?id=${milk}`)).toMatch(
+    /Lots to name in the notice.*unconfirmed.*Whom to contact.*unconfirmed/s,
+  );
 });
 
 it('refuses a wrong event of XML, a wrong unit and a wrong id of master data, each by itself', async () => {

@@ -45,6 +45,29 @@ it('admits the same file again only under another name', async () => {
   expect(await admit('--since', '2026-01-01', '--once', 'second-pallet')).toMatchObject({ amount: '25' });
 });
 
+it('admits only the new lines of a file that was extended or reworked', async () => {
+  const file = join(network.scratch, 'reworked.csv');
+  const [a, b] = ['RA', 'RB'].map(lot => `urn:epc:class:lgtin:9521001.000101.${lot}`);
+  const item = '(01)09521001001014(21)R1';
+  async function admit(lines: readonly string[], ...options: string[]) {
+    writeFileSync(file, lines.join('\r\n'));
+    const { code, stderr } = await supply('supply', 'admit', file, '--since', '2026-01-01', ...options);
+    const { stdout } = await runCommand(['supply', 'inventory', '--member', 'org0', '--rpc', network.urls[0]!]);
+    return { code, stderr, held: stdout.match(/R[AB] +\S+/g)?.map(text => text.replace(/ +/, ' ')) };
+  }
+  await admit([`${a};12.5;KGM`, item]);
+  const held = ['RA 12.5', 'RB 3'];
+  const refused = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
+  expect(await admit([`${a};12.5;KGM`, `${b};3;KGM`], '--once', 'x')).toMatchObject(refused('LOT_ADMITTED'));
+  expect(await admit([`${b};3;KGM`, `${b};3.0;KGM`])).toMatchObject({ code: 2, held: ['RA 12.5'] });
+  const extended = await admit([`${b};3;KGM`, item, '(01)09521001001014(10)RA;12,50;KGM']);
+  expect(extended).toEqual({ code: 0, held, stderr: expect.stringContaining('2 of 3 lines were admitted before') });
+  expect(await admit([`${a};15;KGM`])).toMatchObject({ ...refused('has 15 KGM in the file'), held });
+  expect(await admit(['(01)09521001001014(10)RC(21)R1'])).toMatchObject(refused('not in the lot'));
+  await supply('supply', 'retract', /^transaction (\S+)/m.exec(extended.stderr)![1]!);
+  expect(await admit([`${a};12.5;KGM`, `${b};3;KGM`, `${a};1;KGM`])).toMatchObject({ held: ['RA 13.5', 'RB 3'] });
+});
+
 it('takes back a captured event, and existing stock', async () => {
   const [event, stock] = ['event.json', 'old.csv'].map(name => join(network.scratch, name)) as [string, string];
   const [wrong, old] = ['WRONG', 'OLDER'].map(lot => `urn:epc:class:lgtin:9521001.000101.${lot}`) as [string, string];

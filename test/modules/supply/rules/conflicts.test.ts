@@ -3,13 +3,14 @@ import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
+import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { conflicts } from '../../../../modules/supply/rules/conflicts/conflict.ts';
 import { membersRecalling } from '../../../../modules/supply/rules/custody/recall-statements.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { trace } from '../../../../modules/supply/rules/queries/connected-trace.ts';
-import { eventOf } from '../../../../modules/supply/rules/queries/events.ts';
+import { eventOf, eventsOf } from '../../../../modules/supply/rules/queries/events.ts';
 import { recall } from '../../../../modules/supply/rules/queries/recall.ts';
-import { recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
+import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
 import type { Walk } from '../../../../modules/supply/rules/queries/trace.ts';
 import {
   commission,
@@ -36,10 +37,10 @@ const CUSTODY =
 const partiesIn = (ledger: Ledger): string[] =>
   Object.keys(ledger.dump(/^supply\/conflicts\//)).map(key => key.split('/')[2]!);
 
-function all<T>(walk: Walk<T>): readonly T[] {
-  const steps = walk.page(null, 500);
-  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value!.items;
+function resultOf<T>(steps: Coroutine<T>): T {
+  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
 }
+const all = <T>(walk: Walk<T>): readonly T[] => resultOf(walk.page(null, 500))!.items;
 const marks = (steps: readonly { id: string; unconfirmed: boolean }[]) =>
   Object.fromEntries(steps.map(({ id, unconfirmed }) => [id, unconfirmed]));
 
@@ -134,6 +135,60 @@ describe('a flagged event', () => {
     });
     ledger.capture('beta', declared(claim));
     expect(all(trace(ledger.reader, idOf(LOT('A')), 'downstream'))).toHaveLength(2);
+  });
+
+  const recalled = { disposition: 'recalled' };
+  const ITS_LOT = 'urn:epc:class:lgtin:4012345.011111.L';
+  const recallOfLot = inspect(9, [], { quantityList: [amount(ITS_LOT)], ...recalled });
+  it.each([
+    ['an ingredient', transform(2, [SERIAL(2)], [SERIAL(1)]), inspect(9, [SERIAL(2)], recalled), SERIAL(1)],
+    ['a container', pack(2, PALLET(1), [SERIAL(1)]), inspect(9, [PALLET(1)], recalled), SERIAL(1)],
+    ['contents', pack(2, PALLET(1), [SERIAL(1)]), inspect(9, [SERIAL(1)], recalled), PALLET(1)],
+    ['a lot', commission(2, [SERIAL(1)], { ilmd: { 'cbvmda:lotNumber': 'L' } }), recallOfLot, SERIAL(1)],
+    [
+      'an item',
+      commission(2, [SERIAL(1)], { ilmd: { 'cbvmda:lotNumber': 'L' } }),
+      inspect(9, [SERIAL(1)], recalled),
+      ITS_LOT,
+    ],
+  ])('marks the recall of %s that only it connects with a thing', (_, claim, recallEvent, thing) => {
+    const ledger = create();
+    captureAll(ledger, [
+      ['acme', commission(1, [SERIAL(1), SERIAL(2), PALLET(1)])],
+      ['acme', commission(1, [], { quantityList: [amount(ITS_LOT, 1)] })],
+      ['acme', recallEvent],
+    ]);
+    expect(kinds(ledger.flag('beta', claim))).toEqual(['supply.flagged']);
+    expect(all(recallsOf(ledger.reader, idOf(thing)))).toMatchObject([{ unconfirmed: true }]);
+    expect(resultOf(nearestRecalls(ledger.reader, [uriOf(thing)]))).toEqual(['unconfirmed']);
+  });
+
+  it('does not cast doubt on a recall to which confirmed events lead, too', () => {
+    const ledger = create();
+    captureAll(ledger, [
+      ['acme', commission(1, [SERIAL(1)])],
+      ['acme', transform(2, [SERIAL(1)], [SERIAL(2)])],
+      ['acme', transform(3, [SERIAL(2)], [SERIAL(3)])],
+      ['acme', inspect(9, [SERIAL(1)], recalled)],
+    ]);
+    ledger.flag('beta', transform(2, [SERIAL(1)], [SERIAL(3)]));
+    ledger.flag('beta', receive(4, [SERIAL(1)], recalled));
+    expect(all(recallsOf(ledger.reader, idOf(SERIAL(3))))).toMatchObject([{ members: ['acme'], unconfirmed: false }]);
+    expect(all(trace(ledger.reader, idOf(SERIAL(1)), 'downstream')).flatMap(step => step.alsoReachedFrom)).toEqual([]);
+  });
+
+  it('marks the events of a container into which only it puts a thing', () => {
+    const ledger = create();
+    captureAll(ledger, [
+      ['acme', commission(1, [SERIAL(1), PALLET(1)])],
+      ['acme', inspect(3, [PALLET(1)])],
+    ]);
+    ledger.flag('beta', pack(2, PALLET(1), [SERIAL(1)]));
+    expect(resultOf(eventsOf(ledger.reader, idOf(SERIAL(1)), null, 10, true)).items).toMatchObject([
+      { container: uriOf(PALLET(1)), unconfirmed: true, conflict: null },
+      { type: 'AggregationEvent', unconfirmed: true },
+      { action: 'ADD', unconfirmed: false },
+    ]);
   });
 
   it('does not end a recall', () => {

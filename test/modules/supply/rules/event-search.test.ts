@@ -278,7 +278,7 @@ it('tells what went into a transformation from what came out, even if that are t
 it('ends a page of small events that each have many corrections', async () => {
   const ledger = await storedEvents(temporaryDirectory());
   const eventID = 'urn:example:correction';
-  await ledger.capture(Array.from({ length: 100 }, (_, i) => inspect(i, [ITEM], { eventID })));
+  await ledger.capture(Array.from({ length: 100 }, (_, i) => inspect(1, [ITEM + i], { eventID })));
   const wrong = Array.from({ length: 200 }, (_, i) => inspect(100 + i, [ITEM]));
   await ledger.capture(wrong.map(each => [each, declared(each, { correctiveEventIDs: [eventID] })]));
   const answer = await findEvents(ledger.reader, ledger.supply).call({ void: true, limit: 500 }, unlimited);

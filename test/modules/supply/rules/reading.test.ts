@@ -129,3 +129,15 @@ it('does not commission a lot late that was admitted meanwhile', () => {
   expect(kinds(ledger.capture('acme', added))).toEqual(['supply.alreadyRecorded']);
   expect(stock(ledger, FOREIGN_LOT('A'))).toEqual(['5 held acme']);
 });
+
+it('reads any word of the GS1 Web Vocabulary in a sensor report from version 7 on, but no new word of the CBV', () => {
+  const peak = sensed({ type: 'gs1:SoundPressureLevelPeak', exception: 'https://www.gs1.org/voc/LOW_BATTERY' });
+  expect([6, 7].map(version => code(create(version).capture('acme', peak)))).toEqual(['BAD_EVENT', 'OK']);
+  expect(read(peak).prehash).toContain('PressureLevelPeakexception=https://gs1.org/voc/LOW_BATTERY');
+  const wrong = [
+    sensed({ type: 'Temperatur' }),
+    sensed({ type: 'gs1:Massvalue=1' }),
+    seen({ bizStep: 'cbv:BizStep-x' }),
+  ];
+  for (const event of wrong) expect(code(create(7).capture('acme', event))).toBe('BAD_EVENT');
+});

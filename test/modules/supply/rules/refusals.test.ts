@@ -61,7 +61,10 @@ const traded = (trader: string, hour: number) => {
   return [trader, event(hour, { bizStep, ...more })] as const;
 };
 
-const PAIRS: Readonly<Record<Exclude<RefusalCode, 'MASTER_DATA_TOO_LARGE'>, Pair>> = {
+/** Refusals of later versions of the rules: see master-data.test.ts and repeated-files.test.ts. */
+const LATER = ['MASTER_DATA_TOO_LARGE', 'EVENT_ID_TAKEN', 'LOT_ADMITTED'] as const;
+
+const PAIRS: Readonly<Record<Exclude<RefusalCode, (typeof LATER)[number]>, Pair>> = {
   NOT_YET_SUPPORTED: { refused: ledger => ledger.commit('acme'), accepted: acme(made) },
   EVENT_TOO_LARGE: {
     refused: acme(commission(1, [SERIAL(1)], { 'example:padding': 'x'.repeat(16_384) })),
@@ -308,8 +311,8 @@ const PAIRS: Readonly<Record<Exclude<RefusalCode, 'MASTER_DATA_TOO_LARGE'>, Pair
 };
 
 describe('every refusal of the supply module', () => {
-  it('has a test here, or with master data', () =>
-    expect([...Object.keys(PAIRS), 'MASTER_DATA_TOO_LARGE'].sort()).toEqual(Object.keys(REFUSALS).sort()));
+  it('has a test here, or with its version of the rules', () =>
+    expect([...Object.keys(PAIRS), ...LATER].sort()).toEqual(Object.keys(REFUSALS).sort()));
 
   it.each(Object.entries(PAIRS))('%s', (expected, { given = [], refused, accepted, concerns }) => {
     const size = expected === 'CONTAINER_FULL' ? 65_536 : 16_384;

@@ -140,7 +140,7 @@ it('finds an event and its error declaration by each of its ids', async () => {
   const { ledger, queryEvents } = await repository();
   const right = inspect(2, [ITEM], { eventID: 'urn:uuid:2' });
   const wrong = inspect(1, [ITEM], { eventID: 'urn:uuid:1' });
-  const others = [3, 4, 5].map(hour => inspect(hour, [ITEM], { eventID: 'urn:uuid:3' }));
+  const others = [3, 4, 5].map(hour => inspect(hour, [ITEM], { eventID: `urn:uuid:3${hour}` }));
   const mistake = declared(wrong, { correctiveEventIDs: ['urn:uuid:2'] });
   await ledger.capture([wrong, ...others, [right, inspect(6, [ITEM])], mistake]);
   const times = async (query: string) => (await queryEvents(query)).map(event => event.eventTime);
@@ -151,7 +151,11 @@ it('finds an event and its error declaration by each of its ids', async () => {
     expect(found.map(event => event.eventTime)).toEqual([at(1), at(1)]);
   }
   expect(await times('EQ_eventID=urn:uuid:2')).toEqual([at(2)]);
-  expect(await times(`EQ_eventID=urn:uuid:2|urn:uuid:3&LT_eventTime=${at(5)}`)).toEqual([at(2), at(4), at(3)]);
+  expect(await times(`EQ_eventID=urn:uuid:2|urn:uuid:33|urn:uuid:34|urn:uuid:35&LT_eventTime=${at(5)}`)).toEqual([
+    at(2),
+    at(4),
+    at(3),
+  ]);
   expect(await times('EQ_eventID=urn:uuid:2&EQ_bizStep=shipping')).toEqual([]);
   expect(await times('EQ_eventID=urn:uuid:4')).toEqual([]);
 });

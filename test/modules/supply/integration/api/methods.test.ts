@@ -223,6 +223,14 @@ test('without conflicts and master data, their lists are empty, and ids have onl
   ]);
 });
 
+test('checkEventIds finds only the events of the member, and getParents nothing without master data', async () => {
+  const [{ hash, eventID }] = (await rpc.call('supply_getEvents', { epc: SERIAL(1), limit: 1 })).items;
+  const eventIDs = [eventID, 'urn:example:unused'];
+  expect(await rpc.call('supply_checkEventIds', { member: 'acme', eventIDs })).toEqual([[hash], []]);
+  expect(await rpc.call('supply_checkEventIds', { member: 'beta', eventIDs })).toEqual([[], []]);
+  expect(await rpc.call('supply_getParents', { member: 'acme', ids: [SERIAL(1), 'apples'] })).toEqual([[], []]);
+});
+
 test('every method is called successfully by a test above', () => {
   expect(rpc.untested(supplyApi.methods!(rpc.ledger as never))).toEqual([]);
 });

@@ -1048,7 +1048,7 @@ describe('text output', () => {
 
   it('says whether an item is recalled, by whom, when and why, or that this is unknown', () => {
     const event = { member: 'orchard', eventTime: '2026-03-01T08:00:00.000Z' } as Recall['event'];
-    const of = (concern: Recall['concern']) => ({ id: 'L1', concern, members: ['orchard'], event });
+    const of = (concern: Recall['concern']) => ({ id: 'L1', concern, members: ['orchard'], event, unconfirmed: false });
     const known = { recalled: true, incompleteReason: null, asOf: '2026-03-02T00:00:00.000Z' };
     expect(recallLines({ ...known, items: [of('itself'), of('madeFrom'), of('perhaps')] }).split('\n')).toEqual([
       'Recalled by orchard, 2026-03-01T08:00:00.000Z',
