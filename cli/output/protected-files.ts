@@ -30,7 +30,7 @@ const PLACES: readonly Place[] = [
   {
     what: 'belongs to a home with wallets',
     marks: ['wallets'],
-    names: /^(wallets|documents\/.+-[\da-f]{16}|disclosures\/[\da-f]+\.jsonl|gateway\/.+\/.+|genesis\.json)$/,
+    names: /^(wallets|pending|documents\/.+-[\da-f]{16}|disclosures\/[\da-f]+\.jsonl|gateway\/.+\/.+|genesis\.json)$/,
   },
 ];
 

@@ -37,7 +37,7 @@ async function record(url: string): Promise<Recording> {
   await run('token create EUR --name Euro --decimals 2 --wallet org0');
   await run('token mint EUR --to org0 --amount 50 --wallet org0');
   const offer = await run(`deal offer ${address} --give 1_QRT --for 2_EUR --wallet treasury`);
-  await run(`deal accept ${offer.id} --wallet org0`);
+  await run(`deal accept ${offer.id} --give 2_EUR --for 1_QRT --wallet org0`);
   for (const price of ['1.20', '1.30']) await run(`kv put org0/price ${price} --wallet org0`);
   await run('members add-prefix org0 9521001 --wallet org0');
   const document = { type: 'EPCISDocument', schemaVersion: '2.0', epcisBody: { eventList: EVENTS } };

@@ -181,7 +181,7 @@ async function openDeal(
     const otherNode = others.map(({ chainId }) => ` and one of ${chainId} for --other`).join('');
     for (const name of acceptors)
       output.note(
-        `${name} accepts it with quorate deal accept ID, with a node of ${thisLedger.chainId} for --rpc${otherNode}`,
+        `${name} accepts it with quorate deal accept ID --give SUM --for SUM, with a node of ${thisLedger.chainId} for --rpc${otherNode}`,
       );
     const opening = (until: Millis) => [
       operationOf(open, { payments, until }),

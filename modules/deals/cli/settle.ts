@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
 import { type Context, contextOf, redactedUrls, rpcOptionText } from '../../../cli/context.ts';
 import { faultLine, usageError } from '../../../cli/fault.ts';
-import { parseHash, repeatable } from '../../../cli/input/parse.ts';
+import { confirm } from '../../../cli/input/confirm.ts';
+import { parseHash } from '../../../cli/input/parse.ts';
 import { type Nodes, selectSynced, unlessDown } from '../../../cli/ledger/nodes.ts';
-import { OFFLINE_OPTION, send, timeoutOption, validForOption } from '../../../cli/ledger/send.ts';
+import { OFFLINE_OPTION, onceOption, send, timeoutOption, validForOption } from '../../../cli/ledger/send.ts';
 import { printable } from '../../../cli/output/layout.ts';
 import { onTerminationSignal } from '../../../cli/termination-signals.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
@@ -11,13 +12,18 @@ import { openWallet, resolveAddress } from '../../../cli/wallet/store.ts';
 import type { DealPayment } from '../../../client/api.ts';
 import { lookUpAll } from '../../../client/reading/lookups.ts';
 import { isTransient } from '../../../client/rpc/node-faults.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
+import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
+import type { Operation } from '../../../ledger/types/transaction.ts';
 import { type DealStep, nextPayment, settleDeal } from '../client/deal.ts';
 import { canSettle, type DealStatus, dealStatus, dealStatusText } from '../client/status.ts';
 import { readDeal } from '../client/terms.ts';
+import { setAside } from '../rules/set-aside.ts';
 import {
   type Answers,
   connectLedgers,
@@ -42,6 +48,7 @@ interface SettleOptions extends PassphraseOptions {
 interface AcceptOptions extends SettleOptions {
   readonly offline?: string | true;
   readonly validFor?: number;
+  readonly once?: string;
   readonly give?: readonly SumOnLedger[];
   readonly for?: readonly SumOnLedger[];
 }
@@ -53,17 +60,20 @@ const withSettleOptions = (command: Command): Command =>
     .option(...PASSPHRASE_OPTION)
     .addOption(timeoutOption());
 
-const parseAgreed = repeatable(parseSumOnLedger);
+const parseAgreed = (text: string, before: readonly SumOnLedger[] = []): readonly SumOnLedger[] =>
+  text === 'nothing' ? before : [...before, parseSumOnLedger(text)];
 
 export function registerSettling(deal: Command): void {
   withSettleOptions(deal.command('accept <id>').description('make your payment, and settle the deal if possible'))
-    .option('--give <sum>', 'accept only if this is what the wallet gives, such as "30 EUR"', parseAgreed)
-    .option('--for <sum>', 'accept only if this is what the wallet gets, such as "100 QRT"', parseAgreed)
+    .option('--give <sum>', 'what the wallet has agreed to give, such as "30 EUR"', parseAgreed)
+    .option('--for <sum>', 'what it has agreed to get, such as "100 QRT", or nothing', parseAgreed)
+    .addOption(onceOption(deal))
     .option(...OFFLINE_OPTION)
     .addOption(validForOption())
     .addHelpText(
       'after',
-      '\nIf several payments were agreed, repeat --give or --for.\n\nExample:\n' +
+      '\nIf several payments were agreed, repeat --give or --for. Without both, the command asks on the terminal.\n\n' +
+        'Example:\n' +
         '  quorate deal accept 5a1c9d44… --give "30 EUR" --for "100 QRT" --other http://127.0.0.1:8401 --wallet bob',
     )
     .action((id: string, options: AcceptOptions, command: Command) =>
@@ -84,7 +94,7 @@ export function registerSettling(deal: Command): void {
       const session = await openSession(context, parseHash(id), options, null);
       const before = await fetchStates(session);
       const account = await openWallet(context.home, options.wallet, options);
-      await printResult(session, await settleOne(session, before, account, options.timeout));
+      await printResult(session, await settleOne(session, before, account, options));
     });
 }
 
@@ -151,13 +161,14 @@ async function accept(given: Context, deal: TransactionId, options: AcceptOption
   const views = [{ ...first!, state: offered }, ...others];
   output.note(await dealText(deal, views, home));
   const nothingToPay = await nothingToPayFault(payer, views, options.wallet);
-  if (nothingToPay !== null) throw nothingToPay;
+  const isRepeated = await wasAcceptedOnce(session, payer, options.once);
+  if (nothingToPay !== null && !(isRepeated && nothingToPay.code === 'ALREADY_SET_ASIDE')) throw nothingToPay;
   if (offered.open !== null && session.unreachable.length > 0)
     throw await blockedFault(session, views, session.unreachable[0]!);
-  await showOwnTerms(session, payer, views, options);
+  await agreeToTerms(session, payer, views, options);
   if (options.offline !== undefined) return writeOffline(session, payer, views, options);
   const account = await openWallet(home, options.wallet, options);
-  const settled = await settleOne(session, views, account, options.timeout);
+  const settled = await settleOne(session, views, account, options);
   const status = dealStatus(settled.answers);
   if (status.outcome === 'off') throw dealOverFault(status);
   await printResult(session, settled);
@@ -165,10 +176,11 @@ async function accept(given: Context, deal: TransactionId, options: AcceptOption
 
 /**
  * Says what the wallet gives and gets in the deal, and whether others can take that away again. Throws TERMS_DIFFER if
- * the options of the command say otherwise.
+ * the options of the command say otherwise. Unless they name all terms, has the user confirm them, or throws
+ * TERMS_MISSING or NOT_CONFIRMED.
  */
-async function showOwnTerms(
-  { context, ledgers }: DealSession,
+async function agreeToTerms(
+  { context, ledgers, deal }: DealSession,
   payer: Address,
   views: readonly QueriedDeal[],
   { wallet, give, for: get }: AcceptOptions,
@@ -192,6 +204,41 @@ async function showOwnTerms(
     const nodes = ledgers[views.findIndex(({ ledger }) => ledger === payment.ledger)];
     if (nodes !== undefined) await noteForcedTransfers(context.output, nodes.rpc, payment);
   }
+  const isOwing = isOpen(views) && given.some(({ status }) => status !== 'setAside');
+  if (!isOwing || (give && get)) return;
+  if (unwrap(await fetchTransaction(context.rpc, deal)).body.sender === payer) return;
+  const isConfirmed = await confirm(`${wallet} ${terms}. Accept?`);
+  if (isConfirmed) return;
+  // The hint does not repeat the offer: pasted into the command, it would check nothing.
+  throw new FaultError({
+    code: isConfirmed === null ? 'TERMS_MISSING' : 'NOT_CONFIRMED',
+    message: `nothing was accepted: in this deal, ${wallet} ${terms}`,
+    hint: 'name what was agreed with both --give and --for, or confirm the terms on a terminal',
+  });
+}
+
+/** What the name of --once stands for, however many payments and proofs it takes. */
+const acceptanceOf = (deal: TransactionId): readonly Operation[] => [
+  operationOf(setAside, { which: { type: 'here', deal }, payment: 0 }),
+];
+
+/** The operation that records the name on a ledger; none if it is recorded there. Throws NAME_TAKEN. */
+async function namingOn(
+  ledger: Rpc,
+  { context, deal }: DealSession,
+  sender: Address,
+  name: string,
+): Promise<Operation[]> {
+  const operations = [context.idempotency.once(sender, name, acceptanceOf(deal))];
+  const done = unwrap(await context.idempotency.findCompletedIn(ledger, { sender, operations }));
+  return done.length > 0 ? [] : operations;
+}
+
+/** Whether a ledger has recorded a payment for the deal under this name. Throws NAME_TAKEN. */
+async function wasAcceptedOnce(session: DealSession, payer: Address, name: string | undefined): Promise<boolean> {
+  if (name === undefined) return false;
+  const namings = await Promise.all(session.ledgers.map(({ rpc }) => namingOn(rpc, session, payer, name)));
+  return namings.some(operations => operations.length === 0);
 }
 
 /**
@@ -262,7 +309,9 @@ async function writeOffline(
       hint: `there is nothing to sign, as the deal is ${dealStatusText(dealStatus(shown))}`,
     });
   const nodes = ledgers.find(ledger => ledger.rpc === step.rpc)!;
-  await send({ ...context, ...nodes }, options, () => [step.operation]);
+  const { once: name, ...unnamed } = options;
+  const naming = name === undefined || step.action !== 'setAside' ? [] : await namingOn(step.rpc, session, payer, name);
+  await send({ ...context, ...nodes }, unnamed, () => [...naming, step.operation]);
   context.output.note(`for ${step.ledger}: quorate tx submit FILE${rpcOptionText(nodes.urls)}`);
   // An error, so that no script takes it for the payment.
   if (step.action === 'checkpoint')
@@ -295,14 +344,18 @@ async function settle(
   session: DealSession,
   before: readonly QueriedDeal[],
   account: Wallet,
-  timeoutMs: number,
+  { timeout: timeoutMs, once: name }: AcceptOptions,
   note: (text: string) => void,
 ): Promise<Answers<QueriedDeal>> {
   const { deal, ledgers, unreachable } = session;
   const [decider, ...others] = ledgers.map(ledger => ledger.rpc);
   const onStep = ({ ledger, action }: DealStep) => note(`${ledger} ${STEP_WORDS[action]}`);
   const shouldAccept = session.payer !== null && isOpen(before);
-  const settled = await settleDeal(deal, { decider: decider!, others }, { account, shouldAccept, timeoutMs, onStep });
+  const agreed = before[0]?.state?.open?.payments ?? [];
+  const beforePayment = async (ledger: Rpc) =>
+    name === undefined ? [] : namingOn(ledger, session, account.address, name);
+  const options = { account, shouldAccept, agreed, beforePayment, timeoutMs, onStep };
+  const settled = await settleDeal(deal, { decider: decider!, others }, options);
   if (!settled.ok) {
     const isUnreachable = settled.error.code === 'LEDGER_MISSING' && unreachable.length > 0;
     throw await unsettledFault(session, before, isUnreachable ? unreachable[0]! : settled.error);
@@ -312,10 +365,10 @@ async function settle(
 }
 
 /** Settles the only deal of a command. */
-function settleOne(session: DealSession, before: readonly QueriedDeal[], account: Wallet, timeoutMs: number) {
+function settleOne(session: DealSession, before: readonly QueriedDeal[], account: Wallet, options: AcceptOptions) {
   const { output } = session.context;
   const release = onTerminationSignal(() => output.fault(interruptedFault(settleCommand(session))));
-  return settle(session, before, account, timeoutMs, text => output.note(printable(text))).finally(release);
+  return settle(session, before, account, options, text => output.note(printable(text))).finally(release);
 }
 
 type SettledDeal = { readonly id: TransactionId } & (
@@ -336,7 +389,7 @@ async function settleAll(context: Context, options: SettleOptions): Promise<void
     try {
       const session = await openSession(context, id, options, null);
       const note = (text: string) => output.note(printable(`${id}: ${text}`));
-      const result = await settle(session, await fetchStates(session), account!, options.timeout, note);
+      const result = await settle(session, await fetchStates(session), account!, options, note);
       if (result.unreachable.length > 0) throw await blockedFault(session, result.answers, result.unreachable[0]!);
       return { id, ...dealStatus(result.answers), error: null };
     } catch (error) {

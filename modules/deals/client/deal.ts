@@ -23,6 +23,7 @@ import type { RemoteProof } from '../rules/remote-ledgers.ts';
 import { report } from '../rules/report.ts';
 import { setAside } from '../rules/set-aside.ts';
 import { settle } from '../rules/settle.ts';
+import { type AgreedPayment, checkAgreed } from './agreement.ts';
 import { checkCanSign, type Party } from './party.ts';
 import { fitProof } from './remote-proof.ts';
 import { fetchDealView, ledgerFault } from './status.ts';
@@ -43,6 +44,13 @@ export interface SettleOptions {
    * set aside.
    */
   readonly shouldAccept: boolean;
+  /**
+   * The payments that the account has agreed to make and to get, in any order. Only the account that has opened the
+   * deal can accept it without them.
+   */
+  readonly agreed?: readonly AgreedPayment[];
+  /** Returns operations to put in front of a payment of the account, such as an idempotency key. */
+  readonly beforePayment?: (ledger: Rpc) => Promise<readonly Operation[]>;
   /** Time limit for all steps together, in ms. By default there is none beyond that of each transaction. */
   readonly timeoutMs?: number;
   /** Called before each step. */
@@ -88,6 +96,7 @@ const STALE_STEP_CODES = new Set([
  *
  * - the fault of a node, or the code with which a ledger refused a step
  * - a fault of {@link checkMutualTrust} or {@link checkCanSign}; then nothing more is set aside
+ * - TERMS_MISSING, TERMS_DIFFER: `agreed` is missing, or the deal has other payments; nothing is set aside
  * - CLOCKS_DIFFER: the deal has expired by the clock of the node, but not by the local one
  * - LEDGER_MISSING: the deal waits for a ledger that is not in `ledgers`, or another ledger decides it
  * - REMOTE_PROOF_TOO_LARGE: a proof of that ledger does not fit into an operation, and checkpoints cannot help
@@ -138,8 +147,9 @@ async function takeSteps(deal: TransactionId, given: DealLedgers, options: Settl
     const step = await nextStep(decided, ledgers.others, options);
     if (step === null) return decided.state;
     if (leftMs() === 0) break;
+    const before = step.action === 'setAside' ? await options.beforePayment?.(step.rpc) : undefined;
     onStep?.({ ledger: step.ledger, action: step.action });
-    await takeStep(step, account, leftMs());
+    await takeStep(step, before ?? [], account, leftMs());
   }
   throw new FaultError({
     code: 'DEAL_UNSETTLED',
@@ -181,9 +191,11 @@ async function nextStep(
     if (Date.now() < until - CLOCK_SKEW_MS) throw clocksDiffer(deciding.ledger, now);
     return { ...deciding, action: 'callOff', operation: operationOf(callOff, { deal }) };
   }
-  const { shouldAccept, account } = options;
+  const { shouldAccept, account, agreed } = options;
   const payment = shouldAccept ? await nextToPay({ deal, open }, deciding, others, account) : null;
-  return payment ?? nextToReport({ deal, open }, deciding, others);
+  if (payment === null) return nextToReport({ deal, open }, deciding, others);
+  await checkAgreed(deciding.rpc, deal, account.address, agreed);
+  return payment;
 }
 
 /** A ledger and a client of it. */
@@ -343,11 +355,12 @@ const SENDER_CODES: readonly string[] = ['UNKNOWN_SENDER', 'NOT_AUTHORISED', 'WR
 
 async function takeStep(
   { rpc, ledger, action, operation }: PreparedStep,
+  before: readonly Operation[],
   account: SettleOptions['account'],
   leftMs: number,
 ): Promise<void> {
   const status = unwrap(await rpc.call('chain_getStatus', {}));
-  const signed = signOperations(status, account, [operation]);
+  const signed = signOperations(status, account, [...before, operation]);
   const sent = await submitUntilFinal(rpc, signed, Number.isFinite(leftMs) ? { timeoutMs: leftMs } : {});
   if (!sent.ok) {
     // The state of the account on the ledger explains the refusal better than its code.

@@ -6,6 +6,7 @@ export { report } from '../rules/report.ts';
 export { setAside } from '../rules/set-aside.ts';
 export { settle } from '../rules/settle.ts';
 export { trust } from '../rules/trust.ts';
+export type { AgreedPayment } from './agreement.ts';
 export { settleDeal } from './deal.ts';
 export { checkCanSign } from './party.ts';
 export { dealStatus } from './status.ts';

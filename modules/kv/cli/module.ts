@@ -10,6 +10,7 @@ import { decodeName } from '../client/idempotency-name.ts';
 import { parseIdempotencyKey } from '../rules/idempotency.ts';
 import { isKey, isLive, keyValues } from '../rules/key-value.ts';
 import { put } from '../rules/put.ts';
+import { findExpired, keysOf, withKeys } from './earlier-names.ts';
 import { registerKv } from './kv.ts';
 import { parseOnceName } from './values.ts';
 
@@ -43,6 +44,9 @@ export const kvCli: ModuleCli = {
     keysIn: idempotencyKeysIn,
     findCompleted,
     findCompletedIn,
+    keysOf,
+    withKeys,
+    findExpired,
     nameIn({ kind, payload }) {
       const name = kind === put.kind ? parseIdempotencyKey((payload as { readonly key: string }).key) : null;
       return name && decodeName(name);

@@ -30,6 +30,7 @@ import { submitMany } from '../../../client/transactions/submit-many.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { findPaid } from './earlier-payments.ts';
 import { isDue, type Payment, readPayments } from './payment-file.ts';
 
 interface Options extends SendOptions {
@@ -195,12 +196,11 @@ async function pay(
 }
 
 async function outcomeOf(
-  { operations }: Payment,
+  payment: Payment,
   outcome: Result<FinalReceipt, Fault> | undefined,
   context: Context,
   display: Display,
 ): Promise<Partial<Payment>> {
-  const { rpc, idempotency } = context;
   if (outcome === undefined) return { outcome: 'unknown' };
   if (!outcome.ok) {
     const { error } = outcome;
@@ -209,20 +209,30 @@ async function outcomeOf(
   if (outcome.value.succeeded) return { outcome: 'paid' };
   // A payment under this name was recorded first: by another sender, or by an earlier run that did not learn its
   // outcome.
-  const [completed] = idempotency.isTaken(outcome.value.code)
-    ? await idempotency.findCompleted(rpc, idempotency.keysIn(operations))
-    : [];
+  const [completed] = context.idempotency.isTaken(outcome.value.code) ? await findPaid(context, [payment]) : [];
   if (completed?.ok && completed.value !== null)
     return { outcome: 'paidBefore', transaction: completed.value.transaction };
   if (completed?.ok === false)
     return completed.error.code === 'NAME_TAKEN'
       ? { outcome: 'refused', error: completed.error }
       : { outcome: 'unknown' };
-  return { outcome: 'refused', error: await refusalOf(outcome.value, operations, context, display) };
+  return { outcome: 'refused', error: await refusalOf(outcome.value, payment.operations, context, display) };
 }
 
-/** Each payment takes two operations: its idempotency key, and the transfer. */
-const OPERATIONS_PER_PAYMENT = 2;
+/** Divides the payments into as few transactions as possible. */
+function inTransactions(payments: readonly Payment[], operationsMax: number): Payment[][] {
+  const parts: Payment[][] = [];
+  let free = 0;
+  for (const payment of payments) {
+    if (payment.operations.length > free) {
+      parts.push([]);
+      free = operationsMax;
+    }
+    parts.at(-1)!.push(payment);
+    free -= payment.operations.length;
+  }
+  return parts;
+}
 
 /**
  * Signs the payments and writes them to a file, or to several numbered files if one transaction cannot hold them all.
@@ -236,10 +246,7 @@ async function writeOffline(
   const target = options.offline!;
   const due = payments.filter(isDue);
   if (due.length === 0) return output.answer({ ...resultOf(payments), files: [] }, () => 'all were paid before');
-  const perFile = Math.max(1, Math.floor(chainInfo.limits.operationsMax / OPERATIONS_PER_PAYMENT));
-  const parts = Array.from({ length: Math.ceil(due.length / perFile) }, (_, i) =>
-    due.slice(i * perFile, (i + 1) * perFile),
-  );
+  const parts = inTransactions(due, chainInfo.limits.operationsMax);
   if (target === true && parts.length > 1)
     throw usageError(
       `the payments take ${parts.length} transactions, but stdout can take only one`,

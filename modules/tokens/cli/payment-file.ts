@@ -12,9 +12,11 @@ import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
-import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { type Fault, FaultError, ok, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
+import { findPaid, findRepeated } from './earlier-payments.ts';
 import { inactivePayees } from './payees.ts';
+import { plainNumber } from './payment-names.ts';
 
 export interface Payment {
   /** Line in the file, from 1. */
@@ -28,7 +30,7 @@ export interface Payment {
   readonly transaction: string | null;
   /** Why the payment was refused; null if it was not. */
   readonly error: Fault | null;
-  /** The operation that makes the payment unique under its name, followed by the transfer. */
+  /** The operations that make the payment unique under its name, followed by the transfer. */
   readonly operations: readonly Operation[];
 }
 
@@ -73,7 +75,7 @@ export async function readPayments(
   const errors: LineError[] = [];
   const check = recordErrors(errors);
   const read = await parsePayments(file, sender, context, chainInfo, check);
-  const payments = isWithoutNode(options) ? read : await markCompleted(context, read, check);
+  const payments = await markCompleted(context, sender, read, options, check);
   if (isChecked(options)) {
     const due = payments.filter(isDue);
     const faults = await inactivePayees(
@@ -135,24 +137,30 @@ async function parsePayments(
     });
     if (to === null || amount === null || uniqueName === null) continue;
     const paying = operationOf(transfer, { token, to, amount });
-    const operations = [idempotency.once(sender, name, [paying]), paying];
+    // A number is also recorded as a spreadsheet saves it, so that the ledger refuses that spelling, too.
+    const names = new Set([plainNumber(name) ?? name, name]);
+    const operations = [...[...names].map(each => idempotency.once(sender, each, [paying])), paying];
     const payment = { line, to, amount, token, decimals: await decimalsOf(token), name, operations };
     payments.push({ ...payment, outcome: 'toPay', transaction: null, error: null });
   }
   return payments;
 }
 
-/** Marks the payments that were made before. */
+/** Marks the payments that were made before, and reports those that may have been. */
 async function markCompleted(
-  { rpc, idempotency }: Context,
-  payments: readonly Payment[],
+  context: Context,
+  sender: Address,
+  rows: readonly Payment[],
+  options: SendOptions,
   check: Check,
 ): Promise<readonly Payment[]> {
-  const keys = payments.flatMap(({ operations }) => idempotency.keysIn(operations));
-  const results = await idempotency.findCompleted(rpc, keys);
+  const hasNode = !isWithoutNode(options);
+  const paid = hasNode ? await findPaid(context, rows) : rows.map(() => ok(null));
+  const due = rows.filter((_, i) => paid[i]!.ok && paid[i]!.value === null);
+  const repeated = await findRepeated(context, sender, { rows, due }, { hasNode, isAnyway: options.anyway === true });
   return Promise.all(
-    payments.map(async (payment, i): Promise<Payment> => {
-      const completed = await check(payment.line, () => unwrap(results[i]!));
+    rows.map(async (payment, i): Promise<Payment> => {
+      const completed = await check(payment.line, () => unwrap(repeated.get(payment) ?? paid[i]!));
       return completed === null ? payment : { ...payment, outcome: 'paidBefore', transaction: completed.transaction };
     }),
   );

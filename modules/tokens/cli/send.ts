@@ -33,7 +33,7 @@ export function registerWalletSend(wallet: Command): void {
         ).conflicts(['to', 'amount', 'token', 'once']),
       )
       .option('--dry-run', 'with --file: show the payments without making them')
-      .option('--anyway', 'pay accounts that cannot send, too'),
+      .option('--anyway', 'pay accounts that cannot send, too, and rows of a file that may have been paid before'),
   )
     .addHelpText(
       'after',

@@ -14,7 +14,9 @@ import type { Wallet } from '../../../client/wallet/wallet.ts';
 import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { onceKey, onceValue } from '../../../modules/kv/client/idempotency.ts';
 import { type SendOptions, sendOperations } from '../../../modules/kv/client/send.ts';
+import { put } from '../../../modules/kv/rules/put.ts';
 import { type LossyProxy, startLossyProxy } from '../../support/lossy-proxy.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
@@ -166,6 +168,59 @@ describe('a command that is run again', () => {
     writeFileSync(path, '{');
     expect((await run(...paying(8))).stderr).toMatch(/^error: PENDING_DAMAGED: /);
     rmSync(path);
+  });
+});
+
+describe('a file of payments that is run again', () => {
+  /** Returns the outcome or the error of each row. A row is an amount and a name. */
+  async function outcomes(rows: readonly string[], wallet = 'treasury', ...options: string[]): Promise<string[]> {
+    const file = join(home, 'payments.csv');
+    writeFileSync(file, ['to;token;amount;name', ...rows.map(row => `org0;QRT;${row}`)].join('\r\n'));
+    const { payments, error } = JSON.parse(
+      (await run('wallet', 'send', wallet, '--file', file, '--json', ...options)).stdout,
+    );
+    return (payments ?? error.data.lines).map((each: { outcome?: string; code?: string }) => each.outcome ?? each.code);
+  }
+
+  it('skips the numbers whose zeros were dropped or added, also those that have only one key', async () => {
+    await run(...paying(2), '--once', '0034');
+    expect(await outcomes(['1;0012', '3;56'])).toEqual(['paid', 'paid']);
+    const paid = await received(async () =>
+      expect(await outcomes(['1;12', '2;34', '3;056', '4;78'])).toEqual([
+        'paidBefore',
+        'paidBefore',
+        'paidBefore',
+        'paid',
+      ]),
+    );
+    expect(paid).toBe(4);
+    expect(await outcomes(['1;0012', '2;0034'])).toEqual(['paidBefore', 'paidBefore']);
+    expect(await outcomes(['9;12', '9;34', '5;90', '5;090'])).toEqual(['NAME_TAKEN', 'NAME_TAKEN', 'NAME_SIMILAR']);
+    expect((await run('wallet', 'statement', 'org0', '--csv')).stdout).toContain('0012');
+  });
+
+  it('does not pay a number that a signed file has in another spelling', async () => {
+    const signed = join(home, 'signed.json');
+    await outcomes(['1;007'], 'treasury', '--offline', signed);
+    expect(await outcomes(['1;7'])).toEqual(['paid']);
+    expect(await received(() => run('tx', 'submit', signed))).toBe(0);
+  });
+
+  it('refuses rows that may have been paid under another name or by a colleague, but not the next of a series', async () => {
+    expect(await outcomes(['1;2026-12-01', '1;Invoice 0815'])).toEqual(['paid', 'paid']);
+    const reworked = ['1;01.12.2026', '1;INVOICE-815', '1;4,71E+11'];
+    expect(await outcomes(reworked)).toEqual(['NAME_SIMILAR', 'NAME_SIMILAR', 'NAME_SHORTENED']);
+    expect(await outcomes(['1;2026-01-12', '1;Invoice 0816'])).toEqual(['paid', 'paid']);
+    expect(await outcomes(['1;Invoice 0815'], 'org0')).toEqual(['PAID_BY_OTHER']);
+    expect(await outcomes(reworked.slice(0, 1), 'treasury', '--anyway')).toEqual(['paid']);
+  });
+
+  it('refuses a row whose name has expired', async () => {
+    const value = onceValue([operationOf(transfer, { token: 'QRT', to: payee, amount: 100n })]);
+    const expired = { key: onceKey(treasury.address, 'old'), value, ttlMs: 0, condition: null };
+    unwrap(await sendOperations(rpc, treasury, [operationOf(put, expired)]));
+    await run('kv', 'prune', '--wallet', 'org0');
+    expect(await outcomes(['1;old'])).toEqual(['NAME_EXPIRED']);
   });
 });
 

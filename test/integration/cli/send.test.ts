@@ -48,6 +48,9 @@ const defaults: typeof overrides = {
   token_get: ({ token }) => ({ result: { token, decimals: 2 } }),
   tx_submit: () => ({ result: '' }),
   account_get: () => ({ result: { member: null } }),
+  kv_list: () => ({ result: { items: [], next: null } }),
+  kv_getHistory: () => failure('HISTORY_NOT_KEPT'),
+  member_listAccounts: () => ({ result: { items: [], next: null } }),
   state_get: ({ key }) => ({ result: { value: state.get(String(key)) ?? null, height: 1 } }),
 };
 
@@ -414,7 +417,8 @@ describe('an account that cannot spend the money', () => {
       expect(paid.stderr).toMatch(/^error: PAYMENTS_WRONG: nothing was paid: 3 errors /m);
     }
     const asked = node.calls.slice(before).filter(each => each.method === 'account_get');
-    expect(asked).toHaveLength(2 * 3);
+    // Each run asks about the three payees, and about the sender.
+    expect(asked).toHaveLength(2 * 4);
     const dryRun = ['wallet', 'send', 'alice', '--file', file, '--rpc', node.url, '--dry-run'];
     expect((await runCli([...dryRun, '--anyway'], { env })).code).toBe(0);
   });

@@ -39,6 +39,7 @@ function offer(aheadMs = 0) {
   return { here, there, opened, id: opened.id, decider, other, balances, status };
 }
 
+const AGREED = offerDeal(GENESIS_TIME + OPEN_MS).payments;
 const UNCHANGED = [
   [1000n, 1000n],
   [1000n, 1000n],
@@ -68,7 +69,9 @@ it.each([
       },
     });
     const ledgers = { decider: stopping(decider), others: [stopping(other)] };
-    await expect(settleDeal(id, ledgers, { account: BOB, shouldAccept: true })).rejects.toThrow('stopped');
+    await expect(settleDeal(id, ledgers, { account: BOB, shouldAccept: true, agreed: AGREED })).rejects.toThrow(
+      'stopped',
+    );
     if (when === 'late') vi.setSystemTime(Date.now() + OPEN_MS + 1);
     const settled = await settleDeal(id, { decider, others: [other] }, { account: CLERK, shouldAccept: false });
     expect(settled.ok).toBe(true);
@@ -80,7 +83,11 @@ it.each([
 it('a refusal names the account that it concerns', async () => {
   const { there, id, decider, other } = offer();
   there.record(alice, [op(freeze, { token: 'QRT', account: alice.address })]);
-  const accepted = await settleDeal(id, { decider, others: [other] }, { account: BOB, shouldAccept: true });
+  const accepted = await settleDeal(
+    id,
+    { decider, others: [other] },
+    { account: BOB, shouldAccept: true, agreed: AGREED },
+  );
   const message = `there refuses to set aside: one of the accounts involved is frozen for this token (${alice.address})`;
   expect(accepted).toMatchObject({ ok: false, error: { code: 'ACCOUNT_FROZEN', message } });
 });
@@ -99,7 +106,9 @@ it('a deal is settled although one node of each ledger returns proofs and transa
   });
   const ledgers = { decider: withLiar(decider), others: [withLiar(other)] };
   expect(await readDeal(ledgers.decider, id)).toMatchObject({ ok: true });
-  expect(await settleDeal(id, ledgers, { account: BOB, shouldAccept: true })).toMatchObject({ ok: true });
+  expect(await settleDeal(id, ledgers, { account: BOB, shouldAccept: true, agreed: AGREED })).toMatchObject({
+    ok: true,
+  });
   expect(balances()).toEqual(PAID);
 });
 
@@ -119,7 +128,8 @@ it('names the ledger whose proof is too large, and returns the payments after th
       return { ok: true, value: { bundle: Buffer.from(padded).toString('base64') } as never };
     },
   };
-  const accept = () => settleDeal(id, { decider, others: [padding] }, { account: BOB, shouldAccept: true });
+  const accept = () =>
+    settleDeal(id, { decider, others: [padding] }, { account: BOB, shouldAccept: true, agreed: AGREED });
   expect(await accept()).toMatchObject({ error: { code: 'REMOTE_PROOF_TOO_LARGE', data: { ledger: 'there' } } });
   vi.setSystemTime(Date.now() + OPEN_MS + 1);
   expect(await accept()).toMatchObject({ ok: true });
@@ -133,7 +143,7 @@ it('a deal is not made while one of its ledgers would not accept the decision', 
     there.record(alice, [op(trust, { ledger: here.chainId, genesis: { ...here.remoteGenesis, successions } })]);
   const succession = { height: 3, block: '5c'.repeat(32) as BlockId, validators: [{ key: key(1) }] };
   const onStep = ({ action }: DealStep) => void (action === 'setAside' && trusting([succession]));
-  const accepted = await settleDeal(id, ledgers, { account: BOB, shouldAccept: true, onStep });
+  const accepted = await settleDeal(id, ledgers, { account: BOB, shouldAccept: true, agreed: AGREED, onStep });
   expect(accepted).toMatchObject({ ok: false, error: { code: 'SUCCESSION_DIFFERS' } });
   expect(balances()).toEqual([
     [900n, 1000n],
@@ -147,11 +157,23 @@ it('a deal is not made while one of its ledgers would not accept the decision', 
 it('a deal that has expired on one ledger only is called off as soon as it expires on the other', async () => {
   const { id, decider, other, balances } = offer(2_000);
   vi.setSystemTime(Date.now() + OPEN_MS - 1_000);
-  const settling = settleDeal(id, { decider, others: [other] }, { account: BOB, shouldAccept: true });
+  const settling = settleDeal(id, { decider, others: [other] }, { account: BOB, shouldAccept: true, agreed: AGREED });
   // In steps, because the nodes can wait for a real turn of the event loop before the next timer is set.
   for (let step = 0; step < 1_000; step++) await vi.advanceTimersByTimeAsync(10);
   expect(await settling).toMatchObject({ value: { ended: { outcome: 'off' } } });
   expect(balances()).toEqual(UNCHANGED);
+});
+
+it.each([
+  ['TERMS_MISSING', {}],
+  ['TERMS_DIFFER', { agreed: AGREED.slice(1) }],
+  ['TERMS_DIFFER', { agreed: AGREED.map(payment => ({ ...payment, amount: 30n })) }],
+])('sets nothing aside for terms that the account has not agreed to: %s', async (code, terms) => {
+  const { id, decider, other, balances } = offer();
+  const before = balances();
+  const settled = await settleDeal(id, { decider, others: [other] }, { account: BOB, shouldAccept: true, ...terms });
+  expect(settled).toMatchObject({ ok: false, error: { code } });
+  expect(balances()).toEqual(before);
 });
 
 it('the opener does not call off its own deal because the clock of a node is ahead', async () => {
@@ -175,7 +197,9 @@ it('parties that settle at the same time, in any order, all get what is agreed o
     const turn = () => new Promise<void>(resolve => waiting.push(resolve));
     const delayed = (rpc: Rpc): Rpc => ({ ...rpc, call: async (...args) => turn().then(() => rpc.call(...args)) });
     const ledgers = { decider: delayed(decider), others: [delayed(other)] };
-    const parties = [BOB, BOB, CLERK].map(account => settleDeal(id, ledgers, { account, shouldAccept: true }));
+    const parties = [BOB, BOB, CLERK].map(account =>
+      settleDeal(id, ledgers, { account, shouldAccept: true, agreed: AGREED }),
+    );
     const interfering = [
       op(callOff, { deal: id }),
       op(trust, { ledger: there.chainId, genesis: null }),

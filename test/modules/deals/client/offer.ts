@@ -19,5 +19,5 @@ export function offerDeal(until: Millis, rulesVersion?: number) {
       op(open, { payments, until }),
       op(setAside, { which: { type: 'here', deal: null }, payment: 0 }),
     ]);
-  return { here, there, opened: offer(), offerAgain: offer };
+  return { here, there, payments, opened: offer(), offerAgain: offer };
 }

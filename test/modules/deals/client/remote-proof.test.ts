@@ -13,6 +13,7 @@ import { offerDeal } from './offer.ts';
 const UNTIL = GENESIS_TIME + 120_000;
 const REPLACEMENTS = 220;
 const account = { address: bob.address, key: secretKey(2) };
+const AGREED = offerDeal(UNTIL).payments;
 
 beforeEach(() => void vi.useFakeTimers({ now: GENESIS_TIME + 10_000 }));
 afterEach(() => void vi.useRealTimers());
@@ -29,6 +30,7 @@ async function accept(here: ProvingLedger, there: ProvingLedger, opened: Recorde
     await settleDeal(opened.id, nodesOf(here, there, opened), {
       account,
       shouldAccept: true,
+      agreed: AGREED,
       onStep: ({ ledger, action }) => steps.push(`${ledger} ${action}`),
     }),
   );

@@ -3,6 +3,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
 import { stopNode } from '../../../../cli/network/process.ts';
 import { networkUp } from '../../../../cli/network/up.ts';
 import { openWallet } from '../../../../cli/wallet/store.ts';
@@ -81,8 +82,19 @@ async function offer(decider: UserNetwork, other: UserNetwork) {
   const ledgers = [...at({ ...changing, urls: decider.urls }), '--other', other.urls.join(','), ...signing()];
   const terms = ['treasury', '--give', '10 QRT', '--for', '2.5 QRT', '--wallet', 'org0'];
   const { id } = (await runCommand(['deal', 'offer', ...terms, ...ledgers, '--json'])).json<{ id: string }>();
+  const on = ({ genesis }: UserNetwork): string => `on ${readGenesis(genesis).chainId}`;
+  const agreed = ['--give', `2.5 QRT ${on(other)}`, '--for', `10 QRT ${on(decider)}`];
   return (command: string, ...args: string[]) =>
-    runCommand(['deal', command, id, '--wallet', 'treasury', ...ledgers, ...args]);
+    runCommand([
+      'deal',
+      command,
+      id,
+      '--wallet',
+      'treasury',
+      ...ledgers,
+      ...(command === 'accept' ? agreed : []),
+      ...args,
+    ]);
 }
 
 it('deals in both directions record the checkpoints that are missing, also by file', async () => {

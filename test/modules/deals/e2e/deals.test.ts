@@ -54,6 +54,9 @@ const offering = (give: string, get: string) => [
   ...'deal offer org1 --wallet org0 --give'.split(' '),
   ...[give, '--for', get],
 ];
+/** The terms with which the other party accepts the usual offer. */
+const agreeing = () => ['--give', `2.5 QRT on ${chainIdOf(ledgerB)}`, '--for', `10 QRT on ${chainIdOf(ledgerA)}`];
+const chainIdOf = ({ genesis }: UserNetwork): string => JSON.parse(readFileSync(genesis, 'utf8')).chainId;
 /** Balances of the recipients: org1 on ledger A, and org0 on ledger B. */
 const balances = async () => [await balanceOf(ledgerA, 'org1'), await balanceOf(ledgerB, 'org0')];
 
@@ -66,7 +69,8 @@ it('a deal between two ledgers can be accepted or called off, and completes even
   expect(await expectRefusal([...accept, ...at(ledgerA)]), 'the other ledger is required to pay there').toBe(
     'LEDGER_MISSING',
   );
-  const accepted = await run(ledgerA, 'deal', 'accept', id, ...other, '--wallet', 'org1');
+  const named = [...other, ...agreeing(), '--wallet', 'org1', '--once', 'order-1'];
+  const accepted = await run(ledgerA, 'deal', 'accept', id, ...named);
   const paid = [{ payment: 0, token: 'QRT', to: ledgerA.addresses.org1, amount: '1000' }];
   expect(accepted).toMatchObject({ open: null, ended: { outcome: 'made', paid }, setAside: [] });
   const shown = await runCommand(['deal', 'show', id, ...other, ...at(ledgerA).slice(0, -1)]);
@@ -79,13 +83,14 @@ it('a deal between two ledgers can be accepted or called off, and completes even
   expect(
     await expectRefusal(['deal', 'accept', id, ...other, '--wallet', 'nobody', ...signing(), ...at(ledgerA)]),
   ).toBe('WALLET_MISSING');
-  await run(ledgerA, 'deal', 'accept', id, ...other, '--wallet', 'org1');
+  await run(ledgerA, 'deal', 'accept', id, ...named);
   expect(await balances(), 'accepting again does not pay again').toEqual(['11000', '10250']);
 
   // The acceptor fails after setting its payment aside. Any other wallet can complete the deal.
   const second = await run(ledgerA, ...offer);
+  expect(await expectRefusal(['deal', 'accept', second.id, ...named, ...signing(), ...at(ledgerA)])).toBe('NAME_TAKEN');
   const accepting = runCommand(
-    ['deal', 'accept', second.id, ...other, '--wallet', 'org1', ...signing(), ...at(ledgerA)],
+    ['deal', 'accept', second.id, ...other, ...agreeing(), '--wallet', 'org1', ...signing(), ...at(ledgerA)],
     spawnCli,
   );
   for (const home of [ledgerA.homes[0]!, ledgerB.homes[0]!]) {
@@ -168,7 +173,7 @@ it('an account with several keys accepts with a transaction file that each key s
   const offer = ['deal', 'offer', joint, '--give', '10 QRT', '--for', '2.5 QRT', '--wallet', 'org0'];
   const { id } = await run(ledgerA, ...offer, ...other);
   const [first, second] = ['first.json', 'second.json'].map(each => join(ledgerA.scratch, each));
-  const accept = ['deal', 'accept', id, ...other, '--wallet', 'joint', ...signing(), ...at(ledgerA)];
+  const accept = ['deal', 'accept', id, ...other, ...agreeing(), '--wallet', 'joint', ...signing(), ...at(ledgerA)];
   expect(await expectRefusal(accept), 'one key is not enough').toBe('WRONG_KEYS');
   const alone = ['deal', 'accept', id, '--wallet', 'joint', '--offline', ...at(ledgerA)];
   expect(await expectRefusal(alone), 'the payment on the other ledger is not known').toBe('LEDGER_MISSING');
@@ -192,7 +197,7 @@ it('accepting while a ledger has no quorum reports what is set aside and how to 
   const { id } = await run(ledgerA, ...offering('10 QRT', '2.5 QRT'), ...other);
   const stopped = ledgerA.homes.slice(2);
   for (const home of stopped) process.kill(runningPid(home)!, 'SIGKILL');
-  const accept = ['deal', 'accept', id, ...other, '--wallet', 'org1', ...signing(), '--timeout', '8s'];
+  const accept = ['deal', 'accept', id, ...other, ...agreeing(), '--wallet', 'org1', ...signing(), '--timeout', '8s'];
   const waiting = await runCommand([...accept, ...at(ledgerA).slice(0, -1)]);
   expect(waiting.code).toBe(3);
   expect(waiting.stderr).toMatch(/set aside meanwhile: 10\.00 QRT on \S+, 2\.50 QRT on \S+; when \S+ is back/);
@@ -249,7 +254,7 @@ it('a command with a missing or wrong argument names it, and sets nothing aside'
   ).toBe('UNKNOWN_ACCOUNT');
   const suspend = ['members', 'update-account', ledgerA.addresses.org1!, '--roles', 'submit', '--wallet', 'org0'];
   await run(ledgerB, ...suspend, '--suspended');
-  const suspended = await runCommand([...accept, ...other, ...at(ledgerA).slice(0, -1)]);
+  const suspended = await runCommand([...accept, ...other, ...agreeing(), ...at(ledgerA).slice(0, -1)]);
   expect(suspended.stderr, 'a suspended account cannot set anything aside').toMatch(
     /NOT_AUTHORISED: .* is suspended on /,
   );
@@ -257,9 +262,8 @@ it('a command with a missing or wrong argument names it, and sets nothing aside'
   await run(ledgerB, ...suspend);
   expect(await balances()).toEqual(before);
 
-  const { chainId } = JSON.parse(readFileSync(ledgerB.genesis, 'utf8')) as { chainId: string };
-  await run(ledgerA, 'deal', 'distrust', chainId, '--wallet', 'org0');
-  expect(await expectRefusal([...accept, ...other, ...at(ledgerA)])).toBe('UNKNOWN_LEDGER');
+  await run(ledgerA, 'deal', 'distrust', chainIdOf(ledgerB), '--wallet', 'org0');
+  expect(await expectRefusal([...accept, ...other, ...agreeing(), ...at(ledgerA)])).toBe('UNKNOWN_LEDGER');
   expect(await expectRefusal([...offering('10 QRT', '2.5 QRT'), ...other, ...signing(), ...at(ledgerA)])).toBe(
     'UNKNOWN_LEDGER',
   );
@@ -305,7 +309,7 @@ it('a malicious node cannot trick a wallet into accepting worse terms', async ()
   const read = await readDeal(rpcClient({ urls: [url] }), bad.id as TransactionId);
   expect(read).toMatchObject({ value: { open: { payments: [{ amount: '1' }, { amount: '5000' }] } } });
   const before = await balanceOf(ledgerB, 'org1');
-  const accept = ['deal', 'accept', fair.id, ...other, '--wallet', 'org1', ...signing()];
+  const accept = ['deal', 'accept', fair.id, ...other, ...agreeing(), '--wallet', 'org1', ...signing()];
   expect(await expectRefusal([...accept, '--rpc', url, '--home', ledgerA.directory])).toBe('BAD_ANSWER');
   expect(await balanceOf(ledgerB, 'org1')).toBe(before);
 });

@@ -13,7 +13,8 @@ import { unfreeze } from '../../../../../ledger/modules/tokens/unfreeze.ts';
 import type { Address } from '../../../../../ledger/types/address.ts';
 import { trust } from '../../../../../modules/deals/rules/trust.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
-import { runCli } from '../../../../unit/cli/run.ts';
+import { waitUntil } from '../../../../support/wait-until.ts';
+import { openTerminal, runCli } from '../../../../unit/cli/run.ts';
 import { createLedgerNode } from '../../../../unit/client/ledger-node.ts';
 import { failure, type StubAnswer, type StubServer, startStubServer } from '../../../../unit/client/stub-server.ts';
 import { alice as administrator, member, op } from '../../../../unit/ledger/fixtures.ts';
@@ -69,10 +70,12 @@ const run = (...args: string[]) => runCli([...args, '--rpc', servers[0]!.url, '-
 async function offer(give: string, get: string): Promise<string> {
   const offered = await run('deal', 'offer', 'bob', '--give', give, '--for', get, '--wallet', 'alice');
   expect(offered.stderr).toContain(
-    'quorate deal accept ID, with a node of here for --rpc and one of there for --other',
+    'quorate deal accept ID --give SUM --for SUM, with a node of here for --rpc and one of there for --other',
   );
   return idIn(offered.stdout);
 }
+/** The options with which Bob agrees to pay on the second ledger, and to be paid on the first. */
+const agreeing = (give: string, get: string) => ['--give', `${give} on there`, '--for', `${get} on here`];
 const idIn = (printed: string): string => /^id +(.+)$/m.exec(printed)![1]!;
 
 it.each([
@@ -106,7 +109,10 @@ it.each([
 it('accept finds out which of the given nodes belongs to the ledger that decides', async () => {
   const id = await offer('0.1 QRT', '0.2 QRT');
   const swapped = ['--rpc', servers[1]!.url, '--other', servers[0]!.url, '--json'];
-  const accepted = await runCli(['deal', 'accept', id, '--wallet', 'bob', ...swapped], { env });
+  const accepted = await runCli(
+    ['deal', 'accept', id, '--wallet', 'bob', ...agreeing('0.2 QRT', '0.1 QRT'), ...swapped],
+    { env },
+  );
   expect(accepted.json()).toMatchObject({ outcome: 'made', decider: 'here' });
 });
 
@@ -129,6 +135,25 @@ it('accept refuses other terms than those that it is given', async () => {
   expect((await runCli(proof, { env })).stdout).toContain('check it with quorate verify');
 });
 
+it('accept pays nothing without both terms, unless the user confirms them on a terminal', async () => {
+  const id = await offer('0.01 QRT', '0.02 QRT');
+  const accepting = ['deal', 'accept', id, '--wallet', 'bob'];
+  const outcome = async () => (await run('deal', 'show', id, '--json')).json().outcome;
+  for (const partial of [[], ['--give', '0.02 QRT on there'], ['--for', '0.01 QRT on here'], ['--offline']])
+    expect((await run(...accepting, ...partial)).stderr).toMatch(/^error: TERMS_MISSING: /m);
+  expect((await run(...accepting, '--give', '0.02 QRT on there', '--for', 'nothing')).stderr).toContain('TERMS_DIFFER');
+  for (const [answer, expected] of [
+    ['', null],
+    ['y', 'made'],
+  ] as const) {
+    const terminal = openTerminal([...accepting, '--rpc', servers[0]!.url, '--other', servers[1]!.url], { env });
+    await waitUntil(() => terminal.shown().includes('bob gives 0.02 QRT on there, and gets 0.01 QRT on here. Accept?'));
+    terminal.press(`${answer}\r`);
+    await terminal.ended;
+    expect(await outcome()).toBe(expected);
+  }
+});
+
 it('accept refuses to give something for nothing if the agreed token is unknown', async () => {
   const payments = ['0.2 QRT on there from bob to alice', '0.1 QRT from alice to carol'].flatMap(each => [
     '--pay',
@@ -149,15 +174,25 @@ it('open makes a deal between three parties, which is made once each has accepte
   const listed = (await run('deal', 'list', '--account', 'bob')).stdout;
   expect(listed, 'whom Bob pays, and who pays him').toContain(`${addresses.carol} ${addresses.alice}`);
   expect((await runCli(['tx', 'show', id])).stderr).toContain(`quorate tx get ${id}`);
-  const statuses = async (name: string) => {
-    const { outcome, payments } = (await run('deal', 'accept', id, '--wallet', name, '--json')).json() as {
+  const statuses = async (name: string, ...terms: string[]) => {
+    const { outcome, payments } = (await run('deal', 'accept', id, '--wallet', name, ...terms, '--json')).json() as {
       outcome: string | null;
       payments: { status: string }[];
     };
     return [outcome, ...payments.map(each => each.status)];
   };
-  expect(await statuses('bob')).toEqual([null, 'setAside', 'setAside', 'notSetAside']);
-  expect(await statuses('carol')).toEqual(['made', 'paid', 'paid', 'paid']);
+  expect(await statuses('bob', ...agreeing('0.2 QRT', '0.3 QRT'))).toEqual([
+    null,
+    'setAside',
+    'setAside',
+    'notSetAside',
+  ]);
+  expect(await statuses('carol', '--give', '0.1 QRT on here', '--for', '0.2 QRT on there')).toEqual([
+    'made',
+    'paid',
+    'paid',
+    'paid',
+  ]);
 
   const elsewhere = await run('deal', 'open', '--pay', '1 QRT on mars from alice to bob', '--wallet', 'alice');
   expect(elsewhere.stderr).toContain('a payment is on mars, and no node of that ledger is given');
@@ -185,7 +220,7 @@ it('accept gets back what it has set aside if the other account was frozen since
   const [here] = ledgers;
   const id = await offer('1 QRT', '1 QRT');
   here.record(administrator, [op(freeze, { token: 'QRT', account: addresses.alice! })]);
-  const accepted = await run('deal', 'accept', id, '--wallet', 'bob');
+  const accepted = await run('deal', 'accept', id, '--wallet', 'bob', ...agreeing('1 QRT', '1 QRT'));
   here.record(administrator, [op(unfreeze, { token: 'QRT', account: addresses.alice! })]);
   expect(accepted.stderr).toContain(
     'DEAL_OVER: nobody is paid: the deal was cancelled, has expired, or an account in it was frozen',
@@ -196,7 +231,7 @@ it('accept gets back what it has set aside if the other account was frozen since
 
 async function acceptWithoutSettling(id: string): Promise<void> {
   const file = join(temporaryDirectory(), 'accepted.json');
-  await run('deal', 'accept', id, '--wallet', 'bob', '--offline', file);
+  await run('deal', 'accept', id, '--wallet', 'bob', ...agreeing('0.2 QRT', '0.1 QRT'), '--offline', file);
   (await runCli(['tx', 'submit', file, '--rpc', servers[1]!.url, '--json'], { env })).json();
 }
 
@@ -217,7 +252,7 @@ it('settle without an id returns what a wallet has set aside for deals that are 
 });
 
 it('settle without an id settles several deals, and names the deal of each step', async () => {
-  const ids = [await offer('0.1 QRT', '0.2 QRT'), await offer('0.3 QRT', '0.4 QRT')];
+  const ids = [await offer('0.1 QRT', '0.2 QRT'), await offer('0.1 QRT', '0.2 QRT')];
   for (const id of ids) await acceptWithoutSettling(id);
   const { stdout, stderr, code } = await run('deal', 'settle', '--wallet', 'bob');
   expect(code).toBe(0);
@@ -261,9 +296,13 @@ it('accept and offer say if the admins of a token can take it away again', async
   ]);
   const id = await offer('5 BOND', '0.1 QRT');
   const warning = 'the admins of BOND on here can take it away again: see quorate token show BOND';
-  expect((await run('deal', 'accept', id, '--wallet', 'bob')).stderr).toContain(warning);
+  expect((await run('deal', 'accept', id, '--wallet', 'bob', ...agreeing('0.1 QRT', '5 BOND'))).stderr).toContain(
+    warning,
+  );
   const plain = await offer('0.1 QRT', '0.1 QRT');
-  expect((await run('deal', 'accept', plain, '--wallet', 'bob')).stderr).not.toContain('can take it away');
+  expect(
+    (await run('deal', 'accept', plain, '--wallet', 'bob', ...agreeing('0.1 QRT', '0.1 QRT'))).stderr,
+  ).not.toContain('can take it away');
   const offering = ['deal', 'offer', 'bob', '--give', '0.1 QRT', '--for', '1 BOND', '--wallet', 'alice'];
   expect((await runCli([...offering, '--rpc', servers[0]!.url], { env })).stderr).toContain(warning);
 });
@@ -273,7 +312,7 @@ it('accept and token show work with a node whose release does not know the terms
   const token = { token: 'QRT', name: 'Token', decimals: 2, supply: '100000', admins: [administrator.address] };
   forged = method => (method === 'token_get' ? { result: token } : null);
   const shown = await runCli(['token', 'show', 'QRT', '--rpc', servers[0]!.url], { env });
-  const accepted = await run('deal', 'accept', id, '--wallet', 'bob', '--json');
+  const accepted = await run('deal', 'accept', id, '--wallet', 'bob', ...agreeing('0.1 QRT', '0.1 QRT'), '--json');
   forged = () => null;
   expect(shown.stdout).toMatch(/^creator +-\nterms +none$/m);
   expect(accepted.json()).toMatchObject({ outcome: 'made' });
@@ -307,7 +346,10 @@ describe('with a busy node', () => {
     const id = await offer('0.01 QRT', '0.02 QRT');
     refuseOnce('deal_get');
     const reversed = ['--rpc', servers[1]!.url, '--other', servers[0]!.url];
-    const accepted = await runCli(['deal', 'accept', id, '--wallet', 'bob', '--json', ...reversed], { env });
+    const accepted = await runCli(
+      ['deal', 'accept', id, '--wallet', 'bob', ...agreeing('0.02 QRT', '0.01 QRT'), '--json', ...reversed],
+      { env },
+    );
     expect(accepted.json()).toMatchObject({ outcome: 'made' });
   });
 
@@ -324,7 +366,8 @@ describe('with a busy node', () => {
       'alice',
     );
     const file = join(env.QUORATE_HOME, 'busy.json');
-    await runHere('deal', 'accept', idIn(offered.stdout), '--wallet', 'bob', '--offline', file);
+    const terms = ['--give', '0.02 QRT', '--for', '0.01 QRT'];
+    await runHere('deal', 'accept', idIn(offered.stdout), ...terms, '--wallet', 'bob', '--offline', file);
     refuseOnce('deal_get');
     expect((await runHere('tx', 'show', file)).stdout).toContain('0.02 QRT');
     refuse('deal_get');

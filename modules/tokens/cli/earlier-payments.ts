@@ -1,0 +1,137 @@
+/** Finds the payments of a file that were made before: under their name, under another spelling, or by a colleague. */
+import type { Context } from '../../../cli/context.ts';
+import type { IdempotencyKey } from '../../../cli/ledger/idempotency.ts';
+import { readWallets } from '../../../cli/wallet/store.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { toHex } from '../../../ledger/types/bytes.ts';
+import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import type { Operation } from '../../../ledger/types/transaction.ts';
+import { groupOf, isShortened, looksAlike, plainNumber } from './payment-names.ts';
+
+interface Row {
+  readonly line: number;
+  readonly name: string;
+  /** The idempotency keys, and then the transfer. */
+  readonly operations: readonly Operation[];
+}
+
+/** A row was paid before, by `transaction` if the node knows it; or is due (null); or must not be paid as it is. */
+type Verdict = Result<{ readonly transaction: string | null } | null, Fault>;
+
+/** Returns whether each row was paid under one of its own keys. */
+export async function findPaid({ rpc, idempotency }: Context, rows: readonly Row[]): Promise<Verdict[]> {
+  const keys = rows.map(({ operations }) => idempotency.keysIn(operations));
+  const results = (await idempotency.findCompleted(rpc, keys.flat())).values();
+  return keys.map(own => {
+    const found = own.map(() => results.next().value!);
+    return found.find(result => result.ok && result.value !== null) ?? found.find(result => !result.ok) ?? ok(null);
+  });
+}
+
+/** A row that is due, and the digest of its transfer. */
+interface Due<R> {
+  readonly row: R;
+  readonly digest: string;
+}
+
+const CHECK_HINT = 'if this is another payment, give it another name';
+
+/**
+ * Returns a verdict for those of the `due` rows that the ledger would pay, although they were or may have been paid.
+ * With `isAnyway`, mere suspicions are left out. `rows` are all rows of the file.
+ */
+export async function findRepeated<R extends Row>(
+  context: Context,
+  sender: Address,
+  { rows, due }: { readonly rows: readonly R[]; readonly due: readonly R[] },
+  { hasNode, isAnyway }: { readonly hasNode: boolean; readonly isAnyway: boolean },
+): Promise<ReadonlyMap<R, Verdict>> {
+  const { rpc, idempotency } = context;
+  const verdicts = new Map<R, Verdict>();
+  const refuse = (row: R, code: string, message: string, hint: string): void => {
+    if (!verdicts.has(row)) verdicts.set(row, { ok: false, error: { code, message, hint } });
+  };
+  const suspect = (row: R, code: string, message: string, hint: string): void => {
+    if (!isAnyway) refuse(row, code, message, `${hint}; ${CHECK_HINT}, or add --anyway`);
+  };
+  const keyOf = ({ operations }: R): IdempotencyKey => idempotency.keysIn(operations).at(-1)!;
+  const digestOf = (row: R): string => toHex(keyOf(row).value);
+  const groups = Map.groupBy(
+    due.map((row): Due<R> => ({ row, digest: digestOf(row) })),
+    ({ row, digest }) => indexOf(row.name, digest),
+  );
+  /** The due rows whose name is the same number, or that make the same payment under a name that looks alike. */
+  const alike = (name: string, digest: string): Due<R>[] =>
+    (groups.get(indexOf(name, digest)) ?? []).filter(
+      other => isSameNumber(name, other.row.name) || (other.digest === digest && looksAlike(name, other.row.name)),
+    );
+
+  const isDue = new Set(due);
+  for (const other of rows)
+    for (const { row } of alike(other.name, digestOf(other)))
+      if (isSameNumber(row.name, other.name) && (!isDue.has(other) || other.line < row.line))
+        refuse(
+          row,
+          'NAME_SIMILAR',
+          `line ${other.line} has the same number, ${other.name}`,
+          `delete one line; ${CHECK_HINT}`,
+        );
+      else if (!isDue.has(other) || other.line < row.line)
+        suspect(row, 'NAME_SIMILAR', `line ${other.line} has the same payment as ${other.name}`, 'delete one line');
+  for (const row of due.filter(({ name }) => isShortened(name)))
+    suspect(row, 'NAME_SHORTENED', `a spreadsheet has shortened the name to ${row.name}`, 'enter it again, as text');
+  if (!hasNode || due.length === 0) return verdicts;
+
+  const inFile = new Set(rows.map(row => keyOf(row).key));
+  const respelt = new Map<R, IdempotencyKey>();
+  for await (const earlier of idempotency.keysOf(rpc, sender)) {
+    if (inFile.has(earlier.key)) continue;
+    const digest = toHex(earlier.value);
+    for (const { row, digest: own } of alike(earlier.name, digest))
+      if (!isSameNumber(row.name, earlier.name))
+        suspect(row, 'NAME_SIMILAR', `the same payment was made as ${earlier.name}`, 'restore that name');
+      else if (own === digest) respelt.set(row, earlier);
+      else refuse(row, 'NAME_TAKEN', `the same number, ${earlier.name}, was used for something else`, CHECK_HINT);
+  }
+  const completed = await idempotency.findCompleted(rpc, [...respelt.values()]);
+  for (const [i, row] of [...respelt.keys()].entries()) verdicts.set(row, completed[i]!);
+  if (isAnyway) return verdicts;
+
+  const open = due.filter(row => !verdicts.has(row));
+  for (const [i, time] of (await idempotency.findExpired(rpc, open.map(keyOf))).entries())
+    if (time !== null)
+      suspect(open[i]!, 'NAME_EXPIRED', `this was paid at ${time}, over a year ago`, 'delete the line');
+  for (const colleague of await payingColleagues(context, sender)) {
+    const keys = open.map(row => ({ ...keyOf(row), key: idempotency.keyOf(colleague, row.name) }));
+    for (const [i, found] of (await idempotency.findCompleted(rpc, keys)).entries())
+      if ((found.ok || found.error.code !== 'NAME_TAKEN') && unwrap(found) !== null)
+        suspect(
+          open[i]!,
+          'PAID_BY_OTHER',
+          `${colleague} has made this payment`,
+          'use that account, or delete the line',
+        );
+  }
+  return verdicts;
+}
+
+const isSameNumber = (one: string, other: string): boolean =>
+  plainNumber(one) !== null && plainNumber(one) === plainNumber(other);
+
+/** Whole numbers are compared whatever they pay, and other names only if they pay the same. */
+const indexOf = (name: string, digest: string): string =>
+  plainNumber(name) === null ? `${digest} ${groupOf(name)}` : groupOf(name);
+
+/** A member with more accounts has registered its customers, who do not share files of payments. */
+const COLLEAGUES_MAX = 100;
+
+/** The other accounts in this home and of the sender's member that have ever used a name. */
+async function payingColleagues({ home, rpc, idempotency }: Context, sender: Address): Promise<readonly Address[]> {
+  const { member } = unwrap(await rpc.call('account_get', { address: sender, limit: 1 }));
+  const page =
+    member === null ? null : unwrap(await rpc.call('member_listAccounts', { member, limit: COLLEAGUES_MAX }));
+  const accounts = [...readWallets(home).wallets, ...(page?.next === null ? page.items : [])];
+  const others = new Set(accounts.map(({ address }) => address as Address));
+  others.delete(sender);
+  return idempotency.withKeys(rpc, [...others]);
+}
