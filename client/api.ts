@@ -146,6 +146,8 @@ export interface Receipt {
   readonly code: string;
   /** The id, event or number that `code` is about; empty on success. */
   readonly concerns: string;
+  /** What a contract gave as the reason of a failure, if that is text. */
+  readonly reason?: string;
   readonly events: readonly ReceiptEvent[];
 }
 
@@ -2122,6 +2124,8 @@ export interface Topics {
     readonly succeeded: boolean;
     /** Why the transaction was refused; empty on success. */
     readonly code: string;
+    /** What a contract gave as the reason of a failure, if that is text. */
+    readonly reason?: string;
   };
   /** Each event of a receipt. */
   readonly events: ReceiptEvent & {

@@ -1,5 +1,6 @@
 /** What the shared parts of the client library need from a module. modules/client.ts lists these declarations. */
 
+import type { Receipt } from '../ledger/types/receipt.ts';
 import type { MethodName } from './api.ts';
 import type { Check } from './rpc/checks.ts';
 
@@ -10,6 +11,15 @@ export interface ModuleClient {
   readonly sharedReads?: readonly MethodName[];
   /** By kind, how its events change what accounts have. */
   readonly holdingChanges?: Readonly<Record<string, readonly HoldingChange[]>>;
+  /** Why a transaction had no effect, if the module knows more than the receipt's `code` says; otherwise null. */
+  readonly failureIn?: (receipt: RecordedOutcome) => Failure | null;
+}
+
+export type RecordedOutcome = Pick<Receipt, 'succeeded' | 'code' | 'concerns' | 'events'>;
+
+export interface Failure extends Pick<Receipt, 'code' | 'concerns'> {
+  /** The words of whatever has failed, such as a contract. They can be any text. */
+  readonly reason?: string;
 }
 
 /** The `amount` of an event is added to (1) or taken from (-1) one part of what an account has. */

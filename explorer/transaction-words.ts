@@ -114,6 +114,8 @@ export function transactionRow(
   return { ...row, when: time === null ? 'pending' : timeElement(time), about, sum };
 }
 
+const REASON_LENGTH_MAX = 100;
+
 /** A transaction in the list of its block, without the time and the height that all of them share. */
 export function transactionInBlock(
   known: KnownTransaction,
@@ -129,6 +131,7 @@ export function transactionInBlock(
       ? ['Duplicate, not repeated: ', words]
       : [isRefused ? html`<span class="fault">Refused:</span> ` : null, words],
     about: [
+      receipt?.reason === undefined ? null : `reason: “${short(receipt.reason, REASON_LENGTH_MAX)}”`,
       ...modules.map(({ remark }) => (receipt && remark?.(receipt)) ?? null),
       transaction.sender === viewedAccount ? null : html`by ${accountLink(names, transaction.sender)}`,
       detailsLink(transaction.id),

@@ -3,6 +3,7 @@
 import type { ModuleClient } from '../client/module.ts';
 import { collectionsClient } from './collections/client/module.ts';
 import { dealsClient } from './deals/client/module.ts';
+import { evmClient } from './evm/client/module.ts';
 import { kvClient } from './kv/client/module.ts';
 import { stakingClient } from './staking/client/module.ts';
 import { supplyClient } from './supply/client/module.ts';
@@ -15,5 +16,6 @@ export const MODULE_CLIENTS: readonly ModuleClient[] = [
   supplyClient,
   kvClient,
   dealsClient,
+  evmClient,
   collectionsClient,
 ];

@@ -1,4 +1,5 @@
 /** How bytes, times and receipts are written in the JSON that clients get, and how much of it fits on a page. */
+import { outcomeOf } from '../client/transactions/outcome.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Millis } from '../ledger/types/ids.ts';
 import type { FinalReceipt } from './intake/finality-waiters.ts';
@@ -31,7 +32,11 @@ const TIME_MAX = 253_402_300_799_999;
 
 export const formatTimestamp = (time: Millis): string => new Date(Math.min(time, TIME_MAX)).toISOString();
 
-export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt) => ({ ...receipt, height, index });
+export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt) => ({
+  ...outcomeOf(receipt),
+  height,
+  index,
+});
 
 /**
  * Approximate length of a page in JSON. Without this bound, anybody could put so much into another account's list that

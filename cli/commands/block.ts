@@ -54,10 +54,10 @@ async function linesOf({ header, transactions }: FullBlock, display: Display): P
   const lines: string[] = [];
   for (const { id, receipt } of transactions) {
     if (receipt === null) continue;
-    const { succeeded, code, concerns, events } = (await toDisplayValue(receipt, display)) as typeof receipt;
+    const { succeeded, code, concerns, reason, events } = (await toDisplayValue(receipt, display)) as typeof receipt;
     const texts = succeeded
       ? events.map(event => `${event.kind} ${pairsText(event.attributes)}`)
-      : [`refused: ${code} ${concerns}`];
+      : [`refused: ${code} ${reason === undefined ? concerns : JSON.stringify(reason)}`];
     for (const text of texts) lines.push(printable(`${header.time}  ${header.height}  ${text}  ${id}`));
   }
   return lines;

@@ -209,5 +209,6 @@ function registerFollow(tx: Command): void {
     });
 }
 
-const lineOf = ({ time, height, id, sender, operations, succeeded, code }: Topics['transactions']): string =>
-  `${time}  ${height}  ${[...new Set(operations)].join(' ')}${succeeded ? '' : `, refused: ${code}`}  ${sender}  ${id}`;
+const lineOf = ({ time, height, id, sender, operations, succeeded, code, reason }: Topics['transactions']): string =>
+  `${time}  ${height}  ${[...new Set(operations)].join(' ')}${succeeded ? '' : `, refused: ${code}`}  ${sender}  ${id}` +
+  (reason === undefined ? '' : `  ${JSON.stringify(reason)}`);

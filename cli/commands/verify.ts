@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { ageFault, refusalIn } from '../../client/proofs/proof.ts';
+import { outcomeOf } from '../../client/transactions/outcome.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { WORK_HEADERS_MAX } from '../../ledger/proof/bundle.ts';
@@ -157,7 +158,7 @@ function describe(file: string, verified: VerifiedProof, genesis: Genesis, modul
     return { proved: `${what}; it may have changed since${included === null ? '' : `; ${included}`}`, state, ...under };
   }
   const { id, transaction, receipt } = claim;
-  const { succeeded, code, concerns } = receipt;
+  const { succeeded, code, concerns, reason } = outcomeOf(receipt);
   const { sender } = transaction.body;
   // The proof does not contain the member.
   const member = memberAtGenesis(genesis, sender);
@@ -166,7 +167,7 @@ function describe(file: string, verified: VerifiedProof, genesis: Genesis, modul
     sender,
     memberAtGenesis: member ? { id: member.id, name: member.name } : null,
     succeeded,
-    ...(succeeded ? {} : { code, concerns }),
+    ...(succeeded ? {} : { code, concerns, ...(reason && { reason }) }),
     operations: transaction.body.operations.map(operation => fieldsOf(operation, modules)),
   };
   const what = succeeded

@@ -4,6 +4,7 @@ import { type ProofOptions, verifyProof } from '../../ledger/proof/proof.ts';
 import type { TrustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import type { ProofError, VerifiedProof } from '../../ledger/proof/verdict.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import { outcomeOf } from '../transactions/outcome.ts';
 import { refusalText } from '../transactions/refusals.ts';
 import { fromBase64 } from '../transactions/transaction-file.ts';
 
@@ -53,17 +54,20 @@ const isOfTransaction = (verified: VerifiedProof): verified is VerifiedTransacti
   verified.claim.type === 'transaction';
 
 /**
- * Returns a TRANSACTION_REFUSED fault if a valid proof shows that the ledger refused the transaction; null otherwise.
+ * Returns a TRANSACTION_REFUSED fault if a valid proof shows that the ledger refused the transaction, and
+ * CONTRACT_FAILED if it shows a contract that has failed; null otherwise.
  * Without this check, a caller could take the proof of a refusal for a proof of success. `what` names the proof in the
  * message.
  */
 export function refusalIn(what: string, verified: VerifiedProof): Fault | null {
-  if (!isOfTransaction(verified) || verified.claim.receipt.succeeded) return null;
+  if (!isOfTransaction(verified)) return null;
   const { claim, height } = verified;
-  const { id, receipt, transaction } = claim;
+  const { id, transaction } = claim;
+  const receipt = outcomeOf(claim.receipt);
+  if (receipt.succeeded) return null;
   const { kind = 'it' } = transaction.body.operations[receipt.operation] ?? {};
   return {
-    code: 'TRANSACTION_REFUSED',
+    code: claim.receipt.succeeded ? 'CONTRACT_FAILED' : 'TRANSACTION_REFUSED',
     message:
       `${what} proves that transaction ${id} had no effect: ` +
       `the ledger refused ${kind} at height ${height}, with ${receipt.code}`,

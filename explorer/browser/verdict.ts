@@ -1,5 +1,7 @@
 /** Verifies a proof with the code of `quorate verify`, and says what it proves. */
+
 import { proofFault } from '../../client/proofs/proof.ts';
+import { outcomeOf } from '../../client/transactions/outcome.ts';
 import { refusalText } from '../../client/transactions/refusals.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
@@ -29,11 +31,8 @@ export const faultLine = (lead: string, { code, message, hint }: Fault): HTMLEle
 /** Why nobody should take a valid proof for that of a success; null if there is no such reason. */
 function failureIn({ claim }: VerifiedProof): string | null {
   if (claim.type !== 'transaction') return null;
-  const { succeeded, code, events } = claim.receipt;
-  if (!succeeded) return `it was refused, and had no effect: ${refusalText(code)}`;
-  // The ledger records a failed transaction of Ethereum as a success, so that its nonce is used.
-  const run = events.find(({ kind, attributes }) => kind.startsWith('evm.') && 'outcome' in attributes);
-  return run && run.attributes.outcome !== 'success' ? 'its contract has failed, and it had no effect' : null;
+  const { succeeded, code } = outcomeOf(claim.receipt);
+  return succeeded ? null : `it was refused, and had no effect: ${refusalText(code)}`;
 }
 
 export function verdictLine(verified: VerifiedProof): HTMLElement {

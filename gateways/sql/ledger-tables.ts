@@ -1,4 +1,5 @@
 /** The tables that belong to no module. They have the operations and events of all. */
+import { outcomeOf } from '../../client/transactions/outcome.ts';
 import { PLACE, type Table, table } from './table.ts';
 
 const blocks = table({
@@ -21,8 +22,8 @@ const blocks = table({
 
 const transactions = table({
   name: 'transactions',
-  version: 1,
-  text: 'Every final transaction. A refused one has changed nothing, and is in no other table.',
+  version: 2,
+  text: 'Every final transaction. A failed one has had no effect. Only a failed Ethereum transaction has a row in `events`.',
   columns: {
     ...PLACE,
     id: ['text', 'For `quorate tx proof`.'],
@@ -32,13 +33,26 @@ const transactions = table({
     refusal: ['text', 'Its code, such as `INSUFFICIENT_BALANCE`.', 'or null'],
     concerns: ['text', 'What the refusal is about.', 'or null'],
     operations: ['json', 'A list of `kind` and `payload`, as in the API.'],
+    reason: ['text', 'What a contract gave as the reason of the failure, if that is text.', 'or null'],
   },
   key: ['height', 'transaction_index'],
   indexed: ['id'],
   onTransaction(rows, { height, time, index, transaction: { id, sender, operations }, receipt }) {
-    const { succeeded } = receipt;
-    const [refusal, concerns] = succeeded ? [null, null] : [receipt.code, receipt.concerns];
-    rows.insert({ height, transaction_index: index, id, time, sender, succeeded, refusal, concerns, operations });
+    // A node of an earlier release passes the receipt on as the ledger has it.
+    const { succeeded, reason = null, ...failure } = outcomeOf(receipt);
+    const [refusal, concerns] = succeeded ? [null, null] : [failure.code, failure.concerns];
+    rows.insert({
+      height,
+      transaction_index: index,
+      id,
+      time,
+      sender,
+      succeeded,
+      refusal,
+      concerns,
+      operations,
+      reason,
+    });
   },
 });
 

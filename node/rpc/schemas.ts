@@ -199,6 +199,10 @@ export const eventObject = named(
   }),
 );
 
+export const reasonText = v.optional(
+  note('What a contract gave as the reason of a failure, if that is text.', v.string()),
+);
+
 export const receiptObject = named(
   'Receipt',
   'The outcome of a transaction. If it failed, none of its operations took effect.',
@@ -208,6 +212,7 @@ export const receiptObject = named(
     operation: note('The index of the operation that was refused; 0 on success.', showing(0, countNumber)),
     code: note('Why the operation was refused, such as `INSUFFICIENT_BALANCE`; empty on success.', textLike('')),
     concerns: note('The id, event or number that `code` is about; empty on success.', textLike('')),
+    reason: reasonText,
     events: v.array(eventObject),
   }),
 );

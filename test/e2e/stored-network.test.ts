@@ -45,6 +45,8 @@ it.each(globSync('test/compat/network-*.tar.gz', { cwd: ROOT }))('verifies, answ
     const escrow = [join(ROOT, 'modules/evm/solidity/PayOnDelivery.json'), 'QRT', 'treasury', 'urn:x:1', '0'];
     const { address } = JSON.parse(await quorate('contract', 'deploy', ...escrow, ...asManager));
     expect(await quorate('contract', 'call', address, 'receiver() returns (string)', '--rpc', url)).toBe('org0\n');
+    expect(JSON.parse(await quorate('evm', 'index-supply', ...asManager)).keys).toBeGreaterThan(0);
+    expect(await quorate('contract', 'call', 'ledger', 'isRecalled', 'urn:x:1', '--rpc', url)).toBe('false\n');
   });
   for (const proof of [...proofs, 'new.proof']) await quorate('verify', proof, '--genesis', 'net/genesis.json');
   await quorate('node', 'verify', '--home', 'net/node0');

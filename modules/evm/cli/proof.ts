@@ -61,14 +61,6 @@ export const verifyRun: NonNullable<ModuleCli['verify']> = {
   async run({ claim }, options) {
     const run = claim.type === 'transaction' ? runIn(claim.receipt.events) : null;
     if (run === null) return {};
-    // The ledger records it as a success, so that its nonce is used. An exit code of 0 would mislead a script.
-    if (run.outcome !== 'success')
-      throw new FaultError({
-        code: 'CONTRACT_FAILED',
-        message: `the proof is valid, and shows that transaction ${run.hash} has ${run.outcome} and had no effect`,
-        hint: 'do not take it for a proof of a payment or of any other change',
-        data: { ...run },
-      });
     const { decodeLog } = await import('./abi.ts');
     const abi = options.abi === undefined ? [] : readArtifact(options.abi).abi;
     const { hash, from, to, created, logs } = run;

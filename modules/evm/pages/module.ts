@@ -5,20 +5,9 @@ import { accountLink, memberLink, transactionUrl } from '../../../explorer/links
 import { described, type ModulePages } from '../../../explorer/module-pages.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import type { ModuleSearch } from '../../../explorer/searcher.ts';
-import { bytesOf } from '../rules/addresses.ts';
-import { type RecordedRun, runIn } from '../rules/events.ts';
-import { revertReasonOf } from '../rules/native/abi.ts';
-import type { Hex } from '../rules/port.ts';
+import { runIn } from '../rules/events.ts';
 import { contract, contracts } from './contract.ts';
 import { addressLink, addressUrl, hexText, logRow } from './logs.ts';
-
-const FAILURES: Readonly<Partial<Record<RecordedRun['outcome'], string>>> = {
-  reverted: 'Reverted',
-  halted: 'Out of gas, or invalid code',
-  overworked: 'Too much work',
-};
-
-const reasonIn = (output: string) => revertReasonOf(bytesOf(output as Hex)) ?? hexText(output);
 
 async function runOfTransaction(call: RpcCall, { receipt }: KnownTransaction) {
   const run = runIn(receipt?.events ?? []);
@@ -31,7 +20,6 @@ async function runOfTransaction(call: RpcCall, { receipt }: KnownTransaction) {
     ['Deployed', run.created && addressLink(run.created)],
     ['Input', sent.ok && sent.value && run.to ? hexText(sent.value.input) : null],
     ['Gas used', run.gasUsed],
-    ['Reverted with', run.outcome === 'reverted' ? reasonIn(run.output) : null],
   ]);
   return { body: () => section('Contract call', [summary, rows(run.logs.map(log => logRow(log)))]) };
 }
@@ -48,8 +36,7 @@ export const evmPages: ModulePages = {
   routes: { '/contracts': contracts, '/contract/:address': contract },
   navigation: [{ rank: 55, name: 'Contracts', to: '/contracts' }],
   search,
-  outcome: ({ events }) => FAILURES[runIn(events)?.outcome ?? 'success'] ?? null,
-  concern: ({ code, concerns }) => (code === 'REVERTED' ? reasonIn(concerns) : null),
+  concern: ({ code, concerns, reason }) => (code === 'REVERTED' ? (reason ?? hexText(concerns)) : null),
   additions: { transaction: runOfTransaction },
   operations: {
     'evm.allow': described<{ address: string; member: string; mayDeploy: boolean }>(

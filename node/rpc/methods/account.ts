@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import { hasAny, holdingOf, tokens } from '../../../ledger/modules/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
@@ -94,7 +95,7 @@ function presentHistoryItem(
 ) {
   const { sender } = transaction.body;
   const events = sender === of ? receipt.events : eventsNaming(receipt.events, of, purposes);
-  return { ...receipt, events, height, index, time: formatTimestamp(time), sender };
+  return { ...outcomeOf(receipt), events, height, index, time: formatTimestamp(time), sender };
 }
 
 function getHistory(chain: ChainReader, purposes: readonly Purpose[]): Method {

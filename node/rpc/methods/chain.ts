@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import { LIMITS_DEFAULT } from '../../../ledger/genesis/genesis.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { BlockId, Height } from '../../../ledger/types/ids.ts';
@@ -253,7 +254,7 @@ function* presentTransactions(chain: ChainReader, { block }: StoredBlock) {
   for (const [i, transaction] of block.transactions.entries()) {
     yield;
     const receipt = receipts?.[i];
-    presented.push({ ...presentTransaction(transaction), receipt: receipt ?? null });
+    presented.push({ ...presentTransaction(transaction), receipt: receipt ? outcomeOf(receipt) : null });
     // Measuring small transactions would slow down ordinary blocks.
     if (transaction.size >= BYTES_PER_CALL) length += JSON.stringify(presented.at(-1)).length;
     if (length > RESPONSE_BYTES_MAX) return null;

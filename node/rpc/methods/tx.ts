@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -332,7 +333,7 @@ function get(chain: ChainReader, pool: PoolReader): Method {
         status: included ? 'included' : recorded ? 'final' : 'pending',
         transaction: presentTransaction(transaction),
         raw: toBase64(encodeTransaction(transaction)),
-        receipt: recorded?.receipt ?? null,
+        receipt: recorded && outcomeOf(recorded.receipt),
         height: recorded?.height ?? null,
         index: recorded?.index ?? null,
         block: recorded?.block ?? null,
@@ -355,7 +356,8 @@ function simulate(submitter: Submitter): Method {
     async handler({ tx }, { caller }) {
       const bytes = transactionBytes(tx);
       if (!bytes.ok) return bytes;
-      return submitter.simulate(bytes.value, caller);
+      const simulated = await submitter.simulate(bytes.value, caller);
+      return simulated.ok ? ok(outcomeOf(simulated.value)) : simulated;
     },
   });
 }

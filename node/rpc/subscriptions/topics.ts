@@ -1,5 +1,7 @@
 /** The topics of subscriptions: which items a final block has for each topic, and which of them match a filter. */
+
 import * as v from 'valibot';
+import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
 import { formatTimestamp } from '../../json.ts';
@@ -15,6 +17,7 @@ import {
   heightNumber,
   named,
   note,
+  reasonText,
   timeText,
   transactionIdText,
   type ValueOf,
@@ -67,6 +70,7 @@ const transactionItem = v.object({
   operations: note('The kind of each operation, in order.', v.array(v.string())),
   succeeded: v.boolean(),
   code: note('Why the transaction was refused; empty on success.', v.string()),
+  reason: reasonText,
 });
 
 const eventItem = extended(eventObject, {
@@ -137,12 +141,13 @@ const transactions: Topic<typeof transactionItem> = {
       const transaction = transactions[index]!;
       const summary = summaryOf(transaction);
       const { sender } = summary;
-      const { succeeded, code } = receipts[index]!;
+      const { succeeded, code, reason } = outcomeOf(receipts[index]!);
       if (filter.succeeded !== undefined && filter.succeeded !== succeeded) continue;
       if (filter.sender !== undefined && filter.sender !== sender) continue;
       const operations = summary.operations.map(operation => operation.kind);
       if (filter.kind !== undefined && !operations.includes(filter.kind)) continue;
-      yield { index, result: { id: transaction.id, height, index, time, sender, operations, succeeded, code } };
+      const result = { id: transaction.id, height, index, time, sender, operations, succeeded, code };
+      yield { index, result: reason === undefined ? result : { ...result, reason } };
     }
   },
 };

@@ -2,6 +2,7 @@
  * Narrows down a block for the `kind` and `succeeded` filters of transactions, with an index that subscribers share.
  */
 
+import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../../ledger/types/transaction.ts';
@@ -37,7 +38,7 @@ export function* transactionsByKindOrOutcome(
     const at = index.read;
     for (const each of summaryOf(transactions[at]!).operations)
       byKind.set(each.kind, (byKind.get(each.kind) ?? new Set<number>()).add(at));
-    if (!receipts[at]!.succeeded) refused.add(at);
+    if (!outcomeOf(receipts[at]!).succeeded) refused.add(at);
     index.read++;
     yield;
   }

@@ -40,6 +40,10 @@ contract Probe {
         if (block.timestamp > time) count += 1;
     }
 
+    function refuse(string calldata reason) external pure {
+        revert(reason);
+    }
+
     function spin() external {
         for (count = 7; ; ) {}
     }

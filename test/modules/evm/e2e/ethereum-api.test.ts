@@ -1,7 +1,10 @@
 /** The edges of Ethereum's API, where clients expect what go-ethereum does. */
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { createWalletClient, encodeFunctionData, type Hex, http, keccak256, pad, publicActions, toHex } from 'viem';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
+import { subscribe } from '../../../../client/rpc/subscribe.ts';
+import { expectRefusal, runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { LONG } from '../../../support/long.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { artifactOf } from '../contracts.ts';
@@ -88,6 +91,43 @@ it('refuses ranges of logs that are reversed or reach beyond the newest block', 
     refusal('invalid block range'),
   );
   expect(await rpc('eth_getFilterChanges', await rpc('eth_newFilter', { fromBlock: far }))).toEqual([]);
+});
+
+it('shows a reverted transaction as failed, with its reason, wherever it appears', async () => {
+  const reason = 'sold <out>';
+  const { transactionHash, blockNumber } = await send(dataOf('refuse', reason));
+  const { quorateTransaction: id } = await rpc('eth_getTransactionReceipt', transactionHash);
+  const failed = { succeeded: false, code: 'REVERTED', reason };
+  expect((await runCommand(line('tx', 'get', id, '--json'))).json()).toMatchObject({ receipt: failed });
+  expect((await runCommand(line('tx', 'wait', id))).stderr).toMatch(/REVERTED: .*sold <out>/);
+
+  const options = { filter: { succeeded: false }, from: `${blockNumber}:0` };
+  for await (const { item } of subscribe(network.urls, 'transactions', options)) {
+    expect(item).toMatchObject({ id, ...failed });
+    break;
+  }
+
+  for (const path of ['/', `/block/${blockNumber}`, `/tx/${id}`])
+    expect(await (await fetch(network.urls[0] + path)).text()).toMatch(/Refused.*sold &(lt|#60);out/s);
+
+  const [proof, file] = ['failed.proof', 'export.db'].map(name => join(network.scratch, name)) as [string, string];
+  await runCommand(line('tx', 'proof', id, '--out', proof));
+  const verify = ['verify', proof, '--genesis', network.genesis];
+  expect(await expectRefusal(verify)).toBe('CONTRACT_FAILED');
+  expect((await runCommand([...verify, '--refused', '--json'])).json()).toMatchObject({ transaction: failed });
+
+  const exportAndRead = async (afterwards: string) => {
+    await runCommand(line('export', 'sql', '--to', `sqlite:${file}`));
+    const database = new DatabaseSync(file);
+    const row = database.prepare('SELECT succeeded, refusal, reason FROM transactions WHERE id = ?').get(id);
+    database.exec(afterwards);
+    database.close();
+    return row;
+  };
+  const asVersion1 = `ALTER TABLE transactions DROP COLUMN reason; UPDATE transactions SET succeeded = 1, refusal = NULL;
+    UPDATE export_cursors SET version = 1 WHERE table_name = 'transactions'`;
+  for (const afterwards of [asVersion1, ''])
+    expect(await exportAndRead(afterwards)).toEqual({ succeeded: 0, refusal: 'REVERTED', reason });
 });
 
 // So many logs take half a minute.

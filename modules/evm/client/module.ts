@@ -1,0 +1,27 @@
+import type { Failure, ModuleClient, RecordedOutcome } from '../../../client/module.ts';
+import { bytesOf } from '../rules/addresses.ts';
+import { revertReasonOf } from '../rules/native/abi.ts';
+import type { Hex } from '../rules/port.ts';
+
+/** `Panic(uint256)`, with which Solidity's own checks revert. */
+const PANIC = /^0x4e487b710{62}([\da-f]{2})$/;
+
+/** Custom errors need the contract's ABI, so they stay in hex. */
+function reverted(output: string): Failure {
+  const panic = PANIC.exec(output)?.[1];
+  const reason = panic === undefined ? revertReasonOf(bytesOf(output as Hex)) : `Panic(0x${panic})`;
+  return { code: 'REVERTED', concerns: output, ...(reason && { reason }) };
+}
+
+/** The ledger records a failed Ethereum transaction as a success, so that its nonce is used. */
+function failureIn({ code, concerns, events: [first] }: RecordedOutcome): Failure | null {
+  if (code === 'REVERTED') return reverted(concerns);
+  if (first?.kind !== 'evm.executed') return null;
+  const { outcome, output = '0x' } = first.attributes;
+  if (outcome === 'success') return null;
+  return outcome === 'reverted'
+    ? reverted(output)
+    : { code: outcome === 'halted' ? 'HALTED' : 'TOO_MUCH_WORK', concerns: '' };
+}
+
+export const evmClient: ModuleClient = { failureIn };
