@@ -3,6 +3,7 @@ import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { parseNodeUrl, tlsNeededFault } from '../../../client/rpc/node-url.ts';
 import { Refusal } from '../http/answer.ts';
 import { VERSION_HEADERS } from '../http/negotiation.ts';
 import { type AllowedHosts, isAllowed } from './allowed-hosts.ts';
@@ -28,6 +29,11 @@ export function checkTarget(hosts: AllowedHosts, { dest }: Target): void {
       `webhooks may not go to ${url.host}`,
       `start the gateway with --webhook-hosts ${url.host}`,
     );
+  const address = parseNodeUrl(dest);
+  if (address?.isPlain && address.headers.authorization !== undefined) {
+    const { message, hint } = tlsNeededFault(address.url, 'the password');
+    throw new Refusal(403, 'Security', message, hint);
+  }
 }
 
 /**

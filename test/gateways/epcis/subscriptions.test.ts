@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { isAllowed, parseAllowedHosts } from '../../../gateways/epcis/subscriptions/allowed-hosts.ts';
 import { nextRun } from '../../../gateways/epcis/subscriptions/controls.ts';
+import { checkTarget } from '../../../gateways/epcis/subscriptions/webhook.ts';
 
 it.each([
   [{ hour: '1', minute: '5' }, '2026-06-02T01:05:00'],
@@ -26,4 +27,12 @@ it.each([
 
 it.each(['https://erp.example', 'erp.example/in', '*', '', 'erp.example:99999'])('refuses %j as a host', text => {
   expect(() => parseAllowedHosts(text)).toThrow(/write hosts like/);
+});
+
+it('sends no password to another machine in clear', () => {
+  const check = (dest: string) => () =>
+    checkTarget(parseAllowedHosts('erp.example,127.0.0.1'), { dest, signatureToken: null });
+  expect(check('http://erp:pw@erp.example/')).toThrow(/^the password would travel to http:\/\/erp.example\/ unencr/);
+  for (const dest of ['https://erp:pw@erp.example/', 'http://erp.example/', 'http://erp:pw@127.0.0.1/'])
+    expect(check(dest)).not.toThrow();
 });
