@@ -4,8 +4,8 @@ import { bareToken } from '../../client/rpc/node-url.ts';
 import { readNamedFile } from '../../node/auth/files.ts';
 import type { TlsFiles } from '../../node/auth/tls.ts';
 import { watch } from '../../node/auth/watch.ts';
-import type { Context } from '../context.ts';
 import { faultLine, faultOf, usageError } from '../fault.ts';
+import type { Output } from '../output/output.ts';
 
 export interface Credentials {
   readonly authToken?: string | undefined;
@@ -52,7 +52,7 @@ export async function readTlsFiles({ tlsCa, tlsClientCert, tlsClientKey }: Crede
 }
 
 /** Makes `fetch` and `WebSocket` of this process use the files. A gateway outlives its certificate, so it follows them. */
-async function applyTls({ output, ...credentials }: Credentials & Pick<Context, 'output'>): Promise<void> {
+async function applyTls({ output, ...credentials }: Credentials & { readonly output: Output }): Promise<void> {
   if (!(credentials.tlsCa || credentials.tlsClientCert || credentials.tlsClientKey)) return;
   const [{ checkTlsFiles }, undici] = await Promise.all([import('../../node/auth/tls.ts'), import('./undici.ts')]);
   function apply(files: TlsFiles): void {
