@@ -173,7 +173,8 @@ export function parseStock(text: string, heldSince: number): Operation {
     amounts.push({ lot: uri, quantity: quantity.value, unit: unit === '' ? null : unit });
   }
   const count = ids.length + amounts.length;
-  if (count === 0 || count > LINES_MAX)
-    throw usageError(`the file has ${count} lines with stock`, `it must have 1 to ${LINES_MAX}: divide a longer one`);
+  if (count === 0) throw usageError('the file has 0 lines with stock', LOT_FORM);
+  if (count > LINES_MAX)
+    throw usageError(`the file has ${count} lines with stock`, `it can have up to ${LINES_MAX}: divide it`);
   return operationOf(admit, { heldSince, ids, amounts });
 }

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type Context, contextOf } from '../../../../cli/context.ts';
 import { usageError } from '../../../../cli/fault.ts';
-import { readBytes, readLossyText } from '../../../../cli/input/input-files.ts';
+import { readBytes } from '../../../../cli/input/input-files.ts';
 import { chainInfoFromNode } from '../../../../cli/ledger/chain-info.ts';
 import { roundRobinClients, selectSynced } from '../../../../cli/ledger/nodes.ts';
 import { timeoutOption } from '../../../../cli/ledger/send.ts';
@@ -12,6 +12,7 @@ import { openWallet } from '../../../../cli/wallet/store.ts';
 import type { Description } from '../../../../client/api.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
+import { decodeText } from '../../../../ledger/types/support/byte-order-mark.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN } from '../../rules/epcis/epc-id.ts';
 import { DESCRIPTIONS_KEPT, type VocabularyElement } from '../../rules/master-data/describe.ts';
@@ -73,7 +74,7 @@ async function describe(file: string, options: DescribeOptions, context: Context
   const bytes = readBytes(file);
   const contexts = readLocalContexts(options.context);
   const document = isDocument(bytes) ? unwrap(readDocument(bytes, { contexts })) : null;
-  const elements = document === null ? parseMasterData(readLossyText(file)) : (document.masterData ?? []);
+  const elements = document === null ? parseMasterData(decodeText(bytes)) : (document.masterData ?? []);
   if (elements.length === 0) throw usageError(`${file} has no master data`, 'see --help of the command');
   const { home, rpc, urls, output } = await selectSynced(context);
   await checkRulesVersion(rpc, DESCRIPTIONS_KEPT, 'master data');

@@ -1,5 +1,5 @@
 /** Reads master data from a spreadsheet: a row for each id, and a column for each attribute. */
-import { badCsv, readTable } from '../../../../cli/input/csv.ts';
+import { badCsv, halfWidth, readTable } from '../../../../cli/input/csv.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN, type Id } from '../../rules/epcis/epc-id.ts';
@@ -7,6 +7,7 @@ import { mergedById, type VocabularyElement } from '../../rules/master-data/desc
 import { VOCABULARY_TYPES } from '../../rules/master-data/vocabularies.ts';
 import { supplyHint } from '../hints.ts';
 import { attributeNamed } from './attributes.ts';
+import { cellReader } from './cells.ts';
 
 /** The words of the column `type`, with their vocabulary, and the key that mere digits are, with its length. */
 const TYPES = new Map([
@@ -21,9 +22,15 @@ const ID = /^\S+:\S|\d{8}|\dE\+\d/i;
 const DIGITS_MIN = 8;
 const SHORTENED = /^\d[.,]?\d*E\+\d+$/i;
 
+/** Labels and spreadsheets group digits, and the latter may add decimals. */
+function plainId(cell: string): string {
+  const text = halfWidth(cell);
+  const [, digits] = /^([\d\s]+|\d{1,3}(?:[.,'’]\d{3})+)(?:[.,]00?)?$/.exec(text) ?? [];
+  return digits?.replace(/\D/g, '') ?? text;
+}
+
 function idIn(cell: string, type: string, line: number): Id {
-  // Labels and spreadsheets group digits with spaces.
-  const text = /^[\d\s]+$/.test(cell) ? cell.replace(/\s/g, '') : cell;
+  const text = plainId(cell);
   if (text === '') throw badCsv(`line ${line}: the id is missing`, 'give a GTIN, a GLN or a URI');
   if (SHORTENED.test(text))
     throw badCsv(
@@ -49,14 +56,27 @@ function vocabulariesOf({ ai }: Id, type: string): readonly string[] {
 
 /** Throws BAD_CSV, BAD_ID or BAD_CHECK_DIGIT. An empty cell says nothing. */
 export function parseMasterData(text: string): readonly VocabularyElement[] {
-  const { rows, cells } = readTable(text, { columns: ['id', 'name'], isEntry: ({ id }) => ID.test(id) });
+  const { rows, cells, separator } = readTable(text, {
+    columns: ['id', 'name'],
+    isEntry: ({ id }) => ID.test(plainId(id)),
+  });
   const [header = [], ...body] = cells;
-  const columns = header.map(name => name.toLowerCase());
+  const columns = header.map(name => halfWidth(name).toLowerCase());
+  const repeated = NO_ATTRIBUTES.find(column => columns.indexOf(column) !== columns.lastIndexOf(column));
+  if (repeated !== undefined) throw badCsv(`the file has more than one column ${repeated}`, 'keep the right one');
+  const attributeIds = header.map(attributeNamed);
+  const readers = attributeIds.map((id, i) =>
+    cellReader(
+      id,
+      body.map(fields => fields[i] ?? ''),
+      separator,
+    ),
+  );
   const lines = new Map<string, { readonly line: number; readonly said: string }>();
   const elements = rows.flatMap(({ line, id: given }, row): VocabularyElement[] => {
     const fields = body[row]!;
     const cell = (column: string): string => fields[columns.indexOf(column)] ?? '';
-    const type = cell('type').toLowerCase();
+    const type = halfWidth(cell('type')).toLowerCase();
     if (type !== '' && !TYPES.has(type))
       throw badCsv(`line ${line}: ${cell('type')} is no type`, 'write product, place or party, or rename the column');
     const id = idIn(given, type, line);
@@ -65,7 +85,9 @@ export function parseMasterData(text: string): readonly VocabularyElement[] {
       if (columns[i] === '') throw badCsv(`line ${line}: the column of ${value} has no name`, 'name it, or delete it');
       if ((header[i] + value).includes('\ufffd'))
         throw badCsv(`line ${line}: ${value} has a character that is not UTF-8`, 'save the file as CSV in UTF-8');
-      return [{ id: attributeNamed(header[i]!), json: JSON.stringify(value.normalize('NFC')) }];
+      const read = readers[i]!(value);
+      if (!read.ok) throw badCsv(`line ${line}, column ${header[i]}: ${read.error.message}`, read.error.hint);
+      return [{ id: attributeIds[i]!, json: JSON.stringify(read.value) }];
     });
     const said = JSON.stringify([attributes, cell('parent')]);
     const earlier = lines.get(id.uri);
@@ -74,7 +96,9 @@ export function parseMasterData(text: string): readonly VocabularyElement[] {
     lines.set(id.uri, { line, said });
     const own = { id: id.uri, vocabularies: vocabulariesOf(id, type), attributes, children: [] };
     if (cell('parent') === '') return [own];
-    return [own, { id: idIn(cell('parent'), type, line).uri, vocabularies: [], attributes: [], children: [id.uri] }];
+    const parent = idIn(cell('parent'), type, line).uri;
+    if (parent === id.uri) return [own];
+    return [own, { id: parent, vocabularies: [], attributes: [], children: [id.uri] }];
   });
   return mergedById(elements);
 }

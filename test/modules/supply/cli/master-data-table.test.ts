@@ -31,7 +31,18 @@ it('restores the zeros that a spreadsheet has dropped, and the case of attribute
   });
 });
 
+it('gives the same values however a spreadsheet has saved them', () => {
+  const clean = 'id,type,name,netWeight,latitude\n9521001000017,place,Dock 1,1250.5 KGM,45.885';
+  const saved = 'id;type;name;netWeight;latitude\n9.521.001.000.017,00;ｐｌａｃｅ;Dock\u00a01;1.250,5KGM;45,885';
+  expect(parseMasterData(saved)).toEqual(parseMasterData(clean));
+});
+
 it.each([
+  [`id;name;netWeight\n${SITE};Yard;1.250`, /line 2, column netWeight: 1.250 can mean two amounts/],
+  [`id,name,sellByDate\n${SITE},Yard,03/12/2026`, /03\/12\/2026 is not a date/],
+  [`id,name,postalCode\n${SITE},Yard,50667.0`, /saved as a number/],
+  [`id,name\n${SITE},#N/A`, /an error of the spreadsheet/],
+  [`id,name,parent,Parent\n${SITE},Yard,,`, /more than one column parent/],
   ['id,name\n614141000012,Yard', /line 2: 614141000012 may be a GTIN or a GLN/],
   ['id,name\n9521001000017,Yard', /line 2: 9521001000017 may be a GTIN or a GLN/],
   ['id,name\n9.52E+12,Yard', /line 2: a spreadsheet has shortened/],
