@@ -1833,6 +1833,8 @@ export interface Methods {
       readonly logs: readonly EvmLog[];
       /** The `height` for more. */
       readonly next: number | null;
+      /** The node has no logs of earlier blocks. */
+      readonly oldestHeight: number;
     }
   >;
   /** Installs a filter of logs on this node, until it is not polled for five minutes. */

@@ -109,10 +109,15 @@ export function filterMethods(ports: EvmPorts): Method[] {
       name: 'evm_listLogs',
       summary: `Returns the logs of a contract in its last blocks up to \`height\`, newest first: about ${PAGE_LOGS}.`,
       params: { address, height: v.optional(heightNumber), consistency: consistencyParam },
-      result: v.object({ logs, next: note('The `height` for more.', nullable(heightNumber)) }),
+      result: v.object({
+        logs,
+        next: note('The `height` for more.', nullable(heightNumber)),
+        oldestHeight: note('The node has no logs of earlier blocks.', heightNumber),
+      }),
       async handler({ address, height = chain.finalHeight }, context) {
         const found = await searchLogs(ports, criteriaOf({ address }), [0, height], context, PAGE_LOGS);
-        return found.ok ? ok({ logs: found.value.logs.reverse(), next: found.value.stoppedAt }) : found;
+        if (!found.ok) return found;
+        return ok({ logs: found.value.logs.reverse(), next: found.value.stoppedAt, oldestHeight: chain.oldestHeight });
       },
     }),
     method({

@@ -29,8 +29,8 @@ function fromJson(file: string): Compiled {
   let json: { abi?: unknown; bytecode?: string | { object?: string }; evm?: { bytecode?: { object?: string } } } | null;
   try {
     json = JSON.parse(text);
-  } catch {
-    throw artifactFault(file, 'is not valid JSON');
+  } catch (error) {
+    throw artifactFault(file, `is not valid JSON: ${(error as SyntaxError).message}`);
   }
   const abi = Array.isArray(json) ? json : json?.abi;
   if (!Array.isArray(abi) || abi.some(item => typeof item?.type !== 'string')) throw artifactFault(file, 'has no ABI');

@@ -40,13 +40,16 @@ export const contract: PageHandler = async (call, { address = '', height }) => {
   const { account, member, maySend, mayDeploy, codeBytes, token } = found.value;
   const names = await fetchNames(call, [found]);
   const kind = token !== null ? `The token ${token} as an ERC-20` : codeBytes > 0 ? 'Contract' : 'Address';
-  const events = renderResult(logs, ({ logs: all, next }) => [
+  const events = renderResult(logs, ({ logs: all, next, oldestHeight }) => [
     rows(
       all.slice(0, 4 * PAGE_SIZE).map(log => ({
         ...logRow(log, link(pageUrl('/search', { q: log.transactionHash }), 'transaction')),
         when: timeElement(formatTimestamp(1_000 * Number(log.blockTimestamp))),
       })),
-    ) ?? paragraph('It has emitted no events.'),
+    ) ?? (oldestHeight > 1 ? null : paragraph('It has emitted no events.')),
+    next === null && oldestHeight > 1
+      ? paragraph(`This node has no blocks before ${oldestHeight}. Another may have earlier events.`)
+      : null,
     all.length > 4 * PAGE_SIZE ? paragraph(`These blocks have ${all.length} in all: eth_getLogs returns them.`) : null,
     pagination([['Earlier', next === null ? null : pageUrl(addressUrl(address), { height: next })]]),
   ]);

@@ -4,6 +4,7 @@ pragma solidity ^0.8.20;
 import {LEDGER} from "./ILedger.sol";
 
 interface Token {
+    function balanceOf(address owner) external view returns (uint256);
     function transfer(address to, uint256 amount) external returns (bool);
     function transferFrom(address from, address to, uint256 amount) external returns (bool);
 }
@@ -20,7 +21,6 @@ contract PayOnDelivery {
     uint256 private immutable firstBlock;
     string public goods;
     string public receiver;
-    uint256 public deposited;
 
     event Paid(address indexed to, uint256 amount);
 
@@ -43,8 +43,12 @@ contract PayOnDelivery {
 
     /// The sender must have approved the amount.
     function deposit(uint256 amount) external {
-        deposited += amount;
         require(token.transferFrom(msg.sender, address(this), amount));
+    }
+
+    /// It includes what was paid to the contract directly, which would otherwise stay here for ever.
+    function deposited() public view returns (uint256) {
+        return token.balanceOf(address(this));
     }
 
     function release() external {
@@ -66,9 +70,8 @@ contract PayOnDelivery {
     }
 
     function pay(address to) private {
-        uint256 amount = deposited;
+        uint256 amount = deposited();
         if (amount == 0) revert NothingDeposited();
-        deposited = 0;
         emit Paid(to, amount);
         require(token.transfer(to, amount));
     }

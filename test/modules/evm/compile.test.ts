@@ -27,6 +27,11 @@ it.each(['foundry.toml', 'hardhat.config.ts', 'package.json'])('finds imports fr
   expect(functionsOfShop({ ...project, 'src/Shop.sol': shop('./lib/Fee.sol', 'src/lib/Fee.sol') })).toEqual(['beside']);
 });
 
+it('refuses an imported file that is not UTF-8', () => {
+  const files = { 'src/Fee.sol': Buffer.from(`${fee('fee')} // Käse`, 'latin1'), 'src/Shop.sol': shop('./Fee.sol') };
+  expect(() => functionsOfShop(files)).toThrow(expect.objectContaining({ code: 'NOT_UTF8' }));
+});
+
 it('follows a relative import out of the root', () => {
   expect(functionsOfShop({ ...TWO_FEES, 'src/Shop.sol': shop('../lib/Fee.sol') })).toEqual(['ofRoot']);
 });

@@ -7,7 +7,8 @@ import { bool } from '../../../../ledger/types/codec.ts';
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
 import { KEYS_LISTED, readList } from '../../../supply/rules/key-lists.ts';
 import type { Reader, Row } from '../../../supply/rules/queries/reader.ts';
-import { type Concern, findings } from '../../../supply/rules/queries/recall-lookup.ts';
+import type { RecallCandidates } from '../../../supply/rules/queries/recall-candidates.ts';
+import { findings, UNDECIDED } from '../../../supply/rules/queries/recall-lookup.ts';
 import type { World } from '../port.ts';
 import { Reverted } from './abi.ts';
 
@@ -17,8 +18,8 @@ const STEP_WEIGHT = 10;
 const READ_WEIGHT = 4;
 const LISTED_KEY_WEIGHT = 1;
 
-/** With these, `supply item` does not say whether the thing itself is recalled. */
-const UNDECIDED: readonly Concern[] = ['perhaps', 'itemsOfIt'];
+/** The shortcuts of a node need indexes that rules lack. */
+const NO_SHORTCUTS: RecallCandidates = { unconcerned: new Map(), isUnreached: () => false, itemsByLot: new Map() };
 
 export const supplyIndexed = entry(bool, () => 'evm/supplyIndexed');
 
@@ -96,18 +97,20 @@ export function readerOfLists(state: StateReader, spend: World['spend']): Reader
 /** Counts only the recalls of `member`, unless that is null. Throws {@link Reverted} if it cannot tell. */
 export function isRecalled(reader: Reader, spend: World['spend'], uri: string, member: string | null): boolean {
   let steps = 0;
+  function* concerns(confirmedOnly: { hasSkipped: boolean } | null) {
+    for (const found of findings(reader, uri, NO_SHORTCUTS, confirmedOnly)) {
+      if (++steps > STEPS_MAX) throw new Reverted('TOO_MUCH_HISTORY');
+      spend(STEP_WEIGHT);
+      if (found?.members.some(each => member === null || each === member)) yield found.concern;
+    }
+  }
+  const confirmedOnly = { hasSkipped: false };
   let isUncertain = false;
-  for (const found of findings(reader, uri, {
-    unconcerned: new Map(),
-    isUnreached: () => false,
-    itemsByLot: new Map(),
-  })) {
-    if (++steps > STEPS_MAX) throw new Reverted('TOO_MUCH_HISTORY');
-    spend(STEP_WEIGHT);
-    if (found === undefined || !found.members.some(each => member === null || each === member)) continue;
-    if (!UNDECIDED.includes(found.concern)) return true;
+  for (const concern of concerns(confirmedOnly)) {
+    if (!UNDECIDED.includes(concern)) return true;
     isUncertain = true;
   }
-  if (isUncertain) throw new Reverted('RECALL_UNCERTAIN');
+  // Any member can flag an event about the goods of another, and a contract could not see the mark.
+  if (isUncertain || (confirmedOnly.hasSkipped && !concerns(null).next().done)) throw new Reverted('RECALL_UNCERTAIN');
   return false;
 }

@@ -10,7 +10,7 @@ import {
   Wallet,
   WebSocketProvider,
 } from 'ethers';
-import { createWalletClient, encodeFunctionData, type Hex, http, publicActions, webSocket } from 'viem';
+import { createWalletClient, encodeFunctionData, type Hex, http, type Log, publicActions, webSocket } from 'viem';
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts';
 import { expect, it, type TestContext } from 'vitest';
 import { publicKeyOf } from '#crypto';
@@ -197,6 +197,9 @@ it('viem and ethers use standard contracts, and a fifth node joins by snapshot',
   expect(await joined.read(token, coin, 'balanceOf', OTHER)).toBe(5n);
   expect((await joined.write(token, coin, 'approve', OTHER, 1)).status).toBe('success');
   await expect(joined.client.getLogs({ fromBlock: 0n })).rejects.toThrow('this node has blocks from');
+  const [{ blockNumber }] = (await viemAt(validators[0]!).client.getLogs({ fromBlock: 0n })) as unknown as [Log];
+  await expect(joined.client.getBlock({ blockNumber: blockNumber! })).rejects.toThrow('this node has blocks from');
+  expect(await (await fetch(`${observer.url}/contract/${token}`)).text()).toContain('This node has no blocks before');
   await waitForSameHead([...validators, observer]);
 });
 

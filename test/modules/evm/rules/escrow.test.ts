@@ -4,7 +4,7 @@ import { balanceOf } from '../../../../ledger/modules/tokens/token.ts';
 import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
-import { bytesOf, evmAddressOf, tokenAddressOf } from '../../../../modules/evm/rules/addresses.ts';
+import { bytesOf, evmAddressOf, keylessAccountOf, tokenAddressOf } from '../../../../modules/evm/rules/addresses.ts';
 import { link } from '../../../../modules/evm/rules/link.ts';
 import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
 import type { Hex } from '../../../../modules/evm/rules/port.ts';
@@ -61,9 +61,10 @@ function paidAfter(story: Story, before: Story = []): string {
   const escrow = ledger.send(buyer, deployment(GOODS)).run.created!;
   ledger.send(
     buyer,
-    calling(QRT, dataOf(erc20Abi, 'approve', escrow, 50)),
-    calling(escrow, dataOf(abi, 'deposit', 50)),
+    calling(QRT, dataOf(erc20Abi, 'approve', escrow, 30)),
+    calling(escrow, dataOf(abi, 'deposit', 30)),
   );
+  ledger.send(buyer, op(transfer, { token: 'QRT', to: keylessAccountOf(escrow), amount: 20n }));
   tell(story);
   ledger.send(buyer, calling(escrow, dataOf(abi, 'refund')));
   ledger.send(seller, calling(escrow, dataOf(abi, 'release')));

@@ -14,7 +14,7 @@ import { capture, captureOrFlag } from '../../../../modules/supply/rules/capture
 import { readId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { LISTED_PREFIXES } from '../../../../modules/supply/rules/key-lists.ts';
 import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
-import { recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
+import { type RecallAnswer, recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
 import { listedKeys } from '../../../../modules/supply/rules/queries/uncounted.ts';
 import { sized } from '../../../support/long.ts';
 import { alice, bob, CHAIN_ID, clerk, op, type TestAccount } from '../../../unit/ledger/fixtures.ts';
@@ -106,6 +106,12 @@ describe('cheese of recalled milk', () => {
       true,
       false,
     ]);
+  });
+
+  it('leaves it open if only the flagged event of another member leads to the recall', () => {
+    const { ask, record } = startDairy(7);
+    record(bob, transform(5, [], [], { inputQuantityList: lots(MILK), outputQuantityList: lots(OTHER) }));
+    expect([ask(OTHER), ask(CHEESE)]).toEqual(['RECALL_UNCERTAIN', true]);
   });
 
   it('is missed by transactions of version 6, but no node answers so', () => {
@@ -213,12 +219,15 @@ describe('on random histories', () => {
     { minLength: 8, maxLength: 20 },
   );
 
-  /** null if `supply item` leaves it open. */
+  const isCertain = ({ concern, unconfirmed }: RecallAnswer): boolean =>
+    !unconfirmed && concern !== 'perhaps' && concern !== 'itemsOfIt';
+
+  /** null if `supply item` leaves it open, or marks it as unconfirmed. */
   function expectedOf(index: Reader, id: string, member?: string): boolean | null {
     const { items, next } = runToCompletion(recallsOf(index, readId(id, 'id')).page(null, 100))!;
     expect(next).toBeNull();
     const found = items.filter(({ members }) => member === undefined || members.some(each => each === member));
-    return found.length > 0 && (found.some(({ concern }) => concern !== 'perhaps' && concern !== 'itemsOfIt') || null);
+    return found.length > 0 && (found.some(isCertain) || null);
   }
 
   it.each([5, 6, 7])('contracts agree with the query on a ledger that began with version %i', first => {
