@@ -1931,7 +1931,9 @@ export interface Methods {
     },
     {
       readonly versions: readonly PrivateVersion[];
-      /** The time of the version that has last erased the key, in ms; else 0. */
+      /** Those that would be current if they had not expired. A write names them too. */
+      readonly expired: readonly PrivateVersion[];
+      /** The time of the last purge of the key, in ms; else 0. */
       readonly erasedUntil: number;
       /** Those that have answered. */
       readonly members: readonly string[];
@@ -1948,13 +1950,14 @@ export interface Methods {
     },
     string
   >;
-  /** Lists the keys that have a value on this node, in order, with their versions but without bodies. */
+  /** Lists the keys that have a value, in order, with their versions but without bodies. */
   readonly private_listKeys: Method<
     {
       /** The proof of access, which names the collection. */
       access: string;
       prefix?: string;
       after?: string;
+      quorum?: string;
     },
     {
       readonly keys: readonly { readonly key: string; readonly versions: readonly PrivateVersion[] }[];
@@ -1962,13 +1965,14 @@ export interface Methods {
       readonly next: string | null;
     }
   >;
-  /** Lists the versions of a key that this node has, newest first. */
+  /** Lists the versions of a key, newest first. */
   readonly private_getHistory: Method<
     {
       /** The proof of access, which names the collection. */
       access: string;
       key: string;
       after?: string;
+      quorum?: string;
     },
     {
       readonly versions: readonly PrivateVersion[];

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { type Fault, FaultError } from '../ledger/types/errors.ts';
 import { exposureFault, unencryptedFault } from './auth/exposure.ts';
 import { type Guard, openGuard } from './auth/guard.ts';
+import { unseal } from './backup/sealing.ts';
 import '../ledger/warm-up.ts';
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -146,6 +147,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   // First, so that a mistake in its files does not cost the time of a start.
   const guard = await startGuard(context);
   const ledger = await openLedger(context);
+  await unseal(home.dataDirectory, home.nodeKey);
   const firstHeight = ledger.chain.final.header.height;
   const consensus = await createConsensus(context, ledger, votesLost);
   await consensus.agreement.start();
@@ -398,11 +400,11 @@ async function startVerifier({ home, log, onStop, fatal }: Context) {
 
 function startServices(context: Context, { state }: Ledger, { reader: chain, agreement }: Consensus): void {
   const { home, scheduler, requestFaults, services, onStop } = context;
-  const { config, dataDirectory } = home;
+  const { config, genesis, dataDirectory } = home;
   const own = { nodeKey: publicKeyOf(home.nodeKey), network: agreement.network, recordError: requestFaults.record };
   for (const { name, start } of MODULE_APIS) {
     if (start === undefined) continue;
-    const service = startService(name, start, { ...own, chain, state, scheduler, config, dataDirectory });
+    const service = startService(name, start, { ...own, chain, state, scheduler, config, genesis, dataDirectory });
     services.set(name, service);
     onStop(() => service.stop());
   }

@@ -23,6 +23,7 @@ interface SharedPorts extends Pick<Reporter, 'recordError'> {
   readonly scheduler: Scheduler;
   readonly nodeKey: PublicKey;
   readonly config: Home['config'];
+  readonly genesis: Home['genesis'];
 }
 
 export interface ServicePorts extends SharedPorts {

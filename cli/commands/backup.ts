@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import type { Description, Progress } from '../../node/backup/description.ts';
+import { type Description, type Progress, SEALED_FORMAT } from '../../node/backup/description.ts';
+import type { Restored } from '../../node/backup/restore.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
-import { configOf } from '../network/directory.ts';
+import { listDirectory } from '../input/input-files.ts';
+import { configOf, hideFromGit } from '../network/directory.ts';
 import { checkNotRunning } from '../network/process.ts';
 import { paragraph } from '../output/help.ts';
 import { fieldTable } from '../output/layout.ts';
@@ -21,7 +23,12 @@ export function registerBackup(node: Command): void {
     .description('write a consistent copy of the node of --home to one file, also while it runs')
     .requiredOption('--out <file>', 'the file to create')
     .option('--with-keys', 'include keys/, unencrypted')
-    .addHelpText('after', paragraph('Has the chain, the state, the settings and the genesis. See docs/backup.md.'))
+    .addHelpText(
+      'after',
+      paragraph(
+        'Has the chain, the state, the settings, the genesis, and the private collections, which only keys/node.key opens. See docs/backup.md.',
+      ),
+    )
     .addHelpText('after', '\nExample:\n  quorate node backup --home net/node0 --out node0.tar')
     .action((options: { out: string; withKeys?: true }, command: Command) =>
       backup(resolve(options.out), options.withKeys === true, contextOf(command)),
@@ -58,12 +65,22 @@ const fieldsOf = ({ chainId, height, createdAt, withKeys }: Description) =>
     ['keys', withKeys ? 'included: keep the file secret' : 'not included'],
   ] as const;
 
+const COLLECTIONS: Readonly<Record<Restored['collections'], string>> = {
+  none: 'none',
+  restored: 'restored',
+  sealed: 'encrypted: the node opens them when it starts with its former keys/node.key',
+  withheld: 'left out: they are of another node',
+  kept: 'those of the home stay',
+};
+
 async function backup(file: string, withKeys: boolean, { home, output }: Context): Promise<void> {
   checkPlace(file);
   const { writeBackup } = await import('../../node/backup/backup.ts');
   const written = await withProgress(output, progress => writeBackup(home, file, withKeys, progress));
   if (withKeys && configOf(home).validator.signer !== null)
     output.note('the validator’s key is not in the backup: its signer has it');
+  if (!withKeys && written.format === SEALED_FORMAT)
+    output.note('the private collections are encrypted: keep a copy of keys/node.key, or they cannot be restored');
   const size = `${(written.bytes / MEGABYTE).toFixed(1)} MB`;
   output.answer({ file, ...written }, () => fieldTable([['file', file], ['size', size], ...fieldsOf(written)]));
 }
@@ -79,11 +96,18 @@ async function restore(file: string, { home, output }: Context): Promise<void> {
   if (existsSync(join(home, 'node0')))
     throw usageError(`${home} is the directory of a network`, 'give the home of one node with --home');
   const { restoreBackup } = await import('../../node/backup/restore.ts');
+  const isNew = listDirectory(home).length === 0;
   const restored = await withProgress(output, progress => restoreBackup(file, home, progress));
+  if (isNew) hideFromGit(home);
   const hasKeys = existsSync(join(home, 'keys', 'node.key'));
   output.answer({ home, ...restored, hasKeys }, () =>
     [
-      fieldTable([['home', home], ...fieldsOf(restored), ['kept', restored.kept.join(', ') || '-']]),
+      fieldTable([
+        ['home', home],
+        ...fieldsOf(restored),
+        ['collections', COLLECTIONS[restored.collections]],
+        ['kept', restored.kept.join(', ') || '-'],
+      ]),
       '',
       ...(hasKeys ? [] : [`Copy the keys of the node to ${join(home, 'keys')}.`]),
       `Make sure that no other node runs with these keys. Then: quorate node start --home ${quoted(home)}`,

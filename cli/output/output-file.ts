@@ -26,9 +26,9 @@ const NOT_REPLACEABLE: readonly (string | undefined)[] = ['EACCES', 'EPERM', 'EB
  */
 export function writeOutputFile(path: string, content: string | Uint8Array, mode = 0o666): void {
   const existing = statSync(path, { throwIfNoEntry: false });
+  if (existing?.isFile()) checkContent(path);
   if (existing === undefined || existing.isFile()) checkPlace(path);
   if (!existing?.isFile()) return void writeFileSync(path, content, { mode });
-  checkContent(path);
   // The system would let this user replace a file that is write-protected.
   closeSync(openSync(path, 'r+'));
   // The file may be the only one with the signatures that were collected so far.

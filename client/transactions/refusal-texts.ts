@@ -147,6 +147,7 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["UNKNOWN_COLLECTION","there is no such collection"],
   ["COLLECTION_EXISTS","a collection has that name"],
   ["NOT_IN_COLLECTION","the member is not in the collection"],
+  ["NOT_CONFIRMED","the member has not confirmed the account as its own"],
   ["ALREADY_IN_COLLECTION","the member is in the collection already"],
   ["COLLECTION_SIZE","a collection has 1 to 32 members"],
   ["QUORUM_TOO_LARGE","the quorum is larger than the number of members"],

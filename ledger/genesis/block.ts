@@ -3,6 +3,7 @@ import { blockId, validatorSetHash } from '../crypto/ids.ts';
 import { EMPTY_FRONTIER, EMPTY_ROOT } from '../crypto/merkle.ts';
 import { createDedupWindow } from '../dedup-window.ts';
 import { putAccount } from '../modules/members/account.ts';
+import { noteGenesis } from '../modules/members/confirmation.ts';
 import { putMember } from '../modules/members/member.ts';
 import { putNode } from '../modules/members/network-node.ts';
 import { registerPrefix } from '../modules/members/prefixes.ts';
@@ -69,6 +70,8 @@ function install(state: ModuleState, genesis: Genesis): void {
   for (const { id, name, roles, accounts, gs1Prefixes } of genesis.members) {
     putMember(state, id, { name, roles, administrators: 0, nodes: 0, validatorNodes: 0 });
     for (const account of accounts) putAccount(state, addressOf(account), { ...account, member: id, suspended: false });
+    const listed = accounts.map(account => ({ address: addressOf(account), roles: account.roles }));
+    noteGenesis({ state, rulesVersion: genesis.rulesVersion }, id, listed);
     for (const digits of gs1Prefixes) registerPrefix(state, id, digits);
   }
   for (const { key, name, member, role } of genesis.nodes) putNode(state, key, { name, member, role }, true);

@@ -30,10 +30,10 @@ export const bytesEntry = (name: string, bytes: Uint8Array): Entry => ({
   read: () => [bytes],
 });
 
-export const fileEntry = (name: string, path: string, size: number): Entry => ({
+export const fileEntry = (name: string, path: string, size: number, start = 0): Entry => ({
   name,
   size,
-  read: () => (size === 0 ? [] : createReadStream(path, { end: size - 1, highWaterMark: READ_BYTES })),
+  read: () => (size === 0 ? [] : createReadStream(path, { start, end: start + size - 1, highWaterMark: READ_BYTES })),
 });
 
 /** Passes the chunks on, and adds their checksum to `lines` at the end. */

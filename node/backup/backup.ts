@@ -10,19 +10,21 @@ import type { Height } from '../../ledger/types/ids.ts';
 import { withStore } from '../audit/stopped-node.ts';
 import { loadConfig } from '../home/config.ts';
 import { type Home, loadGenesis } from '../home/home.ts';
+import { loadKey } from '../home/keys.ts';
 import { isServiceDirectory, syncDirectory } from '../storage/directory.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { bytesEntry, DESCRIPTION, type Entry, fileEntry, writeArchive } from './archive.ts';
-import { type Description, FORMAT, type Progress } from './description.ts';
+import { type Description, FIRST_FORMAT, type Progress, SEALED_FORMAT } from './description.ts';
 import { copyLive } from './live-copy.ts';
+import { isSealedDirectory, sealedEntry } from './sealing.ts';
 
 /** A node that restarts meanwhile, or installs a snapshot, can spoil a copy. */
 const COPIES_MAX = 3;
 
 type Files = Pick<Home, 'config' | 'genesis' | 'dataDirectory'>;
 
-/** Reads a home without its keys, which whoever makes backups need not have. */
+/** Reads a home without its keys, which only a backup with private data needs. */
 function filesOf(home: string): Files {
   const config = loadConfig(join(home, 'config.toml'), process.env);
   const genesis = loadGenesis(join(home, 'genesis.json'));
@@ -47,9 +49,10 @@ export async function writeBackup(
   const output = createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true });
   try {
     await once(output, 'ready');
-    const { height, data } = await copyData(files, copy);
+    const { height, data, services } = await copyData(files, copy);
+    const sealed = await privateEntries(home, dataDirectory, services);
     const description: Description = {
-      format: FORMAT,
+      format: sealed.length === 0 ? FIRST_FORMAT : SEALED_FORMAT,
       chainId: genesis.chainId,
       genesisId: genesisId(genesis),
       height,
@@ -57,7 +60,7 @@ export async function writeBackup(
       withKeys,
     };
     const described = bytesEntry(DESCRIPTION, utf8(`${JSON.stringify(description, null, 2)}\n`));
-    const entries = [described, ...(await homeEntries(home, dataDirectory, withKeys)), ...data];
+    const entries = [described, ...(await homeEntries(home, dataDirectory, withKeys)), ...data, ...sealed];
     const show = stage(
       'Writing the backup',
       entries.reduce((sum, { size }) => sum + size, 0),
@@ -94,11 +97,18 @@ function isRunning(pid: number): boolean {
   }
 }
 
+interface Copied {
+  readonly height: Height;
+  readonly data: readonly Entry[];
+  /** The files of the services of modules, with names relative to `data/`. */
+  readonly services: readonly Entry[];
+}
+
 /**
  * Copies the data, and opens the copy: that checks it, and deletes the record of votes. A validator that was restored
  * with old votes would take them for its last ones.
  */
-async function copyData(files: Files, copy: string, attempt = 1): Promise<{ height: Height; data: Entry[] }> {
+async function copyData(files: Files, copy: string, attempt = 1): Promise<Copied> {
   try {
     await mkdir(copy, { mode: 0o700 });
     const blobs = await copyLive(files.dataDirectory, copy);
@@ -107,15 +117,18 @@ async function copyData(files: Files, copy: string, attempt = 1): Promise<{ heig
       await store.clearRecords();
       return store.recovered.replay.at(-1)?.block.header.height ?? store.final?.height ?? 0;
     });
-    const level: string[] = [];
-    for (const database of ['level', ...(await readdir(copy)).filter(isServiceDirectory)])
-      for (const name of await levelFiles(join(copy, database)))
-        if (name !== 'blobs') level.push(`${database}/${name}`);
+    const filesIn = async (database: string): Promise<string[]> =>
+      (await levelFiles(join(copy, database))).filter(name => name !== 'blobs').map(name => `${database}/${name}`);
+    const level = await filesIn('level');
+    const services: Entry[] = [];
+    for (const service of (await readdir(copy)).filter(isServiceDirectory))
+      for (const path of await filesIn(service))
+        services.push(fileEntry(path, join(copy, path), (await stat(join(copy, path))).size));
     const log = (await readdir(join(copy, 'log'))).map(name => `log/${name}`);
     const data: Entry[] = [];
     for (const path of [...log, ...level, ...blobs.keys()])
       data.push(fileEntry(`data/${path}`, join(copy, path), blobs.get(path) ?? (await stat(join(copy, path))).size));
-    return { height, data };
+    return { height, data, services };
   } catch (error) {
     await rm(copy, { recursive: true, force: true });
     const { syscall, code } = error as NodeJS.ErrnoException;
@@ -124,6 +137,22 @@ async function copyData(files: Files, copy: string, attempt = 1): Promise<{ heig
     if (!(error instanceof FaultError)) throw error;
     throw new FaultError({ ...error, message: error.message.replaceAll(copy, files.dataDirectory) });
   }
+}
+
+/** Encrypts the files of services, and passes on those that a restore has left encrypted. */
+async function privateEntries(home: string, dataDirectory: string, services: readonly Entry[]): Promise<Entry[]> {
+  if (services.length > 0) {
+    const nodeKey = loadKey(join(home, 'keys', 'node.key'));
+    return services.map(entry => sealedEntry(nodeKey, entry));
+  }
+  const entries: Entry[] = [];
+  for (const sealed of (await readdir(dataDirectory)).filter(isSealedDirectory))
+    for (const service of await readdir(join(dataDirectory, sealed)))
+      for (const file of await readdir(join(dataDirectory, sealed, service))) {
+        const path = join(dataDirectory, sealed, service, file);
+        entries.push(fileEntry(`data/${sealed}/${service}/${file}`, path, (await stat(path)).size));
+      }
+  return entries;
 }
 
 const LINK_HINT = 'run it as the user of the node, and keep data/ on one file system that has hard links';

@@ -1,21 +1,24 @@
 /** Restores a node from its backup: see docs/backup.md. */
-import { createWriteStream, existsSync, readdirSync } from 'node:fs';
+import { createWriteStream, existsSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { publicKeyOf } from '#crypto';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { decodeText } from '../../ledger/types/support/byte-order-mark.ts';
 import { loadConfig, parseConfig } from '../home/config.ts';
 import { loadGenesis } from '../home/home.ts';
+import { loadKey } from '../home/keys.ts';
 import { isServiceDirectory, syncDirectory } from '../storage/directory.ts';
 import { checkDirectoryOwner } from '../storage/owner.ts';
 import { DESCRIPTION, damaged, type Entry, readArchive } from './archive.ts';
 import { isHomeFile } from './backup.ts';
 import { type Description, type Progress, parseDescription } from './description.ts';
+import { hasFiles, isSealedDirectory, sealedDirectory, unseal } from './sealing.ts';
 
-const DATA_FILE = /^data\/(evidence|peers|(log|level|level\/blobs|module-[a-z]+)\/\w[\w.-]*)$/;
+const DATA_FILE = /^data\/(evidence|peers|(log|level|level\/blobs|(sealed-[\da-f]+\/)?module-[a-z]+)\/\w[\w.-]*)$/;
 /** The files outside `data/` are kept in memory. A genesis with many accounts is the largest. */
 const HOME_BYTES_MAX = 512 * 1024 * 1024;
 
@@ -52,6 +55,8 @@ export async function checkBackup(file: string, { stage, signal }: Progress): Pr
 export interface Restored extends Description {
   /** The files of the backup that the home already had, with whatever content. */
   readonly kept: readonly string[];
+  /** `sealed`: they wait for the node's key. `withheld`: they are of another node. `kept`: the home has newer ones. */
+  readonly collections: 'none' | 'restored' | 'sealed' | 'withheld' | 'kept';
 }
 
 /**
@@ -73,25 +78,45 @@ export async function restoreBackup(file: string, home: string, progress: Progre
   // Keys of two nodes must not be mixed: an observer would become the validator of the backup.
   const hasKeys = has('keys/node.key');
   const kept = [...homeFiles.keys()].filter(name => has(name) || (hasKeys && name.startsWith('keys/')));
+  const keyFile = join(home, 'keys', 'node.key');
+  const ownKey = hasKeys ? loadKey(keyFile) : null;
+  // The first format has private data in clear, and only its key tells whose it is.
+  const isOthers = hasKeys && homeFiles.get('keys/node.key')?.equals(readFileSync(keyFile)) === false;
+
+  function fateOf(name: string, services: readonly string[]): Restored['collections'] {
+    const isSealed = isSealedDirectory(name);
+    if (isSealed ? ownKey !== null && name !== sealedDirectory(publicKeyOf(ownKey)) : isOthers) return 'withheld';
+    // What a module has stored outlasts the loss of the ledger's database, and is newer than the backup.
+    if (services.every(service => hasFiles(join(dataDirectory, service)))) return 'kept';
+    return isSealed && !has('keys/node.key') ? 'sealed' : 'restored';
+  }
+
+  let collections: Restored['collections'] = 'none';
   const draft = join(dataDirectory, 'restoring');
   await rm(draft, { recursive: true, force: true });
   try {
     await extractData(file, draft, progress);
     for (const [name, bytes] of homeFiles) if (!kept.includes(name)) await writeDurably(join(home, name), bytes);
+    const names = await readdir(draft);
+    const isPrivate = (name: string): boolean => isSealedDirectory(name) || isServiceDirectory(name);
+    for (const name of names.filter(isPrivate)) {
+      collections = fateOf(name, isSealedDirectory(name) ? await readdir(join(draft, name)) : [name]);
+      if (collections === 'withheld' || collections === 'kept') continue;
+      // An earlier restore that was interrupted may have left it.
+      if (isSealedDirectory(name)) await rm(join(dataDirectory, name), { recursive: true, force: true });
+      await rename(join(draft, name), join(dataDirectory, name));
+    }
+    if (has('keys/node.key')) await unseal(dataDirectory, ownKey ?? loadKey(keyFile));
     // The database comes last: a log without it is what a node accepts after `data/level` was deleted.
-    // What a module has stored outlasts the loss of the ledger's database, and is newer than the backup.
-    for (const name of (await readdir(draft)).sort((a, b) => Number(a === 'level') - Number(b === 'level')))
-      if (!(isServiceDirectory(name) && hasFiles(join(dataDirectory, name))))
-        await rename(join(draft, name), join(dataDirectory, name));
+    for (const name of [...names.filter(each => !isPrivate(each) && each !== 'level'), 'level'])
+      await rename(join(draft, name), join(dataDirectory, name));
     await rm(join(dataDirectory, 'unused-key'), { force: true });
     await syncDirectory(dataDirectory);
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
-  return { ...description, kept };
+  return { ...description, kept, collections };
 }
-
-const hasFiles = (directory: string): boolean => existsSync(directory) && readdirSync(directory).length > 0;
 
 async function extractData(file: string, to: string, { stage, signal }: Progress): Promise<void> {
   const directories = new Set<string>();

@@ -79,7 +79,8 @@ export async function benchCollections(keys: number, progress: BenchProgress): P
     await fill(ahead, `missing-${to}/`, 0, DIFFERENCES);
     await networkUp(join(ahead.home, '..'));
     const client = collectionClient('large', signer, { urls: [behind.url] });
-    while ((await Array.fromAsync(client.keys(`missing-${to}/`))).length < DIFFERENCES) await sleep(100);
+    while ((await Array.fromAsync(client.keys(`missing-${to}/`, { readQuorum: 'one' }))).length < DIFFERENCES)
+      await sleep(100);
     // All traffic since the start, with that of consensus.
     const metrics = await allMetrics(network.nodes);
     const sentBytes = metrics.reduce((sum, each) => sum + each.total('quorate_network_bytes_sent_total')!, 0);

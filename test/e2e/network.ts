@@ -41,7 +41,7 @@ export interface TestNetwork {
 
 const LOG_LINES_SHOWN = 25;
 
-export interface NetworkOptions extends Pick<NetworkPlan, 'params' | 'own' | 'staking'> {
+export interface NetworkOptions extends Pick<NetworkPlan, 'params' | 'own' | 'staking' | 'rulesVersion'> {
   /** Number of funded accounts. */
   readonly senders: number;
   /** More accounts for each organisation, in their order. */

@@ -4,6 +4,7 @@ import { memberId } from '../../types/ids.ts';
 import { done, operation, refuse } from '../operation.ts';
 import { roleSet } from '../roles.ts';
 import { accounts, holders, putAccount } from './account.ts';
+import { noteAccount } from './confirmation.ts';
 import { members, missingRoles } from './member.ts';
 import { isRepresentative, makesAdministrator, mayManage, startRepresentativeChange } from './permissions.ts';
 
@@ -31,6 +32,7 @@ export const addAccount = operation({
     const address = accountAddress(threshold, keys);
     if (accounts.get(state, address) !== null) return refuse('ACCOUNT_EXISTS', address);
     putAccount(state, address, { member: id, roles, suspended: false, threshold, keys });
+    noteAccount(context, address, { member: id, roles, suspended: false }, true);
     emit('members.accountAdded', { account: address, member: id, roles: roles.join(' ') });
     return done;
   },

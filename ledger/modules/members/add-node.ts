@@ -4,6 +4,7 @@ import { name } from '../names.ts';
 import { done, operation, refuse } from '../operation.ts';
 import { stakes } from '../staking/stake.ts';
 import { activeSet, findValidator } from '../validators/active-set.ts';
+import { noteNode } from './confirmation.ts';
 import { members } from './member.ts';
 import { MEMBER_NODES_MAX, nodeRole, nodes, putNode } from './network-node.ts';
 import { mayManage, startRepresentativeChange } from './permissions.ts';
@@ -35,6 +36,7 @@ export const addNode = operation({
       return refuse('KEY_OF_VALIDATOR', key);
     if (member.nodes >= MEMBER_NODES_MAX) return refuse('TOO_MANY_NODES', id);
     putNode(state, key, { name, member: id, role }, true);
+    noteNode(context, key, id);
     emit('members.nodeAdded', { key, name, member: id, role });
     return done;
   },

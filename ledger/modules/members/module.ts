@@ -4,6 +4,7 @@ import { addAccount } from './add-account.ts';
 import { addMember } from './add-member.ts';
 import { addNode } from './add-node.ts';
 import { addPrefix } from './add-prefix.ts';
+import { founding, unconfirmed } from './confirmation.ts';
 import { moves } from './consent.ts';
 import { delegate } from './delegate.ts';
 import { administratorCount, members as membersEntries, voterCount } from './member.ts';
@@ -67,6 +68,16 @@ export const members = ledgerModule({
       text: 'A delegation to the member. It holds while `owner` owns the prefix.',
     },
     'members/node/<public key>': { entry: nodes, text: 'A node that may connect.' },
+    'members/unconfirmed/<address or public key>': {
+      entry: unconfirmed,
+      text:
+        'Since version 7: an account or a node that its member has not confirmed. It has the member that has ' +
+        'registered it; or its own, if that has suspended it or taken `submit` from it.',
+    },
+    'members/founding/<member>': {
+      entry: founding,
+      text: 'Since version 7: the member has never had a manager, and has never been in a collection.',
+    },
   },
   events: {
     'members.accountAdded': { account: 'address', member: 'member', roles: 'text' },

@@ -3,6 +3,7 @@ import { bool, struct } from '../../types/codec.ts';
 import { done, operation, refuse } from '../operation.ts';
 import { roleSet } from '../roles.ts';
 import { accounts, putAccount } from './account.ts';
+import { noteAccount } from './confirmation.ts';
 import { members, missingRoles } from './member.ts';
 import {
   hasNoVoter,
@@ -41,6 +42,7 @@ export const updateAccount = operation({
     if (missing !== '') return refuse('MEMBER_LACKS_ROLE', missing);
     if (!putAccount(state, address, { ...account, roles, suspended })) return refuse('LAST_ADMINISTRATOR', address);
     if (hasNoVoter(state, member)) return refuse('MEMBER_HAS_VALIDATOR', member);
+    noteAccount(context, address, { member, roles, suspended }, false);
     emit('members.accountUpdated', { account: address, roles: roles.join(' '), suspended: String(suspended) });
     return done;
   },

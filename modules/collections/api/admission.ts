@@ -1,15 +1,17 @@
 /** Who may read and write a collection on this node. No setting changes that. */
+import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { accounts, senderOf } from '../../../ledger/modules/members/account.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import type { PublicKey } from '../../../ledger/types/ids.ts';
+import type { MemberId, PublicKey } from '../../../ledger/types/ids.ts';
 import { fault } from '../../../node/errors.ts';
 import { fromBase64 } from '../../../node/json.ts';
 import type { ModulePorts } from '../../../node/rpc/module-api.ts';
 import { ACCESS_MS_MAX, readAccess } from '../rules/access.ts';
 import { type Collection, collections } from '../rules/collection.ts';
 import type { Host } from './host.ts';
+import type { Readers } from './readers.ts';
 
 export interface CollectionPorts extends ModulePorts {
   host(): Host;
@@ -24,27 +26,56 @@ export const unknownCollection = (name: string): Fault =>
 
 const refused = (why: string) => err(fault('ACCESS_REFUSED', why));
 
+const confirmHint = (member: MemberId, subject: string): string =>
+  `if it is theirs, a manager of ${member} runs quorate collection confirm ${subject}`;
+
+/** Returns the readers of a collection, or why this node does not keep it. */
+async function asReplica(host: Host, name: string, { members }: Collection): Promise<Result<Readers, Fault>> {
+  const member = host.member();
+  if (member === null || !members.includes(member))
+    return err(fault('NOT_A_REPLICA', `this node does not keep ${name}: those of ${members.join(', ')} do`));
+  const readers = await host.readers(name);
+  if (!readers.knows(name))
+    return err(
+      fault('BUSY', `this node is still reading the blocks that say who is in ${name}`, { hint: 'try again later' }),
+    );
+  if (!readers.membersOf(name).includes(member))
+    return err(
+      fault('NOT_A_REPLICA', `${member} has joined ${name} with the consent of a manager that is not confirmed`, {
+        hint: `the other members remove ${member}, and add it again if they want it`,
+      }),
+    );
+  if (readers.isConfirmed(name, host.nodeKey, member)) return ok(readers);
+  const hint = confirmHint(member, publicKeyText(host.nodeKey));
+  return err(fault('NOT_A_REPLICA', `${member} has not confirmed this node as its own`, { hint }));
+}
+
 /** For an account whose signature by `key` is valid. */
-export function admit(
+export async function admit(
   { state, host }: CollectionPorts,
   name: string,
   address: Address,
   key: PublicKey,
-): Result<Admitted, Fault> {
-  const newest = state.newest();
-  const [collection, account] = [collections.get(newest, name), accounts.get(newest, address)];
+): Promise<Result<Admitted, Fault>> {
+  const collection = collections.get(state.newest(), name);
   if (collection === null) return err(unknownCollection(name));
-  const { members } = collection;
+  const readers = await asReplica(host(), name, collection);
+  const newest = state.newest();
+  const account = accounts.get(newest, address);
   if (account === null || account.threshold !== 1 || !account.keys.includes(key))
     return refused(`${address} is not a registered account for which that key signs alone`);
   if (!senderOf(newest, address, account).roles.includes('submit'))
     return refused(`${address} is suspended, or lacks the role submit`);
-  if (!members.includes(account.member)) return refused(`${account.member} is not in the collection ${name}`);
-  if (members.includes(host().member()!)) return ok({ ...collection, name });
-  return err(fault('NOT_A_REPLICA', `this node does not keep ${name}: those of ${members.join(', ')} do`));
+  const { member } = account;
+  const members = readers.ok ? readers.value.membersOf(name) : collection.members;
+  if (!members.includes(member)) return refused(`${member} is not in the collection ${name}`);
+  if (!readers.ok) return readers;
+  if (readers.value.isConfirmed(name, address, member)) return ok({ ...collection, members, name });
+  const hint = confirmHint(member, address);
+  return err(fault('ACCESS_REFUSED', `${member} has not confirmed ${address} as its own account`, { hint }));
 }
 
-export function admitReader(ports: CollectionPorts, access: string): Result<Admitted, Fault> {
+export async function admitReader(ports: CollectionPorts, access: string): Promise<Result<Admitted, Fault>> {
   const claim = readAccess(ports.chain.status().chainId, fromBase64(access) ?? EMPTY);
   if (claim === null) return refused('the proof of access is malformed, or its signature is wrong');
   if (claim.node !== ports.host().nodeKey) return refused('the proof of access is for another node');

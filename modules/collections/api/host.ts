@@ -5,6 +5,7 @@ import { nodes } from '../../../ledger/modules/members/network-node.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
+import type { MemberId } from '../../../ledger/types/ids.ts';
 import { cancelled } from '../../../node/errors.ts';
 import { MIB } from '../../../node/limits.ts';
 import { sleep } from '../../../node/scheduling/sleep.ts';
@@ -14,20 +15,30 @@ import { hasDatabase } from '../../../node/storage/level/level.ts';
 import { compareOnce } from '../replication/anti-entropy.ts';
 import { eraseDue } from '../replication/erasure.ts';
 import { answer } from '../replication/exchange.ts';
+import { leave, storedCollections } from '../replication/leaving.ts';
 import { question } from '../replication/messages.ts';
 import { type Effect, peersOf, type Replica, type Task } from '../replication/replica.ts';
 import { collections, memberships } from '../rules/collection.ts';
 import { type Changes, createChanges } from './changes.ts';
 import { type Database, openDatabase } from './database.ts';
+import { openReaders, type Readers } from './readers.ts';
 import { createAsker } from './requests.ts';
 
 const ROUND_MS = 1_000;
 /** The collections that a round compares. The next round goes on with the others. */
 const ROUND_COLLECTIONS = 16;
+/** How often a node looks for collections that its member has left. */
+const LEAVING_MS = 2_000;
+/** So long a call waits while the node goes through the blocks from before version 7 of the rules. */
+const CATCH_UP_WAIT_MS = 5_000;
 
 export interface Host extends Service, Pick<ServicePorts, 'nodeKey'> {
   readonly changes: Changes;
   member: Replica['member'];
+  /** Opens the database, so call it only for a collection of this node's member. */
+  readers(collection: string): Promise<Readers>;
+  /** The members of a collection that this node reaches, with its own. */
+  connected(collection: string): readonly MemberId[];
   /** Opens the database at its first use: most nodes have no collection. */
   run<T>(start: (replica: Replica) => Task<T>): Promise<T>;
 }
@@ -41,6 +52,10 @@ export function startHost(ports: ServicePorts): Host {
   const running = new Set<Promise<unknown>>();
   let opening: Promise<Database> | null = null;
   let database: Database;
+  let loading: Promise<Readers> | null = null;
+  let readers: Readers;
+  const isInLedger = (name: string): boolean =>
+    collections.get(state.newest(), name)?.members.includes(memberOfNode()!) === true;
 
   const replica: Replica = {
     chainId: chain.status().chainId,
@@ -49,8 +64,13 @@ export function startHost(ports: ServicePorts): Host {
     now: () => Date.now(),
     random: bound => randomInt(bound),
     member: memberOfNode,
-    membersOf: name => collections.get(state.newest(), name)?.members ?? [],
-    peers: () => ports.peers().map(key => ({ key, member: memberOfNode(key)! })),
+    membersOf: name => readers.membersOf(name),
+    hasLeft: (name, member) => readers.hasLeft(name, member),
+    peers: name =>
+      ports.peers().flatMap(key => {
+        const member = memberOfNode(key);
+        return member !== null && readers.isConfirmed(name, key, member) ? { key, member } : [];
+      }),
     memberOfSigner(address, key) {
       const account = accounts.get(state.newest(), address);
       const isCurrent = account?.threshold === 1 && account.keys.includes(key);
@@ -97,9 +117,17 @@ export function startHost(ports: ServicePorts): Host {
       throw error;
     });
 
+  const load = (): Promise<Readers> =>
+    openReaders(ports, database, signal).catch(error => {
+      loading = null;
+      throw error;
+    });
+
   async function drive<T>(task: Task<T>): Promise<T> {
     if (!signal.aborted) opening ??= open();
     database = (await opening)!;
+    if (!signal.aborted) loading ??= load();
+    readers = (await loading)!;
     for (let result: unknown; ; ) {
       await scheduler.runStep('peerDownload', () => {});
       await database.ready();
@@ -117,8 +145,8 @@ export function startHost(ports: ServicePorts): Host {
   }
 
   /** Repeats `round`, at once if it returns true. */
-  async function keepDoing(round: () => Promise<boolean>): Promise<void> {
-    while (!signal.aborted) if (!(await round().catch(report))) await sleep(ROUND_MS, signal);
+  async function keepDoing(round: () => Promise<boolean>, pauseMs = ROUND_MS): Promise<void> {
+    while (!signal.aborted) if (!(await round().catch(report))) await sleep(pauseMs, signal);
   }
 
   let after: string | null = null;
@@ -139,19 +167,41 @@ export function startHost(ports: ServicePorts): Host {
     while (await run(own => compareOnce(own, name)).catch(report));
   }
 
+  const opened = (): Promise<void> => run(function* () {});
+
+  async function catchUp(): Promise<false> {
+    await opened();
+    await readers.catchUp();
+    return false;
+  }
+
+  async function leaveAll(): Promise<false> {
+    for (const name of await run(storedCollections)) await run(own => leave(own, name));
+    return false;
+  }
+
+  const hasStore = (): boolean => opening !== null || hasDatabase(directory);
   const loops = [
     keepDoing(compareSome),
-    keepDoing(async () => (opening !== null || hasDatabase(directory)) && run(eraseDue)),
+    keepDoing(async () => hasStore() && run(eraseDue)),
+    keepDoing(async () => hasStore() && catchUp()),
+    keepDoing(async () => hasStore() && leaveAll(), LEAVING_MS),
   ];
 
   return {
     nodeKey,
     changes,
     member: memberOfNode,
+    async readers(name) {
+      await opened();
+      if (!readers.knows(name)) await Promise.race([readers.catchUp(), sleep(CATCH_UP_WAIT_MS, signal)]);
+      return readers;
+    },
+    connected: name => [...new Set([memberOfNode()!, ...peersOf(replica, name).map(({ member }) => member)])],
     run,
     async *answer(bytes, from): AsyncGenerator<Bytes> {
       const asked = decode(question, bytes);
-      if (!asked.ok || peersOf(replica, asked.value.collection).length === 0) return;
+      if (!asked.ok || !isInLedger(asked.value.collection)) return;
       try {
         for (const frame of await run(own => answer(own, from, asked.value))) {
           yield frame;

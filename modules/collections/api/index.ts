@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
+import { unconfirmed } from '../../../ledger/modules/members/confirmation.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
@@ -61,7 +62,7 @@ function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
           },
         );
         const node = {
-          isReplica: members.includes(host().member()!),
+          isReplica: members.includes(host().member()!) && unconfirmed.get(state.newest(), host().nodeKey) === null,
           key: publicKeyText(host().nodeKey),
           chainId: chain.status().chainId,
           now: formatTimestamp(Date.now()),

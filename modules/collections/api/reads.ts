@@ -16,8 +16,8 @@ import {
   timeoutNumber,
 } from '../../../node/rpc/schemas.ts';
 import { expire } from '../replication/erasure.ts';
-import { evidenceIn, historyOf, keysOf } from '../replication/queries.ts';
-import { read } from '../replication/quorum.ts';
+import { evidenceIn, type Found, historyOf, keysOf } from '../replication/queries.ts';
+import { read, readAll } from '../replication/quorum.ts';
 import type { Replica, Task } from '../replication/replica.ts';
 import { versionAt } from '../replication/store.ts';
 import { partKey, STORED_PART_BYTES } from '../replication/tables.ts';
@@ -39,9 +39,22 @@ const PAGE = 100;
 const versionList = v.array(versionObject);
 const next = note('Pass it as `after` for more.', nullable(textLike('juice')));
 
+const LISTING_ERRORS = [...ACCESS_ERRORS, 'TOO_FEW_REPLICAS'] as const;
+const LISTING_NOTE = 'For the first page, the node takes what a quorum of members has.';
+
+/** Returns null once this node has what a quorum has. */
+function* completeStore(replica: Replica, collection: Admitted, quorum: string | undefined): Task<Fault | null> {
+  const needed = neededMembers(collection, quorum, collection.readQuorum);
+  if (!needed.ok) return needed.error;
+  const members = yield* readAll(replica, collection.name, needed.value);
+  return members.length < needed.value
+    ? tooFew(members, needed.value, 'have given this node all that they have')
+    : null;
+}
+
 export function readMethods(ports: CollectionPorts): Method[] {
-  function reading<T>(proof: string, task: (replica: Replica, collection: Admitted) => Task<Result<T, Fault>>) {
-    const admitted = admitReader(ports, proof);
+  async function reading<T>(proof: string, task: (replica: Replica, collection: Admitted) => Task<Result<T, Fault>>) {
+    const admitted = await admitReader(ports, proof);
     return admitted.ok ? ports.host().run(replica => task(replica, admitted.value)) : admitted;
   }
 
@@ -52,7 +65,8 @@ export function readMethods(ports: CollectionPorts): Method[] {
       params: { access, key: keyText, quorum: v.optional(quorumText) },
       result: v.object({
         versions: versionList,
-        erasedUntil: note('The time of the version that has last erased the key, in ms; else 0.', countNumber),
+        expired: note('Those that would be current if they had not expired. A write names them too.', versionList),
+        erasedUntil: note('The time of the last purge of the key, in ms; else 0.', countNumber),
         members: note('Those that have answered.', memberList),
       }),
       errors: [...ACCESS_ERRORS, 'TOO_FEW_REPLICAS'],
@@ -60,10 +74,10 @@ export function readMethods(ports: CollectionPorts): Method[] {
         reading(access, function* (replica, collection) {
           const needed = neededMembers(collection, quorum, collection.readQuorum);
           if (!needed.ok) return needed;
-          const { siblings, floor, members } = yield* read(replica, collection.name, key, needed.value);
+          const { siblings, expired, floor, members } = yield* read(replica, collection.name, key, needed.value);
           if (members.length < needed.value) return err(tooFew(members, needed.value, 'have answered'));
-          const versions = siblings.map(found => presentVersion(replica, found));
-          return ok({ versions, erasedUntil: floor?.time ?? 0, members });
+          const present = (all: readonly Found[]) => all.map(found => presentVersion(replica, found));
+          return ok({ versions: present(siblings), expired: present(expired), erasedUntil: floor?.time ?? 0, members });
         }),
     }),
     method({
@@ -86,13 +100,16 @@ export function readMethods(ports: CollectionPorts): Method[] {
     }),
     method({
       name: 'private_listKeys',
-      summary: 'Lists the keys that have a value on this node, in order, with their versions but without bodies.',
-      params: { access, prefix: v.optional(keyText), after: v.optional(keyText) },
+      summary: 'Lists the keys that have a value, in order, with their versions but without bodies.',
+      notes: [LISTING_NOTE],
+      params: { access, prefix: v.optional(keyText), after: v.optional(keyText), quorum: v.optional(quorumText) },
       result: v.object({ keys: v.array(v.object({ key: textLike('juice'), versions: versionList })), next }),
-      errors: ACCESS_ERRORS,
-      work: 'list',
-      handler: ({ access, prefix = '', after }) =>
-        reading(access, function* (replica, { name }) {
+      errors: LISTING_ERRORS,
+      handler: ({ access, prefix = '', after, quorum }) =>
+        reading(access, function* (replica, collection) {
+          const { name } = collection;
+          const failure = after === undefined ? yield* completeStore(replica, collection, quorum) : null;
+          if (failure) return err(failure);
           const { items, next } = yield* keysOf(replica, name, prefix, after?.startsWith(prefix) ? after : null, PAGE);
           const keys = items.map(({ key, siblings }) => ({
             key,
@@ -103,13 +120,21 @@ export function readMethods(ports: CollectionPorts): Method[] {
     }),
     method({
       name: 'private_getHistory',
-      summary: 'Lists the versions of a key that this node has, newest first.',
-      params: { access, key: keyText, after: v.optional(v.pipe(v.string(), v.maxLength(64))) },
+      summary: 'Lists the versions of a key, newest first.',
+      notes: [LISTING_NOTE],
+      params: {
+        access,
+        key: keyText,
+        after: v.optional(v.pipe(v.string(), v.maxLength(64))),
+        quorum: v.optional(quorumText),
+      },
       result: v.object({ versions: versionList, next }),
-      errors: ACCESS_ERRORS,
-      work: 'list',
-      handler: ({ access, key, after = null }) =>
-        reading(access, function* (replica, { name }) {
+      errors: LISTING_ERRORS,
+      handler: ({ access, key, after = null, quorum }) =>
+        reading(access, function* (replica, collection) {
+          const { name } = collection;
+          const failure = after === null ? yield* completeStore(replica, collection, quorum) : null;
+          if (failure) return err(failure);
           const { items, next } = yield* historyOf(replica, name, key, after, PAGE);
           return ok({ versions: items.map(found => presentVersion(replica, found)), next });
         }),
@@ -130,7 +155,7 @@ export function readMethods(ports: CollectionPorts): Method[] {
       }),
       errors: ACCESS_ERRORS,
       async handler({ access, prefix = '', after, timeoutMs }, { signal }) {
-        const admitted = admitReader(ports, access);
+        const admitted = await admitReader(ports, access);
         if (!admitted.ok) return admitted;
         const { name } = admitted.value;
         const { ids, ...rest } = await ports

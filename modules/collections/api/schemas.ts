@@ -24,7 +24,7 @@ export const keyText = showing('juice', v.pipe(v.string(), v.check(isKey), v.des
 export const accessText = note('The proof of access, which names the collection.', base64Text);
 export const quorumText = showing('majority', text('one, majority, all, or a number', QUORUM_PATTERN));
 export const memberList = v.array(memberText);
-export const ACCESS_ERRORS = ['NOT_FOUND', 'ACCESS_REFUSED', 'NOT_A_REPLICA'] as const;
+export const ACCESS_ERRORS = ['NOT_FOUND', 'ACCESS_REFUSED', 'NOT_A_REPLICA', 'BUSY'] as const;
 
 export const versionObject = named(
   'PrivateVersion',

@@ -10,7 +10,7 @@ import { type Method, method } from '../../../node/rpc/method.ts';
 import { base64Text, countNumber, note } from '../../../node/rpc/schemas.ts';
 import { check } from '../replication/exchange.ts';
 import { SIBLINGS_MAX, write } from '../replication/quorum.ts';
-import { idOf, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
+import { idOf, isPurge, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
 import { admit, type CollectionPorts } from './admission.ts';
 import { ACCESS_ERRORS, memberList, neededMembers, quorumText, tooFew } from './schemas.ts';
 
@@ -23,7 +23,7 @@ const invalid = (parameter: string, what: string): Fault =>
 
 const REFUSALS = {
   crowded: () => fault('TOO_MANY_SIBLINGS', `the key has ${SIBLINGS_MAX} concurrent versions`),
-  erased: () => fault('VERSION_ERASED', 'the version is not later than one that has erased the key'),
+  erased: () => fault('VERSION_ERASED', 'the key was purged after its author had read it'),
   full: () => fault('MEMBER_STORAGE_FULL', 'the versions of the member take all the space that this node gives it'),
 };
 
@@ -51,7 +51,7 @@ export function putMethod(ports: CollectionPorts): Method {
     summary: 'Stores a signed version, and returns the members that hold it durably, once they are a quorum.',
     notes: [
       'A body of more than 1 MiB is sent in parts of that size, in order. Until the last, `members` is empty.',
-      'After `TOO_FEW_REPLICAS` the version is stored on this node, and spreads when the others are back.',
+      'After `TOO_FEW_REPLICAS` with `data.version`, the version is stored on this node, and spreads later.',
     ],
     params: {
       signed: base64Text,
@@ -60,24 +60,23 @@ export function putMethod(ports: CollectionPorts): Method {
       quorum: v.optional(quorumText),
     },
     result: v.object({ members: memberList }),
-    errors: [
-      ...ACCESS_ERRORS,
-      'TOO_FEW_REPLICAS',
-      'TOO_MANY_SIBLINGS',
-      'VERSION_ERASED',
-      'MEMBER_STORAGE_FULL',
-      'BUSY',
-    ],
+    errors: [...ACCESS_ERRORS, 'TOO_FEW_REPLICAS', 'TOO_MANY_SIBLINGS', 'VERSION_ERASED', 'MEMBER_STORAGE_FULL'],
     async handler({ signed, body: text, offset = 0, quorum }) {
       const { chainId } = ports.chain.status();
       const [decoded, part] = [decode(versionCodec, fromBase64(signed) ?? EMPTY), fromBase64(text)];
       if (!decoded.ok || !isSigned(chainId, decoded.value))
         return err(invalid('signed', 'it must be a signed version'));
       const { header, key } = decoded.value;
-      const admitted = admit(ports, header.collection, header.author, key);
+      const admitted = await admit(ports, header.collection, header.author, key);
       if (!admitted.ok) return admitted;
       const needed = neededMembers(admitted.value, quorum, admitted.value.writeQuorum);
       if (!needed.ok) return needed;
+      const connected = ports.host().connected(header.collection);
+      // A node that is cut off may have missed a purge. A purge itself must begin even if it cannot be completed.
+      if (connected.length < needed.value && !isPurge(header)) {
+        const failure = tooFew(connected, needed.value, 'are connected');
+        return err({ ...failure, hint: `nothing was written: ${failure.hint}` });
+      }
       if (offset % PART_BYTES !== 0 || part?.length !== Math.min(PART_BYTES, header.size - offset))
         return err(invalid('body', 'it must be the next MiB of the body, or its rest'));
       const id = idOf(chainId, header);
@@ -94,7 +93,8 @@ export function putMethod(ports: CollectionPorts): Method {
       if (typeof written === 'string') return err(REFUSALS[written]());
       if (written.length >= needed.value) return ok({ members: written });
       const failure = tooFew(written, needed.value, 'hold the version', { version: id });
-      return err({ ...failure, hint: 'it is not undone, and reaches the others when they are back' });
+      const rest = isPurge(header) ? '; purge again then, for what they have been given meanwhile' : '';
+      return err({ ...failure, hint: `it is not undone, and reaches the others when they are back${rest}` });
     },
   });
 }

@@ -21,7 +21,10 @@ export async function chooseVersion(
   options?: ReadOptions,
 ): Promise<VersionInfo> {
   if (id !== undefined) {
-    for await (const version of collection.history(key)) if (version.id === id && !version.isErased) return version;
+    // Only to say that there is no such version does it take a quorum.
+    for (const readQuorum of ['one', options?.readQuorum] as const)
+      for await (const version of collection.history(key, { readQuorum }))
+        if (version.id === id && !version.isErased) return version;
     throw notFound(`${key} has no version ${id}`);
   }
   const { versions } = unwrap(await collection.peek(key, options));

@@ -12,6 +12,7 @@ import { readWallet } from '../../../cli/wallet/store.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { replaceFile } from '../../../node/home/replace-file.ts';
+import { spellingsOf } from '../client/spellings.ts';
 import { type AnchorOptions, anchorVersion, paymentOf, withPayment } from './anchoring.ts';
 import {
   openCollection,
@@ -27,8 +28,11 @@ import {
 const OWN_COPY = ['--wallet <name>', 'whose copy; it needs no passphrase'] as const;
 
 async function openCopy({ home }: Context, name: string, key: string, { wallet }: { readonly wallet: string }) {
-  const id = sha256Hex(utf8(`${readWallet(home, wallet).address} ${parseKey(key)}`)).slice(0, 16);
-  const file = join(home, 'documents', `${parseName(name)}-${id}`);
+  const { address } = readWallet(home, wallet);
+  const files = spellingsOf(parseKey(key)).map(spelling =>
+    join(home, 'documents', `${parseName(name)}-${sha256Hex(utf8(`${address} ${spelling}`)).slice(0, 16)}`),
+  );
+  const file = files.find(existsSync) ?? files[0]!;
   const { openDocument } = await import('../client/document.ts');
   const read = () => (existsSync(file) ? readBytes(file) : undefined);
   const saved = read();
@@ -152,6 +156,7 @@ export function registerDoc(program: Command): void {
     .addHelpText('after', '\nExample:\n  quorate doc sync prices inspection-7 --wallet org0')
     .action(sync);
   withWallet(doc.command('history <name> <key>').description('show who has changed which fields, newest first'))
+    .addOption(quorumOption('read'))
     .addHelpText('after', '\nExample:\n  quorate doc history prices inspection-7 --wallet org0')
     .action(async (name: string, key: string, options: PrivateOptions, command: Command) => {
       const context = contextOf(command);
@@ -159,7 +164,7 @@ export function registerDoc(program: Command): void {
       const { fieldsChangedBy } = await import('../client/document.ts');
       const versions: (ReturnType<typeof versionFields> & { fields: string[] })[] = [];
       const rows: string[][] = [];
-      for await (const version of collection.history(parseKey(key))) {
+      for await (const version of collection.history(parseKey(key), options)) {
         const hasChanges = version.kind === 'changes' && !version.isErased;
         const fields = hasChanges ? await fieldsChangedBy(unwrap(await collection.fetchValue(version))) : [];
         versions.push({ ...versionFields(version), fields });

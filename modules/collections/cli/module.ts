@@ -4,6 +4,7 @@ import { isAddress } from '../../../ledger/types/address.ts';
 import { isHash } from '../../../ledger/types/ids.ts';
 import { parseProofFile } from '../client/proof.ts';
 import { anchors } from '../rules/collection.ts';
+import { registerConfirm } from './confirm.ts';
 import { registerDoc } from './doc.ts';
 import { registerMembers } from './members.ts';
 import { registerProof, verifyVersion } from './proof.ts';
@@ -12,7 +13,8 @@ import { registerWrites } from './write.ts';
 
 function registerCollection(program: Command): void {
   const group = program.command('collection').description('keep private data on the nodes of some members only');
-  for (const register of [registerMembers, registerWrites, registerReads, registerProof]) register(group);
+  for (const register of [registerMembers, registerConfirm, registerWrites, registerReads, registerProof])
+    register(group);
 }
 
 export const collectionsCli: ModuleCli = {
@@ -25,6 +27,7 @@ export const collectionsCli: ModuleCli = {
     UNKNOWN_COLLECTION: 'see quorate collection list',
     COLLECTION_EXISTS: 'choose another name',
     NOT_IN_COLLECTION: 'see quorate collection show; a new one must have your own member',
+    NOT_CONFIRMED: 'a manager that the member has confirmed runs quorate collection confirm with that address',
     ALREADY_IN_COLLECTION: 'see quorate collection show',
     COLLECTION_SIZE: 'the last member cannot leave, and a full collection takes nobody',
     QUORUM_TOO_LARGE: 'give a lower one',

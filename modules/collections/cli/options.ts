@@ -9,14 +9,15 @@ import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type CollectionClient, collectionClient } from '../client/collection.ts';
+import { spellingsOf } from '../client/spellings.ts';
 import type { VersionInfo } from '../client/versions.ts';
 import { isCollectionName, isQuorumText, NAME_FORM, type Quorum } from '../rules/collection.ts';
-import { isKey, KEY_FORM, SALT_BYTES } from '../rules/version.ts';
+import { KEY_FORM, SALT_BYTES } from '../rules/version.ts';
 
 const SHOWN_LENGTH_MAX = 60;
 
 export const parseName = accept(isCollectionName, 'name of a collection', `use ${NAME_FORM}`);
-export const parseKey = accept(isKey, 'key', `use ${KEY_FORM}`);
+export const parseKey = accept((key: string) => spellingsOf(key).length > 0, 'key', `use ${KEY_FORM}`);
 
 export const quorumOption = (which: 'read' | 'write', fallback = 'that of the collection'): Option =>
   new Option(

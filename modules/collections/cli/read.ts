@@ -60,9 +60,6 @@ async function get(name: string, key: string, options: GetOptions, command: Comm
   const [first] = versions;
   if (first === undefined) throw notFound(`${key} has no value`);
   const isConflict = versions.length > 1;
-  const expiry = Math.min(...versions.map(({ erasesAt }) => erasesAt || Number.POSITIVE_INFINITY));
-  if (isConflict && Number.isFinite(expiry))
-    output.warn(`resolve this before ${formatTimestamp(expiry)}: a version expires then, with all that are older`);
   output.answer(
     { key, isConflict, versions: versions.map(each => withValue(each, each.value)), context: seen, members },
     () =>
@@ -88,13 +85,15 @@ export function registerReads(group: Command): void {
     .option(...VERSION_OPTION)
     .addHelpText('after', '\nExample:\n  quorate collection get prices juice --wallet org0')
     .action(get);
-  withWallet(group.command('keys <name> [prefix]').description('list the keys that have a value on the node'))
+  withWallet(group.command('keys <name> [prefix]').description('list the keys that have a value'))
+    .addOption(quorumOption('read'))
     .addHelpText('after', '\nExample:\n  quorate collection keys prices --wallet org0')
     .action(async (name: string, prefix: string | undefined, options: PrivateOptions, command: Command) => {
       const context = contextOf(command);
       const keys: { key: string; isConflict: boolean; member: string; time: string; bytes: number }[] = [];
       for await (const { key, versions } of (await openCollection(context, name, options)).keys(
         prefix && parseKey(prefix),
+        options,
       )) {
         const { member, time, bytes } = versionFields(versions.reduce((a, b) => (a.time > b.time ? a : b)));
         keys.push({ key, isConflict: versions.length > 1, member, time, bytes });
@@ -105,12 +104,13 @@ export function registerReads(group: Command): void {
       );
     });
   withWallet(group.command('history <name> <key>').description('show the versions of a key, newest first'))
+    .addOption(quorumOption('read'))
     .option('--limit <count>', 'number of versions', integer(1, 1_000_000), 20)
     .addHelpText('after', '\nExample:\n  quorate collection history prices juice --wallet org0')
     .action(async (name: string, key: string, options: PrivateOptions & { limit: number }, command: Command) => {
       const context = contextOf(command);
       const versions: VersionInfo[] = [];
-      for await (const version of (await openCollection(context, name, options)).history(parseKey(key)))
+      for await (const version of (await openCollection(context, name, options)).history(parseKey(key), options))
         if (versions.push(version) === options.limit) break;
       context.output.answer({ key, versions: versions.map(each => withValue(each)) }, () =>
         versions.length === 0 ? 'no versions' : versionTable(versions),

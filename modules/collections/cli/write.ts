@@ -52,7 +52,7 @@ function report({ output }: Context, fields: ReturnType<typeof fieldsOf>, held =
 async function checkEverWritten(collection: CollectionClient, key: string): Promise<void> {
   const read = await collection.peek(key, { readQuorum: 'all' });
   if (!read.ok) return;
-  for await (const _ of collection.history(key)) return;
+  for await (const _ of collection.history(key, { readQuorum: 'one' })) return;
   throw notFound(`no member has a version of ${key}`);
 }
 
@@ -61,11 +61,7 @@ export function registerWrites(group: Command): void {
     .option('--file <file>', 'read the value from a file, of up to 16 MiB')
     .option(...CONTEXT_OPTION)
     .addOption(quorumOption('write'))
-    .option(
-      '--ttl <time>',
-      'erase it and all earlier versions after this time, such as 90s, 10m, 24h, 7d',
-      parseDuration,
-    )
+    .option('--ttl <time>', 'erase this version after that time, such as 90s, 10m, 24h, 7d', parseDuration)
     .option('--anchor', 'record its salted hash on the ledger, so that it can be proven')
     .addHelpText('after', '\nExample:\n  quorate collection put prices juice 1.85 --wallet org0')
     .action(async (name: string, key: string, text: string | undefined, options: PutOptions, command: Command) => {
@@ -98,11 +94,7 @@ export function registerWrites(group: Command): void {
       const context = contextOf(command);
       const collection = await openCollection(context, name, options);
       await checkEverWritten(collection, parseKey(key));
-      report(
-        context,
-        fieldsOf(await collection.purge(key, { writeQuorum: options.writeQuorum ?? 'all' })),
-        'erased by',
-      );
+      report(context, fieldsOf(await collection.purge(key, options)), 'erased by');
     });
   withPayment(
     withWallet(group.command('anchor <name> <key>').description('record the salted hash of a version of yours')),

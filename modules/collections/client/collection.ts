@@ -15,18 +15,20 @@ import {
   contextOf,
   type Header,
   idOf,
-  isKey,
+  isPurge,
   KEY_FORM,
   type Kind,
   SALT_BYTES,
   SESSION_BYTES,
   signVersion,
   VALUE_BYTES_MAX,
+  type Version,
 } from '../rules/version.ts';
 import { contextText, parseContext, type Seen } from './context.ts';
-import { createListings, type Listings } from './listings.ts';
+import { asResult, createListings, type Listings, type ReadOptions } from './listings.ts';
 import { makeProof } from './proof.ts';
 import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
+import { commonStart, isSameKey, spellingsOf } from './spellings.ts';
 import {
   documentFault,
   fetchBody,
@@ -44,15 +46,13 @@ export interface Current<V = VersionInfo> {
   readonly versions: readonly V[];
   /** A write with it replaces these versions, and no others. */
   readonly context: string;
-  /** When the key was last purged or has expired; else 0. */
+  /** When the key was last purged; else 0. */
   readonly erasedUntil: number;
   /** Those that have answered. */
   readonly members: readonly string[];
 }
 
-export interface ReadOptions {
-  readonly readQuorum?: Quorum | undefined;
-}
+export type { ReadOptions };
 
 export interface WriteOptions {
   /** Of a read. Without it, the write reads the key first, and fails with CONFLICT if that has several versions. */
@@ -61,7 +61,7 @@ export interface WriteOptions {
 }
 
 export interface PutOptions extends WriteOptions {
-  /** Then the value and all earlier versions of the key are erased. */
+  /** Then this version is erased. The earlier ones stay in the history. */
   readonly ttlMs?: number | undefined;
   /** For documents. */
   readonly kind?: Exclude<Kind, 'deletion'>;
@@ -82,7 +82,7 @@ export interface CollectionClient extends Listings {
   put(key: string, value: Bytes | string, options?: PutOptions): Answer<Written>;
   /** The history stays. */
   delete(key: string, options?: WriteOptions): Answer<Written>;
-  /** Erases all versions. The members in the result have them in no file. */
+  /** Erases all versions, by default at all members. Those in the result have them in no file. */
   purge(key: string, options?: Pick<WriteOptions, 'writeQuorum'>): Answer<Written>;
   /** Records the id of a version of this account on the ledger, in one transaction with other operations. */
   anchor(version: Hash, operations?: readonly Operation[]): Answer<FinalReceipt>;
@@ -90,75 +90,161 @@ export interface CollectionClient extends Listings {
   proof(version: VersionInfo): Answer<string>;
 }
 
+/** `spellings` are those of the key that have a value. */
+interface Read extends Current, Seen {
+  readonly spellings: readonly string[];
+}
+
+interface Change {
+  readonly key: string;
+  readonly kind: Kind;
+  readonly body: Bytes;
+  readonly ttlMs?: number | 'purge' | undefined;
+}
+
+interface Signed {
+  readonly version: Version;
+  readonly body: Bytes;
+}
+
 const badValue = (message: string, hint: string) => err({ code: 'BAD_VALUE', message, hint });
+const notAKey = () => badValue('that is not a key', `use ${KEY_FORM}`);
 
 /** `urls` may have nodes outside the collection: they are sent no key and no value. */
 export function collectionClient(name: string, signer: Signer, options: RpcOptions): CollectionClient {
   const withNode = replicaNodes(name, signer, options);
   const [session, publicKey] = [randomBytes(SESSION_BYTES), publicKeyOf(signer.key)];
+  const listings = createListings(name, withNode);
   let lastTime = 0;
 
-  async function read(node: ReplicaNode, key: string, quorum: Quorum | string | undefined): Answer<Current> {
-    const params = { access: node.access, key, ...(quorum !== undefined && { quorum: String(quorum) }) };
-    const got = await node.rpc.call('private_get', params, { longPollMs: QUORUM_WAIT_MS });
-    if (!got.ok) return got;
-    const { erasedUntil, members } = got.value;
-    const all = readVersions(node, name, key, got.value.versions);
-    if (!all.ok) return all;
-    const context = contextText({ dots: contextOf(all.value.map(({ signed }) => signed.header)), erasedUntil });
-    const versions = all.value.every(({ kind }) => kind === 'deletion') ? [] : all.value;
-    return ok({ versions, context, erasedUntil, members });
+  /** Reads all spellings of a key as one. */
+  async function read(node: ReplicaNode, key: string, quorum: Quorum | string | undefined): Answer<Read> {
+    const shown: VersionInfo[] = [];
+    const hidden: VersionInfo[] = [];
+    const spellings: string[] = [];
+    let erasedUntil = 0;
+    let members: readonly string[] | undefined;
+    for (const spelling of spellingsOf(key)) {
+      const params = { access: node.access, key: spelling, ...(quorum !== undefined && { quorum: String(quorum) }) };
+      const got = await node.rpc.call('private_get', params, { longPollMs: QUORUM_WAIT_MS });
+      if (!got.ok) return got;
+      const current = readVersions(node, name, spelling, got.value.versions);
+      if (!current.ok) return current;
+      // A node of an earlier release names none.
+      const ended = readVersions(node, name, spelling, got.value.expired ?? []);
+      if (!ended.ok) return ended;
+      const hasValue = current.value.some(({ kind }) => kind !== 'deletion');
+      if (hasValue) spellings.push(spelling);
+      (hasValue ? shown : hidden).push(...current.value);
+      hidden.push(...ended.value);
+      erasedUntil = Math.max(erasedUntil, got.value.erasedUntil);
+      members ??= got.value.members;
+    }
+    if (members === undefined) return notAKey();
+    const dots = contextOf(
+      [...shown, ...hidden.filter(({ time }) => time > erasedUntil)].map(({ signed }) => signed.header),
+    );
+    const versions = shown.sort((a, b) => b.time - a.time);
+    return ok({ versions, context: contextText({ dots, erasedUntil }), erasedUntil, members, dots, spellings });
   }
 
-  async function seenBy(
+  /** What a write replaces, and under which spellings. */
+  async function replacedBy(
     node: ReplicaNode,
     key: string,
     kind: Kind,
     { context, writeQuorum }: WriteOptions,
-    isPurge: boolean,
-  ): Answer<Seen> {
-    if (context !== undefined) {
-      const given = parseContext(context);
-      return given ? ok(given) : badValue('that is not a context', 'give the one that a read of the key has returned');
-    }
-    let current = await read(node, key, writeQuorum ?? node.writeQuorum);
-    // A purge must begin even if it cannot be completed.
-    if (!current.ok && isPurge) current = await read(node, key, 'one');
+  ): Answer<Seen & Pick<Read, 'spellings'>> {
+    const given = context === undefined ? undefined : parseContext(context);
+    if (given === null) return badValue('that is not a context', 'give the one that a read of the key has returned');
+    if (given && spellingsOf(key).length === 1) return ok({ ...given, spellings: [] });
+    const current = await read(node, key, writeQuorum ?? node.writeQuorum);
     if (!current.ok)
       return current.error.code === 'TOO_FEW_REPLICAS'
         ? err({ ...current.error, hint: `nothing was written: ${current.error.hint}` })
         : current;
-    const { versions } = current.value;
+    const { versions, spellings } = current.value;
+    if (given) return ok({ ...given, spellings });
     if (kind === 'value' && versions.some(isOfDocument)) return err(documentFault(key));
-    const { length } = versions;
-    if (length <= 1 || isPurge) return ok(parseContext(current.value.context)!);
+    if (versions.length <= 1) return current;
     const hint = 'read them, and write with the context of that read';
-    return err({ code: 'CONFLICT', message: `${key} has ${length} concurrent versions`, hint });
+    return err({ code: 'CONFLICT', message: `${key} has ${versions.length} concurrent versions`, hint });
   }
 
-  async function write(key: string, kind: Kind, body: Bytes, given: PutOptions, isPurge = false): Answer<Written> {
-    if (!isKey(key)) return badValue('that is not a key', `use ${KEY_FORM}`);
-    // Signed once, so that another node that is tried gets the same version.
-    let header: Header | undefined;
+  function sign(node: ReplicaNode, { dots: context, erasedUntil }: Seen, { key, kind, body, ttlMs }: Change): Signed {
+    lastTime = 1 + Math.max(node.now(), lastTime, erasedUntil, ...context.map(dot => dot.time));
+    const erasesAt = ttlMs === 'purge' ? 0 : ttlMs === undefined ? null : lastTime + Math.ceil(ttlMs);
+    const own = { collection: name, key, kind, author: signer.address, session, time: lastTime };
+    const header: Header = { ...own, context, erasesAt, size: body.length, digest: sha256Hex(body) };
+    return { version: signVersion(node.chainId, header, signer.key, publicKey), body };
+  }
+
+  /** Returns the first of the versions. They are signed once, so that another node that is tried gets the same. */
+  function send(prepare: (node: ReplicaNode) => Answer<Signed[]>, quorum: Quorum | undefined): Answer<Written> {
+    let signed: Signed[] | undefined;
     return withNode(async node => {
-      if (header === undefined) {
-        const seen = await seenBy(node, key, kind, given, isPurge);
-        if (!seen.ok) return seen;
-        const { dots: context, erasedUntil } = seen.value;
-        lastTime = 1 + Math.max(node.now(), lastTime, erasedUntil, ...context.map(dot => dot.time));
-        const erasesAt = isPurge ? 0 : given.ttlMs === undefined ? null : lastTime + Math.ceil(given.ttlMs);
-        const own = { collection: name, key, kind, author: signer.address, session, time: lastTime };
-        header = { ...own, context, erasesAt, size: body.length, digest: sha256Hex(body) };
+      if (signed === undefined) {
+        const prepared = await prepare(node);
+        if (!prepared.ok) return prepared;
+        signed = prepared.value;
       }
-      const version = signVersion(node.chainId, header, signer.key, publicKey);
-      const sent = await sendVersion(
-        node,
-        version,
-        body,
-        given.writeQuorum === undefined ? undefined : String(given.writeQuorum),
-      );
-      return sent.ok ? ok({ id: idOf(node.chainId, header), members: sent.value }) : sent;
+      const results: Result<readonly string[], Fault>[] = [];
+      for (const { version, body } of signed) {
+        const sent = await sendVersion(node, version, body, quorum === undefined ? undefined : String(quorum));
+        if (!sent.ok && !isPurge(version.header)) return sent;
+        results.push(sent);
+      }
+      const result = results.find(({ ok }) => !ok) ?? results[0]!;
+      return result.ok ? ok({ id: idOf(node.chainId, signed[0]!.version.header), members: result.value }) : result;
     });
+  }
+
+  /** A key keeps the spelling under which it has a value. If it has several, the others are deleted. */
+  async function write(key: string, kind: Kind, body: Bytes, given: PutOptions): Answer<Written> {
+    const [composed] = spellingsOf(key);
+    if (composed === undefined) return notAKey();
+    return send(async node => {
+      const seen = await replacedBy(node, key, kind, given);
+      if (!seen.ok) return seen;
+      const [first = composed, ...others] = seen.value.spellings;
+      return ok([
+        sign(node, seen.value, { key: first, kind, body, ttlMs: given.ttlMs }),
+        ...others.map(other => sign(node, seen.value, { key: other, kind: 'deletion', body: EMPTY })),
+      ]);
+    }, given.writeQuorum);
+  }
+
+  /** Also finds a spelling that is composed in part, such as a typed folder with the name of a file. */
+  async function everySpelling(key: string): Answer<string[]> {
+    const found = new Set(spellingsOf(key));
+    if (found.size === 0) return notAKey();
+    if (key.normalize('NFC') !== key.normalize('NFD'))
+      for await (const listed of listings.keys(commonStart(key), { readQuorum: 'one' }))
+        if (isSameKey(listed.key, key)) found.add(listed.key);
+    return ok([...found]);
+  }
+
+  async function purge(key: string, { writeQuorum = 'all' }: WriteOptions = {}): Answer<Written> {
+    const spellings = await everySpelling(key).catch(asResult);
+    if (!spellings.ok) return spellings;
+    return send(async node => {
+      const signed: Signed[] = [];
+      for (const spelling of spellings.value) {
+        let current = await read(node, spelling, writeQuorum);
+        // A purge must begin even if it cannot be completed.
+        if (!current.ok) current = await read(node, spelling, 'one');
+        if (!current.ok) return current;
+        signed.push(sign(node, current.value, { key: spelling, kind: 'deletion', body: EMPTY, ttlMs: 'purge' }));
+      }
+      return ok(signed);
+    }, writeQuorum);
+  }
+
+  async function peek(node: ReplicaNode, key: string, quorum: Quorum | undefined): Answer<Current> {
+    const current = await read(node, key, quorum);
+    if (!current.ok) return current;
+    const { versions, context, erasedUntil, members } = current.value;
+    return ok({ versions, context, erasedUntil, members });
   }
 
   async function valueIn(node: ReplicaNode, version: VersionInfo): Answer<Bytes> {
@@ -168,11 +254,11 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
 
   return {
     name,
-    ...createListings(name, withNode),
-    peek: (key, { readQuorum } = {}) => withNode(node => read(node, key, readQuorum)),
+    ...listings,
+    peek: (key, { readQuorum } = {}) => withNode(node => peek(node, key, readQuorum)),
     get: (key, { readQuorum } = {}) =>
       withNode(async node => {
-        const current = await read(node, key, readQuorum);
+        const current = await peek(node, key, readQuorum);
         if (!current.ok) return current;
         const versions: (VersionInfo & { readonly value: Bytes })[] = [];
         for (const version of current.value.versions) {
@@ -192,7 +278,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
       return write(key, given.kind ?? 'value', concatBytes(randomBytes(SALT_BYTES), bytes), given);
     },
     delete: (key, given = {}) => write(key, 'deletion', EMPTY, given),
-    purge: (key, { writeQuorum } = {}) => write(key, 'deletion', EMPTY, { writeQuorum }, true),
+    purge,
     anchor: (version, operations = []) =>
       sendTransaction(rpcClient(options), signer, [operationOf(anchor, { name, version }), ...operations]),
     proof: version => withNode(node => makeProof(node, version)),

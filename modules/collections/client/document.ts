@@ -88,9 +88,9 @@ export async function openDocument<T = Record<string, unknown>>(
       } catch {}
   }
 
-  async function receive(collection: CollectionClient): Promise<number> {
+  async function receive(collection: CollectionClient, options: ReadOptions): Promise<number> {
     const fresh: VersionInfo[] = [];
-    for await (const version of collection.history(key))
+    for await (const version of collection.history(key, options))
       if (version.kind === 'changes' && !version.isErased && !merged.has(version.id)) fresh.push(version);
     for (const version of fresh.reverse()) {
       merge(unwrap(await collection.fetchValue(version)));
@@ -110,7 +110,7 @@ export async function openDocument<T = Record<string, unknown>>(
         hint: 'delete that, or choose another key',
       });
     erasedUntil = Math.max(erasedUntil ?? 0, current.erasedUntil);
-    const received = await receive(collection);
+    const received = await receive(collection, { readQuorum });
     const [sending, { context }] = [unsent.slice(), current];
     if (sending.length > 0)
       merged.add(

@@ -1,12 +1,14 @@
-/** Lists what one node has of a collection, which may be stale. */
+/** Lists and watches a collection. */
 import { pause } from '../../../client/rpc/timer.ts';
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
-import { EMPTY } from '../../../ledger/types/bytes.ts';
+import { compareText, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import type { Quorum } from '../rules/collection.ts';
 import { version as codec, type Version } from '../rules/version.ts';
 import type { ReplicaNode, WithNode } from './replica-node.ts';
-import { readVersions, type VersionInfo } from './versions.ts';
+import { commonStart, spellingsOf } from './spellings.ts';
+import { QUORUM_WAIT_MS, readVersions, type VersionInfo } from './versions.ts';
 
 const WAIT_MS = 10_000;
 const RETRY_MS = 1_000;
@@ -14,6 +16,10 @@ const RETRY_MS = 1_000;
 export interface ListedKey {
   readonly key: string;
   readonly versions: readonly VersionInfo[];
+}
+
+export interface ReadOptions {
+  readonly readQuorum?: Quorum | undefined;
 }
 
 export interface WatchOptions {
@@ -27,9 +33,9 @@ export interface WatchOptions {
 /** The iterations throw a `FaultError`. */
 export interface Listings {
   /** The keys that have a value, in order. */
-  keys(prefix?: string): AsyncIterable<ListedKey>;
+  keys(prefix?: string, options?: ReadOptions): AsyncIterable<ListedKey>;
   /** Newest first. */
-  history(key: string): AsyncIterable<VersionInfo>;
+  history(key: string, options?: ReadOptions): AsyncIterable<VersionInfo>;
   /** The versions that the node stores from now on. It waits out a node that is down. */
   watch(prefix?: string, options?: WatchOptions): AsyncIterable<VersionInfo>;
   /** Pairs of different versions that one author has signed with the same dot. */
@@ -38,10 +44,30 @@ export interface Listings {
 
 type Page<T> = readonly [items: readonly T[], next: string | null];
 
+const quorumOf = ({ readQuorum }: ReadOptions) => (readQuorum === undefined ? {} : { quorum: String(readQuorum) });
+
 const given = (prefix: string | undefined, after: string | null) => ({
   ...(prefix && { prefix }),
   ...(after !== null && { after }),
 });
+
+/** The empty prefix is no key, and the node refuses any other text that is none. */
+function orItself(text: string): string[] {
+  const spellings = spellingsOf(text);
+  return spellings.length === 0 ? [text] : spellings;
+}
+
+async function* newestFirst(histories: readonly AsyncGenerator<VersionInfo>[]): AsyncGenerator<VersionInfo> {
+  const next: IteratorResult<VersionInfo>[] = [];
+  for (const history of histories) next.push(await history.next());
+  for (;;) {
+    const times = next.map(({ done, value }) => (done ? -1 : value.time));
+    const at = times.indexOf(Math.max(...times));
+    if (next[at]!.done) return;
+    yield next[at]!.value;
+    next[at] = await histories[at]!.next();
+  }
+}
 
 export function createListings(name: string, withNode: WithNode): Listings {
   async function* pages<T>(page: (node: ReplicaNode, after: string | null) => Promise<Page<T>>) {
@@ -54,29 +80,45 @@ export function createListings(name: string, withNode: WithNode): Listings {
     } while (after !== null);
   }
 
+  const keysWith = (prefix: string, options: ReadOptions): AsyncGenerator<ListedKey> =>
+    pages(async (node, after) => {
+      const { keys, next } = unwrap(
+        await node.rpc.call(
+          'private_listKeys',
+          { access: node.access, ...given(prefix, after), ...quorumOf(options) },
+          { longPollMs: QUORUM_WAIT_MS },
+        ),
+      );
+      return [
+        keys.map(({ key, versions }) => ({ key, versions: unwrap(readVersions(node, name, key, versions)) })),
+        next,
+      ];
+    });
+
+  const historyOf = (key: string, options: ReadOptions): AsyncGenerator<VersionInfo> =>
+    pages(async (node, after) => {
+      const { versions, next } = unwrap(
+        await node.rpc.call(
+          'private_getHistory',
+          { access: node.access, key, ...given('', after), ...quorumOf(options) },
+          { longPollMs: QUORUM_WAIT_MS },
+        ),
+      );
+      return [unwrap(readVersions(node, name, key, versions)), next];
+    });
+
   return {
-    keys: prefix =>
-      pages(async (node, after) => {
-        const { keys, next } = unwrap(
-          await node.rpc.call('private_listKeys', { access: node.access, ...given(prefix, after) }),
-        );
-        return [
-          keys.map(({ key, versions }) => ({ key, versions: unwrap(readVersions(node, name, key, versions)) })),
-          next,
-        ];
-      }),
-    history: key =>
-      pages(async (node, after) => {
-        const { versions, next } = unwrap(
-          await node.rpc.call('private_getHistory', { access: node.access, key, ...given('', after) }),
-        );
-        return [unwrap(readVersions(node, name, key, versions)), next];
-      }),
-    async *watch(prefix, { signal, onReady, onMissed } = {}) {
+    async *keys(prefix = '', options = {}) {
+      for (const spelling of orItself(prefix).sort(compareText)) yield* keysWith(spelling, options);
+    },
+    history: (key, options = {}) => newestFirst(orItself(key).map(spelling => historyOf(spelling, options))),
+    async *watch(prefix = '', { signal, onReady, onMissed } = {}) {
+      const prefixes = orItself(prefix);
+      const start = prefixes.length === 1 ? prefixes[0] : commonStart(prefix);
       let after: string | null = null;
       for (;;) {
         const got = await withNode(async node => {
-          const params = { access: node.access, timeoutMs: after === null ? 0 : WAIT_MS, ...given(prefix, after) };
+          const params = { access: node.access, timeoutMs: after === null ? 0 : WAIT_MS, ...given(start, after) };
           const waited = await node.rpc.call('private_waitForVersions', params, {
             longPollMs: WAIT_MS,
             ...(signal && { signal }),
@@ -89,7 +131,7 @@ export function createListings(name: string, withNode: WithNode): Listings {
         });
         if (!got.ok && after !== null && ['UNREACHABLE', 'BUSY', 'RATE_LIMITED', 'CANCELLED'].includes(got.error.code))
           await pause(RETRY_MS, signal);
-        else yield* unwrap(got);
+        else yield* unwrap(got).filter(({ key }) => prefixes.some(each => key.startsWith(each)));
       }
     },
     evidence: () =>

@@ -42,7 +42,7 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
     return err({
       code: 'NOT_A_REPLICA',
       message: `this node does not keep ${collection}: those of ${members.join(', ')} do`,
-      hint: 'give the address of one of those, preferably your own',
+      hint: 'give the address of one of those, preferably your own; if it is one, see quorate collection confirm',
     });
   const [nodeKey, nodeTime] = [parsePublicKey(node.key), Date.parse(node.now)];
   if (nodeKey === null) return err(badAnswer('no key'));

@@ -1,11 +1,12 @@
 /** Moves versions between two replicas. Whoever stores a version fetches it, and checks it. */
 import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
-import { type Codec, decode, encode } from '../../../ledger/types/codec.ts';
+import { encode } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
-import { AHEAD_MS_MAX, idOf, isBodyOf, isErasing, isSigned, type Version } from '../rules/version.ts';
+import { AHEAD_MS_MAX, idOf, isBodyOf, isErasing, isPurge, isSigned, type Version } from '../rules/version.ts';
 import { eraseKeys } from './erasure.ts';
 import { nodeAt } from './hash-tree.ts';
-import { IDS_MAX, ids as idList, type Question, sentVersion, treeNode } from './messages.ts';
+import { answerKept } from './leaving.ts';
+import { decodeFrame, IDS_MAX, ids as idList, type Question, sentVersion, treeNode } from './messages.ts';
 import { currentOf } from './queries.ts';
 import { ask, commit, type Peer, peersOf, type Replica, type Task, type Urgency } from './replica.ts';
 import { type Incoming, type Insertion, insert, partsOf, versionAt } from './store.ts';
@@ -28,11 +29,6 @@ export function* accept(replica: Replica, all: readonly Incoming[]): Task<Insert
   const results = yield* commit(draft => all.map(each => insert(draft, each, replica.now(), replica.memberBytesMax)));
   for (const [at, { id, version }] of all.entries()) if (results[at] === 'stored') replica.stored(id, version.header);
   return results;
-}
-
-export function decodeFrame<T>(codec: Codec<T>, frame: Bytes | undefined): T | null {
-  const decoded = frame && decode(codec, frame);
-  return decoded?.ok ? decoded.value : null;
 }
 
 function* versionsIn(frames: readonly Bytes[]): Generator<readonly [Version, Bytes | null], void> {
@@ -79,8 +75,8 @@ export function* offer({ store }: Replica, peer: Peer, collection: string, ids: 
 }
 
 export function* currentIds(replica: Replica, collection: string, key: string): Task<Hash[]> {
-  const { siblings, floor } = yield* currentOf(replica, collection, key);
-  return [...siblings.map(({ id }) => id), ...(floor ? [floor.id] : [])];
+  const { siblings, expired, floor } = yield* currentOf(replica, collection, key);
+  return [...siblings, ...expired, ...(floor ? [floor] : [])].map(({ id }) => id);
 }
 
 function* framesOf({ store }: Replica, collection: string, ids: readonly Hash[]): Generator<Bytes, void> {
@@ -96,8 +92,9 @@ function* framesOf({ store }: Replica, collection: string, ids: readonly Hash[])
   }
 }
 
-/** Returns the frames of the answer, which are read as they are taken. A node outside the collection gets none. */
+/** Returns the frames of the answer, which are read as they are taken. A node outside the collection gets no data. */
 export function* answer(replica: Replica, from: Peer['key'], question: Question): Task<Iterable<Bytes>> {
+  if (question.type === 'kept') return answerKept(replica, from, question);
   const { collection } = question;
   const peer = peersOf(replica, collection).find(({ key }) => key === from);
   if (peer === undefined) return [];
@@ -112,7 +109,7 @@ export function* answer(replica: Replica, from: Peer['key'], question: Question)
       const held = yield* fetch(replica, peer, collection, question.ids);
       // A purge is acknowledged only once it is done.
       const headers = held.flatMap(id => versions.get(replica.store, collection, id)?.version.header ?? []);
-      const purged = headers.filter(header => isErasing(header, replica.now()));
+      const purged = headers.filter(isPurge);
       yield* eraseKeys(
         replica,
         purged.map(({ key }) => [collection, key]),

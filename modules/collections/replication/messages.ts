@@ -1,18 +1,30 @@
 /** What replicas ask each other, and the frames of their answers. */
-import { bool, bytes, list, struct, type TypeOf, text, union } from '../../../ledger/types/codec.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
+import {
+  bool,
+  bytes,
+  type Codec,
+  decode,
+  list,
+  struct,
+  type TypeOf,
+  text,
+  union,
+} from '../../../ledger/types/codec.ts';
 import { hash } from '../../../ledger/types/ids.ts';
 import { collectionName as collection } from '../rules/collection.ts';
-import { keyText, version } from '../rules/version.ts';
+import { keyText, time, version } from '../rules/version.ts';
 import { DEPTH, LEAF_BYTES_MAX } from './hash-tree.ts';
 
 /** These fit into a request. */
 export const IDS_MAX = 100;
 export const PATHS_MAX = 64;
+export const KEPT_MAX = 16;
 
 export const ids = list(hash, IDS_MAX);
 
 export const question = union({
-  /** Answered with the {@link ids} of the siblings of a key, and of the version that has last erased it. */
+  /** Answered with the {@link ids} of the siblings of a key, of those that have expired, and of its last purge. */
   current: [1, struct({ collection, key: keyText })],
   /** Fetch these from me. Answered with {@link ids} of those that are now durable, or erased. */
   offer: [2, struct({ collection, ids })],
@@ -29,8 +41,15 @@ export const question = union({
       ),
     }),
   ],
+  /** Of a former member. Answered with the {@link ids} of those that the peer holds durably, or knows to be purged. */
+  kept: [5, struct({ collection, versions: list(struct({ id: hash, key: keyText, time }), KEPT_MAX) })],
 });
 export type Question = TypeOf<typeof question>;
 
 export const sentVersion = struct({ version, hasBody: bool });
 export const treeNode = bytes(LEAF_BYTES_MAX);
+
+export function decodeFrame<T>(codec: Codec<T>, frame: Bytes | undefined): T | null {
+  const decoded = frame && decode(codec, frame);
+  return decoded?.ok ? decoded.value : null;
+}

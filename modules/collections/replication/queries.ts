@@ -17,6 +17,8 @@ export interface Found extends Stored {
 export interface Current {
   /** As many as a context can name, newest first. A write that names them brings further ones to light. */
   readonly siblings: readonly Found[];
+  /** The newest that would be siblings if they had not expired. What they have superseded stays superseded. */
+  readonly expired: readonly Found[];
   readonly floor: Floor | null;
 }
 
@@ -26,26 +28,33 @@ const lookUp = ({ store }: Replica, collection: string, ids: readonly Hash[]): F
     return stored ? { ...stored, id } : [];
   });
 
-function* siblingsOf(replica: Replica, collection: string, key: string): Task<Found[]> {
-  const found: Found[] = [];
-  for (let after: string | null = null; ; ) {
+const byAge = (a: Found, b: Found): number => b.version.header.time - a.version.header.time || compareText(a.id, b.id);
+
+function* headsOf(replica: Replica, collection: string, key: string): Task<Current> {
+  const siblings: Found[] = [];
+  let expired: Found[] = [];
+  for (let after: string | null = null; siblings.length < CONTEXT_DOTS_MAX; ) {
     const page: Entries = yield* list(prefixOf('h', collection, key), after, PAGE);
     for (const [, value] of page) {
       const ids = decodeTrusted(heads.codec, value).ids.toSorted(compareText).slice(0, CONTEXT_DOTS_MAX);
-      found.push(...lookUp(replica, collection, ids).filter(({ hasBody }) => hasBody));
-      if (found.length >= CONTEXT_DOTS_MAX) return found.slice(0, CONTEXT_DOTS_MAX);
+      for (const found of lookUp(replica, collection, ids)) (found.hasBody ? siblings : expired).push(found);
+      if (siblings.length >= CONTEXT_DOTS_MAX) break;
     }
-    if (page.length < PAGE) return found;
+    expired = expired.sort(byAge).slice(0, CONTEXT_DOTS_MAX);
+    if (page.length < PAGE) break;
     after = page.at(-1)![0];
   }
+  const floor = floors.get(replica.store, collection, key);
+  return {
+    siblings: siblings.slice(0, CONTEXT_DOTS_MAX).sort(byAge),
+    expired: expired.filter(({ id }) => id !== floor?.id),
+    floor,
+  };
 }
 
 export function* currentOf(replica: Replica, collection: string, key: string): Task<Current> {
   yield* expire(replica);
-  const siblings = (yield* siblingsOf(replica, collection, key)).sort(
-    (a, b) => b.version.header.time - a.version.header.time || compareText(a.id, b.id),
-  );
-  return { siblings, floor: floors.get(replica.store, collection, key) };
+  return yield* headsOf(replica, collection, key);
 }
 
 export interface Page<T> {
@@ -73,7 +82,7 @@ export function* keysOf(
   const keys = [...new Set(page.map(([path]) => path.slice(table.length, path.indexOf('\0'))))];
   const items: Listed[] = [];
   for (const key of keys) {
-    const siblings = yield* siblingsOf(replica, collection, key);
+    const { siblings } = yield* headsOf(replica, collection, key);
     if (siblings.some(({ version }) => version.header.kind !== 'deletion')) items.push({ key, siblings });
   }
   return { items, next: page.length < limit ? null : keys.at(-1)! };

@@ -28,8 +28,10 @@ export interface Replica {
   member(): MemberId | null;
   /** By the ledger; empty if there is no such collection. */
   membersOf(collection: string): readonly MemberId[];
-  /** The connected nodes of all members. */
-  peers(): readonly Peer[];
+  /** Whether a member was in the collection, and is not any more. */
+  hasLeft(collection: string, member: MemberId): boolean;
+  /** The connected nodes of all members, without those that their member has not confirmed. */
+  peers(collection: string): readonly Peer[];
   /** The member of an account, if that key can or could sign for it alone. */
   memberOfSigner(account: Address, key: PublicKey): MemberId | null;
   /** A version has become durable. */
@@ -78,5 +80,7 @@ export const gather = (tasks: readonly Task<boolean>[], enough: number): Task<re
 /** The nodes with which this one may exchange a collection. */
 export function peersOf(replica: Replica, collection: string): Peer[] {
   const members = replica.membersOf(collection);
-  return members.includes(replica.member()!) ? replica.peers().filter(({ member }) => members.includes(member)) : [];
+  return members.includes(replica.member()!)
+    ? replica.peers(collection).filter(({ member }) => members.includes(member))
+    : [];
 }

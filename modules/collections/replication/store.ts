@@ -4,7 +4,7 @@ import type { ModuleState } from '../../../ledger/modules/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';
-import { dotOf, type Header, isErasing, type Version } from '../rules/version.ts';
+import { dotOf, type Header, isErasing, isPurge, type Version } from '../rules/version.ts';
 import { hasRoomFor, updateTree } from './hash-tree.ts';
 import {
   covered,
@@ -66,25 +66,28 @@ export function insert(draft: ModuleState, incoming: Incoming, now: Millis, byte
   const { id, version, payer } = incoming;
   const { header } = version;
   const { collection, key, time, erasesAt } = header;
-  const [floor, erases] = [floors.get(draft, collection, key), isErasing(header, now) || incoming.body === null];
+  const floor = floors.get(draft, collection, key);
+  const purges = isPurge(header);
+  const hasBody = incoming.body !== null && !isErasing(header, now);
   if (versionAt(draft, collection, id) !== null) return 'known';
-  if (erases ? !isAbove({ time, id }, floor) : time <= (floor?.time ?? -1)) return 'erased';
+  const isBelow = purges ? !isAbove({ time, id }, floor) : time <= (floor?.time ?? -1);
+  if (isBelow && floor!.id !== id) return 'erased';
   // It is erased, but not removed yet. It must not be counted twice.
   remove(draft, collection, id);
-  const cost = costOf(header, !erases);
+  const cost = costOf(header, hasBody);
   // A member that is full must be able to purge.
-  const isFull = (usage.get(draft, payer) ?? 0) + cost > (erases ? 2 : 1) * bytesMax;
+  const isFull = (usage.get(draft, payer) ?? 0) + cost > (purges ? 2 : 1) * bytesMax;
   if (isFull || !hasRoomFor(draft, collection, id)) return 'full';
   changeCount(usage, draft, payer, cost);
-  versions.set(draft, { version, payer, hasBody: !erases }, collection, id);
+  versions.set(draft, { version, payer, hasBody }, collection, id);
   updateTree(draft, collection, id, true);
   addToHistory(draft, id, version);
-  if (erases) raiseFloor(draft, id, header);
-  else {
+  if (purges) raiseFloor(draft, id, header);
+  else updateHeads(draft, id, header);
+  if (hasBody) {
     for (const [at, path] of partKeys(id, header).entries())
       draft.set(path, incoming.body!.subarray(at * STORED_PART_BYTES, (at + 1) * STORED_PART_BYTES));
     if (erasesAt !== null) expiries.set(draft, true, erasesAt, collection, id);
-    updateHeads(draft, id, header);
   }
   return 'stored';
 }
@@ -110,10 +113,10 @@ function updateHeads(draft: ModuleState, id: Hash, header: Header): void {
   const { writer, time } = dotOf(header);
   const own = heads.get(draft, collection, key, writer);
   if (time <= (covered.get(draft, collection, key, writer) ?? -1) || time < (own?.time ?? 0)) return;
-  heads.set(draft, { time, ids: own?.time === time ? [...own.ids, id] : [id] }, collection, key, writer);
+  heads.set(draft, { time, ids: own?.time === time ? [...new Set([...own.ids, id])] : [id] }, collection, key, writer);
 }
 
-export function raiseFloor(draft: ModuleState, id: Hash, { collection, key, time }: Header): void {
+function raiseFloor(draft: ModuleState, id: Hash, { collection, key, time }: Header): void {
   if (!isAbove({ time, id }, floors.get(draft, collection, key))) return;
   floors.set(draft, { time, id }, collection, key);
   unerased.set(draft, true, collection, key);
@@ -129,7 +132,7 @@ export function removeBody(draft: ModuleState, collection: string, id: Hash): vo
   versions.set(draft, { ...stored, hasBody: false }, collection, id);
 }
 
-/** For a version below the floor. What its context covers is below the floor too. */
+/** For a version below the floor, or of a collection that the node leaves. What its context covers stays covered. */
 export function remove(draft: ModuleState, collection: string, id: Hash): void {
   const stored = versions.get(draft, collection, id);
   if (stored === null) return;

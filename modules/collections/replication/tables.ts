@@ -1,4 +1,4 @@
-/** The entries of a replica's store. The first letter of a key is its table; `n` is the hash tree. */
+/** The entries of a replica's store. The first letter of a key is its table; `n` is the hash tree, `r` is the host's. */
 
 import { sha256Hex } from '#crypto';
 import { entry } from '../../../ledger/modules/entry.ts';
@@ -56,7 +56,7 @@ export const heads = entry(
   (collection: string, key: string, writer: string) => prefixOf('h', collection, key) + writer,
 );
 
-/** The latest version that has erased a key. All others up to its time are erased. */
+/** The latest purge of a key. All others up to its time are erased. */
 export interface Floor {
   readonly time: Millis;
   readonly id: Hash;
@@ -75,6 +75,15 @@ export const expiries = entry(
   bool,
   (at: Millis, collection: string, id: Hash) => `x${sortable(at)}/${collection}/${id}`,
 );
+
+/** Versions that have expired, and whose bodies may still be in the files. Behind the table is the prefix of those. */
+export const unshredded = entry(
+  bool,
+  (collection: string, key: string, id: Hash) => `s${partsPrefix(collection, key)}${id}`,
+);
+
+/** Collections of which a node has given up versions that may still be in the files. */
+export const leaving = entry(bool, (collection: string) => `l${collection}`);
 
 export const usage = entry(uint(), (member: MemberId) => `u${member}`);
 

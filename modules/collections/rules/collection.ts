@@ -38,6 +38,7 @@ export const collections = entry(
   (name: string) => `collections/collection/${name}`,
 );
 export const memberships = entry(bool, (member: MemberId, name: string) => `collections/member/${member}/${name}`);
+export const formerMembers = entry(bool, (name: string, member: MemberId) => `collections/former/${name}/${member}`);
 export const createdCounts = entry(uint(), (member: MemberId) => `collections/created/${member}`);
 
 /** The members that have consented to add or remove another, while the collection had this epoch. */

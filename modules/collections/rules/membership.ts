@@ -1,5 +1,6 @@
+import { CONFIRMATIONS_KEPT, founding, unconfirmed } from '../../../ledger/modules/members/confirmation.ts';
 import { members as memberRecords } from '../../../ledger/modules/members/member.ts';
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { type Context, done, operation, refuse } from '../../../ledger/modules/operation.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { bool, struct } from '../../../ledger/types/codec.ts';
 import { type MemberId, memberId } from '../../../ledger/types/ids.ts';
@@ -10,6 +11,7 @@ import {
   collections,
   consents,
   createdCounts,
+  formerMembers,
   MEMBERS_MAX,
   memberships,
   quorumSize,
@@ -18,20 +20,35 @@ import {
 /** The nodes of its members compare each collection again and again. */
 const CREATED_MAX = 256;
 
+/** An administrator can give a member without a validator a manager of its own choice. */
+const isUnconfirmed = ({ state, sender, rulesVersion }: Context): boolean =>
+  rulesVersion >= CONFIRMATIONS_KEPT && unconfirmed.get(state, sender.address) !== null;
+
+function setMembership({ state, emit, rulesVersion }: Context, name: string, member: MemberId, joins: boolean): void {
+  memberships.set(state, joins || null, member, name);
+  emit(joins ? 'collections.joined' : 'collections.left', { collection: name, member });
+  if (rulesVersion < CONFIRMATIONS_KEPT) return;
+  if (joins) founding.set(state, null, member);
+  else formerMembers.set(state, true, name, member);
+}
+
 export const create = operation({
   kind: 'collections.create',
   since: 6,
   schema: struct({ name: collectionName, ...collectionFields }),
   refusals: [
     'NOT_AUTHORISED', // no manager
+    'NOT_CONFIRMED',
     'NOT_IN_COLLECTION',
     'COLLECTION_EXISTS',
     'UNKNOWN_MEMBER',
     'QUORUM_TOO_LARGE',
     'TOO_MANY_COLLECTIONS',
   ],
-  apply({ state, sender, emit }, { name, members, writeQuorum, readQuorum }) {
+  apply(context, { name, members, writeQuorum, readQuorum }) {
+    const { state, sender } = context;
     if (!sender.roles.includes('manage')) return refuse('NOT_AUTHORISED', sender.address);
+    if (isUnconfirmed(context)) return refuse('NOT_CONFIRMED', sender.address);
     if (!members.includes(sender.member)) return refuse('NOT_IN_COLLECTION', sender.member);
     if (collections.get(state, name) !== null) return refuse('COLLECTION_EXISTS', name);
     const unknown = members.find(member => memberRecords.get(state, member) === null);
@@ -42,10 +59,7 @@ export const create = operation({
     if (created === CREATED_MAX) return refuse('TOO_MANY_COLLECTIONS', sender.member);
     createdCounts.set(state, created + 1, sender.member);
     collections.set(state, { members, writeQuorum, readQuorum, epoch: 0 }, name);
-    for (const member of members) {
-      memberships.set(state, true, member, name);
-      emit('collections.joined', { collection: name, member });
-    }
+    for (const member of members) setMembership(context, name, member, true);
     return done;
   },
 });
@@ -61,14 +75,17 @@ export const consent = operation({
   schema: struct({ name: collectionName, member: memberId, joins: bool }),
   refusals: [
     'NOT_AUTHORISED', // no manager
+    'NOT_CONFIRMED',
     'UNKNOWN_COLLECTION',
     'NOT_IN_COLLECTION', // the sender's member, or the one to remove
     'UNKNOWN_MEMBER',
     'ALREADY_IN_COLLECTION',
     'COLLECTION_SIZE',
   ],
-  apply({ state, sender, emit }, { name, member, joins }) {
+  apply(context, { name, member, joins }) {
+    const { state, sender, emit } = context;
     if (!sender.roles.includes('manage')) return refuse('NOT_AUTHORISED', sender.address);
+    if (isUnconfirmed(context)) return refuse('NOT_CONFIRMED', sender.address);
     const collection = collections.get(state, name);
     if (collection === null) return refuse('UNKNOWN_COLLECTION', name);
     const { members, epoch } = collection;
@@ -98,8 +115,7 @@ export const consent = operation({
     }
     const changed = joins ? [...members, member].sort(compareText) : members.filter(each => each !== member);
     collections.set(state, { ...collection, members: changed, epoch: epoch + 1 }, name);
-    memberships.set(state, joins || null, member, name);
-    emit(joins ? 'collections.joined' : 'collections.left', { collection: name, member });
+    setMembership(context, name, member, joins);
     return done;
   },
 });

@@ -1,6 +1,6 @@
 import { ledgerModule } from '../../../ledger/modules/module.ts';
 import { anchor } from './anchor.ts';
-import { anchors, consents, createdCounts, memberships, collections as records } from './collection.ts';
+import { anchors, consents, createdCounts, formerMembers, memberships, collections as records } from './collection.ts';
 import { consent, create } from './membership.ts';
 
 /** The members of private collections, and hashes of what is in them. */
@@ -11,6 +11,10 @@ export const collections = ledgerModule({
   state: {
     'collections/collection/<name>': { entry: records, text: 'A collection. `epoch` counts changes of its members.' },
     'collections/member/<member>/<name>': { entry: memberships, text: 'Index of the collections of a member.' },
+    'collections/former/<name>/<member>': {
+      entry: formerMembers,
+      text: 'Since version 7: the member has left the collection at some time.',
+    },
     'collections/created/<member>': { entry: createdCounts, text: 'How many collections a member has created.' },
     'collections/consent/<name>/<member>': {
       entry: consents,
@@ -29,6 +33,7 @@ export const collections = ledgerModule({
     UNKNOWN_COLLECTION: { text: 'there is no such collection', concerns: 'the name in the payload' },
     COLLECTION_EXISTS: { text: 'a collection has that name', concerns: 'the name in the payload' },
     NOT_IN_COLLECTION: { text: 'the member is not in the collection', concerns: 'that member' },
+    NOT_CONFIRMED: { text: 'the member has not confirmed the account as its own', concerns: "the sender's address" },
     ALREADY_IN_COLLECTION: { text: 'the member is in the collection already', concerns: 'that member' },
     COLLECTION_SIZE: { text: 'a collection has 1 to 32 members', concerns: 'the name in the payload' },
     QUORUM_TOO_LARGE: { text: 'the quorum is larger than the number of members', concerns: 'that quorum' },

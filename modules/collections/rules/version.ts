@@ -66,7 +66,7 @@ export interface Header {
   readonly time: Millis;
   /** What the author had read. */
   readonly context: readonly Dot[];
-  /** From then on, its body and all versions of the key that are not later are erased. 0 for a purge. */
+  /** From then on, its body is erased. 0 for a purge, which also erases all versions of the key that are not later. */
   readonly erasesAt: Millis | null;
   /** Of the body. */
   readonly size: number;
@@ -127,6 +127,8 @@ export const dotOf = ({ author, session, time }: Header): Dot => ({
 });
 
 export const isErasing = ({ erasesAt }: Header, now: Millis): boolean => erasesAt !== null && erasesAt <= now;
+
+export const isPurge = ({ erasesAt }: Header): boolean => erasesAt === 0;
 
 /** The context of a write that has read these versions: their own dots, and the latest of those that they have read. */
 export function contextOf(read: readonly Header[]): Dot[] {

@@ -1,10 +1,17 @@
+import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { sha256Hex } from '#crypto';
 import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
+import { openWallet } from '../../../../cli/wallet/store.ts';
 import { trustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
+import { fromUtf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { verifyVersionProof } from '../../../../modules/collections/client/index.ts';
+import { collectionClient, verifyVersionProof } from '../../../../modules/collections/client/index.ts';
+import { replicaNodes } from '../../../../modules/collections/client/replica-node.ts';
+import { sendVersion } from '../../../../modules/collections/client/versions.ts';
+import { SALT_BYTES, signVersion } from '../../../../modules/collections/rules/version.ts';
 import { expectRefusal, runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { runModuleExamples } from '../../../e2e/documented-code.ts';
 import { eventually } from '../../../support/wait-until.ts';
@@ -92,6 +99,65 @@ it('merges a document that two have edited, and erases a copy of one that was pu
   await quorate(...doc('set', 'late', 'yes', '--wallet', 'org1'));
   expect(await expectRefusal(line(...doc('sync', ...as('org1'))))).toBe('DOCUMENT_PURGED');
   expect(await expectRefusal(line(...doc('show', '--wallet', 'org1')))).toBe('NOT_FOUND');
+});
+
+it('takes all spellings of a key for one, and reaches those that are stored', async () => {
+  const { passphraseFile, directory, urls } = network;
+  const wallet = await openWallet(directory, 'org0', { passphraseFile });
+  const prices = collectionClient('prices', wallet, { urls });
+  /** As the library of an earlier release writes it. */
+  async function store(key: string, text: string): Promise<void> {
+    const body = Buffer.concat([randomBytes(SALT_BYTES), Buffer.from(text)]);
+    const own = { collection: 'prices', key, kind: 'value', author: wallet.address, session: randomBytes(8) } as const;
+    const header = {
+      ...own,
+      time: Date.now(),
+      context: [],
+      erasesAt: null,
+      size: body.length,
+      digest: sha256Hex(body),
+    };
+    const withNode = replicaNodes('prices', wallet, { urls });
+    unwrap(await withNode(node => sendVersion(node, signVersion(node.chainId, header, wallet.key), body)));
+  }
+  const keys = async (prefix: string) => (await Array.fromAsync(prices.keys(prefix))).map(({ key }) => key);
+  const texts = async (key: string) => unwrap(await prices.get(key)).versions.map(({ value }) => fromUtf8(value));
+  const [composed, decomposed, mixed] = ['J\u00fcrg/\u00e9', 'Ju\u0308rg/e\u0301', 'J\u00fcrg/e\u0301'];
+
+  unwrap(await prices.put('Zoe\u0308', 'new'));
+  expect([await keys('Zoe\u0308'), await texts('Zo\u00eb')]).toEqual([['Zo\u00eb'], ['new']]);
+
+  await store(decomposed, 'stored');
+  expect(await texts(composed)).toEqual(['stored']);
+  unwrap(await prices.put(composed, 'updated'));
+  expect([await keys('J\u00fc'), await texts(decomposed)]).toEqual([[decomposed], ['updated']]);
+
+  await store(composed, 'twin');
+  expect(await texts(decomposed)).toEqual(['twin', 'updated']);
+  unwrap(await prices.put(decomposed, 'resolved', { context: unwrap(await prices.get(composed)).context }));
+  expect([await keys('J'), await texts(decomposed)]).toEqual([[composed], ['resolved']]);
+  expect(await Array.fromAsync(prices.history(composed))).toHaveLength(5);
+
+  await store(mixed, 'in part');
+  unwrap(await prices.purge(composed));
+  const left = await Array.fromAsync(prices.history(mixed));
+  expect([await keys('J'), left.map(({ erasesAt }) => erasesAt)]).toEqual([[], [0, 0, 0]]);
+});
+
+it('serves an account that an administrator has added to a member only once that has confirmed it', async () => {
+  const { publicKey, address } = await quorate('wallet', 'create', 'guest', ...as('org0').slice(2));
+  await quorate('members', 'add-account', 'org1', '--key', publicKey, '--roles', 'submit', ...as('org0'));
+  const listing = ['collection', 'keys', 'prices', ...as('guest')];
+  expect((await runCommand(line(...listing))).stderr).toContain(`quorate collection confirm ${address}`);
+  expect((await runCommand(line('collection', 'confirm', address, ...as('org0')))).code).toBe(2);
+  await quorate('collection', 'confirm', address, ...as('org1'));
+  expect(await quorate(...listing)).toHaveProperty('keys');
+
+  // The only node of a validator can be confirmed too.
+  const { nodes } = await quorate('members', 'nodes');
+  const { nodeKey } = nodes.find(({ member }: { member: string }) => member === 'org1');
+  await quorate('collection', 'confirm', nodeKey, ...as('org1'));
+  expect(await quorate('members', 'nodes')).toEqual({ nodes });
 });
 
 it('runs the examples of the README', () => {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
@@ -102,7 +102,12 @@ it('works without a quorum of the ledger, keeps conflicts, and catches up', asyn
   expect(await first.put('k', 'none')).toMatchObject({
     error: { code: 'TOO_FEW_REPLICAS', message: expect.stringMatching(/^1 of the 2/) },
   });
+  expect(await first.put('k', 'none', { context: '0000' })).toMatchObject({
+    error: { code: 'TOO_FEW_REPLICAS', hint: expect.stringMatching(/^nothing was written/) },
+  });
   unwrap(await first.put('k', 'left', { writeQuorum: 'one' }));
+  await expect(Array.fromAsync(first.keys())).rejects.toMatchObject({ code: 'TOO_FEW_REPLICAS' });
+  expect(await Array.fromAsync(first.keys('', { readQuorum: 'one' }))).toHaveLength(1);
   await kill(node0);
   await start(node1, 'live');
   unwrap(await second.put('k', 'right', { writeQuorum: 'one' }));
@@ -120,17 +125,38 @@ it('works without a quorum of the ledger, keeps conflicts, and catches up', asyn
   const third = clientOf(2);
   await hasArrived(third, 'k');
 
-  // A removed member gets nothing new.
+  // A removed member erases what it has, and gets nothing new.
+  const known = newMarker();
+  unwrap(await first.put('old', known, { writeQuorum: 'all' }));
+  expect(filesWith(node1.home, known)).not.toEqual([]);
   for (const member of [0, 2]) await send(member, change('org1', false));
   const marker = newMarker();
   expect(unwrap(await first.put('new', marker, { writeQuorum: 'all' })).members).toEqual(['org0', 'org2']);
   expect(codeOf(await clientOf(1, 0).get('k'))).toBe('ACCESS_REFUSED');
+  await eventually('it has erased the value', () => filesWith(node1.home, known).length === 0);
 
-  // A backup has the collection.
-  const [backup, restored] = [join(temporaryDirectory(), 'backup'), join(temporaryDirectory(), 'home')];
+  // A backup has the collection, for the key of its node only.
+  const scratch = temporaryDirectory();
+  const backup = join(scratch, 'backup');
   (await runCommand(['node', 'backup', '--home', node2.home, '--out', backup, '--json'])).json();
-  (await runCommand(['node', 'restore', backup, '--home', restored, '--json'])).json();
-  expect(filesWith(restored, marker)).toHaveLength(1);
+  expect(filesWith(scratch, marker)).toEqual([]);
+  async function restore(home: string, keysOf?: TestNode): Promise<string> {
+    if (keysOf) cpSync(join(keysOf.home, 'keys'), join(home, 'keys'), { recursive: true });
+    const restored = await runCommand(['node', 'restore', backup, '--home', home, '--json']);
+    return `${restored.json<{ collections: string }>().collections} ${filesWith(home, marker).length > 0}`;
+  }
+  expect(await restore(join(scratch, 'other'), node3)).toBe('withheld false');
+  expect(await restore(join(scratch, 'own'), node2)).toBe('restored true');
+  expect(await restore(join(scratch, 'later'))).toBe('sealed false');
+  // The keys can also come after the restore.
+  await stopNode(node2.home);
+  const sealed = readdirSync(join(scratch, 'later', 'data')).find(name => name.startsWith('sealed-'))!;
+  rmSync(join(node2.home, 'data', 'module-collections'), { recursive: true });
+  cpSync(join(scratch, 'later', 'data', sealed), join(node2.home, 'data', sealed), { recursive: true });
+  await stopNode(node0.home);
+  await start(node2, 'live');
+  expect(await textsOf(third, 'new', 'one')).toEqual([marker]);
+  await start(node0);
 
   // A wiped node gets all versions, also those of a key that was replaced since.
   await send(0, operationOf(rotateKeys, { holders: { threshold: 1, keys: [publicKeyOf(newKey())] } }));
@@ -139,6 +165,9 @@ it('works without a quorum of the ledger, keeps conflicts, and catches up', asyn
   rmSync(join(node2.home, 'data', 'module-collections'), { recursive: true });
   await start(node2);
   await hasArrived(third, 'new');
-  await eventually('the history is back', async () => (await Array.fromAsync(third.history('k'))).length === 3);
+  await eventually(
+    'the history is back',
+    async () => (await Array.fromAsync(third.history('k', { readQuorum: 'one' }))).length === 3,
+  );
   expect(filesWith(node1.home, marker)).toEqual([]);
 });

@@ -1,6 +1,10 @@
 import { expect, it } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
-import { check } from '../../../../modules/collections/replication/exchange.ts';
+import type { Hash } from '../../../../ledger/types/ids.ts';
+import { compareOnce } from '../../../../modules/collections/replication/anti-entropy.ts';
+import { eraseDue } from '../../../../modules/collections/replication/erasure.ts';
+import { answer, check } from '../../../../modules/collections/replication/exchange.ts';
+import { leave } from '../../../../modules/collections/replication/leaving.ts';
 import {
   currentOf,
   historyOf,
@@ -8,7 +12,7 @@ import {
   type Listed,
   type Page,
 } from '../../../../modules/collections/replication/queries.ts';
-import { read, SIBLINGS_MAX, write } from '../../../../modules/collections/replication/quorum.ts';
+import { read, readAll, SIBLINGS_MAX, write } from '../../../../modules/collections/replication/quorum.ts';
 import { CONTEXT_DOTS_MAX, contextOf, type Header } from '../../../../modules/collections/rules/version.ts';
 import { sized } from '../../../support/long.ts';
 import { type Counts, runTrial } from './trial.ts';
@@ -82,6 +86,17 @@ it('repairs a stale replica that a read has asked', () => {
   expect(current(other)).toEqual(current());
 });
 
+it('takes all that a quorum has before it lists', () => {
+  const { world, other, current, put } = quietWorld();
+  other.side = 1;
+  put();
+  world.runFor(1_000);
+  expect(world.finish(other, readAll(other.replica, NAME, 2))).toEqual(['org1']);
+  other.side = 0;
+  expect(world.finish(other, readAll(other.replica, NAME, 2))).toEqual(['org1', 'org0']);
+  expect(current(other)).toEqual(current());
+});
+
 it('lists each key once, in pages', () => {
   const { world, node, put } = quietWorld();
   for (const key of ['a', 'a', 'a', 'a/b', 'ab', 'b']) put({ key });
@@ -93,4 +108,77 @@ it('lists each key once, in pages', () => {
     after = page.next;
   }
   expect(keys).toEqual(['a', 'a/b', 'ab']);
+});
+
+it('ends only its own version with a time to live', () => {
+  const { world, node, current, put } = quietWorld();
+  put();
+  const context = contextOf(current());
+  put({ context });
+  const lasting = current();
+  put({ context, erasesAt: world.now + 1_000 });
+  expect(current()).toHaveLength(2);
+  world.runFor(2_000);
+  expect(current()).toEqual(lasting);
+  const { items } = world.finish(node, historyOf(node.replica, NAME, 'k', null, 100));
+  expect(items.map(({ hasBody }) => hasBody)).toEqual([false, true, true]);
+});
+
+it('does not show again what an expired version has replaced, also at a replica that has missed it', () => {
+  const { world, other, current, put } = quietWorld();
+  put();
+  world.runFor(1_000);
+  other.side = 1;
+  put({ context: contextOf(current()), erasesAt: world.now + 1_000 });
+  world.runFor(2_000);
+  other.side = 0;
+  expect(current(other)).toHaveLength(1);
+  expect(world.finish(other, read(other.replica, NAME, 'k', 2))).toMatchObject({ siblings: [] });
+});
+
+it('refuses an update of what was purged', () => {
+  const { current, put } = quietWorld();
+  put();
+  const context = contextOf(current());
+  put({ context, erasesAt: 0 }, utf8(''));
+  expect([put({ context }), put()]).toEqual(['erased', ['org0']]);
+});
+
+it('erases the copy of a member that has left, but never the last one', () => {
+  const { world, node, other, current, put } = quietWorld();
+  const bodies = (): number => [...node.disk.keys()].filter(path => path[0] === 'b').length;
+  const round = (): void => world.finish(node, leave(node.replica, NAME));
+  put({ key: 'shared' });
+  put({ key: 'purged later' });
+  world.runFor(1_000);
+  other.side = 1;
+  put();
+  world.runFor(1_000);
+  round();
+  world.former.add(node.member);
+  round();
+  expect(bodies()).toBe(3);
+
+  other.side = 0;
+  const purge = world.sign(other, { key: 'purged later', time: world.now, session: new Uint8Array(8), erasesAt: 0 });
+  world.finish(other, write(other.replica, check(other.replica, purge.version, purge.body)!, 1));
+  round();
+  expect([bodies(), current().length]).toEqual([1, 1]);
+
+  // It comes back to hand over the rest, and catches up.
+  world.former.clear();
+  for (const each of [other, node]) world.finish(each, compareOnce(each.replica, NAME));
+  expect([bodies(), current(other).length]).toEqual([2, 1]);
+  world.former.add(node.member);
+  round();
+  world.finish(node, eraseDue(node.replica));
+  expect([...node.disk.keys()]).toEqual([]);
+});
+
+it('tells only a former member which versions it keeps', () => {
+  const { world, node, put } = quietWorld();
+  put({ erasesAt: 0 }, utf8(''));
+  const versions = [{ id: '0'.repeat(64) as Hash, key: 'k', time: 0 }];
+  const asked = answer(node.replica, world.outsider.key, { type: 'kept', collection: NAME, versions });
+  expect(world.finish(node, asked)).toEqual([]);
 });

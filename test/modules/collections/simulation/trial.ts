@@ -9,7 +9,14 @@ import { type Current, currentOf } from '../../../../modules/collections/replica
 import { read, write } from '../../../../modules/collections/replication/quorum.ts';
 import { partsOf } from '../../../../modules/collections/replication/store.ts';
 import { floors, usage, versions } from '../../../../modules/collections/replication/tables.ts';
-import { contextOf, dotOf, type Header, idOf, signVersion } from '../../../../modules/collections/rules/version.ts';
+import {
+  contextOf,
+  dotOf,
+  type Header,
+  idOf,
+  isPurge,
+  signVersion,
+} from '../../../../modules/collections/rules/version.ts';
 import { CHAIN_ID, NAME, type Signed, type SimulatedNode, World } from './world.ts';
 
 const KEYS = ['a', 'a/b', 'c'];
@@ -94,18 +101,18 @@ export function runTrial(seed: number, counts: Counts = new Map()): void {
   const holds = ({ replica: { store } }: SimulatedNode, { id, version: { header } }: Signed): boolean =>
     versions.get(store, NAME, id) !== null || (floors.get(store, NAME, header.key)?.time ?? 0) >= header.time;
 
-  function isShown({ siblings, floor }: Current, { id, version: { header } }: Signed): boolean {
+  function isShown({ siblings, expired, floor }: Current, { id, version: { header } }: Signed): boolean {
     const successors = new Set([id]);
     for (const known of successors)
       for (const [other, { version }] of world.signed)
         if (covers(version.header, headerOf(known))) successors.add(other);
-    return (floor?.time ?? 0) >= header.time || siblings.some(sibling => successors.has(sibling.id));
+    return (floor?.time ?? 0) >= header.time || [...siblings, ...expired].some(head => successors.has(head.id));
   }
 
   function startClient(author: SimulatedNode, session: Bytes): void {
     let lastTime = 0;
     function put(node: SimulatedNode, key: string, seen: Current | null): void {
-      const context = contextOf(seen?.siblings.map(({ version }) => version.header) ?? []);
+      const context = contextOf(seen ? [...seen.siblings, ...seen.expired].map(({ version }) => version.header) : []);
       lastTime = 1 + Math.max(node.replica.now(), lastTime, seen?.floor?.time ?? 0, ...context.map(dot => dot.time));
       const kind = world.below(16);
       const erasesAt = kind === 0 ? 0 : kind === 1 ? lastTime + world.below(3_000) : null;
@@ -183,17 +190,15 @@ export function runTrial(seed: number, counts: Counts = new Map()): void {
     );
     for (const key of KEYS) {
       const all = stored.filter(id => headerOf(id).key === key);
-      const erasedUntil = Math.max(
-        0,
-        ...all.map(headerOf).flatMap(header => (header.erasesAt === null ? [] : header.time)),
-      );
-      const live = all.filter(id => headerOf(id).time > erasedUntil);
+      const erasedUntil = Math.max(0, ...all.map(headerOf).flatMap(header => (isPurge(header) ? header.time : [])));
+      const later = all.filter(id => headerOf(id).time > erasedUntil);
+      const live = later.filter(id => headerOf(id).erasesAt === null);
       insist(
-        all.length - live.length === Math.sign(erasedUntil) &&
+        all.length - later.length === Math.sign(erasedUntil) &&
           all.every(id => bodies.includes(id) === live.includes(id)),
         'a purge has left a version',
       );
-      const expected = live.filter(id => !live.some(other => covers(headerOf(other), headerOf(id))));
+      const expected = live.filter(id => !later.some(other => covers(headerOf(other), headerOf(id))));
       const { siblings } = world.finish(node, currentOf(node.replica, NAME, key));
       insist(
         siblings
@@ -211,7 +216,7 @@ export function runTrial(seed: number, counts: Counts = new Map()): void {
     // A purge that erased it can itself be lost with the disks that had it.
     const wasErased = [...world.signed.values()].some(
       ({ version: { header } }) =>
-        header.key === each.version.header.key && header.erasesAt !== null && header.time >= each.version.header.time,
+        header.key === each.version.header.key && isPurge(header) && header.time >= each.version.header.time,
     );
     insist(holds(first, each) || (losesDisks && wasErased), 'an acknowledged write is lost');
   }

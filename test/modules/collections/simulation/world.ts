@@ -58,6 +58,8 @@ export class World {
   /** Of a member that is not in the collection. */
   readonly outsider: SimulatedNode;
   readonly signed = new Map<Hash, Signed>();
+  /** The members that have left the collection. */
+  readonly former = new Set<MemberId>();
   now = START;
   lossPercent = 0;
   #events: { readonly at: number; readonly run: () => void }[] = [];
@@ -75,7 +77,11 @@ export class World {
         random: bound => this.below(bound),
         member: () => identity.member,
         // The outsider takes itself for a member, and asks like one.
-        membersOf: () => (members.includes(identity.member) ? members : [...members, identity.member]),
+        membersOf: () =>
+          members.includes(identity.member)
+            ? members.filter(member => !this.former.has(member))
+            : [...members, identity.member],
+        hasLeft: (_, member) => this.former.has(member),
         peers: () => all.filter(other => other !== node),
         memberOfSigner: (account, key) =>
           IDENTITIES.find(each => each.account === account && each.key === key)?.member ?? null,
