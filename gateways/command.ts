@@ -1,5 +1,5 @@
 /** `quorate gateway`: etcd and ZooKeeper. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { withListenOptions } from '../cli/auth/listen-options.ts';
 import { contextOf } from '../cli/context.ts';
 import { usageError } from '../cli/fault.ts';
@@ -21,6 +21,22 @@ async function loadZooKeeper(): Promise<Serve> {
   return serveZooKeeper;
 }
 
+function parseClientUrl(text: string): string {
+  if (/^https?:\/\/[^/@\s]+:\d+$/.test(text) && URL.canParse(text)) return text;
+  throw usageError(`${text} is no URL of a gateway`, 'write it like https://etcd-1.example.com:2379');
+}
+
+const OWN_OPTIONS = {
+  etcd: new Option(
+    '--advertise-client-url <url>',
+    "where clients of this member's other gateways reach this one; every member can read it",
+  ).argParser(parseClientUrl),
+  zookeeper: new Option(
+    '--allow-public-acls',
+    'take ACLs that limit reading or have digests, although every member can read the data and the digests',
+  ),
+};
+
 const GATEWAYS = [
   { protocol: 'etcd', of: "etcd's v3 API", port: 2379, revisions: 100_000, load: loadEtcd },
   { protocol: 'zookeeper', of: 'ZooKeeper', port: 2181, revisions: 1_000, load: loadZooKeeper },
@@ -39,7 +55,7 @@ function register(program: Command): void {
       .command(protocol)
       .description(`serve a namespace to clients of ${of}, until Ctrl-C`)
       .requiredOption('--wallet <name>', 'an account that signs for all clients')
-      .requiredOption('--namespace <name>', 'created at its first use, with --writers and --readers', parseNamespace);
+      .requiredOption('--namespace <name>', 'created at its first use, with --writers', parseNamespace);
     withAccessOptions(gateway)
       .option('--port <number>', 'the port to listen on; 0 picks a free one', integer(0, 65_535), port)
       .option('--host <address>', 'the address to listen on; other machines need --trusted-ca-file', '127.0.0.1');
@@ -51,6 +67,7 @@ function register(program: Command): void {
         parseLockDelay,
       )
       .option('--keep-revisions <count>', 'compact older history', integer(1, 1_000_000_000), revisions)
+      .addOption(OWN_OPTIONS[protocol])
       .option(...PASSPHRASE_OPTION)
       .addHelpText('after', `\nExample:\n  quorate gateway ${protocol} --wallet org0 --namespace ${protocol}-apps`)
       .action(async (options: GatewayOptions, command: Command) => {

@@ -156,6 +156,7 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["UNKNOWN_NAMESPACE","there is no such namespace"],
   ["NAMESPACE_EXISTS","a namespace has that name"],
   ["TOO_MANY_NAMESPACES","the member has created 64 namespaces"],
+  ["READING_IS_PUBLIC","every member can read a namespace, so its readers cannot be limited"],
   ["NOT_A_WRITER","the member may not write to the namespace"],
   ["OTHER_PROTOCOL","the namespace is for another protocol"],
   ["LOCK_NOT_HELD","the member does not hold the lock under that sequencer"],

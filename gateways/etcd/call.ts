@@ -9,6 +9,8 @@ export interface Call {
 
 export interface Stream<Request> extends Call {
   readonly requests: AsyncIterable<Request>;
+  /** Whether the client has asked to be told if there is no leader. */
+  readonly needsLeader: boolean;
   send(response: object): void;
   /** Null if the client reads what is sent. Otherwise it resolves once that has caught up. */
   drained(): Promise<unknown> | null;

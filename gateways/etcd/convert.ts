@@ -6,11 +6,8 @@ import type { KeyRecord, LeaseId, Revision } from '../../modules/coordination/ru
 import type { Namespace } from '../namespace/namespace.ts';
 import type { Keys } from './schema.ts';
 
-/** Each gateway is a cluster of one. */
-export const MEMBER_ID = 1;
-export const TERM = 1;
-
-export const headerAt = (revision: Revision) => ({ cluster_id: 1, member_id: MEMBER_ID, revision, raft_term: TERM });
+/** methods.ts adds the other fields to the header of a whole response. */
+export const headerAt = (revision: Revision) => ({ revision });
 
 export const headerOf = ({ replica }: Namespace): ReturnType<typeof headerAt> => headerAt(replica.head.revision);
 

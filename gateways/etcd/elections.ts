@@ -1,7 +1,7 @@
 /** The services Lock and Election. They use the keys of the recipes in etcd's own client, so the two can be mixed. */
 import { once } from 'node:events';
 import { status } from '@grpc/grpc-js';
-import { type Bytes, concatBytes, EMPTY, utf8 } from '../../ledger/types/bytes.ts';
+import { type Bytes, concatBytes, EMPTY, equalBytes, utf8 } from '../../ledger/types/bytes.ts';
 import { prefixRange, recordsIn } from '../../modules/coordination/rules/draft.ts';
 import type { KeyRecord } from '../../modules/coordination/rules/records.ts';
 import type { Backend } from '../namespace/gateway.ts';
@@ -9,9 +9,9 @@ import type { Namespace } from '../namespace/namespace.ts';
 import type { Call, Stream } from './call.ts';
 import { headerOf, keyValueOf, leaseIdOf } from './convert.ts';
 import { EtcdError } from './errors.ts';
-import { transact } from './kv.ts';
+import { type TxnResponse, transact } from './kv.ts';
 import { grantLease } from './leases.ts';
-import type { Step } from './schema.ts';
+import type { Step, TxnRequest } from './schema.ts';
 
 /** In seconds, for a request that names no lease. */
 const DEFAULT_TTL = '60';
@@ -20,7 +20,8 @@ const [EQUAL, CREATE] = [0, 1];
 interface Campaign {
   readonly name: Bytes;
   readonly lease: string;
-  readonly value: Bytes;
+  /** Null for a lock. */
+  readonly value: Bytes | null;
 }
 
 interface LeaderKey {
@@ -41,9 +42,15 @@ const folderOf = (name: Bytes): Bytes => concatBytes(name, utf8('/'));
 const queueOf = ({ replica }: Namespace, name: Bytes): KeyRecord[] =>
   recordsIn(replica.at(), prefixRange(folderOf(name))).sort((a, b) => a.created - b.created);
 
+/** In etcd these services are clients of KV, and pass its errors on without their codes. Trouble keeps its code. */
+const run = (namespace: Namespace, request: TxnRequest): Promise<TxnResponse> =>
+  transact(namespace, request).catch(error =>
+    Promise.reject(error instanceof EtcdError ? failure(error.message) : error),
+  );
+
 /** Runs a step if a key was created at this revision; at 0 if it does not exist. */
 const ifCreated = (namespace: Namespace, key: Bytes, revision: string, step: Step) =>
-  transact(namespace, {
+  run(namespace, {
     compare: [{ key, range_end: EMPTY, result: EQUAL, target: CREATE, create_revision: revision }],
     success: [step],
     failure: [],
@@ -56,7 +63,11 @@ export async function campaign(backend: Backend, { name, value, lease: given }: 
   const { namespace } = backend;
   const lease = given === '0' ? (await grantLease(backend, { ID: '0', TTL: DEFAULT_TTL })).ID : given;
   const key = concatBytes(folderOf(name), utf8(BigInt(lease).toString(16)));
-  await transact(namespace, { compare: [], success: [{ request_put: { key, value, lease } }], failure: [] });
+  // Whoever is in the queue already keeps its place.
+  const joined = await ifCreated(namespace, key, '0', { request_put: { key, value: value ?? EMPTY, lease } });
+  const own = namespace.replica.at().get(key);
+  if (!joined.succeeded && own !== null && value !== null && !equalBytes(own.value, value))
+    await proclaim(namespace, { leader: { key, rev: String(own.created), lease }, value });
   const createdOf = (of: Bytes): number | undefined => namespace.replica.at().get(of)?.created;
   const rev = createdOf(key) ?? 0;
   try {
@@ -66,7 +77,7 @@ export async function campaign(backend: Backend, { name, value, lease: given }: 
       if (createdOf(key) !== rev || backend.keeper.lease(leaseIdOf(lease)!) === null)
         throw failure('mutex: session is expired');
       const ahead = queueOf(namespace, name).findLast(({ created }) => created < rev);
-      if (ahead === undefined) return { header: headerOf(namespace), key, leader: { name, key, rev, lease } };
+      if (ahead === undefined) return { header: joined.header, key, leader: { name, key, rev, lease } };
       while (createdOf(ahead.key) === ahead.created && createdOf(key) === rev)
         await once(namespace.follower, 'update', { signal });
     }
@@ -76,8 +87,14 @@ export async function campaign(backend: Backend, { name, value, lease: given }: 
   }
 }
 
+/** Its header has the revision at which the lock was taken, which clients use as a fencing token. */
+export async function lock(backend: Backend, request: Campaign, call: Call): Promise<object> {
+  const { key } = await campaign(backend, { ...request, value: null }, call);
+  return { header: headerOf(backend.namespace), key };
+}
+
 export const unlock = (namespace: Namespace, { key }: { readonly key: Bytes }): Promise<object> =>
-  transact(namespace, { compare: [], success: [deletionOf(key)], failure: [] });
+  run(namespace, { compare: [], success: [deletionOf(key)], failure: [] });
 
 function leaderIn({ leader }: Proclamation): LeaderKey {
   if (leader === null) throw failure('"leader" field must be provided');

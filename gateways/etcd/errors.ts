@@ -14,6 +14,7 @@ export class EtcdError extends Error {
 
 const DENIED = [status.PERMISSION_DENIED, 'permission denied'] as const;
 const TOO_MANY = [status.RESOURCE_EXHAUSTED, 'too many requests'] as const;
+const NO_LEADER = [status.UNAVAILABLE, 'no leader'] as const;
 
 /** Also by the codes of declined requests, and of faults. */
 const ERRORS = {
@@ -31,13 +32,15 @@ const ERRORS = {
   NAMESPACE_FULL: [status.RESOURCE_EXHAUSTED, 'mvcc: database space exceeded'],
   NO_LEASE: [status.NOT_FOUND, 'requested lease not found'],
   LEASE_EXISTS: [status.FAILED_PRECONDITION, 'lease already exists'],
+  AUTH_NOT_ENABLED: [status.FAILED_PRECONDITION, 'authentication is not enabled'],
   KEY_LEASED: DENIED,
   LEASE_OF_OTHER: DENIED,
   NOT_A_WRITER: DENIED,
   NOT_AUTHORISED: DENIED,
   BUSY: TOO_MANY,
   RATE_LIMITED: TOO_MANY,
-  NO_READ_QUORUM: [status.UNAVAILABLE, 'no leader'],
+  NO_READ_QUORUM: NO_LEADER,
+  NOT_CURRENT: NO_LEADER,
   OUTCOME_UNKNOWN: [status.UNAVAILABLE, 'request timed out'],
 } as const;
 

@@ -3,9 +3,8 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import grpc from '@grpc/grpc-js';
-import type { Namespace } from '../namespace/namespace.ts';
 import type { Call, Method } from './call.ts';
-import { type EtcdError, etcdError } from './errors.ts';
+import type { EtcdError } from './errors.ts';
 import { decodeRequest, messageType } from './schema.ts';
 
 /** As etcd's default. The ledger takes less. */
@@ -35,7 +34,6 @@ class CallOfGrpc implements Call {
 }
 
 export function grpcServer(
-  { follower }: Namespace,
   methods: readonly Method[],
   explain: (error: unknown) => EtcdError,
 ): (socket: Socket) => void {
@@ -63,14 +61,6 @@ export function grpcServer(
     }
     const handle: grpc.handleBidiStreamingCall<never, object> = call => {
       const { authority, signal } = new CallOfGrpc(call);
-      // A client can ask for this, to move on to another gateway.
-      const endIfCutOff = (): void =>
-        void (follower.trouble && call.emit('error', statusOf(etcdError('NO_READ_QUORUM'))));
-      if (call.metadata.get('hasleader')[0] === 'true') {
-        follower.on('trouble', endIfCutOff);
-        signal.addEventListener('abort', () => follower.off('trouble', endIfCutOff));
-        endIfCutOff();
-      }
       let draining: Promise<unknown> | null = null;
       function drained(): Promise<unknown> | null {
         if (!call.writableNeedDrain) return null;
@@ -87,6 +77,7 @@ export function grpcServer(
           authority,
           signal,
           requests: call.iterator({ destroyOnReturn: false }) as AsyncIterable<never>,
+          needsLeader: call.metadata.get('hasleader')[0] === 'true',
           send,
           drained,
         })

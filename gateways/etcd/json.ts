@@ -26,6 +26,9 @@ const HTTP_STATUSES: Partial<Record<status, number>> = {
 const invalid = (text: string): EtcdError => new EtcdError(status.INVALID_ARGUMENT, text);
 const camelCase = (name: string): string => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
 
+const isInt64 = (text: string): boolean =>
+  /^-?\d{1,19}$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
+
 /** The library would make something of any value: a key that is no base64 must not become another key. */
 function checkedValue({ name, type, resolvedType }: protobuf.Field, value: unknown): unknown {
   if (resolvedType instanceof protobuf.Type) return checkedFields(resolvedType, value);
@@ -34,7 +37,7 @@ function checkedValue({ name, type, resolvedType }: protobuf.Field, value: unkno
   } else if (type === 'bytes') {
     if (typeof value === 'string' && /^[\w+/-]*={0,2}$/.test(value) && value.length % 4 !== 1)
       return Buffer.from(value, 'base64');
-  } else if (type === 'bool' ? typeof value === 'boolean' : /^-?\d{1,19}$/.test(String(value))) return value;
+  } else if (type === 'bool' ? typeof value === 'boolean' : isInt64(String(value))) return value;
   throw invalid(`${name} must be ${type === 'bytes' ? 'in base64' : `of the type ${type}`}`);
 }
 
@@ -103,6 +106,7 @@ async function call(method: Method, request: IncomingMessage, response: ServerRe
   await method.stream({
     authority,
     signal,
+    needsLeader: request.headers['grpc-metadata-hasleader'] === 'true',
     requests: (async function* () {
       yield* parsed;
     })(),

@@ -1,17 +1,21 @@
 /** What is served, and what is not. */
+import { once } from 'node:events';
 import { status } from '@grpc/grpc-js';
 import { QUOTA_BYTES } from '../../modules/coordination/rules/store.ts';
+import type { Follower } from '../namespace/follower.ts';
 import type { Backend } from '../namespace/gateway.ts';
 import type { Call, Method, Stream } from './call.ts';
-import { headerOf, MEMBER_ID, TERM } from './convert.ts';
-import { campaign, leader, observe, proclaim, resign, unlock } from './elections.ts';
-import { EtcdError } from './errors.ts';
+import { headerOf } from './convert.ts';
+import { campaign, leader, lock, observe, proclaim, resign, unlock } from './elections.ts';
+import { EtcdError, etcdError } from './errors.ts';
 import { compactTo, range, single, transact } from './kv.ts';
 import { grantLease, keepLeasesAlive, listLeases, revokeLease, timeToLive } from './leases.ts';
+import type { Cluster } from './members.ts';
 import { watchService } from './watch.ts';
 
 /** The release of etcd whose API this is. Clients choose features by it. */
 export const VERSION = '3.6.0';
+const TERM = 1;
 
 /** `messages` names the request and the response. */
 function names(name: string, routes: string, messages: string) {
@@ -49,7 +53,7 @@ const NOT_SERVED: readonly (readonly [service: string, routes: string, methods: 
   [
     'Auth',
     'auth',
-    'AuthEnable:enable AuthDisable:disable AuthStatus:status Authenticate:authenticate UserAdd:user/add UserGet:user/get ' +
+    'AuthEnable:enable AuthDisable:disable UserAdd:user/add UserGet:user/get ' +
       'UserList:user/list UserDelete:user/delete UserChangePassword:user/changepw UserGrantRole:user/grant ' +
       'UserRevokeRole:user/revoke RoleAdd:role/add RoleGet:role/get RoleList:role/list RoleDelete:role/delete ' +
       'RoleGrantPermission:role/grant RoleRevokePermission:role/revoke',
@@ -80,15 +84,36 @@ const notServed = (): Method[] =>
     }),
   );
 
-export function methodsOf(backend: Backend): readonly Method[] {
-  const { namespace, isSecure } = backend;
+/** A stream that stayed silent would tell its client that nothing changes. After this error, it resumes elsewhere. */
+async function failOnceCutOff(follower: Follower, { signal, needsLeader }: Stream<never>): Promise<never> {
+  while (follower.trouble === null) await once(follower, 'trouble', { signal });
+  throw etcdError(needsLeader ? 'NO_READ_QUORUM' : 'OUTCOME_UNKNOWN');
+}
+
+/** Names this gateway in the header of each response, and ends its streams when it is cut off. */
+function asMember(method: Method, { memberId }: Cluster, follower: Follower): Method {
+  const named = (response: { readonly header?: object }): object => ({
+    ...response,
+    header: { ...response.header, cluster_id: 1, member_id: memberId, raft_term: TERM },
+  });
+  if ('unary' in method) return { ...method, unary: (request, call) => method.unary(request, call).then(named) };
+  const serve = method.stream;
+  function stream(given: Stream<never>): Promise<void> {
+    const send = (response: object): void => given.send(named(response));
+    const failure = failOnceCutOff(follower, given);
+    return follower.trouble ? failure : Promise.race([failure, serve({ ...given, send })]);
+  }
+  return { ...method, stream };
+}
+
+export function methodsOf(backend: Backend, cluster: Cluster): readonly Method[] {
+  const { namespace } = backend;
   async function members(_: unknown, { authority }: Call): Promise<object> {
-    const clientURLs = [`${isSecure ? 'https' : 'http'}://${authority}`];
-    return { header: headerOf(namespace), members: [{ ID: MEMBER_ID, name: namespace.member, clientURLs }] };
+    return { members: await cluster.members(authority) };
   }
   async function statusNow(): Promise<object> {
     const { bytes, position } = namespace.replica.head;
-    const leading = namespace.follower.trouble ? { errors: ['etcdserver: no leader'] } : { leader: MEMBER_ID };
+    const leading = namespace.follower.trouble ? { errors: ['etcdserver: no leader'] } : { leader: cluster.memberId };
     const log = { ...leading, raftTerm: TERM, raftIndex: position, raftAppliedIndex: position };
     return {
       header: headerOf(namespace),
@@ -101,7 +126,7 @@ export function methodsOf(backend: Backend): readonly Method[] {
   }
   const ELECTION = 'v3electionpb.Election';
   // biome-ignore format: one line for each method
-  return [
+  const methods = [
     unary('KV/Range', 'kv/range', 'Range Ranged', request => range(namespace, request)),
     unary('KV/Put', 'kv/put', 'Put Written', request => single(namespace, { request_put: request })),
     unary('KV/DeleteRange', 'kv/deleterange', 'Delete Deleted', keys => single(namespace, { request_delete_range: keys })),
@@ -114,7 +139,7 @@ export function methodsOf(backend: Backend): readonly Method[] {
     unary('Lease/LeaseTimeToLive', 'lease/timetolive kv/lease/timetolive', 'OfLease TimeToLive', lease =>
       timeToLive(backend, lease)),
     unary('Lease/LeaseLeases', 'lease/leases kv/lease/leases', 'Empty Leases', () => listLeases(backend)),
-    unary('v3lockpb.Lock/Lock', 'lock/lock', 'Campaign Locked', (request, call) => campaign(backend, request, call)),
+    unary('v3lockpb.Lock/Lock', 'lock/lock', 'Campaign Locked', (request, call) => lock(backend, request, call)),
     unary('v3lockpb.Lock/Unlock', 'lock/unlock', 'Unlock Done', request => unlock(namespace, request)),
     unary(`${ELECTION}/Campaign`, 'election/campaign', 'Campaign Elected', (own, call) => campaign(backend, own, call)),
     unary(`${ELECTION}/Proclaim`, 'election/proclaim', 'Proclaim Done', request => proclaim(namespace, request)),
@@ -124,6 +149,10 @@ export function methodsOf(backend: Backend): readonly Method[] {
     unary('Cluster/MemberList', 'cluster/member/list', 'Empty Members', members),
     unary('Maintenance/Status', 'maintenance/status', 'Empty Status', statusNow),
     unary('Maintenance/Alarm', 'maintenance/alarm', 'Empty Done', async () => ({ header: headerOf(namespace) })),
+    unary('Auth/AuthStatus', 'auth/status', 'Empty Done', async () => ({ header: headerOf(namespace) })),
+    // A client that has a password goes on without a token after this answer.
+    unary('Auth/Authenticate', 'auth/authenticate', 'Empty Empty', () => Promise.reject(etcdError('AUTH_NOT_ENABLED'))),
     ...notServed(),
   ];
+  return methods.map(method => asMember(method, cluster, namespace.follower));
 }

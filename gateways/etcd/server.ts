@@ -4,15 +4,16 @@ import { GREETING_MS } from '../namespace/listener.ts';
 import { toEtcdError } from './errors.ts';
 import { grpcServer } from './grpc.ts';
 import { jsonServer } from './json.ts';
+import { joinCluster } from './members.ts';
 import { methodsOf } from './methods.ts';
 
 /** How the preface of HTTP/2 begins, and no method of HTTP/1.1 that is served. */
 const PREFACE = 'PR';
 
-export const serveEtcd: Serve = backend => {
-  const methods = methodsOf(backend);
+export const serveEtcd: Serve = async backend => {
+  const methods = methodsOf(backend, await joinCluster(backend));
   const explain = (error: unknown) => toEtcdError(error, backend.onError);
-  const [toGrpc, toJson] = [grpcServer(backend.namespace, methods, explain), jsonServer(backend, methods, explain)];
+  const [toGrpc, toJson] = [grpcServer(methods, explain), jsonServer(backend, methods, explain)];
   return socket => {
     const timer = setTimeout(() => socket.destroy(), GREETING_MS).unref();
     socket.on('readable', function choose() {

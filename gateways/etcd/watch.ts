@@ -4,9 +4,10 @@ import { compareBytes } from '../../ledger/types/bytes.ts';
 import { isIn, type KeyRange } from '../../modules/coordination/rules/draft.ts';
 import { keyOf, type Revision } from '../../modules/coordination/rules/records.ts';
 import type { Namespace } from '../namespace/namespace.ts';
-import { isOfKey, recordOf } from '../namespace/replica.ts';
+import { isOfKey, recordAt, recordOf } from '../namespace/replica.ts';
 import type { Stream } from './call.ts';
 import { headerAt, keyValueOf, rangeOf } from './convert.ts';
+import { etcdError } from './errors.ts';
 import type { Keys } from './schema.ts';
 
 /** Of a gateway. Each is compared with each change. */
@@ -16,6 +17,7 @@ const RESPONSE_BYTES = 512 * 1024;
 const EVENT_BYTES = 64;
 const PROGRESS_MS = 5_000;
 const NO_WATCHER = -1;
+const SMALLEST_KEY = Uint8Array.of(0);
 const [PUT, DELETE] = [0, 1];
 
 interface Creation extends Keys {
@@ -55,7 +57,7 @@ class Watchers {
   }
 
   handle({ create_request: creation, cancel_request: cancellation, progress_request: progress }: WatchRequest): void {
-    if (creation) this.#create(creation);
+    if (creation) this.#create(creation.key.length > 0 ? creation : { ...creation, key: SMALLEST_KEY });
     else if (cancellation) this.#cancel(cancellation.watch_id);
     else if (progress && [...this.#byId.values()].every(each => this.#isCurrent(each))) this.#send(NO_WATCHER);
   }
@@ -97,7 +99,8 @@ class Watchers {
     this.#stream.send({ header: headerAt(revision), watch_id: id, ...fields });
   }
 
-  #problemOf({ key, range_end: end, watch_id: id }: Creation): string | null {
+  #problemOf({ key, range_end: end, watch_id: id, start_revision: start }: Creation): string | null {
+    if (Number(start) < 0) return etcdError('REVISION_COMPACTED').message;
     if (end.length > 0 && !(end.length === 1 && end[0] === 0) && compareBytes(key, end) >= 0)
       return 'mvcc: watcher range is empty';
     if (id !== '0' && this.#byId.has(id)) return 'mvcc: duplicate watch ID provided on the WatchStream';
@@ -117,7 +120,7 @@ class Watchers {
     this.#byId.set(id, { creation, range: rangeOf(creation), next, isQuiet: true });
     this.#total.count++;
     this.#send(id, { created: true });
-    if (next < compacted || next < 0) this.#cancelCompacted(id);
+    if (next < compacted) this.#cancelCompacted(id);
     this.advance();
   }
 
@@ -147,11 +150,10 @@ class Watchers {
         break;
       }
       if (!isOfKey(entry) || !isIn(range, keyOf(entry.change))) continue;
-      const [key, record, earlier] = [
-        keyOf(entry.change),
-        recordOf(entry),
-        creation.prev_kv ? recordOf(entry.earlier) : null,
-      ];
+      const [key, record] = [keyOf(entry.change), recordOf(entry)];
+      // Kubernetes tells by a missing previous value that the revision before is compacted.
+      const hasEarlier = creation.prev_kv && entry.revision > replica.head.compacted && record?.version !== 1;
+      const earlier = hasEarlier ? recordAt(entry, entry.revision - 1) : null;
       const type = record === null ? DELETE : PUT;
       if (creation.filters.includes(type)) continue;
       const kv = record === null ? { key, mod_revision: entry.revision } : keyValueOf(record);
@@ -175,6 +177,7 @@ export function watchService(namespace: Namespace): (stream: Stream<WatchRequest
     follower.on('update', watchers.advance);
     try {
       for await (const request of stream.requests) {
+        if (!follower.isRecent) await follower.sync();
         watchers.handle(request);
         await stream.drained();
       }

@@ -5,7 +5,7 @@ import type { Rpc } from '../../client/rpc/rpc.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import { decodeResponseBase64 } from '../../client/transactions/transaction-file.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
-import { type Fault, unwrap } from '../../ledger/types/errors.ts';
+import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { logEntry, type Position } from '../../modules/coordination/rules/records.ts';
 import { heads } from '../../modules/coordination/rules/state.ts';
@@ -17,6 +17,10 @@ const POLL_MS = 1_000;
 /** If an entry that is known to exist has not come by then, the call is made again, at the node that now answers. */
 const OVERDUE_MS = 500;
 const RETRY_MS = 250;
+/** Between linearizable reads. A node that is cut off from the others answers polls as if nothing had changed. */
+export const CONFIRMATION_MS = 1_000;
+/** The most by which a read that is not linearizable lags behind. */
+const LAG_MS_MAX = 3_000;
 
 interface Events {
   /** Entries were applied. Listeners run before any request can see them. */
@@ -26,7 +30,7 @@ interface Events {
   /** After either of them. */
   update: [];
   progress: [received: Position, total: Position];
-  /** Null once a node answers again. */
+  /** Null once the replica is kept up to date again. */
   trouble: [fault: Fault | null];
 }
 
@@ -37,21 +41,34 @@ interface Waiter extends PromiseWithResolvers<void> {
 
 export class Follower extends EventEmitter<Events> {
   replica = new Replica();
-  /** Why no node answers; null if one does. */
-  trouble: Fault | null = null;
   readonly #rpc: Rpc;
   readonly #namespace: string;
+  readonly #stopped: AbortSignal;
+  readonly #faults: Record<'poll' | 'sync', Fault | null> = { poll: null, sync: null };
+  /** The replica has all that was final anywhere at this time. */
+  #confirmedAt = Number.NEGATIVE_INFINITY;
   readonly #waiters = new Set<Waiter>();
   #loading: Replica | null = new Replica();
   #poll = { since: 0, controller: new AbortController() };
   #clockOffset = Date.now() - performance.now();
   #barrier: { readonly running: Promise<void>; next: Promise<void> | null } | null = null;
 
-  constructor(rpc: Rpc, namespace: string) {
+  constructor(rpc: Rpc, namespace: string, stopped: AbortSignal) {
     super();
     this.setMaxListeners(0);
     this.#rpc = rpc;
     this.#namespace = namespace;
+    this.#stopped = stopped;
+  }
+
+  /** Why the replica may be out of date; null if it is kept up to date. */
+  get trouble(): Fault | null {
+    return this.#faults.poll ?? this.#faults.sync;
+  }
+
+  /** If not, `sync` before a read: this process or its node may have been cut off, or frozen. */
+  get isRecent(): boolean {
+    return performance.now() - this.#confirmedAt <= LAG_MS_MAX;
   }
 
   /** By the clock of the node. */
@@ -83,12 +100,29 @@ export class Follower extends EventEmitter<Events> {
   }
 
   async #readHead(): Promise<void> {
+    const since = performance.now();
     const params = { key: heads.path(this.#namespace), consistency: 'linearizable' } as const;
-    const { value } = unwrap(await this.#rpc.call('state_get', params, { totalTimeoutMs: REQUEST_TIMEOUT_MS }));
-    await this.reach(decodeEntry(heads, value, this.#namespace)?.position ?? 0);
+    try {
+      const options = { totalTimeoutMs: REQUEST_TIMEOUT_MS, signal: this.#stopped };
+      const { value } = unwrap(await this.#rpc.call('state_get', params, options));
+      await this.reach(decodeEntry(heads, value, this.#namespace)?.position ?? 0);
+    } catch (error) {
+      if (this.#stopped.aborted) throw timedOut();
+      if (error instanceof FaultError) this.#report('sync', error);
+      throw error;
+    }
+    this.#confirmedAt = since;
+    this.#report('sync', null);
   }
 
-  async run(stopped: AbortSignal): Promise<void> {
+  #report(source: 'poll' | 'sync', fault: Fault | null): void {
+    const wasWell = this.trouble === null;
+    this.#faults[source] = fault;
+    if (wasWell !== (this.trouble === null)) this.emit('trouble', this.trouble);
+  }
+
+  async run(): Promise<void> {
+    const stopped = this.#stopped;
     const timer = setInterval(() => this.#checkWaiters(), OVERDUE_MS / 2);
     stopped.addEventListener('abort', () => this.#poll.controller.abort());
     while (!stopped.aborted) {
@@ -96,9 +130,7 @@ export class Follower extends EventEmitter<Events> {
       const { signal } = this.#poll.controller;
       const fault = await this.#fetch(signal).catch(error => (signal.aborted ? null : Promise.reject(error)));
       if (signal.aborted) continue;
-      const hasChanged = (this.trouble === null) !== (fault === null);
-      this.trouble = fault;
-      if (hasChanged) this.emit('trouble', fault);
+      this.#report('poll', fault);
       if (fault !== null) await pause(RETRY_MS);
     }
     clearInterval(timer);
@@ -114,7 +146,8 @@ export class Follower extends EventEmitter<Events> {
     const now = Date.parse(page.value.now);
     this.#clockOffset = Math.min(Math.max(this.#clockOffset, now - performance.now()), now - this.#poll.since);
     const head = decodeEntry(heads, page.value.head, this.#namespace)!;
-    if (head.position < replica.received || head.swept < replica.head.swept) await pause(RETRY_MS);
+    if (head.position < Math.max(replica.received, this.replica.received) || head.swept < replica.head.swept)
+      await pause(RETRY_MS);
     else if (!replica.canContinue(head)) this.#loading = new Replica();
     else {
       const entries = page.value.entries.map(({ position, entry }): Logged => {

@@ -8,6 +8,7 @@ import { TERMINATION_SIGNALS } from '../../cli/termination-signals.ts';
 import type { PassphraseOptions } from '../../cli/wallet/passphrase.ts';
 import { openWallet } from '../../cli/wallet/store.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
+import type { Wallet } from '../../client/wallet/wallet.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { type AccessOptions, accessOf, accessText } from '../../modules/coordination/cli/access.ts';
 import type { Protocol } from '../../modules/coordination/rules/state.ts';
@@ -23,19 +24,29 @@ export interface GatewayOptions extends ListenOptions, PassphraseOptions, Access
   readonly namespace: string;
   readonly lockDelay?: number;
   readonly keepRevisions: number;
+  /** Of etcd. */
+  readonly advertiseClientUrl?: string;
+  /** Of ZooKeeper. */
+  readonly allowPublicAcls?: true;
 }
 
 export interface Backend {
   readonly namespace: Namespace;
   readonly keeper: Keeper;
+  readonly wallet: Wallet;
+  readonly options: GatewayOptions;
+  /** The one that it listens on, also if the option is 0. */
+  readonly port: number;
   readonly isSecure: boolean;
   readonly hostNames: readonly string[];
+  /** Writes a warning to the log. */
+  onFault(fault: Fault): void;
   /** Reports an exception that has ended a request or a connection. */
   onError(error: unknown): void;
 }
 
 /** Returns what takes over each new connection. */
-export type Serve = (backend: Backend) => (socket: Socket) => void;
+export type Serve = (backend: Backend) => Promise<(socket: Socket) => void>;
 
 export async function runGateway(
   protocol: Protocol,
@@ -57,7 +68,7 @@ export async function runGateway(
       showProgress ??= output.progress(`Loading ${name}`, total);
       showProgress(done);
     };
-    const onRecovery = (): void => output.warn('a node answers again');
+    const onRecovery = (): void => output.warn('the gateway is up to date again');
     const [rpc, wanted] = [rpcClient({ urls }), accessOf(options)];
     const namespace = await openNamespace({
       rpc,
@@ -70,17 +81,19 @@ export async function runGateway(
       onProgress,
       onRecovery,
     });
-    const { writers, readers } = namespace.access;
-    if ((options.writers ?? options.readers) !== undefined && accessText(wanted) !== accessText(namespace.access))
-      output.warn(`warning: ${name} exists with other members; change them with quorate coordination set-access`);
+    const { writers } = namespace.access;
+    if (options.writers !== undefined && accessText(wanted) !== accessText(namespace.access))
+      output.warn(`warning: ${name} exists with other writers; change them with quorate coordination set-access`);
     compactRegularly(namespace, options.keepRevisions);
     const isSecure = options.certFile !== undefined;
     const onError = (error: unknown): void =>
       onFault({ code: 'INTERNAL_ERROR', message: String((error as Error).stack ?? error), hint: 'report it' });
-    listener.serve(serve({ namespace, keeper: new Keeper(namespace, lockDelay), isSecure, hostNames, onError }));
     const { address } = listener;
+    const port = Number(address.split(':').at(-1));
+    const keeper = new Keeper(namespace, lockDelay);
+    listener.serve(await serve({ namespace, keeper, wallet, options, port, onFault, isSecure, hostNames, onError }));
     output.answerLine(
-      { protocol, address, namespace: name, writers, readers },
+      { protocol, address, namespace: name, writers },
       () =>
         `${protocol} clients are served at ${address}${isSecure ? ' with TLS' : ''}, until Ctrl-C\n${name}: ${accessText(namespace.access)}`,
     );

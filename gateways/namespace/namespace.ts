@@ -10,9 +10,9 @@ import type { MemberId } from '../../ledger/types/ids.ts';
 import { Draft } from '../../modules/coordination/rules/draft.ts';
 import { create } from '../../modules/coordination/rules/namespace.ts';
 import type { Request } from '../../modules/coordination/rules/request.ts';
-import { type Access, mayRead, mayWrite, namespaces, type Protocol } from '../../modules/coordination/rules/state.ts';
+import { type Access, mayWrite, namespaces, type Protocol } from '../../modules/coordination/rules/state.ts';
 import { notAWriter, timedOut } from './faults.ts';
-import { Follower } from './follower.ts';
+import { CONFIRMATION_MS, Follower } from './follower.ts';
 import type { Replica } from './replica.ts';
 import { type Outcome, type SendOptions, Writer, type WriterPorts } from './writer.ts';
 
@@ -37,6 +37,7 @@ export interface Namespace {
   /** Do not keep it across an `await`: it can be replaced. */
   readonly replica: Replica;
   readonly access: Access;
+  readonly stopped: AbortSignal;
   mayWrite(): boolean;
   send<P>(request: Request<P>, payload: NoInfer<P>, options?: SendOptions): Promise<Outcome>;
   /** The keys as they were before a request. Running it again on them gives its results. */
@@ -58,12 +59,6 @@ async function findAccess({ rpc, wallet, name, protocol, access }: NamespaceOpti
   throw new FaultError({ code: 'OTHER_PROTOCOL', message, hint: 'choose another name' });
 }
 
-function checkReader(name: string, access: Access, member: MemberId): Access {
-  if (mayRead(access, member)) return access;
-  const hint = 'its owner can allow that: quorate coordination set-access';
-  throw new FaultError({ code: 'NOT_A_READER', message: `${member} may not read ${name}`, hint });
-}
-
 export async function openNamespace(options: NamespaceOptions): Promise<Namespace> {
   const { rpc, wallet, name, stop, onFault } = options;
   // Fails under pow, where no read is sure to be current.
@@ -75,12 +70,12 @@ export async function openNamespace(options: NamespaceOptions): Promise<Namespac
       message: `${wallet.address} is no account of a member`,
       hint: 'see quorate members add-account',
     });
-  let access = checkReader(name, await findAccess(options), member as MemberId);
-  const follower = new Follower(rpc, name)
+  let access = await findAccess(options);
+  const follower = new Follower(rpc, name, stop.signal)
     .on('progress', options.onProgress)
     .on('trouble', fault => (fault ? onFault(fault) : options.onRecovery()));
   const writer = new Writer({ rpc, wallet, status, follower, stopped: stop.signal, onFault });
-  follower.run(stop.signal).catch(error => stop.abort(error));
+  follower.run().catch(error => stop.abort(error));
   await once(follower, 'load', { signal: stop.signal });
 
   async function repeat(intervalMs: number, work: () => Promise<void> | void): Promise<void> {
@@ -89,7 +84,7 @@ export async function openNamespace(options: NamespaceOptions): Promise<Namespac
       try {
         await work();
       } catch (error) {
-        if (!(error instanceof FaultError) || error.code === 'NOT_A_READER') throw error;
+        if (!(error instanceof FaultError)) throw error;
       }
     }
   }
@@ -99,6 +94,7 @@ export async function openNamespace(options: NamespaceOptions): Promise<Namespac
     rpc,
     member: member as MemberId,
     follower,
+    stopped: stop.signal,
     get replica() {
       return follower.replica;
     },
@@ -119,7 +115,8 @@ export async function openNamespace(options: NamespaceOptions): Promise<Namespac
     every: (intervalMs, work) => void repeat(intervalMs, work).catch(error => stop.abort(error)),
   };
   namespace.every(ACCESS_CHECK_MS, async () => {
-    access = checkReader(name, (await fetchEntry(rpc, namespaces, name)) ?? access, namespace.member);
+    access = (await fetchEntry(rpc, namespaces, name)) ?? access;
   });
+  namespace.every(CONFIRMATION_MS, () => follower.sync());
   return namespace;
 }

@@ -29,7 +29,7 @@ export const isOfKey = (entry: Logged): entry is Logged & { readonly change: Key
 export const recordOf = (entry: Logged | null | undefined): KeyRecord | null =>
   entry?.change.type === 'put' ? entry.change.record : null;
 
-function recordAt(latest: Logged | undefined, revision: Revision): KeyRecord | null {
+export function recordAt(latest: Logged | undefined, revision: Revision): KeyRecord | null {
   let entry = latest ?? null;
   while (entry !== null && entry.revision > revision) entry = entry.earlier;
   return recordOf(entry);

@@ -11,6 +11,7 @@ import { ephemeralsOf, read, readMany, schemeAndId } from './reads.ts';
 import { decodeRequest, isWrite, type Request, type Write } from './requests.ts';
 import type { Session } from './session.ts';
 import type { Watcher, Watches, WatchKind } from './watches.ts';
+import type { Statistics } from './words.ts';
 import { writeMany, writeOne } from './writes.ts';
 
 const WRITES_AT_ONCE = 1_000;
@@ -36,21 +37,23 @@ export class Connection implements Watcher {
   isLeaving = false;
   readonly #backend: Backend;
   readonly #watches: Watches;
+  readonly #statistics: Statistics;
   readonly #socket: Socket;
   readonly #session: Session;
   /** Resolves once all writes so far are answered. */
   #answered: Promise<void> = Promise.resolve();
   #unanswered = 0;
 
-  constructor(backend: Backend, watches: Watches, socket: Socket, session: Session) {
+  constructor(backend: Backend, watches: Watches, statistics: Statistics, socket: Socket, session: Session) {
     this.#backend = backend;
     this.#watches = watches;
+    this.#statistics = statistics;
     this.#socket = socket;
     this.#session = session;
   }
 
-  notify(event: EventName, path: string): void {
-    this.#send([EVENT_XID, -1n, 0, EVENTS[event], CONNECTED, path]);
+  notify(event: EventName, path: string, zxid: number): void {
+    this.#send([EVENT_XID, BigInt(zxid), 0, EVENTS[event], CONNECTED, path]);
   }
 
   close(): void {
@@ -59,6 +62,17 @@ export class Connection implements Watcher {
 
   /** Returns once the next request can be taken. Writes do not wait for the writes before them. */
   async handle(frame: Buffer): Promise<void> {
+    const end = this.#statistics.begin();
+    try {
+      await this.#take(frame);
+    } finally {
+      void this.#answered.then(end);
+    }
+    if (this.#socket.writableNeedDrain) await drainedOrClosed(this.#socket);
+  }
+
+  async #take(frame: Buffer): Promise<void> {
+    const { follower } = this.#backend.namespace;
     const { xid, request } = decodeRequest(frame);
     const { id, isOnLedger } = this.#session;
     if (isOnLedger && !(await this.#backend.keeper.keepAlive(id, SLACK))) this.close();
@@ -77,14 +91,13 @@ export class Connection implements Watcher {
       if (this.#unanswered >= WRITES_AT_ONCE) await this.#answered;
     } else {
       if (request?.op !== 'ping') await this.#answered;
-      if (request?.op === 'sync') await this.#backend.namespace.follower.sync();
+      if (request?.op === 'sync' || !follower.isRecent) await follower.sync();
       if (request?.op === 'closeSession') await this.#leave();
       // Nothing may come between a read and its reply, or the event of its watch would arrive first.
       const reply = request === null ? 'unimplemented' : this.#answer(request);
       this.#reply(xid, reply);
       if (this.isLeaving || reply === 'authFailed') this.#socket.destroySoon();
     }
-    if (this.#socket.writableNeedDrain) await drainedOrClosed(this.#socket);
   }
 
   async #answerInTurn(earlier: Promise<void>, xid: number, pending: Promise<Reply | null>): Promise<void> {
@@ -159,7 +172,9 @@ export class Connection implements Watcher {
 
   #send(message: Jute): void {
     if (this.#socket.writableLength > UNREAD_BYTES_MAX) this.close();
-    if (this.#socket.writable) this.#socket.write(juteFrame(message));
+    if (!this.#socket.writable) return;
+    this.#socket.write(juteFrame(message));
+    this.#statistics.sent++;
   }
 }
 

@@ -7,10 +7,10 @@ import {
   allows,
   childrenOf,
   isPath,
-  nodeAt,
   PERMISSIONS,
   pathOf,
 } from '../../modules/coordination/rules/tree.ts';
+import { shownNode } from './config-node.ts';
 import { type Jute, juteList, sizeOf } from './jute.ts';
 import { END_OF_MULTI, failedStep, OPCODES, type Reply, statOf } from './protocol.ts';
 import type { Read } from './requests.ts';
@@ -32,7 +32,7 @@ function aclJute({ permissions, identity }: AclEntry, isAdmin: boolean): Jute {
 
 export function read(view: KeyView, watches: Watches, watcher: Watcher, { op, path, isWatching }: Read): Reply {
   if (!isPath(path)) return 'noNode';
-  const node = nodeAt(view, path);
+  const node = shownNode(view, path);
   if (node === null && op === 'exists' && isWatching) watches.add(watcher, 'data', path);
   if (node === null) return 'noNode';
   const may = (permissions: number): boolean => allows(node, watcher.identities, permissions);
@@ -54,11 +54,12 @@ export function read(view: KeyView, watches: Watches, watcher: Watcher, { op, pa
   }
 }
 
+/** As in ZooKeeper, it sets no watches. */
 export function readMany(view: KeyView, watches: Watches, watcher: Watcher, steps: readonly Read[]): Reply {
   const results: Jute[] = [];
   let bytes = 0;
   for (const step of steps) {
-    const reply = read(view, watches, watcher, step);
+    const reply = read(view, watches, watcher, { ...step, isWatching: false });
     results.push(typeof reply === 'string' ? failedStep(reply) : [OPCODES[step.op], false, 0, reply]);
     bytes += sizeOf(results.at(-1)!);
     if (bytes > MULTI_BYTES_MAX) return 'badArguments';

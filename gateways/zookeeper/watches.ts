@@ -3,6 +3,7 @@ import { keyOf } from '../../modules/coordination/rules/records.ts';
 import { allows, isPath, nodeAt, PERMISSIONS, parentOf, pathOf } from '../../modules/coordination/rules/tree.ts';
 import type { Namespace } from '../namespace/namespace.ts';
 import { isOfKey, type Logged, recordOf } from '../namespace/replica.ts';
+import { CONFIG_PATH, shownNode } from './config-node.ts';
 import type { EventName } from './protocol.ts';
 
 /** Of a gateway. */
@@ -10,11 +11,14 @@ const WATCHES_MAX = 1_000_000;
 /** Of a connection. */
 const OWN_WATCHES_MAX = 200_000;
 
+/** Of an event that a session has missed while it was away. */
+const NO_ZXID = -1;
+
 export type WatchKind = 'data' | 'children' | 'persistent' | 'recursive';
 
 export interface Watcher {
   readonly identities: readonly string[];
-  notify(event: EventName, path: string): void;
+  notify(event: EventName, path: string, zxid: number): void;
   close(): void;
 }
 
@@ -74,9 +78,9 @@ export class Watches {
       paths.filter(isPath),
     );
     const set = (kind: WatchKind, path: string, missed: EventName | false): void =>
-      missed ? watcher.notify(missed, path) : this.add(watcher, kind, path);
+      missed ? watcher.notify(missed, path, NO_ZXID) : this.add(watcher, kind, path);
     for (const path of data) {
-      const node = nodeAt(view, path);
+      const node = shownNode(view, path);
       set('data', path, node === null ? 'deleted' : node.record.modified > zxid && 'dataChanged');
     }
     for (const path of absent) set('data', path, nodeAt(view, path) !== null && 'created');
@@ -100,6 +104,7 @@ export class Watches {
     // The other keys have the details of nodes.
     if (!isOfKey(entry) || keyOf(entry.change)[0] === 0) return;
     const [path, record] = [pathOf(keyOf(entry.change)), recordOf(entry)];
+    if (path === CONFIG_PATH) return;
     const event = record === null ? 'deleted' : record.version === 1 ? 'created' : 'dataChanged';
     this.#fire(event, path, entry.revision);
     if (event !== 'dataChanged') this.#fire('childrenChanged', parentOf(path), entry.revision);
@@ -121,6 +126,6 @@ export class Watches {
     const { replica } = this.#namespace;
     const node = nodeAt(replica.at(revision), path) ?? nodeAt(replica.at(revision - 1), path);
     for (const watcher of due)
-      if (node === null || allows(node, watcher.identities, PERMISSIONS.read)) watcher.notify(event, path);
+      if (node === null || allows(node, watcher.identities, PERMISSIONS.read)) watcher.notify(event, path, revision);
   }
 }

@@ -1,5 +1,4 @@
 /** Sends writes to the ledger. Running them again on the replica gives their replies. */
-import { utf8 } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import {
   applyStep,
@@ -9,16 +8,10 @@ import {
   type TreeStep,
 } from '../../modules/coordination/rules/multi.ts';
 import { TTL_MS_MAX } from '../../modules/coordination/rules/records.ts';
-import {
-  ACL_ENTRIES_MAX,
-  type AclEntry,
-  ALL_PERMISSIONS,
-  ANYONE,
-  IDENTITY_BYTES_MAX,
-  isPath,
-  type TreeNode,
-} from '../../modules/coordination/rules/tree.ts';
+import { isPath, nodeAt, type TreeNode } from '../../modules/coordination/rules/tree.ts';
 import type { Backend } from '../namespace/gateway.ts';
+import { aclOf, hasDigest, hidesData, PUBLIC_ACL } from './acl.ts';
+import { changesConfig } from './config-node.ts';
 import type { Jute } from './jute.ts';
 import { END_OF_MULTI, type ErrorName, failedStep, OPCODES, type Reply, statOf } from './protocol.ts';
 import type { Write } from './requests.ts';
@@ -51,20 +44,6 @@ const MODES = [
   ['persistent', true, true],
 ] as const;
 
-/** The scheme `auth` stands for the identities of the connection. Null if the list is not valid. */
-function aclOf(given: readonly AclEntry[], identities: readonly string[]): AclEntry[] | null {
-  const entries = new Map<string, AclEntry>();
-  for (const entry of given) {
-    const named = entry.identity.startsWith('auth:') ? identities : [entry.identity];
-    const isValid = (each: string): boolean =>
-      each === ANYONE || (/^digest:[^:]*:[^:]+$/.test(each) && utf8(each).length <= IDENTITY_BYTES_MAX);
-    if (named.length === 0 || !named.every(isValid)) return null;
-    const permissions = entry.permissions & ALL_PERMISSIONS;
-    for (const identity of named) entries.set(`${permissions} ${identity}`, { permissions, identity });
-  }
-  return entries.size === 0 || entries.size > ACL_ENTRIES_MAX ? null : [...entries.values()];
-}
-
 function stepOf(write: Write, identities: readonly string[]): TreeStep | ErrorName {
   const { path } = write;
   const acl = 'acl' in write ? aclOf(write.acl, identities) : [];
@@ -83,33 +62,57 @@ function stepOf(write: Write, identities: readonly string[]): TreeStep | ErrorNa
   return { type: write.op, path, version };
 }
 
+/** What must not even be recorded as a declined request ends here. */
+function checkedStep(backend: Backend, write: Write, identities: readonly string[]): TreeStep | ErrorName {
+  const { namespace, options, onFault } = backend;
+  const step = stepOf(write, identities);
+  if (typeof step === 'string') return step;
+  if (changesConfig(step)) return 'noAuth';
+  if (options.allowPublicAcls) return step;
+  if ('acl' in step && (hidesData(step.acl) || hasDigest(step.acl))) {
+    onFault(PUBLIC_ACL);
+    return 'invalidAcl';
+  }
+  const node = step.type === 'setData' ? nodeAt(namespace.replica.at(), step.path) : null;
+  if (node === null || !hidesData(node.acl)) return step;
+  onFault(PUBLIC_ACL);
+  return 'noAuth';
+}
+
 function bodyOf({ op }: Write, node: TreeNode): readonly Jute[] {
   if (op === 'delete' || op === 'check') return [];
   if (op === 'create') return [node.path];
   return op === 'setData' || op === 'setAcl' ? [statOf(node)] : [node.path, statOf(node)];
 }
 
+/** The ledger declines a request that comes to this step. */
+const FAILING: TreeStep = { type: 'check', path: '', version: null };
+
 /** `step` is null if the request has failed as a whole. */
 type Failure = { readonly error: ErrorName; readonly step: number | null };
 
 /** Sends before it first waits, so that the writes of a session keep their order. */
 async function run(
-  { namespace, keeper }: Backend,
-  caller: Caller,
+  backend: Backend,
+  { session, identities }: Caller,
   writes: readonly Write[],
 ): Promise<(readonly Jute[])[] | Failure> {
   if (writes.length > MULTI_STEPS_MAX) return { error: 'badArguments', step: null };
-  const steps: TreeStep[] = [];
-  for (const write of writes) {
-    const step = stepOf(write, caller.identities);
-    if (typeof step === 'string') return { error: step, step: steps.length };
-    steps.push(step);
-  }
+  const { namespace, keeper, options } = backend;
+  // They are the digests of passwords.
+  const caller = { session, identities: options.allowPublicAcls ? identities : [] };
+  const checked = writes.map(write => checkedStep(backend, write, identities));
+  const refused = checked.findIndex(step => typeof step === 'string');
+  if (refused === 0) return { error: checked[0] as ErrorName, step: 0 };
+  // The reply names the first step that fails, and only the ledger knows that of those before the refused one.
+  const steps = (refused < 0 ? checked : [...checked.slice(0, refused), FAILING]) as TreeStep[];
   try {
-    const outcome = await namespace.send(multi, { ...caller, keeper: keeper.id, steps }, { order: caller.session! });
+    const outcome = await namespace.send(multi, { ...caller, keeper: keeper.id, steps }, { order: session! });
     const { decline } = outcome;
     if (decline !== null) {
-      const error = ERROR_NAMES[decline.code] ?? 'noAuth';
+      const isRefused = decline.step === refused;
+      const error = isRefused ? (checked[refused] as ErrorName) : (ERROR_NAMES[decline.code] ?? 'noAuth');
+      if (decline.code === 'ACL_DENIES' && identities.length > caller.identities.length) backend.onFault(PUBLIC_ACL);
       return { error, step: error.startsWith('session') ? null : decline.step };
     }
     const draft = namespace.draftBefore(outcome);

@@ -10,22 +10,21 @@ type Members = readonly MemberId[] | '*';
 
 export interface AccessOptions {
   readonly writers?: Members;
-  readonly readers?: Members;
 }
 
 const parseMembers = (text: string): Members => (text === '*' ? text : parseMemberSet(text, MEMBERS_MAX));
 
 export const withAccessOptions = (command: Command): Command =>
-  command
-    .option('--writers <ids>', "members that may write and read, comma-separated (default: '*', all)", parseMembers)
-    .option('--readers <ids>', "further members whose gateways may read, or '*' (default: none)", parseMembers);
+  command.option(
+    '--writers <ids>',
+    "members that may write, comma-separated (default: '*', all); every member can read",
+    parseMembers,
+  );
 
-export const accessOf = ({ writers = '*', readers = [] }: AccessOptions): Access => ({
+export const accessOf = ({ writers = '*' }: AccessOptions): Access => ({
   writers: writers === '*' ? null : writers,
-  readers: readers === '*' ? null : readers,
+  readers: null,
 });
 
-const membersText = (members: readonly MemberId[] | null): string => members?.join(', ') ?? 'all members';
-
-export const accessText = ({ writers, readers }: Access): string =>
-  `${membersText(writers)} may write${readers?.length === 0 ? '' : `; ${membersText(readers)} may read`}`;
+export const accessText = ({ writers }: Pick<Access, 'writers'>): string =>
+  `${writers?.join(', ') ?? 'all members'} may write; every member can read`;

@@ -18,6 +18,7 @@ export const coordinationCli: ModuleCli = {
     UNKNOWN_NAMESPACE: 'see quorate coordination list',
     NAMESPACE_EXISTS: 'choose another name',
     TOO_MANY_NAMESPACES: 'use a prefix in a namespace that exists',
+    READING_IS_PUBLIC: 'give null for readers, and keep secrets in a collection',
     NOT_A_WRITER: 'its owner can allow that: quorate coordination set-access',
     OTHER_PROTOCOL: 'choose another namespace',
     LOCK_NOT_HELD: 'take the lock again; quorate coordination holders shows who has it',

@@ -35,7 +35,8 @@ async function list(_options: object, command: Command): Promise<void> {
   const all = entries.map(({ key, value }) => {
     const name = key.slice(prefix.length);
     const { revision, compacted, bytes } = found.get(name)!;
-    return { name, ...decodeEntry(namespaces, value, name)!, revision, compacted, bytes };
+    const { protocol, owner, writers } = decodeEntry(namespaces, value, name)!;
+    return { name, protocol, owner, writers, revision, compacted, bytes };
   });
   const rows = all.map(each => [each.name, each.protocol, each.owner, each.revision, each.bytes, accessText(each)]);
   output.answer({ namespaces: all }, () =>
@@ -51,9 +52,11 @@ export function registerNamespaces(group: Command): void {
     .description('list the namespaces of the network')
     .addHelpText('after', '\nExample:\n  quorate coordination list')
     .action(list);
-  withAccessOptions(withSendOptions(group.command('set-access <namespace>').description('set who may use a namespace')))
+  withAccessOptions(
+    withSendOptions(group.command('set-access <namespace>').description('set who may write to a namespace')),
+  )
     .requiredOption('--wallet <name>', 'a manager of the member that has created it')
-    .addHelpText('after', paragraph('It replaces both lists. A member keeps the leases that it has.'))
+    .addHelpText('after', paragraph('It replaces the list. A member keeps the leases that it has.'))
     .addHelpText('after', '\nExample:\n  quorate coordination set-access apps --writers org0,org1 --wallet org0')
     .action(
       sendAction(({ options }: SigningContext<SendOptions & AccessOptions>, name: string) => {

@@ -15,7 +15,10 @@ export const coordination = ledgerModule({
   uses: ['members'],
   operations: [create, setAccess, txn, multi, grant, adopt, renew, revoke, expire, compact, check],
   state: {
-    'coordination/namespace/<namespace>': { entry: namespaces, text: 'A namespace. No list stands for all members.' },
+    'coordination/namespace/<namespace>': {
+      entry: namespaces,
+      text: 'A namespace. No list of writers stands for all members. All can read it, whatever `readers` has.',
+    },
     'coordination/created/<member>': { entry: createdCounts, text: 'How many namespaces a member has created.' },
     'coordination/head/<namespace>': { entry: heads, text: 'How far its revisions, its log and compaction have come.' },
     'coordination/log/<namespace>/<position>': { entry: log, text: 'A change. The position has 16 digits.' },
@@ -50,6 +53,10 @@ export const coordination = ledgerModule({
     UNKNOWN_NAMESPACE: { text: 'there is no such namespace', concerns: 'the namespace in the payload' },
     NAMESPACE_EXISTS: { text: 'a namespace has that name', concerns: 'the namespace in the payload' },
     TOO_MANY_NAMESPACES: { text: 'the member has created 64 namespaces', concerns: "the sender's member" },
+    READING_IS_PUBLIC: {
+      text: 'every member can read a namespace, so its readers cannot be limited',
+      concerns: 'nothing',
+    },
     NOT_A_WRITER: { text: 'the member may not write to the namespace', concerns: "the sender's member" },
     OTHER_PROTOCOL: { text: 'the namespace is for another protocol', concerns: 'that protocol' },
     LOCK_NOT_HELD: {

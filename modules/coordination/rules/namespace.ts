@@ -1,6 +1,5 @@
 import { memberExists } from '../../../ledger/modules/members/member.ts';
-import { done, operation, type Refusal, refuse } from '../../../ledger/modules/operation.ts';
-import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { type Context, done, operation, type Refusal, refuse } from '../../../ledger/modules/operation.ts';
 import { oneOf, struct } from '../../../ledger/types/codec.ts';
 import { type Access, accessFields, createdCounts, heads, namespaceName, namespaces, PROTOCOLS } from './state.ts';
 import { commit, draftOf } from './store.ts';
@@ -9,7 +8,11 @@ import { plantTree } from './tree.ts';
 /** Each can take its quota on every node. */
 const CREATED_MAX = 64;
 
-function unknownMember(state: StateReader, { writers, readers }: Access): Refusal | null {
+/** The version of the rules from which no namespace claims to be closed to some members. */
+const READERS_REFUSED = 7;
+
+function accessRefusal({ state, rulesVersion }: Context, { writers, readers }: Access): Refusal | null {
+  if (rulesVersion >= READERS_REFUSED && writers !== null && readers !== null) return refuse('READING_IS_PUBLIC');
   const unknown = [...(writers ?? []), ...(readers ?? [])].find(member => !memberExists(state, member));
   return unknown === undefined ? null : refuse('UNKNOWN_MEMBER', unknown);
 }
@@ -18,13 +21,13 @@ export const create = operation({
   kind: 'coordination.create',
   since: 6,
   schema: struct({ namespace: namespaceName, protocol: oneOf(PROTOCOLS), ...accessFields }),
-  refusals: ['NAMESPACE_EXISTS', 'UNKNOWN_MEMBER', 'TOO_MANY_NAMESPACES'],
+  refusals: ['NAMESPACE_EXISTS', 'READING_IS_PUBLIC', 'UNKNOWN_MEMBER', 'TOO_MANY_NAMESPACES'],
   subject: ({ namespace }) => namespace,
   apply(context, { namespace, protocol, writers, readers }) {
     const { state, emit } = context;
     const { member: owner } = context.sender;
     if (namespaces.get(state, namespace) !== null) return refuse('NAMESPACE_EXISTS', namespace);
-    const refusal = unknownMember(state, { writers, readers });
+    const refusal = accessRefusal(context, { writers, readers });
     if (refusal !== null) return refusal;
     const created = createdCounts.get(state, owner) ?? 0;
     if (created === CREATED_MAX) return refuse('TOO_MANY_NAMESPACES', owner);
@@ -34,7 +37,7 @@ export const create = operation({
     if (protocol === 'zookeeper') {
       const scope = { ...context, namespace, protocol };
       const draft = draftOf(scope);
-      plantTree(draft);
+      plantTree(draft, context.rulesVersion);
       commit(scope, draft);
     }
     emit('coordination.configured', { namespace, owner });
@@ -49,15 +52,17 @@ export const setAccess = operation({
   refusals: [
     'UNKNOWN_NAMESPACE',
     'NOT_AUTHORISED', // no manager of its owner
+    'READING_IS_PUBLIC',
     'UNKNOWN_MEMBER',
   ],
   subject: ({ namespace }) => namespace,
-  apply({ state, sender, emit }, { namespace, writers, readers }) {
+  apply(context, { namespace, writers, readers }) {
+    const { state, sender, emit } = context;
     const found = namespaces.get(state, namespace);
     if (found === null) return refuse('UNKNOWN_NAMESPACE', namespace);
     if (found.owner !== sender.member || !sender.roles.includes('manage'))
       return refuse('NOT_AUTHORISED', sender.address);
-    const refusal = unknownMember(state, { writers, readers });
+    const refusal = accessRefusal(context, { writers, readers });
     if (refusal !== null) return refusal;
     namespaces.set(state, { ...found, writers, readers }, namespace);
     emit('coordination.configured', { namespace, owner: found.owner });

@@ -29,18 +29,18 @@ export type Protocol = (typeof PROTOCOLS)[number];
 
 export const MEMBERS_MAX = 64;
 
-/** Null stands for every member of the network. Writers may read. */
+/** Null stands for every member of the network. */
 export interface Access {
   readonly writers: readonly MemberId[] | null;
+  /** Has no effect, as every member's node has all keys. Give null. */
   readonly readers: readonly MemberId[] | null;
 }
 
 const memberSet = option(ascending(memberId, MEMBERS_MAX, compareText));
 export const accessFields = { writers: memberSet, readers: memberSet };
 
-export const mayWrite = ({ writers }: Access, member: MemberId): boolean => writers?.includes(member) ?? true;
-export const mayRead = (access: Access, member: MemberId): boolean =>
-  mayWrite(access, member) || (access.readers?.includes(member) ?? true);
+export const mayWrite = ({ writers }: Pick<Access, 'writers'>, member: MemberId): boolean =>
+  writers?.includes(member) ?? true;
 
 export interface Namespace extends Access {
   readonly protocol: Protocol;

@@ -135,8 +135,13 @@ export function removeNode(draft: Draft, path: string): void {
 /** The nodes that clients expect of an ensemble. */
 export const SYSTEM_PATHS: readonly string[] = ['/', '/zookeeper', '/zookeeper/config', '/zookeeper/quota'];
 
-export function plantTree(draft: Draft): void {
+/** The version of the rules from which those nodes take no sequence numbers, as in ZooKeeper. */
+const SYSTEM_NODES_UNCOUNTED = 7;
+
+export function plantTree(draft: Draft, rulesVersion: number): void {
   const open = [{ permissions: ALL_PERMISSIONS, identity: ANYONE }];
   for (const path of SYSTEM_PATHS)
     addNode(draft, path, { mode: 'persistent', ttlMs: null, acl: open, data: EMPTY }, null);
+  if (rulesVersion >= SYSTEM_NODES_UNCOUNTED)
+    for (const path of ['/', '/zookeeper']) updateDetails(draft, nodeAt(draft, path)!, { creations: 0 });
 }

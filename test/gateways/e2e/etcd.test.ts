@@ -65,6 +65,8 @@ it('answers a transaction with what its reads saw between its writes', async () 
     '0',
     '1',
   ]);
+  const [read, , reread] = responses.map(each => Number((each.response_range ?? each.response_put).header.revision));
+  expect(reread).toBe(read! + 1);
   const twice = ours!.if('t', 'Version', '>', -1).else(ours!.put('u').value(''), ours!.delete().prefix('u'));
   await expect(twice.commit()).rejects.toThrow('duplicate key given in txn request');
 });
@@ -99,6 +101,42 @@ it('watches from a past revision, with the previous values', async () => {
   await ours!.delete().key('w/a');
   await expect.poll(() => seen).toEqual(['undefined 1', '1 2', '2 gone']);
   await watcher.cancel();
+});
+
+it('gives no previous value for the event at the compacted revision', async () => {
+  await ours!.put('colour').value('red');
+  const { revision } = (await ours!.put('colour').value('green')).header;
+  await ours!.kv.compact({ revision });
+  const watcher = ours!.watch().key('colour').startRevision(revision).withPreviousKV().watcher();
+  const [kv, before] = await once(watcher, 'put');
+  expect([String(kv.value), before]).toEqual(['green', null]);
+  await watcher.cancel();
+});
+
+it('records no plain Secret of Kubernetes, in no part of a transaction', async () => {
+  const [key, value] = [base64('/cluster/secrets/default/db'), base64('{"kind":"Secret","apiVersion":"v1"}')];
+  const [request_put, harmless] = [{ key, value }, { request_put: { key: base64('harmless') } }];
+  const answers = await Promise.all([
+    call('kv/put', request_put),
+    call('kv/txn', { failure: [{ request_txn: { success: [{ request_put }] } }] }),
+    call('kv/txn', { compare: [{ key, target: 'VALUE', value }], success: [harmless] }),
+  ]);
+  for (const { message } of answers) expect(message).toContain('--encryption-provider-config');
+  expect(await call('kv/put', { key, value: base64('k8s:enc:secretbox:v1:key:') })).toHaveProperty('header');
+});
+
+it("lists all of a member's gateways, or none if it cannot name one", async () => {
+  const advertised = 'https://etcd-2.example.com:2379';
+  const other = await all.start('etcd', 0, 'apps', '--advertise-client-url', advertised);
+  const [here, there] = [await ours!.cluster.memberList({}), await clientOf(other).cluster.memberList({})];
+  const members = [
+    { ID: here.header.member_id, clientURLs: [`http://${first!.address}`] },
+    { ID: there.header.member_id, clientURLs: [advertised] },
+  ];
+  expect([here.members, there.members.toReversed()]).toMatchObject([members, members]);
+  // Behind a proxy, the port of the first is not known.
+  const grpcOptions = { 'grpc.default_authority': 'localhost:1' };
+  await expect(clientOf(other, { grpcOptions }).cluster.memberList({})).rejects.toThrow('--advertise-client-url');
 });
 
 it("keeps a lease alive, ends a silent one, and lets no member end another's", async () => {
@@ -212,10 +250,14 @@ it('says what is wrong with a request, and closes only the connection of garbage
   expect(await call('kv/put', '{')).toMatchObject({ code: 3 });
   expect(await call('kv/put', {})).toMatchObject({ code: 3, message: 'etcdserver: key is not provided' });
   expect((await post('kv/put', { key: 'YQ==' }, { headers: { origin: 'https://example.com' } })).status).toBe(403);
+  expect(await call('auth/authenticate', { name: 'root', password: 'x' })).toMatchObject({
+    code: 9,
+    message: 'etcdserver: authentication is not enabled',
+  });
   await expect(ours!.getUsers()).rejects.toThrow(/UNIMPLEMENTED.*--trusted-ca-file/);
 });
 
-it('admits only clients with a certificate, and only the members of the namespace', async () => {
+it('admits only clients with a certificate, and lets only the writers of the namespace write', async () => {
   const { scratch } = all.network;
   const authority = createCertificate(scratch, 'ca');
   const [server, client] = [
@@ -231,15 +273,14 @@ it('admits only clients with a certificate, and only the members of the namespac
 
   const gateway = (protocol: string, ...more: string[]) =>
     all.line(0, 'gateway', protocol, '--namespace', 'own', '--port', '0', ...all.as(1), ...more);
-  expect(await expectRefusal(gateway('etcd'))).toBe('NOT_A_READER');
   expect(await expectRefusal(gateway('zookeeper'))).toBe('OTHER_PROTOCOL');
   expect(await expectRefusal(gateway('etcd', '--host', '0.0.0.0'), 2)).toBe('USAGE');
-  await all.quorate('coordination', 'set-access', 'own', '--writers', 'org0', '--readers', 'org1', ...all.as(0));
   const reader = clientOf(await all.start('etcd', 1, 'own'));
   expect(await reader.get('a').string()).toBe('1');
   await expect(reader.put('a').value('2').exec()).rejects.toThrow('permission denied');
+  await all.quorate('coordination', 'set-access', 'own', '--writers', 'org1', ...all.as(0));
   expect((await all.quorate('coordination', 'list')).namespaces).toMatchObject([
     { name: 'apps', writers: null },
-    { name: 'own', readers: ['org1'] },
+    { name: 'own', writers: ['org1'] },
   ]);
 });

@@ -1,14 +1,19 @@
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
-import { connect } from 'node:net';
-import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { framesOf } from '../../../gateways/zookeeper/frames.ts';
-import { type Jute, JuteReader, juteFrame, juteList } from '../../../gateways/zookeeper/jute.ts';
+import { openWallet } from '../../../cli/wallet/store.ts';
+import { rpcClient } from '../../../client/rpc/rpc.ts';
+import { sendTransaction } from '../../../client/transactions/send.ts';
+import { operationOf } from '../../../client/transactions/transaction.ts';
+import { type Jute, juteFrame, juteList } from '../../../gateways/zookeeper/jute.ts';
 import { ERRORS, OPCODES } from '../../../gateways/zookeeper/protocol.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
+import { multi } from '../../../modules/coordination/rules/multi.ts';
 import { eventually } from '../../support/wait-until.ts';
 import { type Gateway, type Gateways, startGateways } from './gateway.ts';
+import { askWord, openRaw, type WatchEvent } from './zookeeper-session.ts';
 
 const zookeeper = createRequire(import.meta.url)('node-zookeeper-client');
 const { EPHEMERAL, EPHEMERAL_SEQUENTIAL } = zookeeper.CreateMode;
@@ -29,33 +34,16 @@ async function clientOf(...gateways: Gateway[]) {
   return { client, call };
 }
 
-/** For the requests that the client library does not have. */
-async function openRaw({ port }: Gateway, timeoutMs = 30_000, session = 0n, password: Buffer = Buffer.alloc(16)) {
-  const socket = connect(port, '127.0.0.1').on('error', () => {});
-  closers.push(() => socket.destroy());
-  const frames = framesOf(socket);
-  const next = async () => new JuteReader((await frames.next()).value as Buffer);
-  socket.write(juteFrame([0, 0n, timeoutMs, session, password]));
-  const greeting = await next();
-  const [, granted, id] = [greeting.int(), greeting.int(), greeting.id()];
-  const events: string[] = [];
-  async function call(op: keyof typeof OPCODES, ...body: Jute[]) {
-    socket.write(juteFrame([1, OPCODES[op], body]));
-    for (;;) {
-      const reply = await next();
-      const [xid, zxid, error] = [reply.int(), reply.long(), reply.int()];
-      if (xid === 1) return { zxid, error, reply };
-      events.push([reply.int(), reply.int(), reply.text()].join().replace(',3,', ' '));
-    }
-  }
-  return { socket, frames, granted, id: BigInt(`0x${id}`), password: greeting.buffer()!, events, call };
-}
+const textsOf = (events: readonly WatchEvent[]): string[] => events.map(({ type, path }) => `${type} ${path}`);
 
 const creation = (path: string, flags: number): Jute => [path, null, juteList([[31, 'world', 'anyone']]), flags];
 
 beforeAll(async () => {
   all = await startGateways(2);
-  [first, second] = await Promise.all([all.start('zookeeper', 0, 'zoo'), all.start('zookeeper', 1, 'zoo')]);
+  [first, second] = await Promise.all([
+    all.start('zookeeper', 0, 'zoo', '--allow-public-acls'),
+    all.start('zookeeper', 1, 'zoo'),
+  ]);
 });
 afterAll(async () => {
   for (const close of closers) close();
@@ -113,7 +101,10 @@ it('resumes a session at another gateway of the member, with its nodes and watch
   await after.call('setWatches', BigInt(zxid), juteList(['/resumed']), juteList(['/meanwhile']), juteList([]));
   const { reply } = await after.call('getEphemerals', '/');
   await after.call('delete', '/resumed', -1);
-  expect([reply.list(() => reply.text()), after.events]).toEqual([['/resumed'], ['1 /meanwhile', '2 /resumed']]);
+  expect([reply.list(() => reply.text()), textsOf(after.events)]).toEqual([
+    ['/resumed'],
+    ['1 /meanwhile', '2 /resumed'],
+  ]);
 });
 
 it('ends a silent session, and reaps containers and nodes with a time to live', async () => {
@@ -123,7 +114,7 @@ it('ends a silent session, and reaps containers and nodes with a time to live', 
   await watcher.call('createTtl', creation('/box/ttl', 5), 100n);
   await silent.call('create', creation('/box/own', 1));
   await eventually('all are gone', async () => (await watcher.call('exists', '/box', false)).error === ERRORS.noNode);
-  expect([silent.granted, watcher.events.toSorted()]).toEqual([
+  expect([silent.granted, textsOf(watcher.events).sort()]).toEqual([
     4_000,
     ['1 /box', '1 /box/own', '1 /box/ttl', '2 /box', '2 /box/own', '2 /box/ttl'],
   ]);
@@ -135,8 +126,69 @@ it('closes only the connection of a malformed request, and answers words', async
   bad.socket.write(juteFrame([1, OPCODES.create, 2 ** 31 - 1]));
   expect((await bad.frames.next().catch(() => ({ done: true }))).done).toBe(true);
   expect((await good.call('sync', '/')).error).toBe(0);
-  const ask = (word: string) => text(connect(first!.port, '127.0.0.1').end(`${word}\n`));
+  const ask = (word: string) => askWord(first!.port, `${word}\n`);
   expect(await ask('ruok')).toBe('imok');
-  expect(await ask('srvr')).toMatch(/^Zookeeper version: 3\.9.*Node count: \d+\n$/s);
+  expect(await ask('srvr')).toMatch(
+    /^Zookeeper version: 3\.9.+, built on .+\nLatency min\/avg\/max: \d+\/[\d.]+\/[1-9]\d*\nReceived: [1-9]\d*\nSent: [1-9]\d*\nConnections: \d+\nOutstanding: \d+\nZxid: 0x\w+\nMode: standalone\nNode count: \d+\n$/,
+  );
   expect(await ask('envi')).toContain('zookeeper.version=3.9');
+});
+
+it('gives an event the zxid of its change', async () => {
+  const { call, events } = await openRaw(first!);
+  await call('exists', '/stamped', true);
+  const { reply } = await call('create2', creation('/stamped', 0));
+  expect(events).toEqual([{ type: 1, path: reply.text(), zxid: reply.long() }]);
+});
+
+it('keeps /zookeeper/config empty, whatever the ledger has there', async () => {
+  const path = '/zookeeper/config';
+  const { call } = await openRaw(first!);
+  const changes = [
+    await call('setData', path, 'server.1=elsewhere', -1),
+    await call('setAcl', path, juteList([[31, 'world', 'anyone']]), -1),
+    await call('create', creation(`${path}/child`, 0)),
+  ];
+  expect(changes.map(({ error }) => error)).toEqual(Array(3).fill(ERRORS.noAuth));
+  const wallet = await openWallet(all.network.directory, 'org1', { passphraseFile: all.network.passphraseFile });
+  const steps = [{ type: 'setData', path, data: Buffer.from('server.1=elsewhere'), version: null }] as const;
+  const direct = operationOf(multi, { namespace: 'zoo', session: null, keeper: '0'.repeat(16), identities: [], steps });
+  const { events } = unwrap(await sendTransaction(rpcClient({ urls: all.network.urls }), wallet, [direct]));
+  expect(events.at(-1)!.kind).toBe('coordination.applied');
+  await call('sync', '/');
+  expect((await call('getData', path, false)).reply.text()).toBe('');
+});
+
+it('records no data that an ACL should hide, and no digest of a password, unless it is told to', async () => {
+  const [lenient, strict] = [await openRaw(first!), await openRaw(second!)];
+  const digest = `user:${createHash('sha1').update('user:unseen').digest('base64')}`;
+  await lenient.call('create', '/hidden', null, juteList([[30, 'world', 'anyone']]), 0);
+  await strict.call('sync', '/');
+  await strict.call('auth', 0, 'digest', 'user:unseen');
+  const answers = [
+    await strict.call('create', '/own', 'hunter2', juteList([[31, 'auth', '']]), 0),
+    await strict.call(
+      'setAcl',
+      '/',
+      juteList([
+        [1, 'world', 'anyone'],
+        [31, 'digest', digest],
+      ]),
+      -1,
+    ),
+    await strict.call('setData', '/hidden', 'hunter2', -1),
+    await strict.call('create', '/open', 'in the open', juteList([[31, 'world', 'anyone']]), 0),
+  ];
+  expect(answers.map(({ error }) => error)).toEqual([ERRORS.invalidAcl, ERRORS.invalidAcl, ERRORS.noAuth, ERRORS.ok]);
+  const rpc = rpcClient({ urls: all.network.urls.slice(1) });
+  let recorded = '';
+  for (
+    let { height } = unwrap(await rpc.call('chain_getStatus', {})), left = 10;
+    height > 0 && left > 0;
+    height--, left--
+  )
+    recorded += JSON.stringify(unwrap(await rpc.call('chain_getBlock', { height, full: true })));
+  const isRecorded = (text: string) =>
+    [text, Buffer.from(text).toString('base64')].some(each => recorded.includes(each));
+  expect(['in the open', 'hunter2', digest].map(isRecorded)).toEqual([true, false, false]);
 });

@@ -1,7 +1,9 @@
 /** Programs for etcd, unmodified, against the gateways of two members. */
 import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createInterface } from 'node:readline';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { choosePorts } from '../../../../cli/network/ports.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { type Gateway, type Gateways, startGateways } from '../gateway.ts';
@@ -46,6 +48,19 @@ it('serves etcdctl', async () => {
   );
 });
 
+it('keeps the failover of a Go client that has a password and syncs its endpoints', async () => {
+  const [doomed, survivor] = await Promise.all([all.start('etcd', 0, 'synced'), all.start('etcd', 0, 'synced')]);
+  const directory = await go();
+  await sh(`go build -o failover ${join(import.meta.dirname, 'failover.go')}`, directory);
+  const client = spawn(join(directory, 'failover'), [doomed.address]);
+  onTestFinished(() => void client.kill('SIGKILL'));
+  const lines = createInterface(client.stdout)[Symbol.asyncIterator]();
+  expect((await lines.next()).value).toBe(`[http://${doomed.address} http://${survivor.address}]`);
+  await doomed.kill();
+  client.stdin.end();
+  expect((await lines.next()).value).toBe('kept');
+});
+
 it('lets Patroni take and lose the leader key', async () => {
   const output = await sh(
     `env/bin/python ${join(import.meta.dirname, 'patroni_leader.py')} $A $B`,
@@ -57,14 +72,15 @@ it('lets Patroni take and lose the leader key', async () => {
   );
 });
 
-it('is the store of a kube-apiserver', async ({ onTestFinished }) => {
+/** Until the test ends. Returns what runs a script, in which `$k` is kubectl. */
+async function startApiServer(...more: string[]): Promise<(script: string) => Promise<string>> {
   const { scratch } = all.network;
   const port = (await choosePorts(0, 1))[0]!.rpc;
   await sh('openssl genrsa -out accounts.key 2048; echo "secret,admin,1,system:masters" > tokens.csv', scratch);
   const flags = `--etcd-servers=http://${env.A} --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port=${port}
     --endpoint-reconciler-type=none --cert-dir=certs --token-auth-file=tokens.csv --service-account-issuer=test
     --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key --service-cluster-ip-range=10.0.0.0/24`;
-  const server = spawn('kube-apiserver', flags.split(/\s+/), {
+  const server = spawn('kube-apiserver', [...flags.split(/\s+/), ...more], {
     cwd: scratch,
     env: { ...process.env, ...env },
     stdio: 'ignore',
@@ -75,6 +91,28 @@ it('is the store of a kube-apiserver', async ({ onTestFinished }) => {
   await eventually('it is ready', async () =>
     (await run('$k get --raw /readyz; $k get namespace default').catch(() => '')).startsWith('ok'),
   );
+  return run;
+}
+
+const CREATE_SECRET = '$k create secret generic db --from-literal=password=hunter2';
+
+it.each(['vnd.kubernetes.protobuf', 'json', 'yaml'])(
+  'tells kube-apiserver how to encrypt a Secret in %s',
+  async type => {
+    const run = await startApiServer(`--etcd-prefix=/${type}`, `--storage-media-type=application/${type}`);
+    expect(await run(`${CREATE_SECRET} 2>&1 || true`)).toContain(
+      'start kube-apiserver with --encryption-provider-config',
+    );
+  },
+);
+
+it('is the store of a kube-apiserver that encrypts its Secrets as the manual says', async () => {
+  const manual = readFileSync(join(import.meta.dirname, '../../../../modules/coordination/README.md'), 'utf8');
+  await sh(/^cat > encryption\.yaml.*?^END$/ms.exec(manual)![0], all.network.scratch);
+  const run = await startApiServer('--encryption-provider-config=encryption.yaml');
+  expect(await run(`${CREATE_SECRET}; $k get secret db -o jsonpath={.data.password} | base64 -d`)).toMatch(/hunter2$/);
+  const stored = await run('etcdctl --endpoints $B get /registry/secrets/default/db --print-value-only');
+  expect([stored.startsWith('k8s:enc:secretbox:'), stored.includes('hunter2')]).toEqual([true, false]);
   const output = await run(
     `$k create configmap first --from-literal=a=1
     $k get configmaps --watch --output-watch-events --no-headers > events & until grep -q first events; do sleep 0.1; done

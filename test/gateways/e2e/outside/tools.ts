@@ -45,14 +45,24 @@ export const python = () =>
 const dependency = (group: string, name: string, version: string) =>
   `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version></dependency>`;
 
-/** With the jars of ZooKeeper and Curator in `lib`. */
+/** With the jars of ZooKeeper, of what its server needs, and of Curator in `lib`. */
 export const java = () =>
   installed(
-    'java',
+    'zookeeper',
     `echo '<project><modelVersion>4.0.0</modelVersion><groupId>t</groupId><artifactId>t</artifactId><version>1</version><dependencies>
       ${dependency('org.apache.zookeeper', 'zookeeper', '3.9.3')}${dependency('commons-cli', 'commons-cli', '1.5.0')}
+      ${dependency('io.dropwizard.metrics', 'metrics-core', '4.1.12.1')}
+      ${dependency('org.xerial.snappy', 'snappy-java', '1.1.10.5')}
       ${dependency('org.apache.curator', 'curator-recipes', '5.9.0')}</dependencies></project>' > pom.xml
     mvn -q -B dependency:copy-dependencies -DoutputDirectory=lib`,
+  );
+
+/** With the program `etcd`. Those of conda-forge and Debian are older than the API that the gateway serves. */
+export const etcd = () =>
+  installed(
+    'etcd',
+    `rm -f go.mod; go mod init outside; go get go.etcd.io/etcd/server/v3@v3.6.8
+    go build -o etcd go.etcd.io/etcd/server/v3`,
   );
 
 /** With `concurrency.test`: etcd's own tests of its recipes, which take their server from ETCD_ENDPOINT. */

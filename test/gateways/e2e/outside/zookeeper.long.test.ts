@@ -10,7 +10,7 @@ const jvm = "java -cp 'lib/*'";
 
 beforeAll(async () => {
   all = await startGateways(4);
-  gateways = await Promise.all([0, 1].map(member => all.start('zookeeper', member, 'zoo')));
+  gateways = await Promise.all([0, 1].map(member => all.start('zookeeper', member, 'zoo', '--allow-public-acls')));
 });
 afterAll(() => all.close());
 

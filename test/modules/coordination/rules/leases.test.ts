@@ -19,7 +19,7 @@ const checking = (lock: string, sequencer: number) => op(check, { namespace, loc
 it("lets no member end or use another's live lease, or change its keys", () => {
   const { send, wait, value } = start();
   send(bob, granting(1), writing(put('a', 'held', 1)));
-  send(alice, op(setAccess, { namespace, writers: [member('org0')], readers: [] }));
+  send(alice, op(setAccess, { namespace, writers: [member('org0')], readers: null }));
   wait(10_000);
   send(bob, renewing);
   wait(10_990);

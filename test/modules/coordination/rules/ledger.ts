@@ -24,8 +24,8 @@ export const KEEPER = id(100);
 const verdictOf = ({ succeeded, code, events }: Receipt): string =>
   succeeded ? (events.at(-1)?.attributes.reason ?? 'ok') : code;
 
-export function start(protocol: Protocol = 'etcd') {
-  const { rules, start } = createTestLedger();
+export function start(protocol: Protocol = 'etcd', rulesVersion?: number) {
+  const { rules, start } = createTestLedger(undefined, rulesVersion);
   const ledger = {
     state: start,
     receipt: null as unknown as Receipt,

@@ -23,8 +23,8 @@ const remove = (path: string, version: number | null = null): TreeStep => ({ typ
 const steps = (all: TreeStep[], session: number | null = null, identities: string[] = []) =>
   op(multi, { namespace, session: session === null ? null : id(session), keeper: KEEPER, identities, steps: all });
 
-function startTree() {
-  const ledger = start('zookeeper');
+function startTree(rulesVersion?: number) {
+  const ledger = start('zookeeper', rulesVersion);
   const view = () => viewOf({ state: ledger.state.tree, namespace } as unknown as Scope);
   return {
     ...ledger,
@@ -42,6 +42,15 @@ it('numbers sequential children by the creations in their parent', () => {
     ['q', 'zookeeper'],
   ]);
   expect(node('/q')).toMatchObject({ children: 2, creations: 3, childrenChanged: 4, record: { modified: 3 } });
+});
+
+it.each([
+  [6, 'n-0000000001'],
+  [7, 'n-0000000000'],
+])('under version %i, the first sequential child of the root is %s', (version, name) => {
+  const { send, children } = startTree(version);
+  send(alice, steps([create('/n-', { isSequential: true })]));
+  expect(children('/')).toEqual([name, 'zookeeper']);
 });
 
 it.each([

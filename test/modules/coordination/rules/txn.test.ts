@@ -127,7 +127,7 @@ it('lets only the managers of its owner say who writes to a namespace', () => {
   const creating = (name: string, writers: string[] | null = null) =>
     op(create, { namespace: name, protocol: 'etcd', writers: writers?.map(member) ?? null, readers: null });
   const allowing = (name: string, writer: string) =>
-    op(setAccess, { namespace: name, writers: [member(writer)], readers: [] });
+    op(setAccess, { namespace: name, writers: [member(writer)], readers: null });
   expect([send(bob, creating('n')), send(bob, creating('m', ['nobody'])), send(clerk, creating('m'))]).toEqual([
     'NAMESPACE_EXISTS',
     'UNKNOWN_MEMBER',
@@ -145,6 +145,16 @@ it('lets only the managers of its owner say who writes to a namespace', () => {
   send(alice, allowing('n', 'org1'));
   expect([alice, bob].map(sender => send(sender, writing(put('a'))))).toEqual(['NOT_A_WRITER', 'ok']);
   expect(send(bob, ...Array.from({ length: 65 }, (_, i) => creating(`n${i}`)))).toBe('TOO_MANY_NAMESPACES');
+});
+
+it.each([
+  [6, 'ok'],
+  [7, 'READING_IS_PUBLIC'],
+])('under version %i, a list of readers gets %s', (version, verdict) => {
+  const { send } = start('etcd', version);
+  const closed = { writers: [member('org0')], readers: [] };
+  expect(send(alice, op(create, { namespace: 'm', protocol: 'etcd', ...closed }))).toBe(verdict);
+  expect(send(alice, op(setAccess, { namespace, ...closed }))).toBe(verdict);
 });
 
 it('needs version 6 of the rules', () => {
