@@ -6,13 +6,17 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { tryLockFile } from '../../cli/file-lock.ts';
 import { syncToDisk } from '../../cli/output/output-file.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 
-/** Names begin with the time of acceptance in ms, which is different for each document, so they sort in that order. */
-const NAME = /^(\d{13})-([\w-]+)(\.rollback)?\.jsonld$/;
+/**
+ * Names begin with the time of acceptance in ms, which is different for each document, so they sort in that order. The
+ * job's id follows, and the CRC-32 of the content, which files of release 0.1.0 lack.
+ */
+const NAME = /^(\d{13})-([\w-]+)(?:\.(\d+))?(\.rollback)?\.jsonld$/;
 const DRAFT = '.draft';
 /** Documents that are written at the same time. Each has a file open meanwhile. */
 const WRITES_MAX = 64;
@@ -52,12 +56,23 @@ interface Waiting {
   readonly added: PromiseWithResolvers<AcceptedDocument>;
 }
 
+/** A flipped bit in a quantity or an id would leave a valid document, which the gateway would sign. */
+function readIntact(path: string, checksum: string | undefined): Bytes {
+  const document = readFileSync(path);
+  if (checksum === undefined || Number(checksum) === crc32(document)) return document;
+  throw new FaultError({
+    code: 'STORE_DAMAGED',
+    message: "the document has changed on the gateway's disk since it was accepted",
+    hint: 'send the document again, and have that disk checked',
+  });
+}
+
 export function openAcceptedDocuments(folder: string): AcceptedDocuments {
   const refused = join(folder, 'refused');
   mkdirSync(refused, { recursive: true, mode: 0o700 });
   const onRefused = createPruner(refused);
   const fromName = (name: string): readonly AcceptedDocument[] => {
-    const [, time, captureID, rollback] = NAME.exec(name) ?? [];
+    const [, time, captureID, checksum, rollback] = NAME.exec(name) ?? [];
     if (captureID === undefined) return [];
     const path = join(folder, name);
     const file = statSync(path);
@@ -69,7 +84,7 @@ export function openAcceptedDocuments(folder: string): AcceptedDocuments {
         createdAt: new Date(Number(time)).toISOString(),
         length: file.size,
         read() {
-          if (statSync(path, { throwIfNoEntry: false })) return readFileSync(path);
+          if (statSync(path, { throwIfNoEntry: false })) return readIntact(path, checksum);
           throw new FaultError({
             code: 'WITHDRAWN',
             message: 'the document was withdrawn: its file was deleted',
@@ -96,7 +111,7 @@ export function openAcceptedDocuments(folder: string): AcceptedDocuments {
 
   async function write({ document, behaviour }: Waiting): Promise<string> {
     newest = Math.max(Date.now(), newest + 1);
-    const name = `${newest}-${randomUUID()}${behaviour === 'rollback' ? '.rollback' : ''}.jsonld`;
+    const name = `${newest}-${randomUUID()}.${crc32(document)}${behaviour === 'rollback' ? '.rollback' : ''}.jsonld`;
     const draft = join(folder, name + DRAFT);
     try {
       await writeFile(draft, document, { mode: 0o600, flush: true });

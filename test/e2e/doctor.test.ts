@@ -303,8 +303,11 @@ describe('the doctor', () => {
     const answer = await node.rpc.call('chain_getBlock', { height });
     expect(answer).toMatchObject({ ok: false, error: { code: 'STORE_DAMAGED' } });
     expect(JSON.stringify(answer)).not.toContain(level);
-    expect(await problemsOf(node.home)).toEqual(['fault health NODE_NOT_READY']);
-    expect((await readiness(node.url))!.reasons).toEqual([expect.stringMatching(/^a call found damage/)]);
+    // Other checks fail too, if what they read shares the damaged block.
+    expect(await problemsOf(node.home)).toContain('fault health NODE_NOT_READY');
+    expect((await readiness(node.url))!.reasons).toEqual([
+      expect.stringMatching(/^a database of this node is damaged/),
+    ]);
     const [metrics] = await allMetrics(network.nodes);
     expect(metrics!.total('quorate_storage_damage_total')).toBeGreaterThan(0);
   });

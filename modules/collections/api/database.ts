@@ -4,6 +4,7 @@ import type { ModuleState } from '../../../ledger/modules/operation.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
+import { storeDamaged } from '../../../node/storage/fault.ts';
 import { type Level, openLevel } from '../../../node/storage/level/level.ts';
 import type { Entries } from '../replication/replica.ts';
 
@@ -35,7 +36,9 @@ async function openStore(directory: string, damaged?: OnDamage): Promise<Level> 
       await level.write(batch => batch.put(FORMAT_KEY, Uint8Array.of(FORMAT)), true);
       await level.finishCreation();
     }
-    if (level.get(FORMAT_KEY)?.[0] === FORMAT) return level;
+    const format = level.get(FORMAT_KEY);
+    if (format === null) throw storeDamaged(directory, 'its entry "format" is missing');
+    if (format[0] === FORMAT) return level;
     throw new FaultError({ code: 'FORMAT_TOO_NEW', message: `a later release wrote ${directory}`, hint: 'upgrade' });
   } catch (error) {
     await level.close();

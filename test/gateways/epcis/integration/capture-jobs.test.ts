@@ -81,6 +81,17 @@ it('goes on after a file that is damaged, and removes what a crash left unfinish
   expect(readdirSync(folder)).toEqual(['1766000000000-directory.jsonld', 'refused']);
 });
 
+it('fails the job of a document that has changed on the disk', async () => {
+  const folder = join(root, 'flipped');
+  await openAcceptedDocuments(folder).add(utf8('[4]'));
+  writeFileSync(join(folder, readdirSync(folder).sort()[0]!), '[5]');
+  const { jobs } = await run(folder, () => none);
+  expect(jobs).toMatchObject([
+    { success: false, errors: [{ title: expect.stringMatching(/has changed/) }] },
+    { success: true },
+  ]);
+});
+
 it.each(['parse', 'capture'] as const)('keeps a document while %s finds no free file descriptor', async step => {
   const ports = { parse: vi.fn(parse), capture: vi.fn(async () => [none]) };
   ports[step].mockRejectedValueOnce(Object.assign(new Error('too many open files'), { code: 'EMFILE' }));
