@@ -162,7 +162,7 @@ async function revoke(given: string, { home, output }: Context): Promise<void> {
     throw new FaultError({
       code: 'AUTH_REVOKED_IN_PART',
       message: `token ${id} is revoked here, but not for the nodes that have moved from ${elsewhere.join(', ')}`,
-      hint: `run quorate auth revoke ${id} for them too; remove a node that is gone from auth/related-homes`,
+      hint: `run quorate auth revoke ${id} for them too; remove a node that is gone from auth/related/homes`,
       data: { id },
     });
   output.answer({ id, state: 'revoked' }, () => `Token ${id} is revoked for the node of ${homes.join(' and of ')}.`);

@@ -6,7 +6,7 @@ import { authKeyPath, issuedDirectory, revokedDirectory } from './local-tokens.t
 import { isUrl } from './provider-keys.ts';
 
 /** A path on each line, relative to the home. */
-const listPath = (home: string): string => join(home, 'auth', 'related-homes');
+const listPath = (home: string): string => join(home, 'auth', 'related', 'homes');
 
 /**
  * Makes `target` admit the callers that `home` admits, and returns the settings for that. They name the files of
