@@ -144,7 +144,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^negotiator$/, file: /^gateways\/epcis\/http\/negotiation\.ts$/ },
   { library: /^croner$/, file: /^gateways\/epcis\/subscriptions\/controls\.ts$/ },
   { library: /^sorted-btree$/, file: /^gateways\/namespace\/replica\.ts$/ },
-  { library: /^pg$/, file: /^(gateways\/sql\/postgres\.ts$|modules\/commit\/)/ },
+  { library: /^pg$/, file: /^(gateways\/sql\/postgres(-pool)?\.ts$|modules\/commit\/example\/)/ },
   { library: /^uplot/, file: /^explorer\/browser\/chart\.ts$/ },
   { library: /^fflate$/, file: /^node\/rpc\/http\/zip\.ts$/ },
   { library: /^csv-parse(\/.+)?$/, file: /^cli\/input\/csv\.ts$/ },

@@ -9,13 +9,19 @@ export type Cells = readonly Cell[];
 /** PostgreSQL has no NUL in texts, and SQLite's functions end a text at it. */
 const storable = (text: string): string => text.toWellFormed().replaceAll('\0', '\uFFFD');
 
-/** `JSON.stringify` escapes NUL and lone surrogates. Other escapes are matched so that `\\u0000` stays as it is. */
-const ESCAPE = /\\(?:(u0000|ud[89a-f]..)|.)/g;
+/** Finds NUL and lone surrogates. Pairs and other escapes are matched so that they stay as they are, like `\\u0000`. */
+const ESCAPE = /\\(?:ud[89ab]..\\ud[c-f]..|(u0000|ud[89a-f]..)|.)/gi;
 
-function storableJson(value: object): string {
-  const json = JSON.stringify(value);
-  return json.includes('\\u') ? json.replace(ESCAPE, (whole, refused) => (refused ? '\uFFFD' : whole)) : json;
-}
+/** One such escape would make every query fail that reads its column as JSON. */
+const storableJson = (json: string): string =>
+  json.includes('\\u') ? json.replace(ESCAPE, (whole, refused) => (refused ? '\uFFFD' : whole)) : json;
+
+/** Finds numbers with an exponent of five digits or more. Strings are matched so that they stay as they are. */
+const HUGE_EXPONENT = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.]*e[+-]?0*[1-9]\d{4,})/gi;
+
+/** So would a number beyond the range of PostgreSQL's `numeric`. It becomes a string. */
+const storableJsonText = (json: string): string =>
+  storableJson(json).replace(HUGE_EXPONENT, (whole, number) => (number ? `"${number}"` : whole));
 
 const asIs = <T>(value: T): T => value;
 
@@ -29,7 +35,11 @@ const CONVERSIONS: Readonly<
   text: [storable, asIs],
   bytes: [asIs, asIs],
   time: [asIs, (cell: string | Date) => new Date(cell).toISOString()],
-  json: [storableJson, (cell: string | object) => (typeof cell === 'string' ? JSON.parse(cell) : cell)],
+  json: [
+    (value: object) => storableJson(JSON.stringify(value)),
+    (cell: string | object) => (typeof cell === 'string' ? JSON.parse(cell) : cell),
+  ],
+  'json text': [storableJsonText, asIs],
 };
 
 export function cellsOf({ columns }: Table, row: Row): Cells {

@@ -11,14 +11,17 @@ export interface Target {
 
 /** Each method throws {@link unavailable} or {@link refused}. After either, the connection can only be closed. */
 export interface Database {
-  readonly types: Readonly<Record<ColumnType, string>>;
+  /** The definitions in SQL of the columns that store the declared ones `names`. */
+  definitionsOf(table: Table, names: readonly string[]): string[];
   /** What follows the columns in CREATE TABLE. */
-  readonly tableOptions: string;
+  optionsOf(table: Table): string;
   /** The table's name in SQL. */
   nameOf(table: Table): string;
   /** Commits all that `work` does, or nothing. Other exporters wait meanwhile. All calls below belong in one. */
   transaction<T>(work: () => Promise<T>): Promise<T>;
   execute(sql: string): Promise<void>;
+  /** Changes how an existing table stores its values, if that is outdated. It keeps its rows. */
+  convert(table: Table): Promise<void>;
   /** Empty if there is no such table. */
   columnsOf(table: Table): Promise<string[]>;
   select(table: Table, keys: readonly Cells[]): Promise<Row[]>;
@@ -30,9 +33,19 @@ export interface Database {
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 export const nameList = (names: readonly string[]): string => names.map(quoted).join(', ');
 
+export function definitionOf({ columns }: Table, name: string, types: Readonly<Record<ColumnType, string>>): string {
+  const [type, , nullable] = columns[name]!;
+  return `${quoted(name)} ${types[type]}${nullable ? '' : ' NOT NULL'}`;
+}
+
 /** An INSERT of the rows that `source` gives. Both databases spell it alike. */
-export function insertion(name: string, { columns, key }: Table, source: string, conflict: 'fail' | 'replace'): string {
-  const names = Object.keys(columns);
+export function insertion(
+  name: string,
+  names: readonly string[],
+  key: readonly string[],
+  source: string,
+  conflict: 'fail' | 'replace',
+): string {
   const insert = `INSERT INTO ${name} (${nameList(names)}) ${source}`;
   if (conflict === 'fail') return insert;
   const updates = names.filter(each => !key.includes(each)).map(each => `${quoted(each)} = excluded.${quoted(each)}`);

@@ -21,6 +21,7 @@ export const migrate = (db: Database, { tables, genesisId, checkHistory }: Migra
       const [cursor, columns] = [cursors.get(table.name), await db.columnsOf(table)];
       if (cursor) checkCursor(table, cursor, genesisId);
       else if (columns.length > 0) throw tableExists(table);
+      await db.convert(table);
       if (columns.length === 0 || cursor?.version !== table.version) outdated.set(table, columns);
     }
     if (outdated.size === 0) return cursors;
@@ -38,21 +39,17 @@ export const migrate = (db: Database, { tables, genesisId, checkHistory }: Migra
     return cursors;
   });
 
-function definitionOf(db: Database, { columns }: Table, name: string): string {
-  const [type, , nullable] = columns[name]!;
-  return `${quoted(name)} ${db.types[type]}${nullable ? '' : ' NOT NULL'}`;
-}
-
 function create(db: Database, table: Table): Promise<void> {
-  const columns = Object.keys(table.columns).map(name => definitionOf(db, table, name));
+  const columns = db.definitionsOf(table, Object.keys(table.columns));
   const body = `${columns.join(', ')}, PRIMARY KEY (${nameList(table.key)})`;
-  return db.execute(`CREATE TABLE ${db.nameOf(table)} (${body}) ${db.tableOptions}`);
+  return db.execute(`CREATE TABLE ${db.nameOf(table)} (${body}) ${db.optionsOf(table)}`);
 }
 
 async function emptyAndExtend(db: Database, table: Table, present: readonly string[]): Promise<void> {
   await db.execute(`DELETE FROM ${db.nameOf(table)}`);
-  for (const name of Object.keys(table.columns).filter(each => !present.includes(each)))
-    await db.execute(`ALTER TABLE ${db.nameOf(table)} ADD COLUMN ${definitionOf(db, table, name)}`);
+  const missing = Object.keys(table.columns).filter(each => !present.includes(each));
+  for (const definition of db.definitionsOf(table, missing))
+    await db.execute(`ALTER TABLE ${db.nameOf(table)} ADD COLUMN ${definition}`);
 }
 
 function checkCursor({ name, version }: Table, cursor: Cursor, genesisId: string): void {

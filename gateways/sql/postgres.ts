@@ -5,6 +5,7 @@ import { type Cells, rowOf } from './cells.ts';
 import {
   CHANGED_TABLE_HINT,
   type Database,
+  definitionOf,
   insertion,
   nameList,
   quoted,
@@ -12,9 +13,10 @@ import {
   type Target,
   unavailable,
 } from './database.ts';
-import type { Table } from './table.ts';
+import { createPool } from './postgres-pool.ts';
+import type { ColumnType, Table } from './table.ts';
 
-const TYPES: Database['types'] = {
+const TYPES: Readonly<Record<ColumnType, string>> = {
   integer: 'bigint',
   amount: 'numeric',
   decimal: 'numeric',
@@ -23,6 +25,7 @@ const TYPES: Database['types'] = {
   bytes: 'bytea',
   time: 'timestamptz',
   json: 'jsonb',
+  'json text': 'text',
 };
 
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -43,9 +46,10 @@ const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED;
 const PASSING_STATES = /^(08|40|53|57|55P03|25006|25P03)/;
 const NETWORK_CODES = /^E(CONN\w+|(HOST|NET)(UNREACH|DOWN)|TIMEDOUT|PIPE|NOTFOUND|AI_AGAIN|ADDRNOTAVAIL)$/;
 /** The driver's own errors have no code. */
-const LOST_CONNECTION = /^Connection terminated|is not queryable$|^timeout expired$/;
+const LOST_CONNECTION = /^Connection terminated|is not queryable$|^timeout (expired|exceeded)/;
 
-const SIGN_IN_HINT = 'check the user and sslmode in the URL, and the password, which can also be in PGPASSWORD';
+const SIGN_IN_HINT =
+  'check the user, sslmode and sslrootcert in the URL, and the password, which can also be in PGPASSWORD';
 const HINTS: readonly (readonly [state: RegExp, hint: string])[] = [
   [/^28/, SIGN_IN_HINT],
   [/^3D000/, 'create the database first, for example with createdb'],
@@ -66,29 +70,30 @@ function faultOf(name: string, error: NodeJS.ErrnoException): FaultError {
 
 /** Throws what the driver finds wrong with the URL. */
 export function postgresAt(url: string, schema: string): Target {
-  const createClient = () =>
-    new pg.Client({
-      connectionString: url,
-      fallback_application_name: 'quorate export',
-      connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
-      keepAlive: true,
-      keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
-    });
-  const { host, port, database = '' } = createClient();
-  // Part of a password, which messages would show.
-  if (database.includes('@')) throw new TypeError('a / in a password must be written %2F');
-  const name = `postgres://${host}:${port}/${database}`;
+  const config: pg.PoolConfig = {
+    fallback_application_name: 'quorate export',
+    connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
+    keepAlive: true,
+    keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
+  };
+  // The next query fails, too.
+  const ignore = (): void => {};
+  const { name } = createPool(url, config, ignore);
 
   async function connect(): Promise<Database> {
-    const client = createClient();
     const fail = (error: Error): never => {
       throw faultOf(name, error);
     };
-    // The next query fails, too.
-    client.on('error', () => {});
-    const db = databaseOf(schema, (sql, values) => client.query(sql, values).then(({ rows }) => rows, fail), client);
+    // A new one reads the certificates again, which may have been renewed.
+    const pool = createPool(url, config, ignore);
+    const client = await pool.connect().catch(fail);
+    client.on('error', ignore);
+    const query: Query = (sql, values) => client.query(sql, values).then(({ rows }) => rows, fail);
+    const db = databaseOf(schema, query, () => {
+      client.release(true);
+      return pool.end();
+    });
     try {
-      await client.connect().catch(fail);
       const { rows } = await client.query('SHOW server_encoding').catch(fail);
       const encoding = rows[0].server_encoding;
       // In any other, one character from the ledger could stop the export for good.
@@ -109,7 +114,7 @@ export function postgresAt(url: string, schema: string): Target {
 
 type Query = (sql: string, values?: unknown[]) => Promise<Record<string, unknown>[]>;
 
-function databaseOf(schema: string, query: Query, client: pg.Client): Database {
+function databaseOf(schema: string, query: Query, close: () => Promise<void>): Database {
   const nameOf = (table: Table) => `${quoted(schema)}.${quoted(table.name)}`;
   const arrays = (names: readonly string[], rows: readonly Cells[]) => names.map((_, i) => rows.map(row => row[i]));
   const unnest = ({ columns }: Table, names: readonly string[]) =>
@@ -126,8 +131,9 @@ function databaseOf(schema: string, query: Query, client: pg.Client): Database {
   }
 
   return {
-    types: TYPES,
-    tableOptions: '',
+    definitionsOf: (table, names) => names.map(name => definitionOf(table, name, TYPES)),
+    optionsOf: () => '',
+    convert: async () => {},
     nameOf,
     async transaction(work) {
       await query(BEGIN);
@@ -149,9 +155,9 @@ function databaseOf(schema: string, query: Query, client: pg.Client): Database {
     },
     async insert(table, rows, conflict) {
       const names = Object.keys(table.columns);
-      await query(insertion(nameOf(table), table, unnest(table, names), conflict), arrays(names, rows));
+      await query(insertion(nameOf(table), names, table.key, unnest(table, names), conflict), arrays(names, rows));
     },
     delete: async (table, keys) => void (await query(`DELETE ${byKeys(table)}`, arrays(table.key, keys))),
-    close: () => client.end(),
+    close,
   };
 }

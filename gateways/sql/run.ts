@@ -9,6 +9,7 @@ import { printable } from '../../cli/output/layout.ts';
 import type { Output } from '../../cli/output/output.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import { TABLES } from '../../modules/tables.ts';
 import type { Target } from './database.ts';
 import { exportLedger, type Progress } from './exporter.ts';
@@ -61,8 +62,8 @@ async function targetOf({ to, schema }: RunOptions): Promise<Target> {
   try {
     return postgresAt(to, schema ?? 'quorate');
   } catch (error) {
-    // A certificate that the URL names cannot be read.
-    if ((error as NodeJS.ErrnoException).path !== undefined) throw error;
+    // The options of TLS are wrong, or a certificate cannot be read.
+    if (error instanceof FaultError || (error as NodeJS.ErrnoException).path !== undefined) throw error;
     throw usageError('--to is not a valid URL', `${TO_HINT}, with the password in PGPASSWORD`);
   }
 }

@@ -3,19 +3,29 @@
 import { DatabaseSync } from 'node:sqlite';
 import { checkPlace } from '../../cli/output/protected-files.ts';
 import { type Cell, rowOf } from './cells.ts';
-import { CHANGED_TABLE_HINT, type Database, insertion, quoted, refused, type Target, unavailable } from './database.ts';
-import type { Table } from './table.ts';
+import {
+  CHANGED_TABLE_HINT,
+  type Database,
+  definitionOf,
+  insertion,
+  quoted,
+  refused,
+  type Target,
+  unavailable,
+} from './database.ts';
+import { convertNumbers, exactName, numberColumns } from './sqlite-numbers.ts';
+import type { ColumnType, Table } from './table.ts';
 
-/** Amounts have up to 39 digits, and SQLite would round a number with more than 18. */
-const TYPES: Database['types'] = {
+const TYPES: Readonly<Record<ColumnType, string>> = {
   integer: 'INTEGER',
-  amount: 'TEXT',
-  decimal: 'TEXT',
+  amount: 'NUMERIC',
+  decimal: 'NUMERIC',
   boolean: 'INTEGER',
   text: 'TEXT',
   bytes: 'BLOB',
   time: 'TEXT',
   json: 'TEXT',
+  'json text': 'TEXT',
 };
 
 /** The wait for another writer blocks this process, so longer ones are left to the exporter. */
@@ -30,6 +40,14 @@ const HINTS: Readonly<Record<number, string>> = {
   14: 'give a file in a directory that exists, and that you may write to',
   26: 'give a file of SQLite, or a new one',
 };
+
+/** Selects the declared columns, with the exact text in place of each number. */
+export function exactColumns(table: Table): string {
+  const numbers = numberColumns(table);
+  return Object.keys(table.columns)
+    .map(name => `${quoted(numbers.includes(name) ? exactName(name) : name)} AS ${quoted(name)}`)
+    .join(', ');
+}
 
 export function sqliteAt(path: string): Target {
   // SQLite takes any empty file for a new database, also a log of a node.
@@ -50,7 +68,8 @@ export function sqliteAt(path: string): Target {
   }
 
   function open(): Database {
-    const db = new DatabaseSync(path, { timeout: BUSY_TIMEOUT_MS });
+    // Filling a table again must not delete the rows of a user's table that refer to it.
+    const db = new DatabaseSync(path, { timeout: BUSY_TIMEOUT_MS, enableForeignKeyConstraints: false });
     try {
       // Readers and the export then never wait for each other. An existing file keeps the mode of its owner.
       if (db.prepare('PRAGMA page_count').get()!.page_count === 0) db.exec('PRAGMA journal_mode = WAL');
@@ -61,8 +80,14 @@ export function sqliteAt(path: string): Target {
     const byKey = (table: Table) =>
       `FROM ${quoted(table.name)} WHERE ${table.key.map(each => `${quoted(each)} = ?`).join(' AND ')}`;
     return {
-      types: TYPES,
-      tableOptions: 'STRICT',
+      definitionsOf: (table, names) => [
+        ...names.map(column => definitionOf(table, column, TYPES)),
+        ...numberColumns(table)
+          .filter(column => names.includes(column))
+          .map(column => `${quoted(exactName(column))} TEXT${table.columns[column]![2] ? '' : ' NOT NULL'}`),
+      ],
+      optionsOf: table => (numberColumns(table).length === 0 ? 'STRICT' : ''),
+      convert: async table => convertNumbers(db, table),
       nameOf: table => quoted(table.name),
       transaction: work =>
         guarded(async () => {
@@ -77,12 +102,15 @@ export function sqliteAt(path: string): Target {
         return columns.map(column => column.name as string);
       },
       async select(table, keys) {
-        const statement = db.prepare(`SELECT * ${byKey(table)}`);
+        const statement = db.prepare(`SELECT ${exactColumns(table)} ${byKey(table)}`);
         return keys.flatMap(key => statement.all(...key).map(stored => rowOf(table, stored)));
       },
       async insert(table, rows, conflict) {
-        const values = `VALUES (${Object.keys(table.columns).fill('?').join(', ')})`;
-        const statement = db.prepare(insertion(quoted(table.name), table, values, conflict));
+        const names = Object.keys(table.columns);
+        const numbers = numberColumns(table);
+        const values = `VALUES (${[...names, ...numbers].map(column => `?${names.indexOf(column) + 1}`).join(', ')})`;
+        const stored = [...names, ...numbers.map(exactName)];
+        const statement = db.prepare(insertion(quoted(table.name), stored, table.key, values, conflict));
         for (const cells of rows) statement.run(...(cells as Cell[]));
       },
       async delete(table, keys) {

@@ -16,6 +16,8 @@ interface Values {
   /** RFC 3339 in UTC, with milliseconds. */
   readonly time: string;
   readonly json: object;
+  /** Valid JSON whose spelling is kept. */
+  readonly 'json text': string;
 }
 
 export type ColumnType = keyof Values;

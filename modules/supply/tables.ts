@@ -72,7 +72,7 @@ function recordsOf(recorded: Recorded): readonly SupplyRecord[] {
 
 const events = table({
   name: 'supply_events',
-  version: 1,
+  version: 2,
   text:
     'Each EPCIS event and each admission of opening stock once, with the transaction that first recorded it. ' +
     'Attestations, error declarations and alerts are in `events`.',
@@ -92,7 +92,7 @@ const events = table({
       'The code with which it is flagged, until it is confirmed. A flagged event has no effect.',
       'or null',
     ],
-    event: ['text', 'Its JSON as it was captured; null for opening stock.', 'or null'],
+    event: ['json text', 'Its JSON as it was captured; null for opening stock.', 'or null'],
     ...PLACE,
   },
   key: ['hash'],

@@ -1,7 +1,5 @@
 /** Runs an agent for PostgreSQL until it is told to stop. */
 
-import { Socket } from 'node:net';
-import pg from 'pg';
 import type { ListenOptions } from '../../../cli/auth/listen-options.ts';
 import type { Context } from '../../../cli/context.ts';
 import { faultLine } from '../../../cli/fault.ts';
@@ -11,6 +9,7 @@ import { createWarningLimit } from '../../../cli/output/warnings.ts';
 import { TERMINATION_SIGNALS } from '../../../cli/termination-signals.ts';
 import type { PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
 import { openWallet } from '../../../cli/wallet/store.ts';
+import { createPool, type Pool } from '../../../gateways/sql/postgres-pool.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
 import { startAgent } from '../client/agent.ts';
 import { faultOf } from '../client/party.ts';
@@ -35,30 +34,26 @@ function warningsTo(output: Output): (fault: Fault) => void {
   };
 }
 
+function poolAt(url: string, onFault: (fault: Fault) => void): Pool {
+  const timeouts = { connectionTimeoutMillis: QUERY_MS, query_timeout: QUERY_MS };
+  try {
+    return createPool(url, timeouts, error => onFault(faultOf(error)));
+  } catch (error) {
+    throw new FaultError(faultOf(error));
+  }
+}
+
 export async function runAgent({ home, rpc, output }: Context, settings: AgentSettings, peers: Peers): Promise<void> {
   const { database, port } = settings;
   const wallet = await openWallet(home, settings.wallet, settings);
   const onFault = warningsTo(output);
-  let socket: Socket | undefined;
-  const stream = (): Socket => {
-    socket = new Socket();
-    return socket;
-  };
-  const pool = new pg.Pool({
-    connectionString: database,
-    stream,
-    connectionTimeoutMillis: QUERY_MS,
-    query_timeout: QUERY_MS,
-  });
-  pool.on('error', error => onFault(faultOf(error)));
+  const pool = poolAt(database, onFault);
   const participant = postgresParticipant(pool);
   try {
     // Wrong settings end the command. Once it has worked, the agent waits out whatever is down.
     await participant.recover(wallet.address);
     await participant.journal.listOpen(wallet.address, 'undecided', 1);
   } catch (error) {
-    // Without a password, the driver leaves it open until the server gives up.
-    socket?.destroy();
     await pool.end();
     throw new FaultError(faultOf(error));
   }

@@ -1,6 +1,6 @@
 /** The steps that an application and its agent have in common. Both may take them at once, and any number of times. */
 import { fetchEntry } from '../../../client/reading/state-reader.ts';
-import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { type Rpc, readingLocally } from '../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
@@ -68,7 +68,9 @@ export interface Progress {
 
 /** Takes one step of `2pc`. Closes the entry once it has the ledger's outcome. */
 export async function stepTwoPhase(party: Party, entry: JournalEntry): Promise<Progress> {
-  const { rpc, participant } = party;
+  const { participant } = party;
+  // An outcome never changes, so a node that is cut off may still tell it, and free the locks.
+  const rpc = readingLocally(party.rpc);
   const { id, account, terms, standing } = entry;
   const [status, record] = await Promise.all([rpc.call('chain_getStatus', {}), fetchEntry(rpc, records, id)]);
   const { chainId, now, time, height, finalHeight } = unwrap(status);

@@ -2,9 +2,11 @@
 import { pause } from '../../../client/rpc/timer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { type Hash, isHash } from '../../../ledger/types/ids.ts';
+import { type Hash, isHash, type Millis } from '../../../ledger/types/ids.ts';
 import type { Phase } from '../protocol/standing.ts';
+import { runGuarded } from './guarded-client.ts';
 import type { Branch, Journal, JournalEntry, Participant } from './participant.ts';
+import { type SizedPool, shareOf } from './pool-share.ts';
 import { parseTerms, termsText } from './terms.ts';
 
 export interface PostgresClient {
@@ -21,12 +23,12 @@ interface Borrowed {
 }
 
 /** The part of `Pool` of the package `pg` that is needed. */
-export interface PostgresPool<Client> extends PostgresClient {
+export interface PostgresPool<Client> extends PostgresClient, SizedPool {
   readonly totalCount: number;
   connect(): Promise<Client & Borrowed>;
 }
 
-/** The statements of a branch. They run inside a transaction, which they must not end. Throw to vote no. */
+/** The statements of a branch. They run inside a transaction, which they cannot end. Throw to vote no. */
 export type PostgresWork<Client = PostgresClient> = (client: Client) => Promise<unknown>;
 
 const TABLE = 'quorate_commit_journal';
@@ -43,7 +45,7 @@ const DURABLY = `RETURNING CASE current_setting('synchronous_commit')
   WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`;
 
 const TIMEOUTS = ['statement_timeout', 'idle_in_transaction_session_timeout'];
-/** A COMMIT evaluates this cursor, fails, and rolls back. Otherwise work that ends its transaction would split it. */
+/** A COMMIT that gets past the guarded client evaluates this cursor, fails, and rolls back. */
 const FORBID_COMMIT = `DECLARE quorate_guard CURSOR WITH HOLD FOR
   SELECT ('the work of an atomic commit must not send COMMIT' || left(random()::text, 0))::integer`;
 
@@ -106,30 +108,32 @@ export function postgresParticipant<Client extends PostgresClient = PostgresClie
       await finish(command, branch, retries - 1);
     }
   }
+  async function prepare(branch: Branch, work: PostgresWork<Client>, until: Millis): Promise<void> {
+    const client = await pool.connect();
+    // Without a listener, a connection that breaks between two statements would end the process.
+    const ignore = (): void => {};
+    client.on('error', ignore);
+    let isPrepared = false;
+    try {
+      const leftMs = Math.max(1, Math.round(until - Date.now()));
+      const timeouts = TIMEOUTS.map(name => `SET LOCAL ${name} = ${leftMs}`).join('; ');
+      const { role } = (await client.query('SHOW role')).rows[0]!;
+      await client.query(`BEGIN; ${timeouts}; ${FORBID_COMMIT}`);
+      await runGuarded<Client>(client, work);
+      await prepareOn(client, branch, role);
+      isPrepared = true;
+      client.off('error', ignore);
+    } finally {
+      // Closing the connection rolls back, whatever state it is in.
+      client.release(!isPrepared);
+    }
+  }
   const journal = journalIn(pool);
+  const share = shareOf(pool);
   return {
-    async prepare(branch, work, until) {
-      const client = await pool.connect();
-      // Without a listener, a connection that breaks between two statements would end the process.
-      const ignore = (): void => {};
-      client.on('error', ignore);
-      let isPrepared = false;
-      try {
-        const leftMs = Math.max(1, Math.round(until - Date.now()));
-        const timeouts = TIMEOUTS.map(name => `SET LOCAL ${name} = ${leftMs}`).join('; ');
-        const { role } = (await client.query('SHOW role')).rows[0]!;
-        await client.query(`BEGIN; ${timeouts}; ${FORBID_COMMIT}`);
-        await work(client);
-        await prepareOn(client, branch, role);
-        isPrepared = true;
-        client.off('error', ignore);
-      } finally {
-        // Closing the connection rolls back, whatever state it is in.
-        client.release(!isPrepared);
-      }
-    },
-    commit: branch => finish('COMMIT', branch),
-    abort: branch => finish('ROLLBACK', branch),
+    prepare: async (branch, work, until) => share.run(nameOf(branch), until, () => prepare(branch, work, until)),
+    commit: branch => finish('COMMIT', branch).then(() => share.finished(nameOf(branch))),
+    abort: branch => finish('ROLLBACK', branch).then(() => share.finished(nameOf(branch))),
     async recover(account) {
       await checkSetting();
       const { rows } = await pool.query<{ gid: string }>(

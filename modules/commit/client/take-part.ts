@@ -13,6 +13,8 @@ import { checkTerms } from './terms.ts';
 /** The pause between two looks at the outcome grows from the first to the second. */
 const POLL_MS = 20;
 const POLL_MS_MAX = 250;
+/** How long `3pc` waits for a node that may be down. */
+const LEDGER_CHECK_MS = 500;
 
 export interface TakePartOptions {
   /** How long after the deadline it still waits for the outcome; a minute by default. */
@@ -95,7 +97,12 @@ async function checkParty({ rpc, wallet: { address } }: Party, terms: Terms): Pr
       message: `the terms do not name ${address} as a participant`,
       hint: 'use the wallet of an account that they name',
     });
-  if (terms.protocol === '3pc') return;
+  if (terms.protocol === '3pc') {
+    // It works without a ledger, but could never report its outcome to a wrong one.
+    const status = await rpc.call('chain_getStatus', {}, { retryTimeoutMs: 0, totalTimeoutMs: LEDGER_CHECK_MS });
+    if (status.ok) checkLedger(terms, status.value.chainId);
+    return;
+  }
   const [status, account] = await Promise.all([rpc.call('chain_getStatus', {}), rpc.call('account_get', { address })]);
   const [{ chainId, rulesVersion }, { member, roles, suspended }] = [unwrap(status), unwrap(account)];
   checkLedger(terms, chainId);

@@ -8,7 +8,7 @@ import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { rowOf } from '../../../../gateways/sql/cells.ts';
 import type { Target } from '../../../../gateways/sql/database.ts';
 import { postgresAt } from '../../../../gateways/sql/postgres.ts';
-import { sqliteAt } from '../../../../gateways/sql/sqlite.ts';
+import { exactColumns, sqliteAt } from '../../../../gateways/sql/sqlite.ts';
 import type { Row, Table } from '../../../../gateways/sql/table.ts';
 import { holdings } from '../../../../ledger/modules/tokens/token.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
@@ -51,7 +51,8 @@ export async function newPostgres(postgres: Postgres): Promise<TestDatabase> {
 /** The rows in the order of their keys, with the same types for both databases. */
 export async function rowsOf(db: TestDatabase, name: string, tables: readonly Table[] = TABLES): Promise<Row[]> {
   const table = tables.find(each => each.name === name)!;
-  const rows = await db.query(`SELECT * FROM ${name} ORDER BY ${table.key.join(', ')}`);
+  const columns = db.to.startsWith('sqlite:') ? exactColumns(table) : '*';
+  const rows = await db.query(`SELECT ${columns} FROM ${name} ORDER BY ${table.key.join(', ')}`);
   const plain = (value: unknown) => (value instanceof Uint8Array ? new Uint8Array(value) : value);
   return rows.map(row =>
     rowOf(table, Object.fromEntries(Object.entries(row).map(([key, value]) => [key, plain(value)]))),

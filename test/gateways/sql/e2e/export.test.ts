@@ -58,6 +58,14 @@ async function expectLikeFreshExport(db: TestDatabase): Promise<void> {
   expect(await rowsOf(db, 'balances')).toEqual(await ledgerBalances(ledger.rpc));
 }
 
+async function expectNumbers(db: TestDatabase): Promise<void> {
+  const euros = "FROM transfers WHERE token = 'EUR'";
+  const numbers = async (sql: string) => (await db.query(sql)).map(({ n }) => Number(n));
+  expect(await numbers(`SELECT amount AS n ${euros} ORDER BY amount`)).toEqual([1, 400, 1_000, Number(AMOUNT_MAX)]);
+  expect(await numbers(`SELECT sum(amount) AS n ${euros} AND amount > 50 AND amount < '5000'`)).toEqual([1_400]);
+  expect(await numbers('SELECT quantity AS n FROM supply_event_items WHERE quantity > 2')).toEqual([12.5]);
+}
+
 const heights = table({
   name: 'heights',
   version: 1,
@@ -134,6 +142,10 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
     }
   });
 
+  it('compares, sorts and sums amounts as numbers', async () => {
+    await expectNumbers(await exported());
+  });
+
   it('has values, supply events and logs, whatever their bytes', async () => {
     const content = await contentOf(await exported());
     expect(content.kv_values!.map(row => [row.key, row.value, row.value_text, row.expires])).toEqual([
@@ -158,7 +170,7 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
       'ObjectEvent: object /01/09521001001014/21/4 null null',
       'OpeningStock, void: object /01/09521002001013/10/B 12.5 null',
     ]);
-    expect(content.supply_events!.find(({ event }) => event === CAPTURED)).toMatchObject({
+    expect(content.supply_events!.find(({ event }) => event === CAPTURED.replace('\\u0000', '\uFFFD'))).toMatchObject({
       event_time: '2025-03-01T09:00:00.000Z',
       action: 'ADD',
       biz_step: 'https://ref.gs1.org/cbv/BizStep-commissioning',
@@ -239,7 +251,7 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
     const { height } = await exportWith(db, { tables: [heights] });
     const pruned = err({ code: 'PRUNED', message: 'no block at height 1 here', hint: '' });
     const call: Rpc['call'] = async (method, ...rest) =>
-      method === 'chain_getBlock' ? pruned : ledger.rpc.call(method, ...rest);
+      method === 'chain_getBlock' && 'height' in rest[0] ? pruned : ledger.rpc.call(method, ...rest);
     const migrating = exportWith(db, { tables: [heightsWithIds], rpc: { ...ledger.rpc, call } });
     await expect(migrating).rejects.toMatchObject({ code: 'PRUNED' });
     expect(await rowsOf(db, 'heights', [heights])).toHaveLength(height + 1);
@@ -265,6 +277,34 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
 
 describe('the export to SQLite', () => {
   testsOfBoth(newSqlite);
+
+  it('converts amounts that are only text in place, and keeps what users have added', async () => {
+    const db = newSqlite();
+    await runExport(db);
+    const { length: transfers } = await rowsOf(db, 'transfers');
+    using file = new DatabaseSync(db.to.slice('sqlite:'.length));
+    const columns = 'height, transaction_index, event_index, time, kind, token, from_account, to_account';
+    file.exec(`ALTER TABLE transfers RENAME TO recent;
+      CREATE TABLE transfers (height INTEGER, transaction_index INTEGER, event_index INTEGER, time TEXT, kind TEXT,
+        token TEXT, from_account TEXT, to_account TEXT, amount TEXT NOT NULL,
+        PRIMARY KEY (height, transaction_index, event_index)) STRICT;
+      INSERT INTO transfers SELECT ${columns}, amount_exact FROM recent;
+      DROP TABLE recent;
+      CREATE INDEX own_index ON transfers (amount);
+      CREATE VIEW own_view AS SELECT amount FROM transfers WHERE token = 'EUR' AND amount BETWEEN 50 AND 5000;
+      CREATE TABLE own_notes (h, t, e, FOREIGN KEY (h, t, e) REFERENCES transfers ON DELETE CASCADE);
+      INSERT INTO own_notes SELECT height, transaction_index, event_index FROM transfers;
+      CREATE TRIGGER own_trigger AFTER INSERT ON transfers BEGIN
+        INSERT INTO own_notes VALUES (new.height, new.transaction_index, new.event_index); END`);
+    await pay();
+    expect(await runExport(db)).toMatchObject({ transactions: 1 });
+    await expectNumbers(db);
+    await expectLikeFreshExport(db);
+    expect(await db.query('SELECT * FROM own_view ORDER BY 1')).toEqual([{ amount: 400 }, { amount: 1_000 }]);
+    expect(await db.query('SELECT * FROM own_notes')).toHaveLength(transfers + 1);
+    expect(await db.query("SELECT name FROM pragma_index_info('own_index')")).toEqual([{ name: 'amount' }]);
+    expect(await db.query('PRAGMA foreign_key_check')).toEqual([]);
+  });
 
   it('follows the ledger, waits for another writer, and leaves one file when it is stopped', async () => {
     const db = newSqlite();
@@ -325,6 +365,27 @@ describe.skipIf(!hasPostgres)(postgresTitle('the export to PostgreSQL'), () => {
     await postgres.restart();
     await exporter.reach(height);
     await expectLikeFreshExport(db);
+  });
+
+  it('can read as JSON whatever the ledger accepts', async () => {
+    const odd = table({
+      name: 'odd',
+      version: 1,
+      text: '',
+      columns: { event: ['json text', ''] },
+      key: ['event'],
+      atGenesis: rows =>
+        rows.insert({
+          event: String.raw`["B\u0000", "\\u0000", "\uD83C\uDF4E", 1.50, -1E999999, 1e-99999, "\" 1e99999"]`,
+        }),
+    });
+    const db = await newPostgres(postgres);
+    await exportWith(db, { tables: [odd] });
+    expect(await db.query('SELECT event::jsonb FROM odd')).toEqual([
+      {
+        event: ['B\uFFFD', '\\u0000', '🍎', 1.5, '-1E999999', '1e-99999', '" 1e99999'],
+      },
+    ]);
   });
 
   it('needs no more than a schema of its own, and says what a server lacks', async () => {

@@ -90,12 +90,48 @@ describe.skipIf(!hasPostgres)(postgresTitle('atomic commit'), () => {
       sql => sql.query("BEGIN; INSERT INTO changes VALUES ('commits by itself'); COMMIT"),
       'must not send COMMIT',
     ],
+    [
+      'rolls back and goes on',
+      async sql => {
+        await sql.query('ROLLBACK').catch(() => {});
+        await sql.query("INSERT INTO changes VALUES ('rolls back and goes on')").catch(() => {});
+      },
+      'must not send ROLLBACK',
+    ],
+    [
+      'begins anew',
+      sql => sql.query("ABORT AND CHAIN; INSERT INTO changes VALUES ('begins anew'); END"),
+      'must not send ABORT',
+    ],
   ])('all abort if the work of one %s', async (name, work, reason) => {
     const terms = consortium.terms(name, { timeoutMs: 3_600_000 });
     const results = await run(terms, work);
     expect(codesOf(results)).toEqual(['ABORTED', 'ABORTED', 'ABORTED']);
     expect(results[0]).toMatchObject({ error: { message: expect.stringContaining(reason) } });
     await expectCopies(terms, 0);
+  });
+
+  test('work can recover with a savepoint, and sends nothing once it has ended', async () => {
+    const terms = consortium.terms('savepoint');
+    let late: () => Promise<unknown> = async () => {};
+    const recovering: PostgresWork = async sql => {
+      await sql.query('SAVEPOINT trial; SELECT 1 / 0').catch(() => sql.query('ROLLBACK TO trial'));
+      await inserting(terms)(sql);
+      late = () => inserting(terms)(sql);
+    };
+    expect(codesOf(await run(terms, recovering))).toEqual([true, true, true]);
+    await expect(late()).rejects.toMatchObject({ code: 'WORK_ENDED' });
+    await expectCopies(terms, 1);
+  });
+
+  test.each([1, 2])('more orders for one lock than a pool of %i has connections all commit', async max => {
+    const pool = new pg.Pool({ connectionString: consortium.databases[0], max });
+    onTestFinished(() => pool.end());
+    const party = { ...parties[0]!, participant: postgresParticipant(pool) };
+    const alone = { participants: [party.wallet.address], payments: [] };
+    const orders = [1, 2, 3, 4].map(i => consortium.terms(`crowd ${max} ${i}`, alone));
+    const results = await Promise.all(orders.map(terms => takePart(party, terms, sql => sql.query('LOCK changes'))));
+    expect(codesOf(results)).toEqual([true, true, true, true]);
   });
 
   test('work that changes its role is prepared under that of the connection', async () => {
@@ -156,6 +192,7 @@ describe.skipIf(!hasPostgres)(postgresTitle('atomic commit'), () => {
       'UNKNOWN_SENDER',
     );
     expect(await attempt(consortium.terms('x', { ledger: 'other' }))).toBe('WRONG_LEDGER');
+    expect(await attempt(consortium.terms('x', { ledger: 'other', protocol: '3pc' }))).toBe('WRONG_LEDGER');
     expect(await attempt({ ...consortium.terms('x'), protocol: '3pc' })).toBe('BAD_TERMS');
     expect(() => postgresParticipant(new pg.Client() as never)).toThrow('needs a pool');
   });
