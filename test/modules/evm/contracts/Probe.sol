@@ -32,18 +32,6 @@ contract Probe {
         return (order, flag, tag);
     }
 
-    function moment() external view returns (uint256, uint256) {
-        return (block.number, block.timestamp);
-    }
-
-    function countAfter(uint256 time) external {
-        if (block.timestamp > time) count += 1;
-    }
-
-    function refuse(string calldata reason) external pure {
-        revert(reason);
-    }
-
     function spin() external {
         for (count = 7; ; ) {}
     }

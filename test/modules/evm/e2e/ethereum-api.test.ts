@@ -10,7 +10,7 @@ import { eventually } from '../../../support/wait-until.ts';
 import { artifactOf } from '../contracts.ts';
 import { SIGNER, signer } from '../rules/harness.ts';
 
-const { abi, bytecode } = artifactOf('Probe');
+const { abi, bytecode } = artifactOf('Edges');
 const connect = (url: string) =>
   createWalletClient({ account: signer, transport: http(url), pollingInterval: 20, cacheTime: 0 }).extend(
     publicActions,
