@@ -71,7 +71,7 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
     if (isOwn && isVoid && !declaredHere.has(part.event.hash))
       results.set(part.index, failed(part, 'DECLARED_ERROR', ''));
     else if (conflictingId !== null) results.set(part.index, failed(part, 'SAME_CONTENT', conflictingId));
-  for (const [part, result] of await refuseTakenIds(plain, declaredHere, ports)) results.set(part.index, result);
+  for (const [part, result] of await refuseTakenIds(readable, declaredHere, ports)) results.set(part.index, result);
   if (results.size > 0) return resultWith();
 
   // The order of `captureDocuments`: error declarations from the newest on, then events as they happened.

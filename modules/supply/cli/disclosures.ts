@@ -1,7 +1,7 @@
 /**
  * The disclosures of everything that was concealed with this home directory, as files of the folder `disclosures`. They
  * are the only way to show what an event conceals, so they must be on the disk before it is recorded. Each file is
- * named by the binding of its events, and has a line of JSON for each event.
+ * named by the group of its events, and has a line of JSON for each event.
  */
 import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,9 +13,7 @@ import { LIMITS_DEFAULT } from '../../../ledger/genesis/genesis.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { writeJson } from '../../../ledger/types/json.ts';
-import { concealEvents, type EventDisclosures } from '../client/conceal.ts';
-import { bindingIn } from '../client/concealed-event.ts';
-import { parseDisclosure } from '../client/disclosure.ts';
+import { concealEvents, type EventDisclosures, type GroupedDisclosures } from '../client/conceal.ts';
 import { parseDocument } from '../client/epcis.ts';
 import type { DisclosedField } from '../client/reveal.ts';
 import type { EpcisEvent } from '../rules/epcis/event.ts';
@@ -29,11 +27,7 @@ const SYNCS_MAX = 64;
 const DIGESTS_BYTES_MAX = 4 * 1024;
 
 export const disclosuresFolder = (home: string): string => join(home, 'disclosures');
-const fileOf = (home: string, binding: string): string => join(disclosuresFolder(home), `${binding}.jsonl`);
-
-/** The names of the fields that are disclosed. */
-export const disclosedNames = ({ disclosures }: EventDisclosures): readonly string[] =>
-  disclosures.map(text => parseDisclosure(text)!.name);
+const fileOf = (home: string, group: string): string => join(disclosuresFolder(home), `${group}.jsonl`);
 
 /** Parses the lines of a file with disclosures. Each is null if it is damaged. */
 const parseDisclosures = (text: string): readonly (EventDisclosures | null)[] =>
@@ -57,7 +51,7 @@ export function concealDocument(bytes: Bytes, fields: readonly string[], home: s
   const { events, notices, masterData } = unwrap(parseDocument(bytes));
   const concealed = unwrap(
     concealEvents(events, fields, {
-      earlier: binding => readKept(fileOf(home, binding)),
+      earlier: group => readKept(fileOf(home, group)),
       divide: event => chunkEvent(event, LIMITS_DEFAULT.eventBytesMax - DIGESTS_BYTES_MAX),
     }),
   );
@@ -69,14 +63,14 @@ export function concealDocument(bytes: Bytes, fields: readonly string[], home: s
  * Keeps disclosures. Call this before anything sends their events: returns once they are on the disk. They are in the
  * files at once, so that an event is recognised if it comes again meanwhile.
  */
-export async function keepDisclosures(home: string, disclosures: readonly EventDisclosures[]): Promise<void> {
+export async function keepDisclosures(home: string, disclosures: readonly GroupedDisclosures[]): Promise<void> {
   if (disclosures.length === 0) return;
   const folder = disclosuresFolder(home);
   const isNew = mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined;
   if (isNew) hideFromGit(folder);
   const unsynced = new Set<string>();
-  for (const disclosure of disclosures) {
-    const path = fileOf(home, bindingIn(parseDisclosure(disclosure.disclosures[0]!)!));
+  for (const { group, ...disclosure } of disclosures) {
+    const path = fileOf(home, group);
     unsynced.add(path);
     // The line before may be unfinished.
     if (!readKept(path).some(kept => kept.eventID === disclosure.eventID))

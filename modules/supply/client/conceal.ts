@@ -21,12 +21,25 @@ import type { EpcisEvent } from '../rules/epcis/event.ts';
 import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
 import { readContext, SCHEMES, type Terms } from '../rules/epcis/json-ld-context.ts';
 import { lastPart } from '../rules/queries/search-terms.ts';
-import { bindingOf, DIGESTS, ownFieldIri, type Replacement, readJsonEvent, replaceFields } from './concealed-event.ts';
+import {
+  bindingIn,
+  bindingOf,
+  DIGESTS,
+  ownFieldIri,
+  type Replacement,
+  readJsonEvent,
+  replaceFields,
+} from './concealed-event.ts';
 import { disclosureDigest, disclosureText, parseDisclosure } from './disclosure.ts';
 import { parseDocument } from './epcis.ts';
 
 const CONTEXT = 'https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld';
 const SALT_BYTES = 16;
+/**
+ * Begins the `eventID` of an event that has none of its own. The rest is its group, and its place among the events of
+ * that. With other salts or fields the event gets another hash, but this id, so that it is not recorded twice.
+ */
+const CONCEALED_ID = 'urn:quorate:concealed:';
 
 /** Disclosures of the concealed fields of one event: all of them, or those that somebody may read. */
 export interface EventDisclosures {
@@ -35,19 +48,28 @@ export interface EventDisclosures {
   readonly disclosures: readonly string[];
 }
 
+/** The names of the fields that are disclosed. */
+export const disclosedNames = ({ disclosures }: EventDisclosures): readonly string[] =>
+  disclosures.flatMap(text => parseDisclosure(text)?.name ?? []);
+
+export interface GroupedDisclosures extends EventDisclosures {
+  /** The {@link bindingOf} the event without any field of its member, which does not depend on what is concealed. */
+  readonly group: string;
+}
+
 /** An EPCIS document to record, and the disclosures of what it conceals. */
-export interface Concealed<Document> {
+export interface Concealed<Document, Disclosures = EventDisclosures> {
   readonly document: Document;
-  readonly disclosures: readonly EventDisclosures[];
+  readonly disclosures: readonly Disclosures[];
 }
 
 export interface ConcealOptions {
   readonly entropy?: Entropy;
   /**
-   * Returns what was disclosed earlier of events with this {@link bindingOf}. An event that is concealed again then
-   * gets the same salts, and stays the same event.
+   * Returns the disclosures that are kept of the events of a group, oldest first. An event that is concealed again then
+   * gets the same salts, and stays the same event. With it, events get a {@link CONCEALED_ID}.
    */
-  readonly earlier?: (binding: string) => readonly EventDisclosures[];
+  readonly earlier?: (group: string) => readonly EventDisclosures[];
   /** Divides an event that is too long for the ledger. Each part has disclosures of its own. */
   readonly divide?: (event: SplitEvent) => readonly SplitEvent[];
 }
@@ -64,23 +86,27 @@ export function concealFields(document: object, fields: readonly string[]): Resu
   const split = parseDocument(utf8(JSON.stringify(document)));
   const concealed = split.ok ? concealEvents(split.value.events, fields) : split;
   if (!concealed.ok) return concealed;
-  return ok({ ...concealed.value, document: JSON.parse(writeJson(concealed.value.document)) });
+  const disclosures = concealed.value.disclosures.map(({ eventID, disclosures }) => ({ eventID, disclosures }));
+  return ok({ disclosures, document: JSON.parse(writeJson(concealed.value.document)) });
 }
 
 /** Like {@link concealFields}, for the events of a document. */
 export function concealEvents(
   events: readonly SplitEvent[],
   fields: readonly string[],
-  { entropy = randomBytes, earlier = () => [], divide = event => [event] }: ConcealOptions = {},
-): Result<Concealed<Json>, Fault> {
+  { entropy = randomBytes, earlier, divide = event => [event] }: ConcealOptions = {},
+): Result<Concealed<Json, GroupedDisclosures>, Fault> {
   try {
     // Refuse a wrong field even if no event has it yet.
     namesOf(fields, readContext(CONTEXT));
     const made = new Map<Hash, ConcealedEvent>();
+    const byGroup = new Map<string, ConcealedEvent[]>();
+    const madeIn = (group: string): readonly ConcealedEvent[] => byGroup.get(group) ?? [];
     const concealed = events.flatMap((event, i) =>
       divide(event).map(part => {
-        const each = concealEvent(part, `event ${i + 1}`, fields, made, { entropy, earlier });
+        const each = concealEvent(part, `event ${i + 1}`, fields, made, { entropy, earlier, madeIn });
         made.set(each.plainHash, each);
+        if (each.disclosures.length > 0) byGroup.set(each.group, [...madeIn(each.group), each]);
         return each;
       }),
     );
@@ -88,7 +114,7 @@ export function concealEvents(
     if (events.some(event => event.ignoreFields.join('\n') !== ignoreFields.join('\n')))
       throw cannotConceal('the events have ignoreFields of their own', 'record such a document as it is');
     const eventList = concealed.map(({ json }) => withRecordedIds(json, made));
-    const disclosures = concealed.map(({ eventID, disclosures }) => ({ eventID, disclosures }));
+    const disclosures = concealed.map(({ eventID, disclosures, group }) => ({ eventID, disclosures, group }));
     return ok({
       document: documentOf(eventList, ignoreFields),
       disclosures: disclosures.filter(disclosure => disclosure.disclosures.length > 0),
@@ -113,7 +139,14 @@ const documentOf = (eventList: readonly JsonObject[], ignoreFields: readonly str
     ['epcisBody', new Map([['eventList', eventList]])],
   ]);
 
-interface ConcealedEvent extends EventDisclosures {
+interface Sources {
+  readonly entropy: Entropy;
+  readonly earlier: ConcealOptions['earlier'];
+  /** The earlier events of the document that have concealed fields. */
+  madeIn(group: string): readonly EventDisclosures[];
+}
+
+interface ConcealedEvent extends GroupedDisclosures {
   readonly json: JsonObject;
   /** The hash that the event would have without concealed fields. Whoever knows it can guess them. */
   readonly plainHash: Hash;
@@ -128,7 +161,7 @@ function concealEvent(
   at: string,
   fields: readonly string[],
   made: ReadonlyMap<Hash, ConcealedEvent>,
-  { entropy, earlier }: Required<Pick<ConcealOptions, 'entropy' | 'earlier'>>,
+  { entropy, earlier, madeIn }: Sources,
 ): ConcealedEvent {
   const read = (json: JsonObject): EpcisEvent => {
     const event = readJsonEvent(json, ignoreFields);
@@ -139,23 +172,32 @@ function concealEvent(
   const parsed = parseJson(bytes, bytes.length);
   const event = parsed.ok && isJsonObject(parsed.value) ? parsed.value : new Map<string, Json>();
   const plainHash = read(event).hash;
-  const nameOf = namesOf(fields, readContext(event.get('@context')));
+  const terms = readContext(event.get('@context'));
+  const nameOf = namesOf(fields, terms);
   checkReadable(event, ignoreFields, at, nameOf);
-  const count = countNamed(event, nameOf);
-  if (count === 0) return { json: event, plainHash, eventID: hashUri(plainHash), disclosures: [] };
+  if (countNamed(event, nameOf) === 0)
+    return { json: event, plainHash, group: '', eventID: hashUri(plainHash), disclosures: [] };
   if (writeJson(event).includes(DIGESTS))
     throw cannotConceal(`${at} has concealed fields already`, 'conceal all its fields at once, in the original file');
 
-  const isOfThisEvent = ({ disclosures }: EventDisclosures): boolean => {
+  /** Whether the disclosures are those of this event, if the fields that `named` selects are concealed. */
+  function isOfThisEvent({ disclosures }: EventDisclosures, named: NameOf): boolean {
+    const first = parseDisclosure(disclosures[0] ?? '');
+    if (first === null || disclosures.length !== countNamed(event, named)) return false;
     const take = takerOf(disclosures);
-    const restored = replaceNamed(event, nameOf, (name, value) => ({
+    const restored = replaceNamed(event, named, (name, value) => ({
       value: parseDisclosure(take(name, value) ?? '')?.value ?? null,
     }));
     const same = readJsonEvent(restored, ignoreFields);
-    return disclosures.length === count && same.ok && same.value.hash === plainHash;
-  };
-  const binding = bindingOf(read(replaceNamed(event, nameOf, () => null)));
-  const known = made.get(plainHash) ?? earlier(binding).find(isOfThisEvent);
+    return same.ok && same.value.hash === plainHash && bindingIn(first) === bindingWithout(named);
+  }
+  const bindingWithout = (named: NameOf): string => bindingOf(read(replaceNamed(event, named, () => null)));
+  const binding = bindingWithout(nameOf);
+  const group = bindingWithout(written => ownFieldIri(written, terms) ?? undefined);
+  const alike = earlier?.(group) ?? [];
+  // Older folders have them under the binding.
+  const kept = group === binding ? alike : [...alike, ...(earlier?.(binding) ?? [])];
+  const known = made.get(plainHash) ?? kept.find(each => isOfThisEvent(each, nameOf));
   const take = takerOf(known?.disclosures ?? []);
   const newSalt = () => base64urlnopad.encode(concatBytes(entropy(SALT_BYTES), fromHex(binding)!));
   const disclosures: string[] = [];
@@ -165,7 +207,15 @@ function concealEvent(
     return { digest: disclosureDigest(text) };
   });
   const json = new Map([...concealed, ['@context', withoutTerms(event.get('@context')!, nameOf)]]);
-  return { json, plainHash, eventID: hashUri(read(json).hash), disclosures };
+  const result = { json, plainHash, group, eventID: hashUri(read(json).hash), disclosures };
+  const id = event.get('eventID');
+  if (earlier === undefined || (id !== undefined && !isHashId(id))) return result;
+  const all = [...new Map([...alike, ...madeIn(group), result].map(each => [each.eventID, each])).values()];
+  const number = all.findIndex(
+    each => each.eventID === result.eventID || isOfThisEvent(each, namesOf(disclosedNames(each), terms)),
+  );
+  json.set('eventID', `${CONCEALED_ID}${group}:${number}`);
+  return result;
 }
 
 /** Like {@link replaceFields}, for the fields to conceal. */
@@ -252,13 +302,15 @@ function withoutTerms(context: Json, nameOf: NameOf): Json {
   return isJsonObject(context) ? new Map([...context].filter(([term]) => nameOf(term) === undefined)) : context;
 }
 
+const isHashId = (id: Json): id is string => typeof id === 'string' && /^ni:/i.test(id);
+
 /**
  * Removes or replaces ids that software has computed from the content of an event before it was concealed: they would
  * let others try out values until the hash is the same.
  */
 function withRecordedIds(event: JsonObject, made: ReadonlyMap<Hash, ConcealedEvent>): JsonObject {
   const recorded = (id: Json): readonly Json[] => {
-    if (typeof id !== 'string' || !/^ni:/i.test(id)) return [id];
+    if (!isHashId(id)) return [id];
     const hash = parseEventHash(id);
     const known = hash && made.get(hash);
     return known ? [known.eventID] : [];

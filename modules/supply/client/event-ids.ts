@@ -6,6 +6,7 @@ import type { Rpc } from '../../../client/rpc/rpc.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { type EpcisEvent, hasHash, ownEventId } from '../rules/epcis/event.ts';
+import { declarationRecords, eventRecords } from '../rules/record.ts';
 
 const IDS_PER_CALL = 500;
 
@@ -22,14 +23,23 @@ export async function findTakenEventIds(
   events: readonly EventParts[],
   withdrawn: ReadonlySet<string> = new Set(),
 ): Promise<Result<ReadonlyMap<EpcisEvent, string>, Fault>> {
-  const named = events.filter(([first]) => first!.declaration === null && ownEventId(first!) !== null);
+  const named = events.filter(([first]) => ownEventId(first!) !== null);
   const taken = new Map<EpcisEvent, string>();
   if (named.length === 0) return ok(taken);
   const recorded = await fetchHashes(rpc, sender, [...new Set(named.map(([first]) => first!.alias!))]);
   if (!recorded.ok) return recorded;
   const hashesById = recorded.value;
   const isWithdrawn = (part: EpcisEvent): boolean => [part.hash, ...part.otherHashes].some(hash => withdrawn.has(hash));
-  for (const parts of named.filter(each => !each.every(isWithdrawn))) {
+  for (const parts of named.filter(([first]) => first!.declaration !== null)) {
+    const hashes = hashesById.get(parts[0]!.alias!)!;
+    const [other] = hashes;
+    if (other === undefined || hashes.some(hash => parts.some(part => hasHash(part, hash)))) continue;
+    // It would void an event that nobody has recorded, and leave the one that it names.
+    const isKnown = await isAnyRecorded(rpc, parts);
+    if (!isKnown.ok) return isKnown;
+    if (!isKnown.value) for (const part of parts) taken.set(part, other);
+  }
+  for (const parts of named.filter(each => each[0]!.declaration === null && !each.every(isWithdrawn))) {
     const eventId = parts[0]!.alias!;
     const hashes = hashesById.get(eventId)!.filter(hash => !withdrawn.has(hash));
     const other = hashes.find(hash => !parts.some(part => hasHash(part, hash)));
@@ -41,6 +51,19 @@ export async function findTakenEventIds(
     else for (const part of parts) if (!hashes.some(hash => hasHash(part, hash))) taken.set(part, other);
   }
   return ok(taken);
+}
+
+/** Whether the ledger has any of these error declarations, or of the events that they are about. */
+async function isAnyRecorded(rpc: Rpc, declarations: EventParts): Promise<Result<boolean, Fault>> {
+  const keys = declarations.flatMap(({ hash, otherHashes, declaration }) =>
+    [hash, ...otherHashes].flatMap(each => [eventRecords.path(each), declarationRecords.path(each, declaration!.hash)]),
+  );
+  for (const key of keys) {
+    const found = await rpc.call('state_get', { key });
+    if (!found.ok) return found;
+    if (found.value.value !== null) return ok(true);
+  }
+  return ok(false);
 }
 
 async function fetchHashes(

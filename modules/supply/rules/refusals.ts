@@ -28,8 +28,8 @@ export const REFUSALS = {
   BAD_QUANTITY: 'the number is negative, too large, or has too many decimal places',
   EVENT_IN_FUTURE: 'eventTime is more than five minutes after the time of the block',
   EVENT_ID_TAKEN:
-    'the member has recorded another event under this eventID: to correct that one, declare it an error first ' +
-    '(quorate supply retract); if this is a further event, give it an eventID of its own',
+    'the member has recorded another event under this eventID: to correct that one, first declare it an error, ' +
+    'unchanged (quorate supply retract); if this is a further event, give it an eventID of its own',
   EVENT_OUT_OF_ORDER:
     'eventTime is before the last change of the item, or before any of the lot was there; the named event made ' +
     'that change',

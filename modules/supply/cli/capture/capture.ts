@@ -171,7 +171,9 @@ export async function captureDocuments(
     }
   }
 
-  const stuckDeclaration = await submitInOrder(declarations, declaredHere, ports, finish);
+  for (const [part, result] of await refuseTakenIds(declarations, new Set(), ports)) finish(part, result);
+  const unrefused = declarations.filter(part => !results.has(part.index));
+  const stuckDeclaration = await submitInOrder(unrefused, declaredHere, ports, finish);
   const outcomeOf = ({ index }: Part): Outcome => results.get(index)?.outcome ?? 'unknown';
   const isStalled = stuckDeclaration !== null && outcomeOf(stuckDeclaration) === 'unknown';
   // Hold back the corrections of events that still count.

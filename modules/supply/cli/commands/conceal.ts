@@ -6,8 +6,9 @@ import { readTextBytes } from '../../../../cli/input/input-files.ts';
 import { printable, table } from '../../../../cli/output/layout.ts';
 import { writeOutputFile } from '../../../../cli/output/output-file.ts';
 import { indentedJson } from '../../../../client/text/indented-json.ts';
+import { disclosedNames } from '../../client/conceal.ts';
 import { parseEventHash } from '../../rules/epcis/event-hash.ts';
-import { concealDocument, disclosedNames, disclosuresFolder, keepDisclosures } from '../disclosures.ts';
+import { concealDocument, disclosuresFolder, keepDisclosures } from '../disclosures.ts';
 
 interface ConcealOptions {
   readonly fields: readonly string[];

@@ -5,9 +5,10 @@ import { table } from '../../../../cli/output/layout.ts';
 import { writeOutputFile } from '../../../../cli/output/output-file.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import type { EventDisclosures } from '../../client/conceal.ts';
+import { disclosedNames } from '../../client/conceal.ts';
 import { parseDisclosure } from '../../client/disclosure.ts';
 import { eventUri, parseEventHash } from '../../rules/epcis/event-hash.ts';
-import { disclosedNames, findDisclosures } from '../disclosures.ts';
+import { findDisclosures } from '../disclosures.ts';
 import { fieldNames } from './conceal.ts';
 
 interface DiscloseOptions {

@@ -147,6 +147,8 @@ it('refuses an event that was edited under the same eventID, unless the first on
   // Without a transaction, the command has refused it: the ledger does not know the ids of version 6.
   expect(events).toMatchObject([{ outcome: 'recorded' }, { code: 'EVENT_ID_TAKEN', transaction: null }]);
   expect((await capture(list(harvest(12)))).events).toMatchObject([{ code: 'EVENT_ID_TAKEN', transaction: null }]);
+  const misdeclared = await capture(list(declared(harvest(12)), harvest(13)));
+  expect(outcomes(misdeclared)).toEqual(['refused EVENT_ID_TAKEN', 'refused ERROR_STANDS']);
   expect(outcomes(await capture(list(declared(harvest(10)), harvest(12))))).toEqual(['recorded', 'recorded']);
   expect((await ask('supply', 'item', lot)).stdout).toMatch(/ 12 +held by org0/);
 });
