@@ -144,7 +144,7 @@ const dataExists = (dataDirectory: string): FaultError =>
   new FaultError({
     code: 'DATA_EXISTS',
     message: `${dataDirectory} has the data of a node`,
-    hint: 'restore into another directory, or stop the node and move this one away: a restore never replaces anything',
+    hint: 'restore into another directory, or stop the node and move only log/ and level/ away: a restore never replaces anything',
     data: { path: dataDirectory },
   });
 

@@ -47,6 +47,10 @@ const falseConsents = entry(
 export const isOpenEntry = (path: string): boolean =>
   path.startsWith('doubt/') || path.startsWith(unconfirmed.path('' as Address));
 
+/** Whether a block that the node lacks may have made an entry wrong in a way that gives access, or cannot be mended. */
+export const isPerishableEntry = (path: string): boolean =>
+  path.startsWith(accountMembers.path('' as Address)) || path.startsWith(founding.path('' as MemberId));
+
 const FOLLOWED: ReadonlySet<string> = new Set([
   ...['memberAdded', 'accountAdded', 'accountUpdated', 'accountMoved', 'nodeAdded'].map(kind => `members.${kind}`),
   ...['consented', 'withdrawn', 'joined', 'left'].map(kind => `collections.${kind}`),

@@ -18,6 +18,7 @@ import {
   isFollowed,
   isForeign,
   isOpenEntry,
+  isPerishableEntry,
   joined,
 } from './early-blocks.ts';
 
@@ -81,6 +82,7 @@ export async function openReaders(ports: Ports, database: Database, signal: Abor
     const next = Math.max(height + 1, chain.oldestHeight);
     const receipts = chain.receipts(next);
     if (receipts === null) return false;
+    if (next > height + 1) for (const path of [...entries.keys()].filter(isPerishableEntry)) derived.set(path, null);
     for (const { transaction: id, events } of receipts) {
       if (!events.some(isFollowed)) continue;
       const { sender, operations } = chain.transaction(id)!.transaction.body;
