@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { objectOf, tryParseJson } from '../../client/rpc/untrusted-json.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import {
@@ -27,6 +28,9 @@ interface Kept extends Attempt {
   readonly request: string;
   readonly settings: readonly string[];
 }
+
+/** With a flipped bit in `request`, a repetition would not find its attempt. */
+const checksumOf = (content: object): number => crc32(JSON.stringify(content));
 
 export class AttemptFiles implements AttemptStore {
   readonly #home: string;
@@ -80,7 +84,11 @@ export class AttemptFiles implements AttemptStore {
       }
       // Nobody else knows the id yet.
       claimed = this.#lock(attempt)!;
-      replaceFile(this.pathOf(transaction.id), `${JSON.stringify(content, null, 2)}\n`, 0o600);
+      replaceFile(
+        this.pathOf(transaction.id),
+        `${JSON.stringify({ ...content, checksum: checksumOf(content) }, null, 2)}\n`,
+        0o600,
+      );
       await syncDirectory(this.#folder);
       return claimed;
     } catch (error) {
@@ -137,10 +145,11 @@ export class AttemptFiles implements AttemptStore {
       throw error;
     }
     const transaction = parseTransactionFile(text);
-    const { request, settings, signedAt: time } = objectOf(tryParseJson(text));
-    const signedAt = Date.parse(String(time));
-    if (transaction.ok && typeof request === 'string' && Array.isArray(settings) && !Number.isNaN(signedAt))
-      return { transaction: transaction.value, signedAt, request, settings };
+    const { checksum, ...content } = objectOf(tryParseJson(text));
+    if (transaction.ok && transaction.value.id === id && checksum === checksumOf(content)) {
+      const { request, settings, signedAt } = content as Pick<Kept, 'request' | 'settings'> & { signedAt: string };
+      return { transaction: transaction.value, signedAt: Date.parse(signedAt), request, settings };
+    }
     throw new FaultError({
       code: 'PENDING_DAMAGED',
       message: `${path} is damaged, which held a transaction of unknown outcome`,

@@ -56,6 +56,7 @@ export const setAccess = operation({
     'UNKNOWN_MEMBER',
   ],
   subject: ({ namespace }) => namespace,
+  overwrites: ({ namespace }) => `access ${namespace}`,
   apply(context, { namespace, writers, readers }) {
     const { state, sender, emit } = context;
     const found = namespaces.get(state, namespace);

@@ -20,7 +20,7 @@ import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { type DealStep, nextPayment, settleDeal } from '../client/deal.ts';
+import { type DealStep, ledgerMissing, nextPayment, settleDeal } from '../client/deal.ts';
 import { canSettle, type DealStatus, dealStatus, dealStatusText } from '../client/status.ts';
 import { readDeal } from '../client/terms.ts';
 import { setAside } from '../rules/set-aside.ts';
@@ -180,14 +180,19 @@ async function accept(given: Context, deal: TransactionId, options: AcceptOption
  * TERMS_MISSING or NOT_CONFIRMED.
  */
 async function agreeToTerms(
-  { context, ledgers, deal }: DealSession,
+  session: DealSession,
   payer: Address,
   views: readonly QueriedDeal[],
   { wallet, give, for: get }: AcceptOptions,
 ): Promise<void> {
+  const { context, ledgers, deal } = session;
   const { allPaymentsKnown, payments } = dealStatus(views);
   // Without a node of the deciding ledger, nothing will be accepted.
   if (!allPaymentsKnown) return;
+  // Without its ledger, the amount of a payment can be neither compared nor shown with its decimals.
+  const unknown = payments.find(payment => !views.some(({ ledger }) => ledger === payment.ledger));
+  if (unknown !== undefined && isOpen(views))
+    throw await blockedFault(session, views, ledgerMissing(unknown.ledger).toJSON());
   const given = payments.filter(payment => payment.from === payer);
   const received = payments.filter(payment => payment.to === payer);
   // Whoever reads only the list of all payments may not notice that one of them goes to another account.
@@ -204,8 +209,7 @@ async function agreeToTerms(
     const nodes = ledgers[views.findIndex(({ ledger }) => ledger === payment.ledger)];
     if (nodes !== undefined) await noteForcedTransfers(context.output, nodes.rpc, payment);
   }
-  const isOwing = isOpen(views) && given.some(({ status }) => status !== 'setAside');
-  if (!isOwing || (give && get)) return;
+  if (!isOpen(views) || (give && get)) return;
   if (unwrap(await fetchTransaction(context.rpc, deal)).body.sender === payer) return;
   const isConfirmed = await confirm(`${wallet} ${terms}. Accept?`);
   if (isConfirmed) return;

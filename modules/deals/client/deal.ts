@@ -27,7 +27,7 @@ import { type AgreedPayment, checkAgreed } from './agreement.ts';
 import { checkCanSign, type Party } from './party.ts';
 import { fitProof } from './remote-proof.ts';
 import { fetchDealView, ledgerFault } from './status.ts';
-import { checkMutualTrust, openingProof, stateProof } from './terms.ts';
+import { checkMutualTrust, checkTrustBothWays, openingProof, stateProof } from './terms.ts';
 
 export interface DealLedgers {
   /** The ledger on which the deal was opened. It decides the deal. */
@@ -300,7 +300,7 @@ async function nextToReport(
     const unreported = state?.setAside.find(escrow => open.payments[escrow.payment]?.setAside === false);
     if (unreported === undefined) continue;
     // A ledger that does not accept the decision would keep what is set aside there, while the others pay.
-    for (const other of others) unwrap(await checkMutualTrust(decider.rpc, other));
+    for (const other of others) unwrap(await checkTrustBothWays(decider.rpc, other));
     const { payment } = unreported;
     const proof = unwrap(await stateProof(rpc, escrowEntries.path(deal, payment)));
     return stepWithProof({ ...decider, action: 'report' }, { ledger, proof }, remote =>
@@ -342,7 +342,7 @@ const wrongDecider = (asked: ChainId, decider: string = 'another ledger'): Fault
     data: { ledger: asked },
   });
 
-const ledgerMissing = (ledger: ChainId): FaultError =>
+export const ledgerMissing = (ledger: ChainId): FaultError =>
   new FaultError({
     code: 'LEDGER_MISSING',
     message: `the deal waits for a payment on ${ledger}`,

@@ -8,9 +8,9 @@ import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
 import { transactionId } from '../../../ledger/crypto/ids.ts';
-import { bundle, type Claim } from '../../../ledger/proof/bundle.ts';
+import { bundle, type Claim, SET_CHANGES_MAX } from '../../../ledger/proof/bundle.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { decode } from '../../../ledger/types/codec.ts';
+import { decode, decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import type { Operation, TransactionBody } from '../../../ledger/types/transaction.ts';
@@ -113,14 +113,45 @@ export async function tokenSetAside(
 }
 
 /**
+ * Checks that a deal between two ledgers could be settled. Call it before anything is set aside for one. Returns a
+ * fault of {@link checkTrustBothWays}, or TOO_MANY_VALIDATOR_SETS.
+ */
+export async function checkMutualTrust(one: Rpc, other: Rpc): Promise<Result<null, Fault>> {
+  const trusted = await checkTrustBothWays(one, other);
+  if (!trusted.ok) return trusted;
+  const [first, second] = await Promise.all([checkProvable(one), checkProvable(other)]);
+  return first.ok ? second : first;
+}
+
+/** The rest is for the changes of validators while a deal is open. */
+const SETS_FOR_NEW_DEALS_MAX = 0.9 * SET_CHANGES_MAX;
+
+/** Once a ledger cannot prove its decision any more, what is set aside on the others is never paid. */
+async function checkProvable(rpc: Rpc): Promise<Result<null, Fault>> {
+  // The proofs of all keys lead through the same validator sets.
+  const proof = await stateProof(rpc, 'deals/');
+  if (!proof.ok && proof.error.code !== 'RESPONSE_TOO_LARGE') return proof;
+  if (proof.ok && decodeTrusted(bundle, proof.value).changes.length <= SETS_FOR_NEW_DEALS_MAX) return ok(null);
+  const status = await rpc.call('chain_getStatus', {});
+  if (!status.ok) return status;
+  const { chainId: ledger } = status.value;
+  return err({
+    code: 'TOO_MANY_VALIDATOR_SETS',
+    message: `proofs of ${ledger} lead through more than ${SETS_FOR_NEW_DEALS_MAX} validator sets, and end at ${SET_CHANGES_MAX}`,
+    hint: 'settle its open deals with other ledgers, and make new deals on it alone',
+    data: { ledger },
+  });
+}
+
+/**
  * Checks that two ledgers trust each other, by the genesis and the successions that their own nodes report. Call it
- * before anything is set aside for a deal between them, and again before a step that can make the deal.
+ * before a step that can make a deal between them.
  *
  * Returns UNKNOWN_LEDGER if one does not trust the other: what is set aside would stay locked until the deal expires.
  * Returns SUCCESSION_DIFFERS if an administrator has confirmed other successions than there were: the validators named
  * there could forge proofs and take what is set aside.
  */
-export async function checkMutualTrust(one: Rpc, other: Rpc): Promise<Result<null, Fault>> {
+export async function checkTrustBothWays(one: Rpc, other: Rpc): Promise<Result<null, Fault>> {
   const [first, second] = await Promise.all([one.call('chain_getStatus', {}), other.call('chain_getStatus', {})]);
   if (!first.ok) return first;
   if (!second.ok) return second;

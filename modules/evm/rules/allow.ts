@@ -21,6 +21,7 @@ export const allow = operation({
     'MEMBER_LACKS_ROLE',
     'ADDRESS_TAKEN',
   ],
+  overwrites: ({ address }) => `allowance ${address}`,
   apply({ state, sender, emit }, { address, member: id, mayDeploy }) {
     if (!mayManage(sender, id)) return refuse('NOT_AUTHORISED', sender.address);
     const member = members.get(state, id);
@@ -46,6 +47,7 @@ export const revoke = operation({
   since: 6,
   schema: struct({ address: evmAddress }),
   refusals: ['ADDRESS_NOT_ALLOWED', 'NOT_AUTHORISED'],
+  overwrites: ({ address }) => `allowance ${address}`,
   apply({ state, sender, emit }, { address }) {
     if (senders.get(state, address) === null) return refuse('ADDRESS_NOT_ALLOWED', address);
     const at = accountAt(state, address);

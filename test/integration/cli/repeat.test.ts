@@ -1,8 +1,9 @@
 /** Commands and calls that are repeated after their outcome was lost, against a real node. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stopNode } from '../../../cli/network/process.ts';
 import { networkUp } from '../../../cli/network/up.ts';
@@ -108,8 +109,11 @@ describe('a command that is run again', () => {
   it('is refused a day later, until tx wait has shown the outcome', async () => {
     await killed('answers', paying(4));
     const path = join(pending, pendingFiles()[0]!);
-    const kept = JSON.parse(readFileSync(path, 'utf8'));
-    writeFileSync(path, JSON.stringify({ ...kept, signedAt: new Date(Date.now() - 86_400_000) }));
+    const { checksum, ...kept } = JSON.parse(readFileSync(path, 'utf8'));
+    kept.signedAt = new Date(Date.now() - 86_400_000);
+    writeFileSync(path, JSON.stringify({ ...kept, checksum }));
+    expect((await run(...paying(4))).stderr, 'a changed file is noticed').toMatch(/^error: PENDING_DAMAGED: /);
+    writeFileSync(path, JSON.stringify({ ...kept, checksum: crc32(JSON.stringify(kept)) }));
     for (const _ of [1, 2]) expect((await run(...paying(4))).stderr).toMatch(/^error: DONE_EARLIER: .+ tx wait /m);
     expect((await run('tx', 'wait', kept.id)).code).toBe(0);
     expect(await received(() => run(...paying(4)))).toBe(4);
@@ -161,13 +165,6 @@ describe('a command that is run again', () => {
     const options = { env, isDiskFull: true };
     expect((await spawnCli(paying(7), options)).stderr).toMatch(/^error: HOME_NOT_WRITABLE: /);
     expect(await received(() => spawnCli([...paying(7), '--once', 'rent'], options))).toBe(7);
-  });
-
-  it('sends nothing while a kept transaction is damaged', async () => {
-    const path = join(pending, `${'0a'.repeat(32)}.json`);
-    writeFileSync(path, '{');
-    expect((await run(...paying(8))).stderr).toMatch(/^error: PENDING_DAMAGED: /);
-    rmSync(path);
   });
 });
 

@@ -92,7 +92,9 @@ export function createLedgerNode(
   async function call(name: string, params: object): Promise<Result<unknown, Fault>> {
     if (name === 'chain_getStatus') return ok(status());
     const method = methods.find(each => each.name === name);
-    return method!.call(params as never, context);
+    // A real node handles this parameter before it calls the method.
+    const { consistency: _, ...own } = params as { consistency?: string };
+    return method!.call(own as never, context);
   }
   return { call } as unknown as Rpc;
 }

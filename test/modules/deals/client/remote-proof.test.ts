@@ -1,6 +1,8 @@
 /** Deals between ledgers that have replaced so many validators that their proofs do not fit into an operation. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { propose } from '../../../../ledger/modules/validators/propose.ts';
+import { bundle } from '../../../../ledger/proof/bundle.ts';
+import { decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { nextPayment, settleDeal } from '../../../../modules/deals/client/deal.ts';
 import { fitProof } from '../../../../modules/deals/client/remote-proof.ts';
@@ -92,4 +94,16 @@ it('completes a deal that was stuck under earlier rules, once the validators hav
   there.record(alice, [op(propose, { change: { type: 'rules', version: 5 } })]);
   await accept(here, there, opened);
   expect(there.balance(alice)).toBe(1030n);
+});
+
+it('sets nothing aside if a ledger may soon be unable to prove its decision', async () => {
+  const { here, there, opened } = offerDeal(UNTIL);
+  here.replaceValidators(2);
+  const proof = decodeTrusted(bundle, here.prove('deals/'));
+  // Replacing that many validators would take many seconds.
+  const long = encode(bundle, { ...proof, changes: Array.from({ length: 901 }, () => proof.changes[0]!) });
+  await expect(accept(Object.create(here, { prove: { value: () => long } }), there, opened)).rejects.toMatchObject({
+    code: 'TOO_MANY_VALIDATOR_SETS',
+  });
+  expect(there.balance(bob)).toBe(1000n);
 });

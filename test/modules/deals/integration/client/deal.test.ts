@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { rpcClient } from '../../../../../client/rpc/rpc.ts';
+import { toBase64 } from '../../../../../client/transactions/transaction-file.ts';
 import { accountAddress, publicKeyText } from '../../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../../ledger/crypto/port.ts';
 import { FaultError } from '../../../../../ledger/types/errors.ts';
@@ -8,6 +9,7 @@ import type { TransactionId } from '../../../../../ledger/types/ids.ts';
 import { settleDeal } from '../../../../../modules/deals/client/deal.ts';
 import { checkMutualTrust } from '../../../../../modules/deals/client/terms.ts';
 import { failure, type StubAnswer, startStubServer } from '../../../../unit/client/stub-server.ts';
+import { offerDeal } from '../../client/offer.ts';
 
 const DEAL = '7d'.repeat(32) as TransactionId;
 const key: SecretKey = { type: 'ed25519', secret: new Uint8Array(32).fill(1) };
@@ -17,6 +19,7 @@ const PAYMENT = { from: 'alice', to: 'bob', token: 'QRT', amount: '1', setAside:
 const UNTIL = '2027-01-01T00:00:00.000Z';
 const MADE = { outcome: 'made', terms: null, paid: null, returned: null };
 
+const PROOF = { result: { bundle: toBase64(offerDeal(Date.parse(UNTIL)).here.prove('deals/')) } };
 const GENESIS = '0e'.repeat(32);
 const succession = (height: number, digits: string) => ({ height, block: digits.repeat(32) });
 const SUCCESSIONS = [succession(7, 'aa'), succession(9, 'bb')];
@@ -34,6 +37,7 @@ const startLedger = (
 ) =>
   startStubServer((method): StubAnswer => {
     if (method === 'chain_getStatus') return { result: { chainId, genesisId: GENESIS, successions: own } };
+    if (method === 'state_getProof') return PROOF;
     return { result: { items: [{ ledger, genesisId, successions: trusted, distrusted }], next: null } };
   });
 
@@ -172,6 +176,7 @@ it.each([
   const node = (chainId: string, other: string, deal: StubAnswer, known: object) =>
     startStubServer((method): StubAnswer => {
       if (method === 'deal_get') return deal;
+      if (method === 'state_getProof') return PROOF;
       if (method === 'account_get') return { result: { ...OWN, ...known } };
       if (method === 'deal_listLedgers')
         return {
