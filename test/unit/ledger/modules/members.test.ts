@@ -6,6 +6,7 @@ import { addAccount } from '../../../../ledger/modules/members/add-account.ts';
 import { addMember } from '../../../../ledger/modules/members/add-member.ts';
 import { addNode } from '../../../../ledger/modules/members/add-node.ts';
 import { addPrefix } from '../../../../ledger/modules/members/add-prefix.ts';
+import { unconfirmed } from '../../../../ledger/modules/members/confirmation.ts';
 import type { Consent } from '../../../../ledger/modules/members/consent.ts';
 import { delegate } from '../../../../ledger/modules/members/delegate.ts';
 import { memberExists, members } from '../../../../ledger/modules/members/member.ts';
@@ -442,13 +443,16 @@ describe('an account or node that a manager of another member has registered', (
     expect(runTransactions(network(), ...steps).verdict).toBe('ok');
   });
 
-  it('leaves only the move count in the state after it was moved there and back', () => {
+  it('is only counted, and no longer confirmed, after an administrator has moved it there and back', () => {
     const net = network();
     const { state } = runTransactions(
       net,
       transaction(alice, [moved(clerk, 'org1', 'submit'), moved(clerk, 'org2', 'submit')]),
     );
-    const counted = new Map([[`members/moves/${clerk.address}`, null]]);
+    expect(unconfirmed.get(state.tree, clerk.address)).toBe('org0');
+    const counted = new Map(
+      [`members/moves/${clerk.address}`, unconfirmed.path(clerk.address)].map(key => [key, null]),
+    );
     expect(treeRoot(update(state.tree, counted))).toBe(net.start.header.stateRoot);
   });
 });
