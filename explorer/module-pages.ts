@@ -43,8 +43,11 @@ export type Operation = TransactionJson['operations'][number];
 
 /** How pages show an operation. `P` is its payload as the API returns it. */
 export interface OperationDescription<P> {
-  /** One line. Use nouns, because only the receipt tells whether the operation was executed. */
-  readonly words: (payload: P, names: Names) => Html;
+  /**
+   * One line. Use nouns, and take what happened only from the events of `receipt`, which are those of all operations
+   * of the transaction. It is null while the transaction waits, and has no events if it was refused.
+   */
+  readonly words: (payload: P, names: Names, receipt: Receipt | null) => Html;
   /** What that line leaves out. */
   readonly facts?: (payload: P, context: OperationContext) => readonly Fact[] | Promise<readonly Fact[]>;
   /** The text to show as what was sent, in place of the payload; null for the payload. */
@@ -67,6 +70,8 @@ export interface OperationContext {
   readonly sender: string;
   /** What the operation is for; null if no operation before it says so. */
   readonly reference: Html | null;
+  /** That of the whole transaction; null while it waits. */
+  readonly receipt: Receipt | null;
 }
 
 /** Declares the description of an operation. */

@@ -1,6 +1,6 @@
 /** Describes transactions and their operations, in the words that the modules declare. */
 
-import type { KnownTransaction, TransactionJson } from '../client/api.ts';
+import type { KnownTransaction, Receipt, TransactionJson } from '../client/api.ts';
 import { wordsOf } from '../client/text/enum-words.ts';
 import type { Fact, Row } from './components.ts';
 import { type Html, html, type Part } from './html.ts';
@@ -19,8 +19,12 @@ function descriptionOf({ kind, payload }: Operation, modules: Modules): Operatio
 }
 
 /** Describes an operation in one line. */
-export const operationWords = (operation: Operation, names: Names, modules: Modules): Html =>
-  descriptionOf(operation, modules)?.words(operation.payload, names) ?? html`${operation.kind}`;
+export const operationWords = (
+  operation: Operation,
+  names: Names,
+  modules: Modules,
+  receipt: Receipt | null = null,
+): Html => descriptionOf(operation, modules)?.words(operation.payload, names, receipt) ?? html`${operation.kind}`;
 
 const referenceIn = (operation: Operation, modules: Modules): Html | null =>
   descriptionOf(operation, modules)?.reference?.(operation.payload) ?? null;
@@ -29,6 +33,12 @@ const referenceIn = (operation: Operation, modules: Modules): Html | null =>
 export function referenceOf(operations: readonly Operation[], operation: Operation, modules: Modules): Html | null {
   const naming = operations.slice(0, operations.indexOf(operation)).findLast(earlier => referenceIn(earlier, modules));
   return naming === undefined ? null : referenceIn(naming, modules);
+}
+
+interface Circumstances {
+  /** Without it, the words say only what was asked for. */
+  readonly receipt?: Receipt | null;
+  readonly viewedAccount?: string | null;
 }
 
 /**
@@ -40,7 +50,7 @@ export function transactionWords(
   { sender, operations }: TransactionJson,
   names: Names,
   modules: Modules,
-  viewedAccount: string | null = null,
+  { receipt = null, viewedAccount = null }: Circumstances = {},
 ): Html {
   const actions = operations.filter(operation => !descriptionOf(operation, modules)?.isAuxiliary?.(operation.payload));
   const own =
@@ -52,7 +62,7 @@ export function transactionWords(
   if (first === undefined) return html`Nothing`;
   const reference = referenceOf(operations, first, modules);
   const more = shown.length > 1 ? ` and ${shown.length - 1} more` : null;
-  return html`${operationWords(first, names, modules)}${reference && html` for ${reference}`}${more}`;
+  return html`${operationWords(first, names, modules, receipt)}${reference && html` for ${reference}`}${more}`;
 }
 
 /** The reference that was already used, if a transaction was refused for that reason. What it does was done before. */
@@ -124,7 +134,7 @@ export function transactionInBlock(
   viewedAccount: string | null = null,
 ): Row {
   const { transaction, receipt } = known;
-  const words = transactionWords(transaction, names, modules, viewedAccount);
+  const words = transactionWords(transaction, names, modules, { receipt, viewedAccount });
   const isRefused = receipt !== null && !receipt.succeeded;
   return {
     what: usedReference(known, modules)

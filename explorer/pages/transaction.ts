@@ -27,7 +27,7 @@ export const transaction: ComposedHandler = async (call, { id: wanted = '', from
   const hasProof = isProvable(status.value) && known.status === 'final';
   return page(
     `Transaction ${id.slice(0, 8)}`,
-    html`<h1>${transactionWords(known.transaction, names, modules)}</h1>
+    html`<h1>${transactionWords(known.transaction, names, modules, { receipt: known.receipt })}</h1>
 <p>by ${accountLink(names, sender)}</p>
 ${await stateOf(view)}
 ${added.body(names, query => pageUrl(url, query))}${parts}
@@ -115,7 +115,8 @@ interface OperationPart {
 async function partOf(operation: Operation, { call, known, names, modules }: View): Promise<OperationPart> {
   const { sender, operations } = known.transaction;
   const reference = referenceOf(operations, operation, modules);
-  const { facts, sent, isWhole } = await detailOf(operation, { call, names, sender, reference }, modules);
+  const context = { call, names, sender, reference, receipt: known.receipt };
+  const { facts, sent, isWhole } = await detailOf(operation, context, modules);
   return {
     facts,
     sent: html`<details><summary>As sent</summary><pre>${sent}${isWhole ? null : '\n…'}</pre></details>`,
@@ -128,7 +129,7 @@ async function partsOf(view: View, start: number): Promise<Part> {
   const { id, operations } = known.transaction;
   const articles = operations.slice(start, start + PAGE_SIZE).map(async (operation, i) => {
     const part = await partOf(operation, view);
-    return html`<article><p class="state">${start + i + 1}. ${operationWords(operation, names, modules)}</p>
+    return html`<article><p class="state">${start + i + 1}. ${operationWords(operation, names, modules, known.receipt)}</p>
 ${facts(part.facts)}
 ${part.sent}</article>
 `;

@@ -30,5 +30,5 @@ export const textOf = ({ markup }: Html): string =>
 /** What the page of a transaction shows of an operation below its description. */
 export async function detailFor(call: RpcCall, operation: Operation): Promise<OperationDetail> {
   const names = await fetchNames(call, operation);
-  return detailOf(operation, { call, names, sender: addressOf('alice'), reference: null }, MODULE_PAGES);
+  return detailOf(operation, { call, names, sender: addressOf('alice'), reference: null, receipt: null }, MODULE_PAGES);
 }

@@ -65,7 +65,11 @@ test('describes a payroll by the payment to the account whose page shows it', as
   const operations = [named('may'), paying(first, '500'), paying(payer, '1'), named('june'), paying(second, '700')];
   const names = await fetchNames(call, operations);
   const seenBy = (of: string | undefined) =>
-    textOf(transactionWords({ sender: payer, operations } as unknown as TransactionJson, names, MODULE_PAGES, of));
+    textOf(
+      transactionWords({ sender: payer, operations } as unknown as TransactionJson, names, MODULE_PAGES, {
+        viewedAccount: of,
+      }),
+    );
   expect(seenBy(undefined)).toMatch(/^Transfer of 5\.00 QRT to The org .* for may and 2 more$/);
   expect(seenBy(payer)).toBe(seenBy(undefined));
   expect(seenBy(second)).toMatch(/^Transfer of 7\.00 QRT to The shop .* for june$/);
@@ -85,7 +89,7 @@ test('describes a transaction by its forced transfer, whatever comes before it',
   const transaction = { sender: admin, operations } as unknown as TransactionJson;
   const names = await fetchNames(call, operations);
   for (const viewed of [null, holder])
-    expect(textOf(transactionWords(transaction, names, MODULE_PAGES, viewed))).toMatch(
+    expect(textOf(transactionWords(transaction, names, MODULE_PAGES, { viewedAccount: viewed }))).toMatch(
       /^Forced transfer of 9\.00 QRT .* and 1 more$/,
     );
 });
