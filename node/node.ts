@@ -8,6 +8,7 @@ import { type Fault, FaultError } from '../ledger/types/errors.ts';
 import { exposureFault, unencryptedFault } from './auth/exposure.ts';
 import { type Guard, openGuard } from './auth/guard.ts';
 import { unseal } from './backup/sealing.ts';
+import { watchLag } from './read-index/lag.ts';
 import '../ledger/warm-up.ts';
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -415,25 +416,27 @@ function createApiPorts(context: Context, ledger: Ledger, consensus: Consensus):
   const { spec } = context.module;
   const { chain, store, cache, versions } = ledger;
   const { agreement, clock, pool, intake, waiters, overdueMs } = consensus;
+  const node = nodeReader({
+    nodeKey: publicKeyOf(home.nodeKey),
+    validator: home.validator,
+    evidence: consensus.evidence.all,
+    chain,
+    store,
+    spec,
+    agreement,
+    clock,
+    overdueMs,
+    uncheckedSignatures: home.config.bench.uncheckedSignatures,
+    damageFound: requestFaults.damageFound,
+  });
   return {
     chain: consensus.reader,
     state: ledger.state,
     submitter: submitter({ rules: chain.rules, chain, cache, pool, intake, waiters, scheduler, now: clock.now }),
     pool: poolReader(pool),
     prover: prover({ genesis: home.genesis, spec, chain, versions, store, scheduler }),
-    node: nodeReader({
-      nodeKey: publicKeyOf(home.nodeKey),
-      validator: home.validator,
-      evidence: consensus.evidence.all,
-      chain,
-      store,
-      spec,
-      agreement,
-      clock,
-      overdueMs,
-      uncheckedSignatures: home.config.bench.uncheckedSignatures,
-      damageFound: requestFaults.damageFound,
-    }),
+    node,
+    lag: watchLag(consensus.reader, node),
     scheduler,
     services: context.services,
     log: context.log,

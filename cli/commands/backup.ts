@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { type Description, type Progress, SEALED_FORMAT } from '../../node/backup/description.ts';
+import type { Description, Progress } from '../../node/backup/description.ts';
 import type { Restored } from '../../node/backup/restore.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
@@ -79,7 +79,7 @@ async function backup(file: string, withKeys: boolean, { home, output }: Context
   const written = await withProgress(output, progress => writeBackup(home, file, withKeys, progress));
   if (withKeys && configOf(home).validator.signer !== null)
     output.note('the validator’s key is not in the backup: its signer has it');
-  if (!withKeys && written.format === SEALED_FORMAT)
+  if (!withKeys && written.hasCollections)
     output.note('the private collections are encrypted: keep a copy of keys/node.key, or they cannot be restored');
   const size = `${(written.bytes / MEGABYTE).toFixed(1)} MB`;
   output.answer({ file, ...written }, () => fieldTable([['file', file], ['size', size], ...fieldsOf(written)]));

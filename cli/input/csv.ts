@@ -232,6 +232,9 @@ function readRows(text: string, given: Options): Row[] {
 
 export const badCsv = (message: string, hint: string): FaultError => new FaultError({ code: 'BAD_CSV', message, hint });
 
+/** Whether a spreadsheet has cut a long number down to its first digits, as in `4.71E+11`. */
+export const isShortenedNumber = (cell: string): boolean => /^\d[.,]?\d*E\+\d+$/i.test(cell);
+
 const NUMBER_MISTAKES: readonly { pattern: RegExp; cause: string; hint: string }[] = [
   {
     // A spreadsheet saves what it shows, which is 1.23E+03 for 1234.56.

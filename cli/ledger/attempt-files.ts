@@ -11,6 +11,7 @@ import {
   type Attempt,
   type AttemptStore,
   type ClaimedAttempt,
+  type KeptAttempt,
   overwrittenSettings,
   type Request,
   requestId,
@@ -23,11 +24,6 @@ import { syncDirectory } from '../../node/storage/directory.ts';
 import { tryLockFile } from '../file-lock.ts';
 import { listDirectory } from '../input/input-files.ts';
 import { hideFromGit } from '../network/directory.ts';
-
-interface Kept extends Attempt {
-  readonly request: string;
-  readonly settings: readonly string[];
-}
 
 /** With a flipped bit in `request`, a repetition would not find its attempt. */
 const checksumOf = (content: object): number => crc32(JSON.stringify(content));
@@ -107,7 +103,7 @@ export class AttemptFiles implements AttemptStore {
     if (kept !== null) this.#claim(kept)?.forget();
   }
 
-  #claim(kept: Kept): ClaimedAttempt | null {
+  #claim(kept: KeptAttempt): ClaimedAttempt | null {
     const attempt = this.#lock(kept);
     if (attempt === null || existsSync(this.pathOf(kept.transaction.id))) return attempt;
     // Its command has learnt the outcome since the file was read.
@@ -128,14 +124,14 @@ export class AttemptFiles implements AttemptStore {
   }
 
   /** The oldest first. */
-  #readAll(): Kept[] {
+  #readAll(): KeptAttempt[] {
     return listDirectory(this.#folder)
       .flatMap(name => (/^[0-9a-f]{64}\.json$/.test(name) ? (this.#read(name.slice(0, 64)) ?? []) : []))
       .sort((a, b) => a.signedAt - b.signedAt);
   }
 
   /** Throws PENDING_DAMAGED: a file that cannot be read may be that of the very request which is being repeated. */
-  #read(id: string): Kept | null {
+  #read(id: string): KeptAttempt | null {
     const path = this.pathOf(id);
     let text: string;
     try {
@@ -147,7 +143,9 @@ export class AttemptFiles implements AttemptStore {
     const transaction = parseTransactionFile(text);
     const { checksum, ...content } = objectOf(tryParseJson(text));
     if (transaction.ok && transaction.value.id === id && checksum === checksumOf(content)) {
-      const { request, settings, signedAt } = content as Pick<Kept, 'request' | 'settings'> & { signedAt: string };
+      const { request, settings, signedAt } = content as Pick<KeptAttempt, 'request' | 'settings'> & {
+        signedAt: string;
+      };
       return { transaction: transaction.value, signedAt: Date.parse(signedAt), request, settings };
     }
     throw new FaultError({

@@ -40,6 +40,12 @@ export class SeenHeight {
     this.#onChange?.(this.#sighting);
   }
 
+  /** Whether a node with this final height is below the one that was seen, also after {@link verifyWith} it. */
+  async isAbove(finalHeight: Height, post: Post, signal: AbortSignal): Promise<boolean> {
+    if (finalHeight < this.height) await this.verifyWith(post, signal);
+    return finalHeight < this.height;
+  }
+
   /**
    * A height is only the word of one node, and a false one would bar all honest nodes for ever. Asks a node that is
    * below it for evidence, and forgets the height if it cannot have been final. Returns whether the height is lower now.

@@ -217,10 +217,12 @@ async function* listen<T extends keyof Topics>(
         if (genesisId !== progress.genesisId) return otherNetworkFault(url, progress.genesisId, genesisId);
         seen = seenOf(genesisId);
         // The next block of a node that is behind would bring old items as if they were new.
-        if (progress.next === undefined && Number(finalHeight) < seen.height) {
-          await seen.verifyWith(postTo(node), AbortSignal.timeout(FIRST_RESPONSE_MS));
-          if (Number(finalHeight) < seen.height) return behindFault(url, Number(finalHeight), seen.height);
-        }
+        const height = Number(finalHeight);
+        if (
+          progress.next === undefined &&
+          (await seen.isAbove(height, postTo(node), AbortSignal.timeout(FIRST_RESPONSE_MS)))
+        )
+          return behindFault(url, height, seen.height);
         const from = progress.next === undefined ? {} : { from: progress.next };
         send('subscribe', { topic, filter, ...from } satisfies SocketMethods['subscribe']['params']);
         continue;

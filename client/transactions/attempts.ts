@@ -45,8 +45,8 @@ export const requestId = ({ ledger, sender, operations }: Request): string =>
   toHex(sha256(concatBytes(utf8(JSON.stringify([ledger, sender])), ...operations.map(one => encode(operation, one)))));
 
 /** The settings that a request overwrites, such as a key. */
-export const overwrittenSettings = ({ ledger, operations }: Request): string[] =>
-  operations.flatMap(one => overwrittenBy(one) ?? []).map(setting => `${ledger} ${setting}`);
+export const overwrittenSettings = ({ ledger, sender, operations }: Request): string[] =>
+  operations.flatMap(one => overwrittenBy(one, sender) ?? []).map(setting => `${ledger} ${setting}`);
 
 /**
  * The settings of a request that does nothing but overwrite them; empty for any other request. Once another request has
@@ -69,13 +69,13 @@ export const NO_ATTEMPTS: AttemptStore = {
 /** Without this bound, a program that never repeats its requests would fill its memory during an outage. */
 const RELEASED_MAX = 10_000;
 
-interface Released extends Attempt {
+export interface KeptAttempt extends Attempt {
   readonly request: string;
   readonly settings: readonly string[];
 }
 
 /** By transaction id, the oldest first. Usually it is empty, and then no request is hashed. */
-const released = new BoundedMap<string, Released>(RELEASED_MAX);
+const released = new BoundedMap<string, KeptAttempt>(RELEASED_MAX);
 
 const claimed = (request: Request, { transaction, signedAt }: Attempt): ClaimedAttempt => ({
   transaction,

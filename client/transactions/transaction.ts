@@ -39,8 +39,8 @@ export function subjectOf(operation: Operation, operations: readonly Operation[]
 }
 
 /** Names the setting that an operation overwrites; null if it does something else, or was not created here. */
-export const overwrittenBy = (operation: Operation): string | null =>
-  origins.get(operation)?.definition.overwrites?.(givenPayload(operation)) ?? null;
+export const overwrittenBy = (operation: Operation, sender: Address): string | null =>
+  origins.get(operation)?.definition.overwrites?.(givenPayload(operation), sender) ?? null;
 
 /** Whether what an operation writes expires. */
 export const isExpiring = (operation: Operation): boolean =>

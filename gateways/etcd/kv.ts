@@ -92,7 +92,11 @@ function* stepsTaken(request: TxnRequest, before: KeyView): Generator<Step, void
 }
 
 /** In the order in which etcd checks a put in a transaction. */
-function problemsOf({ key, lease, ignore_value, ignore_lease }: PutRequest, before: KeyView, { leases }: Replica) {
+function problemsOf(
+  { key, lease, ignore_value, ignore_lease }: PutRequest,
+  before: KeyView,
+  { leases }: Replica,
+): readonly string[] {
   const id = leaseIdOf(lease);
   return [
     ...((ignore_value || ignore_lease) && before.get(key) === null ? ['NO_KEY'] : []),

@@ -1,5 +1,3 @@
-/** The tables that belong to no module. They have the operations and events of all. */
-import { outcomeOf } from '../../client/transactions/outcome.ts';
 import { PLACE, type Table, table } from './table.ts';
 
 const blocks = table({
@@ -38,8 +36,7 @@ const transactions = table({
   key: ['height', 'transaction_index'],
   indexed: ['id'],
   onTransaction(rows, { height, time, index, transaction: { id, sender, operations }, receipt }) {
-    // A node of an earlier release passes the receipt on as the ledger has it.
-    const { succeeded, reason = null, ...failure } = outcomeOf(receipt);
+    const { succeeded, reason = null, ...failure } = receipt;
     const [refusal, concerns] = succeeded ? [null, null] : [failure.code, failure.concerns];
     rows.insert({
       height,

@@ -132,7 +132,7 @@ export interface OperationDefinition<P = unknown> {
    * For clients: names the setting that the operation overwrites, if it does nothing else. Operations that undo each
    * other name the same one.
    */
-  overwrites?(payload: P): string;
+  overwrites?(payload: P, sender: Address): string;
   /** For clients: whether what the operation writes expires, so that it is sent again to renew that. */
   expires?(payload: P): boolean;
   /** Checks and applies the operation. If it refuses, the caller rolls back its writes. */

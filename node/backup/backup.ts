@@ -15,7 +15,7 @@ import { isServiceDirectory, syncDirectory } from '../storage/directory.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { bytesEntry, DESCRIPTION, type Entry, fileEntry, writeArchive } from './archive.ts';
-import { type Description, FIRST_FORMAT, type Progress, SEALED_FORMAT } from './description.ts';
+import { type Description, FORMAT, type Progress } from './description.ts';
 import { copyLive } from './live-copy.ts';
 import { isSealedDirectory, sealedEntry } from './sealing.ts';
 
@@ -37,7 +37,7 @@ export async function writeBackup(
   file: string,
   withKeys: boolean,
   { stage, signal }: Progress,
-): Promise<Description & { readonly bytes: number }> {
+): Promise<Description & { readonly bytes: number; readonly hasCollections: boolean }> {
   const files = filesOf(home);
   const { genesis, dataDirectory } = files;
   if (existsSync(file)) throw exists(file);
@@ -52,7 +52,7 @@ export async function writeBackup(
     const { height, data, services } = await copyData(files, copy);
     const sealed = await privateEntries(home, dataDirectory, services);
     const description: Description = {
-      format: sealed.length === 0 ? FIRST_FORMAT : SEALED_FORMAT,
+      format: FORMAT,
       chainId: genesis.chainId,
       genesisId: genesisId(genesis),
       height,
@@ -73,7 +73,7 @@ export async function writeBackup(
     await writeArchive(entries, output, wrote, signal);
     await rename(draft, file);
     await syncDirectory(dirname(file));
-    return { ...description, bytes: (await stat(file)).size };
+    return { ...description, bytes: (await stat(file)).size, hasCollections: sealed.length > 0 };
   } finally {
     output.destroy();
     await rm(draft, { force: true });

@@ -3,12 +3,11 @@ import * as v from 'valibot';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { DESCRIPTION, damaged } from './archive.ts';
 
-/** A backup without private data has the first format, which earlier releases can restore. */
-export const FIRST_FORMAT = 1;
-export const SEALED_FORMAT = 2;
+/** Format 1 has private data in clear. */
+export const FORMAT = 2;
 
 const schema = v.object({
-  format: v.picklist([FIRST_FORMAT, SEALED_FORMAT]),
+  format: v.picklist([1, FORMAT]),
   chainId: v.string(),
   genesisId: v.string(),
   /** The last final block in it. */
@@ -28,7 +27,7 @@ export interface Progress {
 /** Throws FORMAT_TOO_NEW and BACKUP_DAMAGED. */
 export function parseDescription(file: string, bytes: Buffer): Description {
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), v.looseObject({ format: v.number() })), String(bytes));
-  if (parsed.success && parsed.output.format > SEALED_FORMAT)
+  if (parsed.success && parsed.output.format > FORMAT)
     throw new FaultError({
       code: 'FORMAT_TOO_NEW',
       message: `${file} is a backup of format ${parsed.output.format}`,

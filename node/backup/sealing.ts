@@ -70,8 +70,8 @@ async function unsealDatabase(nodeKey: SecretKey, sealed: string, service: strin
 }
 
 /**
- * Decrypts what a restore has left for this key. A service that has a database keeps it, as that is newer. Throws
- * BACKUP_DAMAGED.
+ * Decrypts what a restore has left for this key. A service that has a database keeps it, and the encrypted one stays
+ * too: each can have what the other lacks. Throws BACKUP_DAMAGED.
  */
 export async function unseal(dataDirectory: string, nodeKey: SecretKey): Promise<void> {
   const sealed = join(dataDirectory, sealedDirectory(publicKeyOf(nodeKey)));
@@ -81,7 +81,8 @@ export async function unseal(dataDirectory: string, nodeKey: SecretKey): Promise
     if (hasFiles(join(dataDirectory, service))) continue;
     await unsealDatabase(nodeKey, sealed, service, draft);
     await rename(draft, join(dataDirectory, service));
+    await syncDirectory(dataDirectory);
+    await rm(join(sealed, service), { recursive: true });
   }
-  await syncDirectory(dataDirectory);
-  await rm(sealed, { recursive: true });
+  if (!hasFiles(sealed)) await rm(sealed, { recursive: true });
 }

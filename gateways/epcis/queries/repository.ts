@@ -75,7 +75,7 @@ export function createRepository(urls: readonly string[]): Repository {
 
   async function ask(node: NodeUrl, target: string, { extensions = '', signal }: Reading): Promise<NodePage | Miss> {
     const needed = heightMin;
-    const seenBefore = seen.height;
+    const [before, heightBefore] = [seen, seen.height];
     const response = await fetch(`${node.url.replace(/\/?$/, '/')}epcis/${target}`, {
       headers: { ...node.headers, 'gs1-extensions': extensions },
       redirect: 'error',
@@ -85,9 +85,11 @@ export function createRepository(urls: readonly string[]): Repository {
     const text = await readText(response);
     const { received, answered, isReady } = parseFinalHeight(headers.get(FINAL_HEIGHT_HEADER));
     if (received < needed) return { reason: 'is behind', isBrief: true };
-    if (received < seenBefore && !(await seen.verifyWith(postTo(node), AbortSignal.timeout(ANSWER_MS))))
-      return { reason: 'is behind', isBrief: true };
     if (headers.has(GENESIS_HEADER)) seen = seenOf(headers.get(GENESIS_HEADER));
+    // What other reads have seen meanwhile does not count.
+    const mayBeOld = seen !== before || received < heightBefore;
+    if (mayBeOld && (await seen.isAbove(received, postTo(node), AbortSignal.timeout(ANSWER_MS))))
+      return { reason: 'is behind', isBrief: true };
     seen.note(answered);
     // What is final stays so. But a node that has only begun would call an empty ledger complete.
     if (!isReady && needed === 0) return { reason: 'is not ready', isBrief: true };

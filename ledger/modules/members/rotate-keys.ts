@@ -13,7 +13,7 @@ export const rotateKeys = operation({
   kind: 'members.rotateKeys',
   schema: struct({ holders }),
   refusals: [],
-  overwrites: () => 'keys',
+  overwrites: (_keys, sender) => `keys ${sender}`,
   apply({ state, sender, emit, rulesVersion }, { holders: { threshold, keys } }) {
     const account = accounts.get(state, sender.address);
     assert(account !== null, 'a sender without an account');

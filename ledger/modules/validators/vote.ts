@@ -13,7 +13,7 @@ export const vote = operation({
     'UNKNOWN_PROPOSAL', // also if it is decided or has expired
     ...VOTE_REFUSALS,
   ],
-  overwrites: ({ proposal }) => `vote ${proposal}`,
+  overwrites: ({ proposal }, sender) => `vote ${proposal} ${sender}`,
   apply(context, { proposal: id }) {
     if (!context.sender.roles.includes('validate')) return refuse('NOT_AUTHORISED', context.sender.address);
     const proposal = findOpenProposal(context.state, id, context.time);

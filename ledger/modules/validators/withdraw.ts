@@ -15,7 +15,7 @@ export const withdraw = operation({
     'UNKNOWN_PROPOSAL', // also if it is decided or has expired
     'NOT_VOTED',
   ],
-  overwrites: ({ proposal }) => `vote ${proposal}`,
+  overwrites: ({ proposal }, sender) => `vote ${proposal} ${sender}`,
   apply({ state, sender, time, emit }, { proposal: id }) {
     if (!sender.roles.includes('validate')) return refuse('NOT_AUTHORISED', sender.address);
     const proposal = findOpenProposal(state, id, time);

@@ -130,8 +130,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
       if (!got.ok) return got;
       const current = readVersions(node, name, spelling, got.value.versions);
       if (!current.ok) return current;
-      // A node of an earlier release names none.
-      const ended = readVersions(node, name, spelling, got.value.expired ?? []);
+      const ended = readVersions(node, name, spelling, got.value.expired);
       if (!ended.ok) return ended;
       const hasValue = current.value.some(({ kind }) => kind !== 'deletion');
       if (hasValue) spellings.push(spelling);

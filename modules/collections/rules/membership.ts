@@ -82,7 +82,7 @@ export const consent = operation({
     'ALREADY_IN_COLLECTION',
     'COLLECTION_SIZE',
   ],
-  overwrites: ({ name, member }) => `consent ${name} ${member}`,
+  overwrites: ({ name, member }, sender) => `consent ${name} ${member} ${sender}`,
   apply(context, { name, member, joins }) {
     const { state, sender, emit } = context;
     if (!sender.roles.includes('manage')) return refuse('NOT_AUTHORISED', sender.address);

@@ -177,7 +177,7 @@ async function accept(given: Context, deal: TransactionId, options: AcceptOption
 /**
  * Says what the wallet gives and gets in the deal, and whether others can take that away again. Throws TERMS_DIFFER if
  * the options of the command say otherwise. Unless they name all terms, has the user confirm them, or throws
- * TERMS_MISSING or NOT_CONFIRMED.
+ * TERMS_MISSING or DECLINED.
  */
 async function agreeToTerms(
   session: DealSession,
@@ -215,7 +215,7 @@ async function agreeToTerms(
   if (isConfirmed) return;
   // The hint does not repeat the offer: pasted into the command, it would check nothing.
   throw new FaultError({
-    code: isConfirmed === null ? 'TERMS_MISSING' : 'NOT_CONFIRMED',
+    code: isConfirmed === null ? 'TERMS_MISSING' : 'DECLINED',
     message: `nothing was accepted: in this deal, ${wallet} ${terms}`,
     hint: 'name what was agreed with both --give and --for, or confirm the terms on a terminal',
   });

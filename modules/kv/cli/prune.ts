@@ -3,12 +3,12 @@ import { contextOf } from '../../../cli/context.ts';
 import { refusalOf } from '../../../cli/ledger/refusal.ts';
 import {
   buildSigned,
-  explainFault,
   prepareSend,
   type SendOptions,
   type SigningContext,
   timeoutOption,
 } from '../../../cli/ledger/send.ts';
+import { explainFault } from '../../../cli/ledger/submit.ts';
 import { PASSPHRASE_OPTION } from '../../../cli/wallet/passphrase.ts';
 import { openWallet } from '../../../cli/wallet/store.ts';
 import { eachPage } from '../../../client/reading/pages.ts';

@@ -2,13 +2,13 @@
  * Finds events that reuse an `eventID` of their sender's member, such as those of a file that was edited after it was
  * captured. The ledger refuses them only if it recorded the first one under version 7 of the rules or a later one.
  */
+
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { type EpcisEvent, hasHash, ownEventId } from '../rules/epcis/event.ts';
 import { declarationRecords, eventRecords } from '../rules/record.ts';
-
-const IDS_PER_CALL = 500;
+import { idBatches } from './id-batches.ts';
 
 /** An event as its sender wrote it: one, or the parts into which it was divided. */
 export type EventParts = readonly EpcisEvent[];
@@ -75,8 +75,8 @@ async function fetchHashes(
   const account = await rpc.call('account_get', { address: sender, limit: 1 });
   if (!account.ok) return account;
   const { member } = account.value;
-  for (let from = 0; member !== null && from < eventIds.length; from += IDS_PER_CALL) {
-    const eventIDs = eventIds.slice(from, from + IDS_PER_CALL);
+  if (member === null) return ok(hashesById);
+  for (const eventIDs of idBatches(eventIds)) {
     const found = await rpc.call('supply_checkEventIds', { member, eventIDs });
     if (!found.ok) return found;
     for (const [i, eventId] of eventIDs.entries()) hashesById.set(eventId, found.value[i]!);

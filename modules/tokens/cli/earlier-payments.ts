@@ -1,12 +1,14 @@
 /** Finds the payments of a file that were made before: under their name, under another spelling, or by a colleague. */
+
 import type { Context } from '../../../cli/context.ts';
+import { isShortenedNumber } from '../../../cli/input/csv.ts';
 import type { IdempotencyKey } from '../../../cli/ledger/idempotency.ts';
 import { readWallets } from '../../../cli/wallet/store.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { groupOf, isShortened, looksAlike, plainNumber } from './payment-names.ts';
+import { groupOf, looksAlike, plainNumber } from './payment-names.ts';
 
 interface Row {
   readonly line: number;
@@ -78,7 +80,7 @@ export async function findRepeated<R extends Row>(
         );
       else if (!isDue.has(other) || other.line < row.line)
         suspect(row, 'NAME_SIMILAR', `line ${other.line} has the same payment as ${other.name}`, 'delete one line');
-  for (const row of due.filter(({ name }) => isShortened(name)))
+  for (const row of due.filter(({ name }) => isShortenedNumber(name)))
     suspect(row, 'NAME_SHORTENED', `a spreadsheet has shortened the name to ${row.name}`, 'enter it again, as text');
   if (!hasNode || due.length === 0) return verdicts;
 

@@ -8,9 +8,6 @@ import { halfWidth } from '../../../cli/input/csv.ts';
 export const plainNumber = (name: string): string | null =>
   /^'?\+?0*(\d+?)(?:[.,]00?)?$/.exec(halfWidth(name))?.[1] ?? null;
 
-/** Whether a spreadsheet has cut a long number down to its first digits. */
-export const isShortened = (name: string): boolean => /^\d(?:[.,]\d+)?E\+\d+$/i.test(name);
-
 /** The words and numbers of a name, without capitals, accents, punctuation and leading zeros. */
 function partsOf(name: string): string[] {
   const plain = name

@@ -11,7 +11,7 @@ import type { Fault } from '../../../ledger/types/errors.ts';
 import type { Guard } from '../../auth/guard.ts';
 import { guardRoutes, type Needs } from '../../auth/routes.ts';
 import { fault } from '../../errors.ts';
-import { watchLag } from '../../read-index/lag.ts';
+import type { Lag } from '../../read-index/lag.ts';
 import { callerOf, trustProxies } from '../../scheduling/caller.ts';
 import { Quota } from '../../scheduling/quota.ts';
 import { noteShortStep, type Scheduler } from '../../scheduling/scheduler.ts';
@@ -65,6 +65,7 @@ export interface ServerPorts extends ModulePorts {
   readonly methods: readonly Method[];
   readonly modules: readonly ModuleApi[];
   readonly node: NodeReader;
+  readonly lag: Lag;
   readonly submitter: Submitter;
   readonly reporter: ServerReporter;
   readonly scheduler: Scheduler;
@@ -205,11 +206,10 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   app.register(async sockets =>
     serveWebSocket(sockets, { dispatcher, scheduler, guard, connectionsMax, quotaOf, signalOf, recordRefusal }),
   );
-  const { chain, state, node } = ports;
-  const lag = watchLag(chain, node);
+  const { chain, state, node, lag } = ports;
   const routePorts = { chain, state, lag, contextOf, recordCall, beginHeader: finalHeightHeader(chain, node) };
   for (const { routes } of ports.modules) if (routes) app.register(async scope => routes(scope, routePorts));
-  app.register(async pages => servePages(pages, { ...ports, dispatcher, lag }, contextOf));
+  app.register(async pages => servePages(pages, { ...ports, dispatcher }, contextOf));
   return app;
 }
 

@@ -1,6 +1,6 @@
 import type { LogLevel } from '../../monitoring/log.ts';
 import { withConsistency } from '../../read-index/consistency.ts';
-import { watchLag } from '../../read-index/lag.ts';
+import type { Lag } from '../../read-index/lag.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
 import { promote } from '../../standby/method.ts';
@@ -25,16 +25,16 @@ export interface MethodPorts extends ModulePorts {
   /** None by default. */
   readonly services?: ModuleMethodPorts['services'];
   readonly log: LogLevel;
+  readonly lag: Lag;
   /** null if no block is ever certain under the engine. */
   readonly readIndex: Pick<ReadIndex, 'confirm'> | null;
 }
 
 /** Returns all methods of the API: those of the node, and those of the modules. */
 export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Method[] {
-  const { chain, state, pool, prover, node, submitter, services = new Map() } = ports;
+  const { chain, state, pool, prover, node, submitter, lag, services = new Map() } = ports;
   const { methods: subscriptions, feedOf } = subscriptionApi(ports, modules);
   const purposes = modules.flatMap(module => module.purpose ?? []);
-  const lag = watchLag(chain, node);
   const all = [
     ...chainMethods(chain, lag),
     ...txMethods(ports),

@@ -4,7 +4,14 @@ import { usageError } from '../../../../cli/fault.ts';
 import { numberReader, readTable, type TableFormat } from '../../../../cli/input/csv.ts';
 import { readLossyText } from '../../../../cli/input/input-files.ts';
 import { parseTimeOption } from '../../../../cli/input/parse.ts';
-import { isWithoutNode, prepareSend, type SendOptions, send, withSendOptions } from '../../../../cli/ledger/send.ts';
+import {
+  isWithoutNode,
+  type Prepared,
+  prepareSend,
+  type SendOptions,
+  sendPrepared,
+  withSendOptions,
+} from '../../../../cli/ledger/send.ts';
 import { paragraph } from '../../../../cli/output/help.ts';
 import { resolveAddress } from '../../../../cli/wallet/store.ts';
 import { operationOf, payloadsOf } from '../../../../client/transactions/transaction.ts';
@@ -59,11 +66,12 @@ async function admitFile(file: string, options: AdmitOptions, given: Context): P
   const heldSince = parseTimeOption('--since', options.since);
   const stock = payloadsOf(admit, [parseStock(readLossyText(file), heldSince)])[0]!;
   checkNoLineTwice(stock);
+  const prepared = await prepareSend(given, options);
   if (isWithoutNode(options)) {
     given.output.note('note: without a node, the file is not compared with what was admitted before');
-    return sendStock(given, options, { operation: admit, stock, name: 'stock-' });
+    return sendStock(prepared, options, { operation: admit, stock, name: 'stock-' });
   }
-  const { context, chainInfo } = await prepareSend(given, options);
+  const { context, chainInfo } = prepared;
   const { rpc, output, home } = context;
   const member = await chainInfo.memberOf(resolveAddress(home, options.wallet));
   let showDone: ((done: number) => void) | undefined;
@@ -80,7 +88,7 @@ async function admitFile(file: string, options: AdmitOptions, given: Context): P
   const addedTo = new Set(left.amounts.map(({ lot }) => lot).filter(lot => earlier.admissions.has(lot)));
   if (addedTo.size > 0) output.note(`note: this adds to ${addedTo.size} of the lots that were admitted before`);
   const { rulesVersion } = unwrap(await rpc.call('chain_getStatus', {}));
-  return sendStock(context, options, {
+  return sendStock(prepared, options, {
     operation: addedTo.size > 0 && rulesVersion >= LOTS_ADMITTED_ONCE ? admitMore : admit,
     stock: left,
     // After a retraction, the same lines take effect again.
@@ -97,8 +105,8 @@ interface Admission {
   readonly name: string;
 }
 
-const sendStock = (context: Context, options: AdmitOptions, { operation, stock, name }: Admission): Promise<void> =>
-  send(context, options, async () => ({
+const sendStock = (prepared: Prepared, options: AdmitOptions, { operation, stock, name }: Admission): Promise<void> =>
+  sendPrepared(prepared, options, async () => ({
     operations: [operationOf(operation, stock)],
     withoutTimestamps: [operationOf(admit, { ...stock, heldSince: 0 })],
     oncePrefix: name,

@@ -1,6 +1,8 @@
 /** Shows ids with their names. */
+
 import type { MasterData } from '../../../../client/api.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
+import { idBatches } from '../../client/id-batches.ts';
 import { classUriOf } from '../../rules/epcis/epc-id.ts';
 
 /** Returns the name of an id; null if it has none. */
@@ -8,7 +10,6 @@ export type Names = (id: string) => NonNullable<MasterData['name']> | null;
 
 export const NO_NAMES: Names = () => null;
 
-const IDS_PER_CALL = 500;
 /** Of more ids, the later ones get only the name of their product. */
 const IDS_MAX = 2_000;
 
@@ -18,9 +19,9 @@ export async function fetchNames(rpc: Rpc, given: readonly (string | null)[]): P
   const classes = [...new Set(ids.map(classUriOf))].slice(0, IDS_MAX);
   const wanted = [...new Set([...classes, ...ids.slice(0, IDS_MAX)])];
   const names = new Map<string, MasterData['name']>();
-  for (let from = 0; from < wanted.length; from += IDS_PER_CALL) {
+  for (const batch of idBatches(wanted)) {
     const found = await rpc.call('supply_getMasterData', {
-      ids: wanted.slice(from, from + IDS_PER_CALL),
+      ids: batch,
       namesOnly: true,
     });
     if (!found.ok) break;

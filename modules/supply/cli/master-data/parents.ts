@@ -2,12 +2,12 @@
  * Finds the parents that a place leaves when a file puts it within another. The ledger keeps the children of each id,
  * and adds to them, so the former parent has to be recorded again without it.
  */
+
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
+import { idBatches } from '../../client/id-batches.ts';
 import type { VocabularyElement } from '../../rules/master-data/describe.ts';
-
-const IDS_PER_CALL = 500;
 
 export interface Parents {
   /** The parents on the ledger. */
@@ -24,11 +24,11 @@ export async function fetchParents(
 ): Promise<Parents> {
   const places = [...new Set(elements.flatMap(({ id, children }) => (children.length > 0 ? [id, ...children] : [])))];
   const parentsOf = new Map<string, readonly string[]>();
-  for (let from = 0; member !== null && from < places.length; from += IDS_PER_CALL) {
-    const ids = places.slice(from, from + IDS_PER_CALL);
-    const found = unwrap(await rpc.call('supply_getParents', { member, ids }));
-    for (const [i, id] of ids.entries()) parentsOf.set(id, found[i]!);
-  }
+  if (member !== null)
+    for (const ids of idBatches(places)) {
+      const found = unwrap(await rpc.call('supply_getParents', { member, ids }));
+      for (const [i, id] of ids.entries()) parentsOf.set(id, found[i]!);
+    }
   return { all: [...parentsOf.values()].flat(), move: next => move(parentsOf, next) };
 }
 

@@ -1,5 +1,5 @@
 /** Reads master data from a spreadsheet: a row for each id, and a column for each attribute. */
-import { badCsv, halfWidth, readTable } from '../../../../cli/input/csv.ts';
+import { badCsv, halfWidth, isShortenedNumber, readTable } from '../../../../cli/input/csv.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN, type Id } from '../../rules/epcis/epc-id.ts';
@@ -20,7 +20,6 @@ const NO_ATTRIBUTES = ['id', 'type', 'parent'];
 const ID = /^\S+:\S|\d{8}|\dE\+\d/i;
 /** Of a GTIN-8. One in ten shorter numbers, such as those of articles, would pass the test of the check digit. */
 const DIGITS_MIN = 8;
-const SHORTENED = /^\d[.,]?\d*E\+\d+$/i;
 
 /** Labels and spreadsheets group digits, and the latter may add decimals. */
 function plainId(cell: string): string {
@@ -32,7 +31,7 @@ function plainId(cell: string): string {
 function idIn(cell: string, type: string, line: number): Id {
   const text = plainId(cell);
   if (text === '') throw badCsv(`line ${line}: the id is missing`, 'give a GTIN, a GLN or a URI');
-  if (SHORTENED.test(text))
+  if (isShortenedNumber(text))
     throw badCsv(
       `line ${line}: a spreadsheet has shortened the id to ${text}`,
       'format the column as text, and enter the ids again',

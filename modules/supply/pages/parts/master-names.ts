@@ -12,15 +12,13 @@ import {
 import { short } from '../../../../explorer/links.ts';
 import { type RpcCall, withinRateLimit } from '../../../../explorer/page-handler.ts';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
+import { idBatches } from '../../client/id-batches.ts';
 import { ID_BYTES_MAX } from '../../rules/epcis/epc-id.ts';
 
 type Name = NonNullable<MasterData['name']>;
 
 /** By the id as it was asked for. Ids without a name are left out. */
 export type MasterNames = ReadonlyMap<string, Name>;
-
-/** As many as a node takes at once. */
-const IDS_PER_CALL = 500;
 
 /** Waits for a busy node until `isDue` returns true. */
 export async function fetchMasterNames(
@@ -31,8 +29,7 @@ export async function fetchMasterNames(
   // A refused event can have any text for an id, for which the node would refuse the whole call.
   const all = [...new Set(wanted)].filter(id => id.length <= ID_BYTES_MAX && /^[!-~]+$/.test(id));
   const names = new Map<string, Name>();
-  for (let start = 0; start < all.length; start += IDS_PER_CALL) {
-    const ids = all.slice(start, start + IDS_PER_CALL);
+  for (const ids of idBatches(all)) {
     const found = await withinRateLimit(() => call('supply_getMasterData', { ids, namesOnly: true }), isDue);
     if (!found.ok) return found;
     for (const [i, { name }] of found.value.entries()) if (name !== null) names.set(ids[i]!, name);

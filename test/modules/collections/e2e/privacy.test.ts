@@ -12,6 +12,8 @@ import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { type CollectionClient, consent } from '../../../../modules/collections/client/index.ts';
 import { signAccess } from '../../../../modules/collections/rules/access.ts';
+import { unseal } from '../../../../node/backup/sealing.ts';
+import { loadKey } from '../../../../node/home/keys.ts';
 import { runCommand } from '../../../e2e/command-line.ts';
 import { callNode, kill, start, stopAll, type TestNode } from '../../../e2e/network.ts';
 import { newKey } from '../../../support/funded-network.ts';
@@ -151,8 +153,10 @@ it('works without a quorum of the ledger, keeps conflicts, and catches up', asyn
   // The keys can also come after the restore.
   await stopNode(node2.home);
   const sealed = readdirSync(join(scratch, 'later', 'data')).find(name => name.startsWith('sealed-'))!;
-  rmSync(join(node2.home, 'data', 'module-collections'), { recursive: true });
   cpSync(join(scratch, 'later', 'data', sealed), join(node2.home, 'data', sealed), { recursive: true });
+  // Beside a database of the node's own, they wait.
+  await unseal(join(node2.home, 'data'), loadKey(join(node2.home, 'keys', 'node.key')));
+  rmSync(join(node2.home, 'data', 'module-collections'), { recursive: true });
   await stopNode(node0.home);
   await start(node2, 'live');
   expect(await textsOf(third, 'new', 'one')).toEqual([marker]);

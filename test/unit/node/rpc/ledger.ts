@@ -34,6 +34,7 @@ import { keyValues } from '../../../../modules/kv/rules/key-value.ts';
 import { fault } from '../../../../node/errors.ts';
 import { createFinalityWaiters } from '../../../../node/intake/finality-waiters.ts';
 import type { Admission } from '../../../../node/intake/outcomes.ts';
+import { watchLag } from '../../../../node/read-index/lag.ts';
 import type {
   ChainReader,
   IncludedTransaction,
@@ -468,6 +469,7 @@ export function memoryLedger() {
     pool,
     prover,
     node,
+    lag: watchLag(chain, node),
     condition,
     record: () => append([...pending.values()]),
   };

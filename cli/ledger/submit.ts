@@ -1,0 +1,235 @@
+/** Sends a command's transaction until it is final, and reports the outcome. */
+
+import type { FinalReceipt, Inclusion } from '../../client/api.ts';
+import { formatTimestamp } from '../../client/text/timestamp.ts';
+import { type AttemptStore, NO_ATTEMPTS, type Request } from '../../client/transactions/attempts.ts';
+import { type SubmitOptions, submitUntilFinal, waitUntilFinal } from '../../client/transactions/submit.ts';
+import { submitRequest } from '../../client/transactions/submit-request.ts';
+import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
+import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
+import { type Context, rpcOptionText } from '../context.ts';
+import { displayOf, toDisplayValue } from '../output/display-values.ts';
+import { indentedText } from '../output/indented-text.ts';
+import { fieldTable, pairsText, printable } from '../output/layout.ts';
+import type { Output } from '../output/output.ts';
+import { onTerminationSignal } from '../termination-signals.ts';
+import { AttemptFiles } from './attempt-files.ts';
+import { wrongChain } from './chain-info.ts';
+import { refusalOf, senderRefusal, unknownSenderRefusal } from './refusal.ts';
+
+export type CommandRequest = Omit<Request, 'ledger'>;
+
+/**
+ * Sends the transaction that `sign` creates for `request` until it is final, and prints its receipt. The transaction is
+ * kept in the home until then, so that the same command, if it is run again, finishes it instead of calling `sign`.
+ * Throws if the ledger refuses the transaction, and OUTCOME_UNKNOWN after `timeoutMs`.
+ */
+export async function sendRequest(
+  context: Context,
+  wanted: CommandRequest,
+  sign: () => Promise<IdentifiedTransaction> | IdentifiedTransaction,
+  timeoutMs: number,
+): Promise<void> {
+  const { home, rpc, output, idempotency } = context;
+  // Nothing has been sent yet, so fail at once if no node answers.
+  const { genesisId, now, finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
+  const request = { ...wanted, ledger: genesisId };
+  const files = new AttemptFiles(home);
+  const isNamed = idempotency.keysIn(request.operations).length > 0;
+  // Do not send a transaction that was already done: the ledger would record its refusal for ever.
+  if (await printEarlierReceipt(context, request, finalityDepth)) return files.claim(request)?.forget();
+  const hintFor = (signed: IdentifiedTransaction): string =>
+    `run the same command again, which takes effect once; ${waitHint(context, signed)}`;
+  let stopListening = (): void => {};
+  const { transaction, outcome, isRepeated, close } = await submitRequest(rpc, request, {
+    attempts: isNamed ? ifWritable(files) : files,
+    now: Date.parse(now),
+    sign,
+    onSubmit({ transaction: signed, signedAt }, isRepeated) {
+      if (isRepeated) output.note(`finishing the same command of ${formatTimestamp(signedAt)}`);
+      output.note(`transaction ${signed.id}`);
+      stopListening();
+      stopListening = onTerminationSignal(() => output.fault(interrupted(signed, hintFor(signed))));
+      return { timeoutMs, ...inclusionListener(output, finalityDepth) };
+    },
+  }).catch(error => {
+    stopListening();
+    throw error;
+  });
+  let isReported = false;
+  try {
+    if (!outcome.ok) {
+      const fault = await explainFault(context, transaction, outcome.error, hintFor(transaction));
+      const hint = attemptHint(context, fault, transaction.id, files);
+      throw new FaultError({ ...fault, hint, data: { ...fault.data, transaction: transaction.id } });
+    }
+    if (isRepeated && outcome.value.succeeded && !isNamed)
+      output.warn('this has finished an earlier run whose outcome was unknown; another run would do it a second time');
+    await printOutcome(context, transaction, outcome.value, finalityDepth);
+    isReported = !output.isLost();
+  } finally {
+    stopListening();
+    close(isReported);
+  }
+}
+
+/** The ledger remembers a request that has a name, so its command also works in a home that cannot be written. */
+const ifWritable = (files: AttemptFiles): AttemptStore => ({
+  claim: request => files.claim(request),
+  add: (request, attempt) => files.add(request, attempt).catch(() => NO_ATTEMPTS.add(request, attempt)),
+});
+
+/** The hint of a fault, with the way out if repeating the command would never end it. */
+function attemptHint({ urls }: Context, { code, hint, data }: Fault, id: string, files: AttemptFiles): string {
+  if (code === 'DONE_EARLIER')
+    return `to do it a second time, run quorate tx wait ${id}${rpcOptionText(urls)}, and then this command again`;
+  if (code === 'OUTCOME_UNKNOWN' && data?.lastError === 'PRUNED')
+    return `${hint}; if the transaction has had no effect, delete ${files.pathOf(id)} and run the command again`;
+  return hint;
+}
+
+/**
+ * Sends a transaction from a file until it is final, and prints its receipt. It may have been sent before: then another
+ * node may have accepted it, although this one refuses it. Throws like {@link sendRequest}.
+ */
+export async function submit(context: Context, signed: IdentifiedTransaction, timeoutMs: number): Promise<void> {
+  const { rpc, output } = context;
+  const { chainId, finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
+  if (signed.body.chainId !== chainId) throw wrongChain(signed.body.chainId, chainId);
+  if (await printEarlierReceipt(context, signed.body, finalityDepth)) return;
+  output.note(`transaction ${signed.id}`);
+  const wait = waitHint(context, signed);
+  const release = onTerminationSignal(() => output.fault(interrupted(signed, wait)));
+  try {
+    const result = await submitUntilFinal(rpc, signed, { timeoutMs, ...inclusionListener(output, finalityDepth) });
+    if (!result.ok) {
+      const fault = await explainFault(context, signed, result.error, wait);
+      const isCertain = ['OUTCOME_UNKNOWN', 'EXPIRED'].includes(fault.code);
+      throw new FaultError({
+        ...fault,
+        hint: isCertain ? fault.hint : `${fault.hint}; if it was sent before, ${wait}`,
+        data: { ...fault.data, transaction: signed.id },
+      });
+    }
+    await printOutcome(context, signed, result.value, finalityDepth);
+  } finally {
+    release();
+  }
+}
+
+/** Prints the receipt of a transaction, or that of an earlier one which did the same under the same name. */
+async function printOutcome(
+  context: Context,
+  { body }: IdentifiedTransaction,
+  receipt: FinalReceipt,
+  finalityDepth: number,
+): Promise<void> {
+  if (context.idempotency.isTaken(receipt.code) && (await printEarlierReceipt(context, body, finalityDepth))) return;
+  await printReceipt(context, receipt, { finalityDepth, operations: body.operations });
+}
+
+/**
+ * Prints the receipt of the transaction that did the same under the same name, as far as the node still has it. Returns
+ * false if there is none.
+ */
+async function printEarlierReceipt(
+  context: Context,
+  body: Pick<CommandRequest, 'sender' | 'operations'>,
+  finalityDepth: number,
+): Promise<boolean> {
+  const { rpc, output } = context;
+  const done = unwrap(await context.idempotency.findCompletedIn(rpc, body));
+  if (done.length === 0) return false;
+  const ids = [...new Set(done.map(completed => completed.transaction))];
+  const known = ids.filter(found => found !== null);
+  const id = ids.length === 1 ? ids[0]! : null;
+  const receipt = id === null ? null : await waitUntilFinal(rpc, id);
+  const which =
+    known.length === 0 ? 'a transaction that this node cannot look up' : `transaction ${known.join(' and ')}`;
+  const text = printable(`this was already done by ${which}; nothing was done again`);
+  if (!receipt?.ok) {
+    output.answer({ id, status: 'final', finalityDepth, succeeded: true }, () => text);
+    return true;
+  }
+  output.note(text);
+  await printReceipt(context, receipt.value, { finalityDepth });
+  return true;
+}
+
+const interrupted = ({ id }: IdentifiedTransaction, hint: string): Fault => ({
+  code: 'OUTCOME_UNKNOWN',
+  message: `interrupted after transaction ${id} was sent, which may take effect`,
+  hint,
+  data: { transaction: id },
+});
+
+/** Explains why a transaction has no receipt. `hint` says what to do if its outcome is unknown. */
+export async function explainFault(
+  context: Context,
+  signed: IdentifiedTransaction,
+  fault: Fault,
+  hint: string,
+): Promise<Fault> {
+  if (fault.code === 'NOT_AUTHORISED' || fault.code === 'WRONG_KEYS')
+    return senderRefusal(context.rpc, fault, signed.body.sender, signed.signatures.length);
+  if (fault.code === 'UNKNOWN_SENDER') return unknownSenderRefusal(context, fault, signed);
+  // PRUNED: the node no longer has the blocks that would tell. Waiting does not bring them back, and the node's own
+  // hint says where to ask.
+  return fault.code === 'OUTCOME_UNKNOWN' && fault.data?.lastError !== 'PRUNED' ? { ...fault, hint } : fault;
+}
+
+function waitHint({ urls }: Context, { id, body }: IdentifiedTransaction): string {
+  const wait = `quorate tx wait ${id}${rpcOptionText(urls)}`;
+  const until = formatTimestamp(body.validUntil);
+  return `${wait} waits for this transaction, which is valid for blocks up to ${until}`;
+}
+
+/** Reports how deep a transaction is, on networks where finality depends on depth. */
+export const inclusionListener = (output: Output, finalityDepth: number): Pick<SubmitOptions, 'onIncluded'> =>
+  finalityDepth === 0
+    ? {}
+    : {
+        onIncluded: inclusion =>
+          output.note(
+            inclusion === null
+              ? 'its block was dropped: waiting for another'
+              : printable(`${depthText(inclusion)}, height ${inclusion.height}`),
+          ),
+      };
+
+export const depthText = ({ depth, finalityDepth }: Pick<Inclusion, 'depth' | 'finalityDepth'>): string =>
+  `included, ${depth} of ${finalityDepth} deep`;
+
+interface ReceiptContext {
+  /** How many blocks must follow a block to make it final; 0 if it is final at once. */
+  readonly finalityDepth: number;
+  /** The operations of the transaction, if they are known. */
+  readonly operations?: readonly Operation[];
+}
+
+/** Prints the receipt of a final transaction. Throws if the ledger refused the transaction. */
+export async function printReceipt(
+  context: Context,
+  receipt: FinalReceipt,
+  { finalityDepth, operations = [] }: ReceiptContext,
+): Promise<void> {
+  const { output } = context;
+  if (!receipt.succeeded) throw await refusalOf(receipt, operations, context);
+  const events = output.json
+    ? []
+    : ((await toDisplayValue(receipt.events, displayOf(context))) as typeof receipt.events);
+  const deep = finalityDepth === 0 ? '' : `, ${finalityDepth} blocks deep`;
+  const described = context.describeReceipt?.(receipt);
+  const lines = described
+    ? [indentedText(described)]
+    : events.map(({ kind, attributes }) => printable(`  ${kind} ${pairsText(attributes)}`));
+  output.answer({ id: receipt.transaction, status: 'final', finalityDepth, ...receipt, ...described }, () =>
+    [
+      fieldTable([
+        ['final', `height ${receipt.height}, index ${receipt.index}${deep}`],
+        ['id', receipt.transaction],
+      ]),
+      ...lines,
+    ].join('\n'),
+  );
+}
