@@ -840,6 +840,18 @@ export interface NameMatch {
   readonly vocabularies: readonly string[];
 }
 
+/** A transaction that has deployed or called a contract. */
+export interface ContractCall {
+  readonly transaction: TransactionId;
+  readonly sender: Address;
+  readonly height: number;
+  readonly index: number;
+  readonly time: string;
+  /** false if the contract has failed, or the transaction was refused. */
+  readonly succeeded: boolean;
+  readonly isDeployment: boolean;
+}
+
 /** A call of a contract, or without `to` a deployment. Fees and the nonce are ignored. */
 export interface EvmCall {
   readonly from?: string | null;
@@ -965,6 +977,19 @@ export interface Collection {
   readonly members: readonly string[];
   readonly writeQuorum: string;
   readonly readQuorum: string;
+}
+
+/**
+ * The id of a version in a private collection, as an account has recorded it. It reveals neither key nor
+ * value.
+ */
+export interface CollectionAnchor {
+  readonly collection: string;
+  readonly version: Hash;
+  readonly account: Address;
+  /** Of that account, at that time. */
+  readonly member: string;
+  readonly time: string;
 }
 
 /**
@@ -1776,6 +1801,45 @@ export interface Methods {
     { address: string; slot: string; block?: string | { blockNumber: string } | { blockHash: string } },
     string
   >;
+  /** Finds the addresses with a beginning that have code, have sent, are allowed or linked, or hold tokens. */
+  readonly evm_findAddresses: Method<
+    {
+      start: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    {
+      readonly addresses: readonly string[];
+      /** false if there may be more: give a longer beginning. */
+      readonly isComplete: boolean;
+    }
+  >;
+  /** Lists the transactions that have called a contract, also failed ones, newest first, and its deployment. */
+  readonly evm_listCalls: Method<
+    {
+      address: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<ContractCall> & {
+      /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
+      readonly oldestHeight: number;
+    }
+  >;
+  /** Returns the transaction that has deployed a contract. */
+  readonly evm_getDeployment: Method<
+    {
+      address: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    {
+      /** null if another contract has created it, or it was not found. */
+      readonly deployment: ContractCall | null;
+      /** Whether all blocks since genesis were searched, or it was found. */
+      readonly isComplete: boolean;
+    }
+  >;
   /** Runs a call with the limits of a transaction, and returns its result. Nothing is recorded. */
   readonly eth_call: Method<
     {
@@ -1902,13 +1966,32 @@ export interface Methods {
       };
     }
   >;
-  /** Lists the collections. */
+  /** Lists the collections: all, or those that a member is in. */
   readonly collection_list: Method<
     {
+      member?: string;
       /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
       consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<Collection>
+  >;
+  /** Lists the anchors of a collection, newest first. */
+  readonly collection_listAnchors: Method<
+    {
+      name: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<CollectionAnchor>
+  >;
+  /** Finds the anchors of a version, by its id or the beginning of that. */
+  readonly collection_findAnchors: Method<
+    {
+      version: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<CollectionAnchor>
   >;
   /** Stores a signed version, and returns the members that hold it durably, once they are a quorum. */
   readonly private_put: Method<

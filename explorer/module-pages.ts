@@ -1,6 +1,6 @@
 /** What a module adds to the explorer. modules/pages.ts lists the declarations. Every part is optional. */
 
-import type { Balance, KnownTransaction, Receipt, TransactionJson } from '../client/api.ts';
+import type { AccountState, Balance, KnownTransaction, Receipt, TransactionJson } from '../client/api.ts';
 import type { ChainId } from '../ledger/types/ids.ts';
 import type { Fact, UrlWith } from './components.ts';
 import { type Html, html, type Part } from './html.ts';
@@ -26,7 +26,18 @@ export interface ModulePages {
   readonly complete?: (call: RpcCall, body: Html) => Promise<Html>;
   /** Columns for the balances of an account. Each is shown only if it has an amount. */
   readonly balances?: readonly { readonly name: string; readonly amountOf: (balance: Balance) => string }[];
+  /** Null unless the account is used by other means than keys of its own. */
+  readonly keylessAccount?: (call: RpcCall, account: AccountState) => Promise<KeylessAccount | null>;
   readonly additions?: Additions;
+}
+
+export interface KeylessAccount {
+  /** For the heading, unless it has a member, such as `a contract`. */
+  readonly owner: string;
+  /** Whose tokens it has, and what moves them. */
+  readonly about: Html;
+  /** In place of its keys; null if nobody signs for it. */
+  readonly signer: Html | null;
 }
 
 export type Modules = readonly ModulePages[];

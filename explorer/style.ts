@@ -76,7 +76,7 @@ dd { margin: 0; }
 .facts { margin: 0; padding: var(--xs) var(--l); }
 .facts > div { display: grid; grid-template-columns: 9rem minmax(0, 1fr); gap: 0 var(--l); padding: var(--s) 0; align-items: baseline; }
 .facts > div + div { border-top: 1px solid var(--line); }
-p + :is(.facts, .rows, .scroll), :is(main, main > .live) > :is(.facts, .rows, .scroll) { margin-top: var(--l); }
+:is(p, .facts) + :is(.facts, .rows, .scroll), :is(main, main > .live) > :is(.facts, .rows, .scroll) { margin-top: var(--l); }
 
 .rows { margin: 0; padding: 0 var(--l); list-style: none; }
 .rows > li { padding: var(--m) 0; }
@@ -102,6 +102,7 @@ ul { margin: 0; padding: 0; list-style: none; }
 details { margin-top: var(--m); }
 summary { cursor: pointer; color: var(--soft); }
 pre { margin: var(--s) 0 0; padding: var(--m) var(--l); white-space: pre-wrap; font: var(--mono); }
+.facts details { margin: 0; }
 .facts pre { margin: 0; padding: 0; border: 0; }
 
 .charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(22rem, 100%), 1fr)); gap: var(--m); margin-top: var(--m); align-items: start; }

@@ -124,6 +124,20 @@ export function transactionRow(
   return { ...row, when: time === null ? 'pending' : timeElement(time), about, sum };
 }
 
+/** An entry of a history. It keeps its place in the list even if its transaction is not among the `fetched` ones. */
+export function listedTransactionRow(
+  { transaction: id, time }: { readonly transaction: string; readonly time: string },
+  fetched: readonly KnownTransaction[],
+  names: Names,
+  modules: Modules,
+  viewedAccount: string | null = null,
+  sum: Part = null,
+): Row {
+  const known = fetched.find(({ transaction }) => transaction.id === id);
+  if (known !== undefined) return transactionRow(known, names, modules, viewedAccount, sum);
+  return { when: timeElement(time), what: 'A transaction that could not be read', about: [detailsLink(id)], sum };
+}
+
 const REASON_LENGTH_MAX = 100;
 
 /** A transaction in the list of its block, without the time and the height that all of them share. */

@@ -1,7 +1,7 @@
 /** The modules that add to the explorer. */
 
 import type { Modules } from '../explorer/module-pages.ts';
-import { collectionsPages } from './collections/pages.ts';
+import { collectionsPages } from './collections/pages/module.ts';
 import { commitPages } from './commit/pages.ts';
 import { coordinationPages } from './coordination/pages.ts';
 import { dealsPages } from './deals/pages/module.ts';

@@ -1,9 +1,10 @@
 /** Payment on delivery: Mercato's money waits in a contract until the ledger shows that Mercato holds the pallet. */
 
+import type { FinalReceipt, Receipt } from '../../client/api.ts';
 import { formatAmount } from '../../client/text/amount.ts';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
-import { unwrap } from '../../ledger/types/errors.ts';
+import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { ownArtifact } from '../../modules/evm/cli/artifact.ts';
 import { bytesOf, evmAddressOf, tokenAddressOf } from '../../modules/evm/rules/addresses.ts';
@@ -37,8 +38,11 @@ async function dataOf(name: string, ...given: readonly string[]): Promise<Hex> {
 
 const calling = (to: Hex | null, data: Hex): Operation => operationOf(call, { to, data: bytesOf(data) });
 
-const sendAs = async ({ rpcOf, wallets, signal }: DemoNetwork, member: string, ...operations: readonly Operation[]) =>
-  unwrap(await sendTransaction(rpcOf(member), wallets.get(member)!, operations, { signal }));
+const trySending = ({ rpcOf, wallets, signal }: DemoNetwork, member: string, ...operations: readonly Operation[]) =>
+  sendTransaction(rpcOf(member), wallets.get(member)!, operations, { signal });
+
+const sendAs = async (...given: Parameters<typeof trySending>): Promise<FinalReceipt> =>
+  unwrap(await trySending(...given));
 
 export async function openEscrow(network: DemoNetwork): Promise<Escrow> {
   const { encodeDeployment, revertText } = await import('../../modules/evm/cli/abi.ts');
@@ -52,8 +56,9 @@ export async function openEscrow(network: DemoNetwork): Promise<Escrow> {
   const contract = runIn(deployed.events)!.created!;
   const approval = calling(token, await dataOf('approve', contract, price));
   await sendAs(network, BUYER, approval, calling(contract, await dataOf('deposit', price)));
-  const early = await network.rpcOf(BUYER).call('eth_call', { call: { to: contract, data: await dataOf('release') } });
-  const beforeDelivery = early.ok ? 'paid' : revertText(abi, (early.error.data?.output ?? '0x') as Hex);
+  const early = await trySending(network, SELLER, calling(contract, await dataOf('release')));
+  if (!early.ok && early.error.code !== 'REVERTED') throw new FaultError(early.error);
+  const beforeDelivery = early.ok ? 'paid' : revertText(abi, (early.error.data!.receipt as Receipt).concerns as Hex);
   return { contract, amount: formatAmount(PALLET_PRICE, TOKEN.decimals), beforeDelivery };
 }
 

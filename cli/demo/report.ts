@@ -78,7 +78,7 @@ const paymentText = ({ payment, balances }: ScenarioResult): string =>
 const escrowText = ({ escrow, balances }: ScenarioResult): string =>
   fieldTable([
     ['contract', `${escrow.contract} (PayOnDelivery.sol)`],
-    ['on the road', `it kept ${escrow.amount} ${TOKEN.symbol}, because nobody held pallet 10`],
+    ['on the road', `it refused to release ${escrow.amount} ${TOKEN.symbol}, because nobody held pallet 10`],
     ['delivered', `it paid at height ${escrow.height}: Borgo Cannery has ${balances.cannery} ${TOKEN.symbol}`],
   ]);
 

@@ -1,6 +1,9 @@
-import type { AccountHistory, AccountState, Balance, HistoryItem, KnownTransaction } from '../../client/api.ts';
+import type { AccountHistory, AccountState, HistoryItem, KnownTransaction } from '../../client/api.ts';
+import { decodeEntry } from '../../client/reading/state-reader.ts';
+import { members } from '../../ledger/modules/members/member.ts';
+import type { MemberId } from '../../ledger/types/ids.ts';
+import { balanceTable } from '../balance-table.ts';
 import {
-  type Column,
   earlier,
   facts,
   PAGE_SIZE,
@@ -10,17 +13,17 @@ import {
   renderResult,
   rows,
   section,
-  table,
+  warning,
 } from '../components.ts';
-import { html, type Part } from '../html.ts';
+import { type Html, html, type Part } from '../html.ts';
 import { fetchTransactions } from '../latest-transactions.ts';
-import { accountUrl, amountText, memberLink, pageUrl, tokenLink } from '../links.ts';
-import { type ComposedHandler, fetchAdditions, type Modules } from '../module-pages.ts';
+import { accountUrl, amountText, memberLink, pageUrl } from '../links.ts';
+import { type ComposedHandler, fetchAdditions, firstAnswer, type Modules } from '../module-pages.ts';
 import { fetchNames, type Names } from '../names.ts';
-import { itemsOf, page } from '../page-handler.ts';
+import { itemsOf, page, type RpcCall } from '../page-handler.ts';
 import { type Amounts, changesOf, fetchBalancesAfter } from '../running-balance.ts';
 import { capitalize, signersText } from '../text.ts';
-import { transactionRow } from '../transaction-words.ts';
+import { listedTransactionRow } from '../transaction-words.ts';
 
 /** `balances` and `history` are the cursors of these lists. */
 export const account: ComposedHandler = async (call, query, modules) => {
@@ -45,24 +48,44 @@ export const account: ComposedHandler = async (call, query, modules) => {
     earlier(page, next => `${pageUrl(url, { history: next })}#history`),
   ];
   const held = balances.length === 0 ? paragraph('This account holds no tokens.') : balanceTable(balances, modules);
+  const keyless = await firstAnswer(modules, ({ keylessAccount }) => keylessAccount?.(call, found.value));
+  const isOfCode = keyless?.signer === null;
+  const ownMember = isOfCode ? null : member;
+  const owner = ownMember === null ? (keyless?.owner ?? null) : memberLink(names, ownMember);
+  const ownerName = ownMember === null ? keyless?.owner : (names.members.get(ownMember) ?? ownMember);
+  const unowned = member === null ? 'No member owns this account: it can receive tokens, but not send any.' : null;
+  const about = keyless?.about ?? unowned;
   return page(
-    member === null ? 'Account' : `Account of ${names.members.get(member) ?? member}`,
-    html`<h1>Account${member && html` of ${memberLink(names, member)}`}</h1>
+    ownerName === undefined ? 'Account' : `Account of ${ownerName}`,
+    html`<h1>Account${owner && html` of ${owner}`}</h1>
 <p><code>${address}</code></p>
-${member === null ? paragraph('No member owns this account: it can receive tokens, but not send any.') : null}
+${about && html`<p>${about}</p>`}
+${ownMember === null ? null : await restrictions(call, found.value, names)}
 ${section('Balances', held)}
 ${pagination([['More tokens', next && pageUrl(url, { balances: next })]])}
 ${added.body(names, query => pageUrl(url, query))}${section('History', renderResult(history, historyPart), 'history')}
-${member === null ? null : section('Signing', signingFacts(found.value))}`,
+${ownMember === null ? null : section('Signing', signingFacts(found.value, keyless?.signer ?? null))}`,
   );
 };
 
-function signingFacts({ roles, suspended, threshold, keys }: AccountState): Part {
-  const none = suspended ? html`<span class="fault">none: the account is suspended</span>` : 'none';
+/** Why an account of a member cannot act, for those who are about to pay it. */
+async function restrictions(call: RpcCall, { member, roles, suspended }: AccountState, names: Names): Promise<Part> {
+  // An account has only roles that its member has too.
+  const stored = roles.length > 0 ? null : await call('state_get', { key: members.path(member as MemberId) });
+  const hasLeft = stored?.ok && decodeEntry(members, stored.value.value, member as MemberId)?.roles.length === 0;
+  const unable = 'this account cannot send transactions';
+  return [
+    suspended ? warning('Suspended', `: ${unable}.`) : null,
+    hasLeft ? warning('Its member has left', html`: ${memberLink(names, member!)} has no roles, so ${unable}.`) : null,
+  ];
+}
+
+/** The key that the ledger stores for an account with a `signer` is a filler, under which nothing verifies. */
+function signingFacts({ roles, suspended, threshold, keys }: AccountState, signer: Html | null): Part {
   return facts([
-    ['Signatures', capitalize(signersText(threshold, keys.length))],
-    ['Keys', keys.map(key => html`<div><code>${key}</code></div>`)],
-    ['Roles', suspended || roles.length === 0 ? none : roles.join(', ')],
+    ['Signatures', signer ?? capitalize(signersText(threshold, keys.length))],
+    ['Keys', signer === null ? keys.map(key => html`<div><code>${key}</code></div>`) : null],
+    ['Roles', roles.join(', ') || (suspended ? 'none while it is suspended' : 'none')],
   ]);
 }
 
@@ -75,45 +98,17 @@ function historyRows(
   names: Names,
   modules: Modules,
 ): readonly Row[] {
-  const known = new Map<string, KnownTransaction>(transactions.map(found => [found.transaction.id, found]));
   const remaining = balancesAfter && new Map(balancesAfter);
-  const shown = items.flatMap(item => {
+  const shown = items.map(item => {
     const changes = changesOf(item, address, names.bonded);
     const sum = changes.size === 0 ? null : changesPart(changes, remaining, names);
     for (const [token, change] of changes) remaining?.set(token, remaining.get(token)! - change);
-    const transaction = known.get(item.transaction);
-    return transaction === undefined ? [] : [transactionRow(transaction, names, modules, address, sum)];
+    return listedTransactionRow(item, transactions, names, modules, address, sum);
   });
   if (remaining === null || remaining.size === 0) return shown;
   const opening = [...remaining].map(([token, units]) => html`<div>${unitsText(units, token, names)}</div>`);
   return [...shown, { when: '', what: 'Balance before', about: [], sum: opening }];
 }
-
-const balanceTable = (balances: readonly Balance[], modules: Modules): Part =>
-  table<Balance>(
-    'Balances',
-    [
-      { name: 'Token', cell: balance => tokenLink(balance.token) },
-      { name: 'Amount', isNumber: true, cell: balance => amountText(balance.amount, balance.decimals) },
-      ...modules
-        .flatMap(module => module.balances ?? [])
-        .map(({ name, amountOf }) => amountColumn(balances, name, amountOf)),
-      balances.some(balance => balance.frozen)
-        ? { name: 'State', cell: balance => (balance.frozen ? html`<span class="fault">frozen</span>` : 'not frozen') }
-        : null,
-    ],
-    balances,
-  );
-
-/** A column for amounts that few accounts have; null if all are zero. */
-const amountColumn = (
-  balances: readonly Balance[],
-  name: string,
-  amountOf: (balance: Balance) => string,
-): Column<Balance> | null =>
-  balances.every(balance => amountOf(balance) === '0')
-    ? null
-    : { name, isNumber: true, cell: balance => amountText(amountOf(balance), balance.decimals) };
 
 function unitsText(units: bigint, token: string, names: Names): string {
   const decimals = names.tokenDecimals.get(token);
@@ -122,7 +117,7 @@ function unitsText(units: bigint, token: string, names: Names): string {
 
 /** What a transaction changed, and the resulting balances. */
 const changesPart = (changes: Amounts, balances: Amounts | null, names: Names): Part =>
-  [...changes].slice(0, 3).map(([token, change]) => {
+  [...changes].map(([token, change]) => {
     const balance = balances?.get(token);
     return html`<div>${change < 0n ? '−' : '+'}${unitsText(change < 0n ? -change : change, token, names)}</div>${
       balance === undefined ? null : html`<div><small>balance ${unitsText(balance, token, names)}</small></div>`

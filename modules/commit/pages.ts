@@ -1,3 +1,4 @@
+import type { Receipt } from '../../client/api.ts';
 import { html } from '../../explorer/html.ts';
 import { described, type ModulePages } from '../../explorer/module-pages.ts';
 
@@ -5,10 +6,19 @@ interface Named {
   readonly terms: { readonly name: string };
 }
 
+/** Even a vote to commit aborts, if it is late. Null unless a single vote has led to a decision. */
+function decisionIn(receipt: Receipt | null): string | null {
+  const events = receipt?.events ?? [];
+  const isAlone = events.filter(({ kind }) => kind === 'commit.voted').length === 1;
+  const outcome = events.find(({ kind }) => kind === 'commit.decided')?.attributes.outcome;
+  return isAlone && outcome !== undefined ? `, with which it was ${outcome}` : null;
+}
+
 export const commitPages: ModulePages = {
   operations: {
     'commit.vote': described<Named & { yes: boolean }>(
-      ({ terms, yes }) => html`Vote to ${yes ? 'commit' : 'abort'} ${terms.name}`,
+      ({ terms, yes }, _names, receipt) =>
+        html`Vote to ${yes ? 'commit' : 'abort'} ${terms.name}${decisionIn(receipt)}`,
     ),
     'commit.expire': described(() => html`Abort of a distributed transaction after its deadline`),
     'commit.report': described<Named & { outcome: string }>(

@@ -1,7 +1,9 @@
 /** Uses the explorer of the demo's network in a real browser. The tests build on each other, and the last stops it. */
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
+import { createWalletClient, erc20Abi, type Hex, http, publicActions } from 'viem';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { sha256Hex } from '#crypto';
 import { createDemoNetwork, type DemoNetwork } from '../../cli/demo/network.ts';
 import { pay } from '../../cli/demo/payment.ts';
 import { runScenario, type ScenarioResult } from '../../cli/demo/scenario.ts';
@@ -9,10 +11,18 @@ import { killNode, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
+import { updateAccount } from '../../ledger/modules/members/update-account.ts';
+import { updateMember } from '../../ledger/modules/members/update-member.ts';
+import { mint } from '../../ledger/modules/tokens/mint.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
+import type { MemberId } from '../../ledger/types/ids.ts';
+import { anchor } from '../../modules/collections/rules/anchor.ts';
+import { consent } from '../../modules/collections/rules/membership.ts';
+import { keylessAccountOf, tokenAddressOf } from '../../modules/evm/rules/addresses.ts';
 import { captureOrFlag } from '../../modules/supply/rules/capture.ts';
 import { describe as describeIds } from '../../modules/supply/rules/master-data/describe.ts';
+import { allowing, dataOf, SIGNER, signer } from '../modules/evm/rules/harness.ts';
 import { event, transformation } from '../modules/supply/rules/harness.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -63,8 +73,8 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
       await page.keyboard.press('Tab');
     }
   }
-  const send = async (member: string, operation: ReturnType<typeof operationOf>) =>
-    unwrap(await sendTransaction(network.rpcOf('orchard'), network.wallets.get(member)!, [operation])).transaction;
+  const send = async (member: string, ...operations: ReturnType<typeof operationOf>[]) =>
+    unwrap(await sendTransaction(network.rpcOf('orchard'), network.wallets.get(member)!, operations)).transaction;
   const capture = (member: string, event: Bytes) =>
     send(member, operationOf(captureOrFlag, { type: 'event', event, ignoreFields: [] }));
 
@@ -204,6 +214,120 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     expect((await texts('#transfers li'))[0]).toMatch(/12.50 QRT From Alta Orchard .* to Mercato/);
   });
 
+  const read = async (path: string, selector: string) => {
+    await visit(path);
+    return texts(selector);
+  };
+  const landing = async (text: string) => {
+    await visit(`/search?q=${encodeURIComponent(text)}`);
+    return page.url().slice(url.length);
+  };
+  /** Pages that tests have come upon, for the test of widths. */
+  const visited: string[] = [];
+
+  it('shows the deployer, balances and calls of a contract, with the one that failed', async () => {
+    const { contract } = result.escrow;
+    const path = `/contract/${contract}`;
+    expect(await read(path, '#calls li')).toEqual([
+      expect.stringMatching(/Call of the contract .*: Transfer of 480.00 QRT from 0x\w+…\w+ to Borgo Cannery 0x/),
+      expect.stringMatching(/Refused: Call of the contract .* by Borgo Cannery/),
+      expect.stringMatching(/Call of the contract .*: Transfer of 480.00 QRT from Mercato /),
+      expect.stringMatching(/Deployment of the contract .* by Mercato/),
+    ]);
+    expect(await texts('#calls .fault')).toEqual(['Refused:']);
+    expect((await texts('.facts')).join()).toMatch(/Deployed by Mercato/);
+    expect(await landing((await texts('#calls li a'))[0]!)).toBe(path);
+    await send('orchard', operationOf(mint, { token: 'QRT', to: keylessAccountOf(contract), amount: 7n }));
+    expect(await read(path, '#balances tbody tr')).toEqual(['QRT 0.07']);
+    await page.getByText('History of its account').click();
+    await page.waitForURL('**/account/*');
+    expect(await texts('h1')).toEqual(['Account of a contract']);
+    expect(await page.textContent('main')).not.toContain('not send');
+    visited.push(path, page.url().slice(url.length));
+  });
+
+  it('names both parties of an ERC-20 payment, marks a reverted one, and shows who signs', async () => {
+    const account = keylessAccountOf(SIGNER);
+    await send('orchard', allowing(SIGNER, 'orchard'));
+    await send('orchard', operationOf(mint, { token: 'QRT', to: account, amount: 500n }));
+    const client = createWalletClient({ account: signer, transport: http(url), pollingInterval: 20 });
+    const payee: Hex = `0x${'ab'.repeat(20)}`;
+    async function payment(units: bigint): Promise<string> {
+      const data = dataOf(erc20Abi, 'transfer', payee, units);
+      const hash = await client.sendTransaction({ to: tokenAddressOf('QRT'), data, gas: 100_000n, chain: null });
+      await client.extend(publicActions).waitForTransactionReceipt({ hash });
+      return landing(hash);
+    }
+    visited.push(await payment(125n));
+    expect(await texts('h1')).toEqual([
+      expect.stringMatching(/^Transfer of 1.25 QRT from Alta Orchard 0x\w+…\w+ to 0xababab…ababab$/),
+    ]);
+    visited.push(await payment(900n));
+    expect(await texts('h1')).toEqual(['Transfer of 9.00 QRT to 0xababab…ababab']);
+    expect(await texts(':is(.state, .facts) .fault')).toEqual(['Refused', 'Reverted']);
+    expect(await texts('.state .good')).toEqual([]);
+    for (const path of ['/', `/account/${account}`, `/contract/${tokenAddressOf('QRT')}`])
+      expect(await read(path, '.rows li:has(.fault)'), path).toContainEqual(
+        expect.stringMatching(/Refused: Transfer of 9.00 QRT .*INSUFFICIENT_BALANCE/),
+      );
+    const [shown] = await read(`/account/${account}`, 'main');
+    expect(shown).toContain(`Signatures The Ethereum key of ${SIGNER}`);
+    expect(shown).not.toContain('ed25519');
+    expect(await landing('0xABABAB...ababab')).toBe(`/contract/${payee}`);
+    visited.push(`/account/${account}`);
+  });
+
+  it('shows the members, waiting consents and anchors of a collection, and never a value', async () => {
+    const name = 'press-cannery';
+    const path = `/collection/${name}`;
+    const consenting = async (by: string, joins: boolean) => {
+      const id = await send(by, operationOf(consent, { name, member: 'grocer' as MemberId, joins }));
+      return (await read(`/tx/${id}`, 'h1'))[0];
+    };
+    const change = `Mercato joins the private collection ${name}`;
+    expect(await consenting('press', true)).toBe(`Consent that ${change}, with 1 more to wait for`);
+    expect(await consenting('press', false)).toBe(`Withdrawal of the consent that ${change}`);
+    expect(await read(path, '#consents li')).toEqual([]);
+    await consenting('press', true);
+    const waiting = 'Admission of Mercato waits for Borgo Cannery';
+    expect(await read(path, '#consents li')).toEqual([waiting]);
+    expect(await read('/member/press', '#collections li')).toEqual([expect.stringContaining(waiting)]);
+    expect(await read('/member/grocer', '#collections li')).toEqual([]);
+    expect(await consenting('cannery', true)).toBe(`Admission of Mercato to the private collection ${name}`);
+    expect(await read('/member/grocer', '#collections li')).toEqual([`${name} Borgo Cannery, Mercato, Riva Press`]);
+
+    const versions = Array.from({ length: 27 }, (_, i) => sha256Hex(Uint8Array.of(i)));
+    const anchors = versions.map(version => operationOf(anchor, { name, version }));
+    await send('cannery', ...anchors.slice(1));
+    const newest = await send('press', anchors[0]!);
+    await page.getByRole('link', { name: 'Collections', exact: true }).click();
+    await page.getByRole('link', { name }).click();
+    await page.waitForURL(url + path);
+    expect(await page.textContent('main')).not.toMatch(/0\.85|price|inspection/);
+    const first = await texts('#anchors li > a');
+    await page.getByRole('link', { name: 'More' }).click();
+    await page.waitForURL('**/*?anchors=*');
+    const shortened = versions.map(version => `${version.slice(0, 8)}…`);
+    expect([...first, ...(await texts('#anchors li > a'))].sort()).toEqual(shortened.toSorted());
+    expect(await landing(first[0]!)).toBe(`/anchor/${versions[0]}`);
+    expect(await page.locator(`a[href="/tx/${newest}"]`).count()).toBe(1);
+    expect(await landing(name)).toBe(path);
+    visited.push('/collections', path, `/anchor/${versions[0]}`);
+  });
+
+  it('says first that an account is suspended, or that its member has left', async () => {
+    const [bob, carrier] = ['bob', 'carrier'].map(name => network.wallets.get(name)!.address);
+    expect(await read(`/account/${bob}`, '.state')).toEqual([]);
+    await send('grocer', operationOf(updateAccount, { account: bob!, roles: ['submit'], suspended: true }));
+    await send('orchard', operationOf(updateMember, { member: 'carrier' as MemberId, name: 'Nordlog', roles: [] }));
+    expect(await read(`/account/${bob}`, 'main > .state')).toEqual([expect.stringMatching(/^Suspended: /)]);
+    expect(await read(`/account/${carrier}`, 'main > .state')).toEqual([
+      expect.stringMatching(/^Its member has left: Nordlog /),
+    ]);
+    await send('grocer', operationOf(updateAccount, { account: bob!, roles: ['submit'], suspended: false }));
+    visited.push(`/account/${carrier}`);
+  });
+
   it.each([PHONE, 800, DESKTOP])('clips nothing, %i wide', async width => {
     await page.setViewportSize({ width, height: 800 });
     const paths = [
@@ -218,7 +342,7 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
       '/verify',
     ];
     const things = [withId('/recall', LOT), withId('/item', LOT), withId('/item', PALLET)];
-    for (const path of [...paths, ...things, `/tx/${result.payment.transaction}`]) {
+    for (const path of [...paths, ...things, ...visited, `/tx/${result.payment.transaction}`]) {
       await visit(path);
       expect(await page.evaluate(CLIPPED), path).toEqual([]);
     }

@@ -5,21 +5,23 @@ import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import { formatTimestamp } from '../../../node/json.ts';
-import { memberText } from '../../../node/rpc/accounts.ts';
+import { findMember, memberIdText, memberText } from '../../../node/rpc/accounts.ts';
 import { type Method, method } from '../../../node/rpc/method.ts';
 import type { ModuleApi } from '../../../node/rpc/module-api.ts';
-import { listPage, pageObject, pageParams, presentPage } from '../../../node/rpc/pagination.ts';
-import type { StateEntry } from '../../../node/rpc/ports.ts';
+import { entriesPage, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
+import type { StateEntry, StateReader } from '../../../node/rpc/ports.ts';
 import { chainIdText, extended, keyText, named, note, timeText } from '../../../node/rpc/schemas.ts';
-import { type Collection, collections, consents } from '../rules/collection.ts';
+import { anchorIndex } from '../indexes/anchors.ts';
+import { type Collection, collections, consents, memberships } from '../rules/collection.ts';
 import { neededFor } from '../rules/membership.ts';
 import { type CollectionPorts, unknownCollection } from './admission.ts';
+import { anchorMethods } from './anchors.ts';
 import { type Host, startHost } from './host.ts';
 import { readMethods } from './reads.ts';
 import { memberList, nameText, quorumText } from './schemas.ts';
 import { putMethod } from './writes.ts';
 
-const CONSENTS_SHOWN = 100;
+const CONSENTS_PER_READ = 500;
 
 const collectionObject = named(
   'Collection',
@@ -33,6 +35,31 @@ const present = (name: string, { members, writeQuorum, readQuorum }: Collection)
   writeQuorum,
   readQuorum,
 });
+
+interface WaitingChange {
+  readonly member: MemberId;
+  readonly joins: boolean;
+  readonly missing: readonly MemberId[];
+}
+
+/** There is at most one entry for each member of the network. Those of earlier epochs stay, and no longer count. */
+async function waitingChanges(state: StateReader, name: string, collection: Collection): Promise<WaitingChange[]> {
+  const prefix = consents.path(name, '' as MemberId);
+  const { newest } = state.range();
+  const changes: WaitingChange[] = [];
+  for (let after: string | null = null; ; ) {
+    const entries: readonly StateEntry[] = await state.list(prefix, after, CONSENTS_PER_READ, newest);
+    for (const [path, value] of entries) {
+      const member = path.slice(prefix.length) as MemberId;
+      const given = decodeTrusted(consents.codec, value);
+      if (given.epoch !== collection.epoch) continue;
+      const missing = neededFor(collection, member).filter(each => !given.members.includes(each));
+      changes.push({ member, joins: !collection.members.includes(member), missing });
+    }
+    if (entries.length < CONSENTS_PER_READ) return changes;
+    after = entries.at(-1)![0];
+  }
+}
 
 function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
   return [
@@ -52,15 +79,8 @@ function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
       async handler({ name }) {
         const collection = collections.get(state.newest(), name);
         if (collection === null) return err(unknownCollection(name));
-        const { members, epoch } = collection;
-        const prefix = consents.path(name, '' as MemberId);
-        const changes = (await state.list(prefix, null, CONSENTS_SHOWN, state.range().newest)).flatMap(
-          ([path, value]) => {
-            const [member, given] = [path.slice(prefix.length) as MemberId, decodeTrusted(consents.codec, value)];
-            const missing = neededFor(collection, member).filter(each => !given.members.includes(each));
-            return given.epoch === epoch ? { member, joins: !members.includes(member), missing } : [];
-          },
-        );
+        const { members } = collection;
+        const changes = await waitingChanges(state, name, collection);
         const node = {
           isReplica: members.includes(host().member()!) && unconfirmed.get(state.newest(), host().nodeKey) === null,
           key: publicKeyText(host().nodeKey),
@@ -72,16 +92,15 @@ function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
     }),
     method({
       name: 'collection_list',
-      summary: 'Lists the collections.',
-      params: pageParams,
+      summary: 'Lists the collections: all, or those that a member is in.',
+      params: { ...pageParams, member: v.optional(memberIdText) },
       result: pageObject(collectionObject),
-      work: 'list',
-      async handler(page, context) {
-        const prefix = collections.path('');
-        const entries = await listPage(state, prefix, page, state.range().newest);
-        const presentEntry = ([path, value]: StateEntry) =>
-          present(path.slice(prefix.length), decodeTrusted(collections.codec, value));
-        return ok(await presentPage(entries, prefix, page, context, presentEntry));
+      errors: ['NOT_FOUND'],
+      handler({ member, ...page }, context) {
+        const found = member === undefined ? null : findMember(state.newest(), member);
+        if (found?.ok === false) return found;
+        const prefix = found === null ? collections.path('') : memberships.path(found.value, '');
+        return entriesPage(state, prefix, page, context, view => name => present(name, collections.get(view, name)!));
       },
     }),
   ];
@@ -90,8 +109,9 @@ function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
 export const collectionsApi: ModuleApi = {
   name: 'collections',
   start: startHost,
+  indexes: [anchorIndex],
   methods({ chain, state, services }) {
     const ports = { chain, state, host: () => services.get('collections') as Host };
-    return [...ledgerMethods(ports), putMethod(ports), ...readMethods(ports)];
+    return [...ledgerMethods(ports), ...anchorMethods(ports), putMethod(ports), ...readMethods(ports)];
   },
 };

@@ -1,9 +1,12 @@
 import type { ModuleApi } from '../../../node/rpc/module-api.ts';
+import { callIndex } from '../indexes/calls.ts';
 import { runIndex } from '../indexes/runs.ts';
 import { accountMethods } from './accounts.ts';
+import { addressSearchMethods } from './address-search.ts';
 import { createBlockViews } from './block-views.ts';
 import { blockMethods } from './blocks.ts';
 import { callMethods } from './calls.ts';
+import { contractCallMethods } from './contract-calls.ts';
 import { filterMethods } from './filters.ts';
 import { networkMethods } from './network.ts';
 import { createPending } from './pending.ts';
@@ -12,6 +15,8 @@ import { transactionMethods } from './transactions.ts';
 
 const GROUPS = [
   accountMethods,
+  addressSearchMethods,
+  contractCallMethods,
   callMethods,
   transactionMethods,
   blockMethods,
@@ -26,5 +31,5 @@ export const evmApi: ModuleApi = {
     const [viewAt, pending] = [createBlockViews(chain), createPending(pool)];
     return GROUPS.flatMap(methodsOf => methodsOf({ chain, state, submitter, feedOf, viewAt, pending }));
   },
-  indexes: [runIndex],
+  indexes: [runIndex, callIndex],
 };

@@ -59,7 +59,8 @@ export function registerContract(program: Command): void {
     .option(...ABI_OPTION)
     .option(...CONTRACT_OPTION)
     .option('--from <address>', 'the caller')
-    .addHelpText('after', `${ARGUMENTS_HELP}\n${FUNCTION_HELP}`)
+    .addHelpText('after', ARGUMENTS_HELP)
+    .addHelpText('after', FUNCTION_HELP)
     .addHelpText('after', '\nExample:\n  quorate contract call QRT balanceOf org0')
     .action(async (at: string, name: string, given: string[], options: AbiOptions & { from?: string }, command) => {
       const context = contextOf(command);
@@ -76,7 +77,8 @@ export function registerContract(program: Command): void {
     .option(...CONTRACT_OPTION)
     .option(...ANYWAY_OPTION)
     .requiredOption('--wallet <name>', 'the account that calls')
-    .addHelpText('after', `${ARGUMENTS_HELP}\n${FUNCTION_HELP}`)
+    .addHelpText('after', ARGUMENTS_HELP)
+    .addHelpText('after', FUNCTION_HELP)
     .addHelpText('after', '\nExample:\n  quorate contract send QRT approve org1 500 --wallet org0')
     .action(async (at: string, name: string, given: string[], options: SendOptions & AbiOptions, command) => {
       await sendInvocation(contextOf(command), options, context => functionCall(context, at, name, given, options));

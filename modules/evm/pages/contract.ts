@@ -1,8 +1,13 @@
-/** The list of contracts, and the page of a contract or of another address. */
+/** The page of a contract, or of another address of the EVM. */
 
+import type { KnownTransaction, Methods } from '../../../client/api.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
+import { balanceTable } from '../../../explorer/balance-table.ts';
 import {
+  earlier,
+  type Fact,
   facts,
+  more,
   nothing,
   PAGE_SIZE,
   pagination,
@@ -10,59 +15,115 @@ import {
   renderResult,
   rows,
   section,
+  type UrlWith,
 } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { accountLink, link, memberLink, pageUrl, timeElement } from '../../../explorer/links.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { type PageHandler, page } from '../../../explorer/page-handler.ts';
-import { addressUrl, logRow } from './logs.ts';
+import { html, type Part } from '../../../explorer/html.ts';
+import { fetchTransactions } from '../../../explorer/latest-transactions.ts';
+import {
+  accountLink,
+  accountUrl,
+  detailsLink,
+  memberLink,
+  pageUrl,
+  timeElement,
+  tokenLink,
+} from '../../../explorer/links.ts';
+import type { ComposedHandler, Modules } from '../../../explorer/module-pages.ts';
+import { fetchNames, type Names } from '../../../explorer/names.ts';
+import { page, parseNumber } from '../../../explorer/page-handler.ts';
+import { listedTransactionRow } from '../../../explorer/transaction-words.ts';
+import { LEDGER_ADDRESS } from '../rules/addresses.ts';
+import { addressUrl } from './links.ts';
+import { logRow } from './logs.ts';
 
-export const contracts: PageHandler = async (call, { cursor }) => {
-  const list = await call('evm_listContracts', { limit: PAGE_SIZE, cursor });
-  if (!list.ok) return list;
-  const { items, next } = list.value;
-  const shown = rows(items.map(({ address }) => ({ what: link(addressUrl(address), address), about: [] })));
+type ResultOf<M extends keyof Methods> = Methods[M]['result'];
+
+/** The node returns the logs of whole blocks, which can be thousands. */
+const LOGS_SHOWN = 4 * PAGE_SIZE;
+
+/**
+ * `balances` and `calls` are the cursors of these lists. `height` is the last block whose logs are shown, and `from`
+ * how many of them are skipped.
+ */
+export const contract: ComposedHandler = async (call, query, modules) => {
+  const found = await call('evm_getAddress', { address: query.address ?? '' });
+  if (!found.ok) return found;
+  const { address, account, member, maySend, mayDeploy, codeBytes, token } = found.value;
+  const isContract = codeBytes > 0;
+  const [held, deployed, calls, logs] = await Promise.all([
+    token === null ? call('account_get', { address: account, cursor: query.balances }) : null,
+    isContract && token === null && address !== LEDGER_ADDRESS ? call('evm_getDeployment', { address }) : null,
+    isContract ? call('evm_listCalls', { address, limit: PAGE_SIZE, cursor: query.calls }) : null,
+    isContract ? call('evm_listLogs', { address, ...(query.height && { height: Number(query.height) }) }) : null,
+  ]);
+  const ids = calls?.ok ? calls.value.items.map(({ transaction }) => transaction) : [];
+  const transactions = await fetchTransactions(call, ids);
+  const names = await fetchNames(call, [found, deployed, transactions]);
+  const urlWith: UrlWith = further => pageUrl(addressUrl(address), further);
+  const kind = token !== null ? `The token ${token} as an ERC-20` : isContract ? 'Contract' : 'Address';
+  const all: readonly Fact[] = [
+    ['Address', html`<code>${address}</code>`],
+    ['Token', token && tokenLink(token)],
+    ['Deployed', deployed && renderResult(deployed, each => deploymentText(each, names))],
+    ['Code', codeBytes > 1 ? `${codeBytes} bytes` : null],
+    [isContract ? 'Registered by' : 'Member', member && memberLink(names, member)],
+    ['May', isContract || !maySend ? null : `send transactions${mayDeploy ? ' and deploy contracts' : ''}`],
+    ['Account', token === null ? accountLink(names, account) : null],
+  ];
+  const balancesPart = ({ balances, next }: ResultOf<'account_get'>): Part => [
+    balances.length === 0 ? nothing(next, 'It holds no tokens.') : balanceTable(balances, modules),
+    more('balances', next, urlWith),
+    pagination([['History of its account', `${accountUrl(account)}#history`]]),
+  ];
+  const callsPart = (list: ResultOf<'evm_listCalls'>): Part => callList(list, transactions, names, modules, urlWith);
+  const logsPart = (list: ResultOf<'evm_listLogs'>): Part => logList(list, parseNumber(query.from) ?? 0, urlWith);
   return page(
-    'Contracts',
-    html`<h1>Contracts</h1>
-${shown ?? nothing(next, 'No contract is deployed.')}
-${pagination([['More', next && pageUrl('/contracts', { cursor: next })]])}`,
+    `${kind} ${address}`,
+    html`<h1>${kind}</h1>
+${facts(all)}
+${held && section('Balances', renderResult(held, balancesPart), 'balances')}
+${calls && section('Calls', renderResult(calls, callsPart), 'calls')}
+${logs && section('Events', renderResult(logs, logsPart), 'events')}`,
   );
 };
 
-/** `height` is the last block whose logs are shown. */
-export const contract: PageHandler = async (call, { address = '', height }) => {
-  const [found, logs] = await Promise.all([
-    call('evm_getAddress', { address }),
-    call('evm_listLogs', { address, ...(height && { height: Number(height) }) }),
-  ]);
-  if (!found.ok) return found;
-  const { account, member, maySend, mayDeploy, codeBytes, token } = found.value;
-  const names = await fetchNames(call, [found]);
-  const kind = token !== null ? `The token ${token} as an ERC-20` : codeBytes > 0 ? 'Contract' : 'Address';
-  const events = renderResult(logs, ({ logs: all, next, oldestHeight }) => [
-    rows(
-      all.slice(0, 4 * PAGE_SIZE).map(log => ({
-        ...logRow(log, link(pageUrl('/search', { q: log.transactionHash }), 'transaction')),
-        when: timeElement(formatTimestamp(1_000 * Number(log.blockTimestamp))),
-      })),
-    ) ?? (oldestHeight > 1 ? null : paragraph('It has emitted no events.')),
-    next === null && oldestHeight > 1
+function deploymentText({ deployment, isComplete }: ResultOf<'evm_getDeployment'>, names: Names): Part {
+  if (deployment === null)
+    return isComplete ? 'by another contract' : 'in a block that this node has not searched, or by another contract';
+  const { sender, time, transaction } = deployment;
+  return html`by ${accountLink(names, sender)}, ${timeElement(time)}, ${detailsLink(transaction)}`;
+}
+
+function callList(
+  list: ResultOf<'evm_listCalls'>,
+  transactions: readonly KnownTransaction[],
+  names: Names,
+  modules: Modules,
+  urlWith: UrlWith,
+): Part {
+  const { items, next } = list;
+  return [
+    rows(items.map(item => listedTransactionRow(item, transactions, names, modules))) ??
+      nothing(next, 'No calls were found.'),
+    items.at(-1)?.isDeployment ? null : earlier(list, cursor => `${urlWith({ calls: cursor })}#calls`, 'calls'),
+    html`<p class="note">Calls by other contracts are not listed, but their events are.</p>`,
+  ];
+}
+
+function logList({ logs, next, oldestHeight }: ResultOf<'evm_listLogs'>, start: number, urlWith: UrlWith): Part {
+  const shown = logs.slice(start, start + LOGS_SHOWN).map(log => ({
+    ...logRow(log, pageUrl('/search', { q: log.transactionHash })),
+    when: timeElement(formatTimestamp(1_000 * Number(log.blockTimestamp))),
+  }));
+  const isCut = start + LOGS_SHOWN < logs.length;
+  // The height keeps new logs from moving the rest of these.
+  const rest = isCut ? { height: String(Number(logs[0]!.blockNumber)), from: String(start + LOGS_SHOWN) } : null;
+  const older = rest ?? (next === null ? null : { height: String(next) });
+  return [
+    rows(shown) ?? (oldestHeight > 1 ? null : paragraph('It has emitted no events.')),
+    older === null && oldestHeight > 1
       ? paragraph(`This node has no blocks before ${oldestHeight}. Another may have earlier events.`)
       : null,
-    all.length > 4 * PAGE_SIZE ? paragraph(`These blocks have ${all.length} in all: eth_getLogs returns them.`) : null,
-    pagination([['Earlier', next === null ? null : pageUrl(addressUrl(address), { height: next })]]),
-  ]);
-  return page(
-    `${kind} ${found.value.address}`,
-    html`<h1>${kind}</h1>
-${facts([
-  ['Address', html`<code>${found.value.address}</code>`],
-  ['Code', codeBytes > 1 ? `${codeBytes} bytes` : null],
-  ['Member', member && memberLink(names, member)],
-  ['May', mayDeploy ? 'send transactions and deploy contracts' : maySend ? 'send transactions' : null],
-  ['Its tokens', token === null ? accountLink(names, account) : null],
-])}
-${codeBytes > 0 ? section('Events', events) : null}`,
-  );
-};
+    pagination([['Earlier', older && `${urlWith(older)}#events`]]),
+  ];
+}

@@ -1,37 +1,80 @@
-/** Shows addresses and logs. The ledger has no ABIs, so only the events of the token standards are put into words. */
+/** Shows logs. The ledger has no ABIs, so only the events of the token standards are put into words. */
 import type { Row } from '../../../explorer/components.ts';
-import { type Html, html } from '../../../explorer/html.ts';
+import { type Html, html, type Part } from '../../../explorer/html.ts';
 import { link } from '../../../explorer/links.ts';
-import { tokenAt } from '../rules/addresses.ts';
+import { ZERO_ADDRESS } from '../rules/addresses.ts';
 import { APPROVAL_TOPIC, TRANSFER_TOPIC } from '../rules/native/token.ts';
-import type { Hex } from '../rules/port.ts';
+import { addressLink, partyLink, tokenAmount } from './links.ts';
 
+/** Eight words, with `0x`. */
 const DATA_SHOWN = 2 + 8 * 64;
 
-export const addressUrl = (address: string): string => `/contract/${address.toLowerCase()}`;
+const byteCount = (hex: string): number => hex.length / 2 - 1;
 
-export const addressLink = (address: string): Html =>
-  link(addressUrl(address), tokenAt(address as Hex) ?? `${address.slice(0, 8)}…${address.slice(-6)}`);
+/** All of it. If it is long, it is folded. */
+export const wholeHex = (hex: string): Html =>
+  hex.length > DATA_SHOWN
+    ? html`<details><summary>${byteCount(hex)} bytes</summary><pre>${hex}</pre></details>`
+    : html`<code>${hex}</code>`;
 
-export const hexText = (hex: string): Html =>
-  html`<code>${hex.length > DATA_SHOWN ? `${hex.slice(0, DATA_SHOWN)}…` : hex}</code>`;
-
-interface Log {
+export interface Log {
   readonly address: string;
   readonly topics: readonly string[];
   readonly data: string;
 }
 
-function standardWords({ topics: [event, from, to, item], data }: Log): Html | null {
-  if (!from || !to || data.length !== (item ? 2 : 66)) return null;
-  const what = item ? `item ${BigInt(item)}` : `${BigInt(data)} base units`;
-  const [one, other] = [from, to].map(topic => addressLink(`0x${topic.slice(-40)}`));
-  if (event === TRANSFER_TOPIC) return html`Transfer of ${what} from ${one!} to ${other!}`;
-  return event === APPROVAL_TOPIC ? html`Approval of ${what} by ${one!} for ${other!}` : null;
+/** The log of an ERC-20 has an amount as its data, and that of an ERC-721 an item as its fourth topic. */
+interface StandardLog {
+  readonly what: Html;
+  readonly from: string;
+  readonly to: string;
 }
 
-export function logRow(log: Log, ...about: readonly Html[]): Row {
-  const words = standardWords(log);
-  const raw = [...log.topics.map((topic, at) => html`topic ${at} ${hexText(topic)}`), html`data ${hexText(log.data)}`];
-  return { what: words ?? 'Event', about: [html`of ${addressLink(log.address)}`, ...about, ...(words ? [] : raw)] };
+function readStandard({ address, topics: [, from, to, item], data }: Log): StandardLog | null {
+  if (!from || !to || data.length !== (item ? 2 : 66)) return null;
+  const what = item
+    ? html`item ${String(BigInt(item))} of ${addressLink(address)}`
+    : tokenAmount(BigInt(data), address);
+  return { what, from: `0x${from.slice(-40)}`, to: `0x${to.slice(-40)}` };
+}
+
+/** Null unless the log reports a transfer. */
+export function transferWords(log: Log): Html | null {
+  const transfer = log.topics[0] === TRANSFER_TOPIC ? readStandard(log) : null;
+  if (transfer === null) return null;
+  const { what, from, to } = transfer;
+  if (from === ZERO_ADDRESS) return html`Issue of ${what} to ${partyLink(to)}`;
+  if (to === ZERO_ADDRESS) return html`Destruction of ${what} of ${partyLink(from)}`;
+  return html`Transfer of ${what} from ${partyLink(from)} to ${partyLink(to)}`;
+}
+
+const UNLIMITED_WORD = `0x${'f'.repeat(64)}`;
+
+export const allowanceText = (word: string, token: string): Html =>
+  word === UNLIMITED_WORD ? html`any amount of ${addressLink(token)}` : tokenAmount(BigInt(word), token);
+
+/** Null unless the log reports an approval. */
+export function approvalWords(log: Log): Html | null {
+  const approval = log.topics[0] === APPROVAL_TOPIC ? readStandard(log) : null;
+  if (approval === null) return null;
+  const what = log.topics.length === 3 ? allowanceText(log.data, log.address) : approval.what;
+  return html`Approval of ${what} by ${partyLink(approval.from)} for ${partyLink(approval.to)}`;
+}
+
+/** `transactionUrl` is where all its data is; null on that page itself. */
+export function logRow(log: Log, transactionUrl: string | null): Row {
+  const words = transferWords(log) ?? approvalWords(log);
+  const details = transactionUrl && link(transactionUrl, 'details');
+  if (words !== null) return { what: words, about: [details] };
+  const { address, topics, data } = log;
+  const isLong = data.length > DATA_SHOWN;
+  const elsewhere: Part = transactionUrl && link(transactionUrl, `${byteCount(data)} bytes of data`);
+  return {
+    what: [html`Event of ${addressLink(address)}`, isLong && transactionUrl === null ? wholeHex(data) : null],
+    about: [
+      details,
+      ...topics.map((topic, at) => html`topic ${at} <code>${topic}</code>`),
+      isLong ? elsewhere : html`data <code>${data}</code>`,
+    ],
+  };
 }

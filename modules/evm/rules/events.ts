@@ -73,3 +73,9 @@ export function runIn(events: readonly LedgerEvent[]): RecordedRun | null {
   }
   return run;
 }
+
+/** Each call of a transaction by itself, in the order of its operations. */
+export function runsIn(events: readonly LedgerEvent[]): RecordedRun[] {
+  const starts = events.flatMap(({ kind }, at) => (kind === 'evm.executed' ? [at] : []));
+  return starts.map((start, at) => runIn(events.slice(start, starts[at + 1]))!);
+}

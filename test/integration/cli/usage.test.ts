@@ -82,10 +82,21 @@ describe('help', () => {
       : command.commands.flatMap(each => leaves(each, [...path, each.name()]));
   const commands = leaves(createProgram());
 
-  it.each(commands)('of $name shows an example of it, and the options of every command', ({ name, command }) => {
+  function helpOf(command: Command): string {
     const parts: string[] = [];
     command.configureOutput({ writeOut: part => void parts.push(part) }).outputHelp();
-    const text = parts.join('');
+    return parts.join('');
+  }
+
+  it('of every command and group is text for people, without source code or values that were left out', () => {
+    const all = (command: Command): Command[] => [command, ...command.commands.flatMap(all)];
+    const code = /=>|\$\{|\bfunction\s*\w*\(|\[object \w+\]|\[native code\]|\bundefined\b|\bNaN\b/;
+    const lines = all(createProgram()).flatMap(command => helpOf(command).split('\n'));
+    expect(lines.filter(line => code.test(line))).toEqual([]);
+  });
+
+  it.each(commands)('of $name shows an example of it, and the options of every command', ({ name, command }) => {
+    const text = helpOf(command);
     expect(text).toContain(`\nExample:\n  quorate ${name}`);
     for (const option of ['--json', '--rpc', '--home']) expect(text).toContain(option);
   });

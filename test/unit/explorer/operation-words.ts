@@ -140,7 +140,7 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
   ['evm.link', { account: alice }, /^Link of .* to its address in contracts$/],
   ['evm.call', { to: EVM, data: utf8('') }, /^Call of the contract 0x5a/],
   ['evm.call', { to: null, data: utf8('') }, /^Deployment of a contract$/],
-  ['evm.indexSupply', { keys: [], isLast: true }, 'Index of earlier goods for contracts'],
+  ['evm.indexSupply', { keys: [], isLast: true }, /^Index of earlier goods for contracts$/],
   ['evm.transact', { raw: utf8('') }, /^Ethereum transaction$/],
   ['deals.checkpoint', { ledger: 'other', proof: utf8('') }, /^Proof of how the validators of other have changed$/],
   [

@@ -157,6 +157,9 @@ test('every page has a test here', () => {
     // test/e2e/explorer.test.ts
     '/verify',
     '/conflicts',
+    '/collections',
+    '/collection/:name',
+    '/anchor/:version',
     ...links,
     '/tx/:id/proof',
     '/key/proof',

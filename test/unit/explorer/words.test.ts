@@ -94,9 +94,10 @@ test('describes a transaction by its forced transfer, whatever comes before it',
     );
 });
 
-test('the table has an example of every operation that has a description', () => {
+test('every operation has a description, and an example in the table', () => {
   const described = MODULE_PAGES.flatMap(({ operations = {} }) => Object.keys(operations));
   expect(new Set(WORDS.map(([kind]) => kind))).toEqual(new Set(described));
+  expect(new Set(described)).toEqual(new Set(MODULES.flatMap(({ operations }) => operations.map(({ kind }) => kind))));
 });
 
 test('describes an operation of an unknown module by its kind', async () => {

@@ -72,7 +72,7 @@ it('knows tokens and the ledger without an ABI', async () => {
   );
   expect(logs).toMatchObject([{ event: 'Transfer' }]);
   expect((await quorate('contract', 'call', 'QRT', 'balanceOf', probe)).result).toBe('250');
-  expect(await page(`/contract/${logs[0].address}`)).toContain('Transfer of 250 base units');
+  expect(await page(`/contract/${logs[0].address}`)).toContain('Transfer of 2.50 ');
   await quorate('evm', 'allow', SIGNER, '--member', 'org0', ...as('org0'));
   expect((await quorate('contract', 'call', 'ledger', 'memberOf', SIGNER)).result).toBe('org0');
   await quorate('evm', 'revoke', SIGNER, ...as('org0'));

@@ -56,7 +56,7 @@ it('runs a call in the block that it names, also while that is the newest', asyn
   const { number, timestamp, hash } = await rpc('eth_getBlockByNumber', 'latest', false);
   const seenAt = (block: unknown) => rpc('eth_call', { to: probe, data: dataOf('moment') }, block);
   for (const block of [number, { blockHash: hash }])
-    expect(await seenAt(block)).toBe(pad(number) + pad(timestamp).slice(2));
+    expect(await seenAt(block)).toBe(pad(number as Hex) + pad(timestamp as Hex).slice(2));
   const numberAt = async (tag: string) => BigInt((await seenAt(tag)).slice(0, 66));
   expect(await numberAt('latest')).toBeLessThanOrEqual(await client.getBlockNumber());
   expect(await numberAt('pending')).toBeGreaterThan(BigInt(number));

@@ -1,0 +1,125 @@
+/** Puts calls of contracts into words, whether an account of the ledger or an Ethereum key has sent them. */
+import type { KnownTransaction, Receipt } from '../../../client/api.ts';
+import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
+import { type Fact, facts, rows, section } from '../../../explorer/components.ts';
+import { type Html, html, type Part } from '../../../explorer/html.ts';
+import { described, type Operation, type OperationDescriptions } from '../../../explorer/module-pages.ts';
+import { hexOf, tokenAt } from '../rules/addresses.ts';
+import { messageIn } from '../rules/envelope.ts';
+import { type RecordedRun, runsIn } from '../rules/events.ts';
+import type { Hex } from '../rules/port.ts';
+import { addressLink, partyLink, tokenAmount } from './links.ts';
+import { allowanceText, approvalWords, logRow, transferWords, wholeHex } from './logs.ts';
+
+/** What was asked for. */
+interface Message {
+  readonly to: Hex | null;
+  readonly data: Hex;
+}
+
+interface CallPayload {
+  readonly to: Hex | null;
+  readonly data: string;
+}
+
+interface TransactPayload {
+  readonly raw: string;
+}
+
+const messageOfCall = ({ to, data }: CallPayload): Message => ({ to, data: hexOf(fromBase64(data)!) });
+
+function messageOfTransact({ raw }: TransactPayload): Message | null {
+  const message = messageIn(fromBase64(raw)!);
+  return message && { to: message.to, data: hexOf(message.data) };
+}
+
+function messageOf({ kind, payload }: Operation): Message | null {
+  if (payload === null) return null;
+  if (kind === 'evm.call') return messageOfCall(payload as CallPayload);
+  return kind === 'evm.transact' ? messageOfTransact(payload as TransactPayload) : null;
+}
+
+const ADDRESS = '0{24}([\\da-f]{40})';
+const WORD = '([\\da-f]{64})';
+const TRANSFER = new RegExp(`^0xa9059cbb${ADDRESS}${WORD}$`);
+const TRANSFER_FROM = new RegExp(`^0x23b872dd${ADDRESS}${ADDRESS}${WORD}$`);
+const APPROVE = new RegExp(`^0x095ea7b3${ADDRESS}${WORD}$`);
+
+/** The arguments of a call of a token of the ledger. What another contract does with the same data is not known. */
+function argumentsOf({ to, data }: Message, form: RegExp): readonly string[] {
+  const found = to !== null && tokenAt(to) !== null ? form.exec(data) : null;
+  return found?.slice(1).map(digits => `0x${digits}`) ?? [];
+}
+
+/** For a call that has left no logs: it waits, or has failed. */
+function requestWords(message: Message): Html {
+  const { to } = message;
+  if (to === null) return html`Deployment of a contract`;
+  const [payee, paid] = argumentsOf(message, TRANSFER);
+  if (paid) return html`Transfer of ${tokenAmount(BigInt(paid), to)} to ${partyLink(payee!)}`;
+  const [owner, receiver, taken] = argumentsOf(message, TRANSFER_FROM);
+  if (taken)
+    return html`Transfer of ${tokenAmount(BigInt(taken), to)} from ${partyLink(owner!)} to ${partyLink(receiver!)}`;
+  const [spender, allowed] = argumentsOf(message, APPROVE);
+  if (allowed) return html`Approval of ${allowanceText(allowed, to)} for ${partyLink(spender!)}`;
+  return html`Call of the contract ${addressLink(to)}`;
+}
+
+function callWords(message: Message, receipt: Receipt | null): Html {
+  const [run, ...others] = runsIn(receipt?.events ?? []).filter(({ to }) => to === message.to);
+  // Events do not say which of several calls of one contract they belong to.
+  if (run === undefined || others.length > 0) return requestWords(message);
+  if (run.created !== null) return html`Deployment of the contract ${addressLink(run.created)}`;
+  const [only] = run.logs;
+  const own = run.logs.length === 1 && only!.address === run.to ? (transferWords(only!) ?? approvalWords(only!)) : null;
+  if (own !== null) return own;
+  const [first, ...more] = run.logs.flatMap(log => transferWords(log) ?? []);
+  if (first === undefined) return requestWords(message);
+  const rest = more.length === 0 ? null : `, and ${more.length} more ${more.length === 1 ? 'transfer' : 'transfers'}`;
+  return html`Call of the contract ${addressLink(run.to!)}: ${first}${rest}`;
+}
+
+export const callDescriptions: OperationDescriptions = {
+  'evm.call': described<CallPayload>((payload, _names, receipt) => callWords(messageOfCall(payload), receipt), {
+    // An approval prepares the call that follows it.
+    isAuxiliary: payload => argumentsOf(messageOfCall(payload), APPROVE).length > 0,
+  }),
+  'evm.transact': described<TransactPayload>((payload, _names, receipt) => {
+    const message = messageOfTransact(payload);
+    return message === null ? html`Ethereum transaction` : callWords(message, receipt);
+  }),
+};
+
+const FAILURES: Readonly<Record<Exclude<RecordedRun['outcome'], 'success'>, string>> = {
+  reverted: 'Reverted',
+  halted: 'Out of gas, or an invalid instruction',
+  overworked: 'More work than a transaction may take',
+};
+
+function runFacts(run: RecordedRun): readonly Fact[] {
+  const { outcome, hash, from } = run;
+  return [
+    ['Outcome', outcome === 'success' ? null : html`<span class="fault">${FAILURES[outcome]}</span>`],
+    ['Hash', html`<code>${hash}</code>`],
+    ['From', partyLink(from)],
+    ['Deployed', run.created && addressLink(run.created)],
+    ['Gas used', run.gasUsed],
+  ];
+}
+
+/** A section for each call. Those of a transaction that waits or was refused have no runs. */
+export function callSections({ transaction, receipt }: KnownTransaction): Part {
+  const messages = transaction.operations.flatMap(operation => messageOf(operation) ?? []);
+  const runs = runsIn(receipt?.events ?? []);
+  return messages.map(({ to, data }, at) => {
+    const run = runs[at];
+    return section(messages.length === 1 ? 'Contract call' : `Contract call ${at + 1} of ${messages.length}`, [
+      facts([
+        ['Contract', to && addressLink(to)],
+        ...(run ? runFacts(run) : []),
+        [to === null ? 'Code' : 'Input', wholeHex(data)],
+      ]),
+      rows(run?.logs.map(log => logRow(log, null)) ?? []),
+    ]);
+  });
+}

@@ -1,0 +1,22 @@
+/** The list of contracts. */
+import { nothing, pagination, rows } from '../../../explorer/components.ts';
+import { html } from '../../../explorer/html.ts';
+import { link, pageUrl } from '../../../explorer/links.ts';
+import { type PageHandler, page } from '../../../explorer/page-handler.ts';
+import { addressUrl } from './links.ts';
+
+/** The node counts the addresses that have only sent, too, and an entry takes no further call. */
+const ADDRESSES_PER_PAGE = 200;
+
+export const contracts: PageHandler = async (call, { cursor }) => {
+  const list = await call('evm_listContracts', { limit: ADDRESSES_PER_PAGE, cursor });
+  if (!list.ok) return list;
+  const { items, next } = list.value;
+  const shown = rows(items.map(({ address }) => ({ what: link(addressUrl(address), address), about: [] })));
+  return page(
+    'Contracts',
+    html`<h1>Contracts</h1>
+${shown ?? nothing(next, cursor === undefined ? 'No contract is deployed.' : 'There are no more.')}
+${pagination([['More', next && pageUrl('/contracts', { cursor: next })]])}`,
+  );
+};

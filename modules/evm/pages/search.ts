@@ -1,0 +1,33 @@
+/** Finds Ethereum's addresses and hashes. */
+import { html } from '../../../explorer/html.ts';
+import { transactionUrl } from '../../../explorer/links.ts';
+import type { ModuleSearch, Search } from '../../../explorer/searcher.ts';
+import { addressUrl } from './links.ts';
+
+/** The beginning of an address, and perhaps its end, as lists and wallets show them. */
+const SHORTENED = /^(0x[\da-f]{4,39})(?:(?:…|\.{2,3})([\da-f]*))?$/;
+
+const shortenedAddresses: Search = async (call, text, onGivenUp) => {
+  const [, start, end = ''] = SHORTENED.exec(text.toLowerCase()) ?? [];
+  const found = start === undefined ? null : await call('evm_findAddresses', { start });
+  if (!found?.ok) return [];
+  const { addresses, isComplete } = found.value;
+  if (!isComplete) onGivenUp('addresses');
+  return addresses
+    .filter(address => address.endsWith(end))
+    .map(address => ({
+      to: addressUrl(address),
+      name: html`<code>${address}</code>`,
+      about: 'Ethereum address',
+      isPartial: !isComplete,
+    }));
+};
+
+export const search: ModuleSearch = {
+  addressOfId: async (_call, text) => (/^0x[\da-f]{40}$/i.test(text) ? addressUrl(text) : null),
+  async addressOfHash(call, digits) {
+    const found = await call('eth_getTransactionReceipt', { hash: `0x${digits}` });
+    return found.ok && found.value ? transactionUrl(found.value.quorateTransaction) : null;
+  },
+  searchers: [{ rank: 85, words: /^(contract|address)$/, exact: shortenedAddresses }],
+};
