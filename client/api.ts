@@ -281,7 +281,13 @@ export interface TokenState {
   readonly token: string;
   readonly name: string;
   readonly decimals: number;
+  /** What all holders have, set aside and staked amounts included, and `rewardPool`. */
   readonly supply: string;
+  /**
+   * The part of the supply that no account has yet: the rewards for stake are paid from it. Nodes of earlier
+   * releases leave it out.
+   */
+  readonly rewardPool: string;
   /** The accounts that may mint, freeze and unfreeze the token. */
   readonly admins: readonly Address[];
   /** The account that created it; null if that was at genesis, or under version 1 of the rules. */
@@ -307,15 +313,18 @@ export interface TokenHolder {
   readonly frozen: boolean;
 }
 
-/** A movement of a token, in base units. */
+/** A change of the owner of tokens, in base units. */
 export interface TokenTransfer {
-  /** null: the amount was issued. */
+  /** `genesis`, or that of the event, such as `tokens.minted`, `deals.paid` or `staking.claimed`. */
+  readonly kind: string;
+  /** null: the amount was issued, or is a reward from the pool. */
   readonly from: Address | null;
   /** null: the amount was destroyed. */
   readonly to: Address | null;
   readonly amount: string;
   /** Whether an admin of the token has moved it. */
   readonly forced: boolean;
+  /** At height 0, which has no transactions, the id of the genesis. */
   readonly transaction: TransactionId;
   readonly height: number;
   readonly time: string;
@@ -1190,6 +1199,24 @@ export interface Methods {
     Page<{ readonly id: Hash; readonly header: BlockHeader }>
   >;
   /**
+   * Lists the heights of the final blocks that have transactions, from height `to` down. `to` is the newest
+   * final block by default.
+   */
+  readonly chain_getNonEmptyBlocks: Method<
+    {
+      to?: number;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<number> & {
+      /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
+      readonly oldestHeight: number;
+    } & {
+      /** The page has all such blocks from this height on. */
+      readonly searchedFrom: number;
+    }
+  >;
+  /**
    * Submits a signed transaction and returns its id. This confirms that its format and signatures are valid,
    * not that it will take effect.
    */
@@ -1346,7 +1373,7 @@ export interface Methods {
     } & PageRequest,
     Page<TokenHolder>
   >;
-  /** Lists the transfers, issues and destructions of a token, newest first. */
+  /** Lists every change of the owner of a token, newest first. */
   readonly token_listTransfers: Method<
     {
       token: string;

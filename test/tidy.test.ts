@@ -99,7 +99,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     files: start('node/', 'modules/(\\w+/)?(api|indexes)'),
     own: start(
       '(node|consensus|ledger|explorer)/',
-      'client/(api|transactions/outcome|rpc/(node-url|consistency)).ts',
+      'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency)).ts',
       'modules/(\\w+/)?(rules|api|indexes|replication)',
     ),
     packages: /./,

@@ -42,6 +42,7 @@ export function subjectOf(method: string, params: NamedParams): Subject {
     case 'chain_getBlock':
       return params.height != null && params.timeoutMs ? 'nothing' : blockSubject(params.height ?? params.id);
     case 'chain_getBlocks':
+    case 'chain_getNonEmptyBlocks':
       return blockSubject(params.to);
     case 'eth_getLogs':
       return blockSubject(fieldsOf(params.filter).blockHash ?? fieldsOf(params.filter).toBlock);

@@ -1,19 +1,9 @@
 /** Transfers and balances follow the `holdingChanges` of all modules, so they include deals, staking and contracts. */
-import type { ReceiptEvent } from '../../client/api.ts';
-import type { HoldingChange, HoldingPart } from '../../client/module.ts';
+import type { HoldingPart } from '../../client/module.ts';
 import { holdingChangesOf } from '../../client/reading/balance-change.ts';
+import { allocationsOf, type Transfer, tokenOfEvent, transferIn } from '../../client/reading/transfers.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { PLACE, type Row, type Rows, type Table, table } from '../../gateways/sql/table.ts';
-import type { Genesis } from '../../ledger/genesis/genesis.ts';
-
-/** Events of staking name no token. */
-const tokenOf = ({ attributes }: ReceiptEvent, { staking }: Genesis): string => attributes.token ?? staking!.token;
-
-function* holdingsAt({ tokens, staking }: Genesis) {
-  for (const { symbol, holders } of tokens)
-    for (const { address, amount } of holders) yield [symbol, address, 'balance', amount] as const;
-  for (const { account, amount } of staking?.bonds ?? []) yield [staking!.token, account, 'staked', amount] as const;
-}
 
 const tokens = table({
   name: 'tokens',
@@ -35,9 +25,13 @@ const tokens = table({
   },
 });
 
-/** The attribute that names who has more (1) or less (-1) in all parts together. */
-const partyOf = (changes: readonly HoldingChange[], sign: 1 | -1): string | undefined =>
-  changes.find(([party]) => changes.reduce((sum, each) => sum + (each[0] === party ? each[2] : 0), 0) === sign)?.[0];
+const columnsOf = ({ kind, token, from, to, amount }: Transfer) => ({
+  kind,
+  token,
+  from_account: from,
+  to_account: to,
+  amount,
+});
 
 const transfers = table({
   name: 'transfers',
@@ -58,28 +52,14 @@ const transfers = table({
   key: ['height', 'transaction_index', 'event_index'],
   atGenesis(rows, genesis) {
     const time = formatTimestamp(genesis.genesisTime);
-    const origin = { height: 0, transaction_index: 0, time, kind: 'genesis', from_account: null };
-    let at = 0;
-    for (const [token, account, , amount] of holdingsAt(genesis))
-      rows.insert({ ...origin, event_index: at++, token, to_account: account, amount });
+    for (const [at, allocation] of allocationsOf(genesis).entries())
+      rows.insert({ height: 0, transaction_index: 0, event_index: at, time, ...columnsOf(allocation) });
   },
   onTransaction(rows, { height, time, index, receipt }, genesis) {
     for (const [at, event] of receipt.events.entries()) {
-      const { kind, attributes } = event;
-      const changes = holdingChangesOf(kind);
-      const [from, to] = [partyOf(changes, -1), partyOf(changes, 1)];
-      if (from === undefined && to === undefined) continue;
-      rows.insert({
-        height,
-        transaction_index: index,
-        event_index: at,
-        time,
-        kind,
-        token: tokenOf(event, genesis),
-        from_account: from === undefined ? null : attributes[from]!,
-        to_account: to === undefined ? null : attributes[to]!,
-        amount: BigInt(attributes.amount!),
-      });
+      const transfer = transferIn(event, genesis);
+      if (transfer !== null)
+        rows.insert({ height, transaction_index: index, event_index: at, time, ...columnsOf(transfer) });
     }
   },
 });
@@ -116,13 +96,13 @@ const balances = table({
   columns: BALANCE,
   key: ['account', 'token'],
   atGenesis(rows, genesis) {
-    for (const [token, account, part, amount] of holdingsAt(genesis)) add(rows, token, account, part, amount);
+    for (const { token, to, part, amount } of allocationsOf(genesis)) add(rows, token, to, part, amount);
   },
   onTransaction(rows, { receipt }, genesis) {
     for (const event of receipt.events) {
       const { kind, attributes } = event;
       for (const [party, part, sign] of holdingChangesOf(kind))
-        add(rows, tokenOf(event, genesis), attributes[party]!, part, BigInt(sign) * BigInt(attributes.amount!));
+        add(rows, tokenOfEvent(event, genesis), attributes[party]!, part, BigInt(sign) * BigInt(attributes.amount!));
       const frozen = kind === 'tokens.frozen';
       if (frozen || kind === 'tokens.unfrozen')
         update(rows, attributes.token!, attributes.account!, before => ({ ...before, frozen }));

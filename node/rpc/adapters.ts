@@ -80,7 +80,9 @@ export function chainReader({
     get finalHeight() {
       return chain.final.header.height;
     },
+    genesis,
     history: store.history,
+    nonEmptyHeights: store.nonEmptyHeights,
     index: store.index,
     heightAtTime: (time, low, high) => heightAtTime(store, time, low, high),
     syncStatus() {

@@ -10,6 +10,7 @@ import type { StateIndex } from '../state/ordered/state-index.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
 import type { HistoryIndex } from '../storage/indexes/history-entries.ts';
 import type { StoredIndexes } from '../storage/indexes/module-indexes.ts';
+import { nonEmptyIndex } from '../storage/indexes/non-empty-blocks.ts';
 import type { CallContext, Method } from './method.ts';
 import type { ChainReader, PoolReader, Reporter, StateReader, Submitter } from './ports.ts';
 import type { PayloadMention, Subjects } from './subscriptions/concerns-filter.ts';
@@ -64,11 +65,11 @@ export interface Purpose {
   appliesTo(event: LedgerEvent): boolean;
 }
 
-/** The indexes of all modules, by their type. */
+/** The indexes of all modules and the node's own, by their type. */
 export function indexesOf(modules: readonly ModuleApi[]): StoredIndexes & { readonly state: readonly StateIndex[] } {
   const indexes = modules.flatMap(module => module.indexes ?? []);
   return {
-    blocks: indexes.filter(index => index.type === 'blocks'),
+    blocks: [...indexes.filter(index => index.type === 'blocks'), nonEmptyIndex],
     histories: indexes.filter(index => index.type === 'history'),
     state: indexes.filter(index => index.type === 'state'),
   };

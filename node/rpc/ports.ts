@@ -4,6 +4,7 @@
  */
 
 import type { Evidence, Status } from '../../consensus/core.ts';
+import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import type { Limits, ModuleState } from '../../ledger/modules/operation.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -24,6 +25,7 @@ import type { Standby } from '../standby/standby.ts';
 import type { OrderedReader, StateIndex } from '../state/ordered/state-index.ts';
 import type { AccountHistory } from '../storage/indexes/account-history.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
+import type { FindNonEmpty } from '../storage/indexes/non-empty-blocks.ts';
 import type { LazyList } from '../storage/lazy-list.ts';
 import type { StateEntry } from '../storage/state-store.ts';
 
@@ -98,9 +100,9 @@ export interface IncludedTransaction extends RecordedTransaction {
 /**
  * Reads final blocks. Methods return null for what does not exist, or is not stored on this node.
  *
- * All of them return immediately except `waitForBlock` and `transactionsAt`. A handler should read before it first
- * waits: after that, the scheduler no longer controls when it runs, and a thousand handlers could read at once and
- * block the event loop.
+ * All of them return immediately except `waitForBlock`, `transactionsAt` and `nonEmptyHeights`. A handler should read
+ * before it first waits: after that, the scheduler no longer controls when it runs, and a thousand handlers could read
+ * at once and block the event loop.
  */
 export interface ChainReader {
   /** Looks at every peer and every validator, so ordinary reads must not call it. */
@@ -113,6 +115,8 @@ export interface ChainReader {
    * blocks.
    */
   readonly oldestHeight: Height;
+  /** What accounts had before the first block, which no receipt tells. */
+  readonly genesis: Pick<Genesis, 'tokens' | 'staking'>;
   block(at: Height | BlockId): StoredBlock | null;
   /** Much cheaper than {@link block}, as no transaction is decoded or hashed. */
   blockSummary(at: Height | BlockId): BlockSummary | null;
@@ -135,6 +139,8 @@ export interface ChainReader {
   included(id: TransactionId): IncludedTransaction | null;
   /** null if this node does not keep histories. */
   readonly history: AccountHistory | null;
+  /** Needs a permit for `search`. */
+  readonly nonEmptyHeights: FindNonEmpty;
   /** Reads an index that a module has declared. */
   index<T>(index: BlockIndex<T>): BlockIndexReader<T>;
   /** The lowest height from `low` to `high` whose block time is not before `time`, or `high` if there is none. */

@@ -38,6 +38,7 @@ import {
 } from './indexes/block-index.ts';
 import { compareIndexes, type IndexComparison } from './indexes/index-comparison.ts';
 import { assertDistinctBuckets, type StoredIndexes } from './indexes/module-indexes.ts';
+import { type FindNonEmpty, nonEmptyFinder } from './indexes/non-empty-blocks.ts';
 import { BUCKET } from './level/database-keys.ts';
 import { type Level, openLevel } from './level/level.ts';
 import type { OpenLogFile } from './log/file.ts';
@@ -137,6 +138,8 @@ export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<
   readonly history: AccountHistory | null;
   /** `index` must be one of those that the store was opened with. */
   index<T>(index: BlockIndex<T>): BlockIndexReader<T>;
+  /** The store must have been opened with `nonEmptyIndex`. */
+  readonly nonEmptyHeights: FindNonEmpty;
   /**
    * Returns up to `limit` (at most 1000) headers, starting at the height `from`, of blocks committed before the call.
    */
@@ -279,7 +282,7 @@ interface Parts {
   readonly oldest: () => Height;
   readonly blocks: BlockStore;
   readonly history: GrowingAccountHistory | null;
-  readonly indexStarts: ReadonlyMap<BlockIndex, Height>;
+  readonly indexStarts: Map<BlockIndex, Height>;
   readonly retention: Retention;
   readonly log: WriteAheadLog;
   readonly recovered: Recovered;
@@ -465,6 +468,13 @@ async function startStore(parts: Parts, { indexes, failed, damaged }: StoreOptio
         if (unwritten.some(({ receipts }) => receipts.some(index.mayIndex))) await writeBehind.flush();
       },
       cursor: key => createCursor(level, index, key),
+    }),
+    nonEmptyHeights: nonEmptyFinder({
+      level,
+      blocks,
+      starts: indexStarts,
+      oldest,
+      unwritten: () => writeBehind.queue.map(({ block }) => block.header),
     }),
     async headers(from, limit) {
       await writeBehind.flush();

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { rewardPool, stakingParams } from '../../../ledger/modules/staking/params.ts';
 import { holdingOf, isTokenId, TOKEN_TERMS, tokens } from '../../../ledger/modules/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
@@ -23,7 +24,7 @@ import {
   tokenText,
   type ValueOf,
 } from '../../../node/rpc/schemas.ts';
-import { runWork } from '../../../node/rpc/work.ts';
+import { runInTurn } from '../../../node/rpc/work.ts';
 import { BLOCKS_MAX, findTransfers, READS_PER_CALL, transferObject } from './transfers.ts';
 
 const tokenObject = named(
@@ -33,7 +34,12 @@ const tokenObject = named(
     token: tokenText,
     name: textLike('Quorate token'),
     decimals: countNumber,
-    supply: amountText,
+    supply: note('What all holders have, set aside and staked amounts included, and `rewardPool`.', amountText),
+    rewardPool: note(
+      'The part of the supply that no account has yet: the rewards for stake are paid from it. Nodes of earlier ' +
+        'releases leave it out.',
+      showing('0', amountText),
+    ),
     admins: note('The accounts that may mint, freeze and unfreeze the token.', v.array(addressText)),
     creator: note(
       'The account that created it; null if that was at genesis, or under version 1 of the rules.',
@@ -51,7 +57,9 @@ const tokenObject = named(
 
 function tokenOf(state: StateVersion, id: string): ValueOf<typeof tokenObject> | null {
   const token = isTokenId(id) ? tokens.get(state, id) : null;
-  return token && { token: id, ...token, supply: `${token.supply}` };
+  if (token === null) return null;
+  const pool = stakingParams.get(state)?.token === id ? rewardPool.get(state) : null;
+  return { token: id, ...token, supply: `${token.supply}`, rewardPool: `${pool ?? 0n}` };
 }
 
 const holderObject = named(
@@ -99,6 +107,7 @@ function tokenMethods({ state, chain }: ModulePorts): Method[] {
     method({
       name: 'token_listHolders',
       summary: 'Lists the accounts that have some of a token, or are frozen for it, in the order of their addresses.',
+      notes: ['Their three amounts and the `rewardPool` of `token_get` add up to the supply.'],
       example: { token: 'QRT' },
       params: { token: symbolText, ...pageParams },
       result: pageObject(holderObject),
@@ -114,10 +123,13 @@ function tokenMethods({ state, chain }: ModulePorts): Method[] {
     }),
     method({
       name: 'token_listTransfers',
-      summary: 'Lists the transfers, issues and destructions of a token, newest first.',
+      summary: 'Lists every change of the owner of a token, newest first.',
       notes: [
-        `A call reads at most ${BLOCKS_MAX} blocks, so a page can be short or empty although there is more. What ` +
-          'deals and staking move is in the history of each account.',
+        'These are transfers, also by contracts, the payments of deals and atomic commits, issues, destructions, rewards, ' +
+          'slashed stake, and last what the genesis gave. What an account has received, less what it has paid, is the ' +
+          'sum of its amounts in `token_listHolders`: tokens that are set aside or staked keep their owner.',
+        `A call reads at most ${BLOCKS_MAX} blocks with transactions, so a page can be short or empty although there ` +
+          'is more.',
       ],
       cost: `1, and 1 for every ${READS_PER_CALL} blocks or transactions that are read`,
       example: { token: 'QRT' },
@@ -126,7 +138,7 @@ function tokenMethods({ state, chain }: ModulePorts): Method[] {
       errors: ['NOT_FOUND', 'NOT_FINAL_YET', 'RATE_LIMITED'],
       handler({ token, limit, cursor }, context) {
         if (tokenOf(state.newest(), token) === null) return noToken(token);
-        return runWork('search', context, findTransfers(chain, token, limit, cursor, context));
+        return runInTurn('search', context, () => findTransfers(chain, token, limit, cursor, context));
       },
     }),
   ];

@@ -1,9 +1,8 @@
 /** Finds the transfers of a token in the receipts. An index would be written for every payment, and seldom read. */
 import * as v from 'valibot';
-import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
-import type { Address } from '../../../ledger/types/address.ts';
+import { allocationsOf, GENESIS_KIND, type Transfer, transferIn } from '../../../client/reading/transfers.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import type { Height } from '../../../ledger/types/ids.ts';
+import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { notFinalYet } from '../../../node/errors.ts';
 import { formatTimestamp } from '../../../node/json.ts';
@@ -17,71 +16,106 @@ import {
   named,
   note,
   nullable,
+  textLike,
   timeText,
   transactionIdText,
   type ValueOf,
 } from '../../../node/rpc/schemas.ts';
+import { runSteps } from '../../../node/rpc/work.ts';
 
 export const transferObject = named(
   'TokenTransfer',
-  'A movement of a token, in base units.',
+  'A change of the owner of tokens, in base units.',
   v.object({
-    from: note('null: the amount was issued.', nullable(addressText)),
+    kind: note(
+      `\`${GENESIS_KIND}\`, or that of the event, such as \`tokens.minted\`, \`deals.paid\` or \`staking.claimed\`.`,
+      textLike('tokens.transferred'),
+    ),
+    from: note('null: the amount was issued, or is a reward from the pool.', nullable(addressText)),
     to: note('null: the amount was destroyed.', nullable(addressText)),
     amount: amountText,
     forced: note('Whether an admin of the token has moved it.', v.boolean()),
-    transaction: transactionIdText,
+    transaction: note('At height 0, which has no transactions, the id of the genesis.', transactionIdText),
     height: heightNumber,
     time: timeText,
   }),
 );
 
-type Transfer = ValueOf<typeof transferObject>;
-
-const FORCED = 'tokens.transferForced';
-const KINDS: ReadonlySet<string> = new Set(['tokens.transferred', FORCED, 'tokens.minted', 'tokens.burnt']);
+type ListedTransfer = ValueOf<typeof transferObject>;
+type TransferPage = Page<ListedTransfer> & { readonly oldestHeight: Height };
 
 /** Without these bounds, a token that nobody uses would make the node read all that it has. */
 export const BLOCKS_MAX = 10_000;
 const RECEIPTS_MAX = 20_000;
 export const READS_PER_CALL = 200;
 
+/** Yields the transfers of a block with their transactions, the last first, and null for each receipt that it reads. */
+function* transfersAt(chain: ChainReader, height: Height): Generator<readonly [Transfer, TransactionId] | null> {
+  if (height === 0) {
+    const id = chain.status().genesisId as TransactionId;
+    for (const allocation of allocationsOf(chain.genesis).toReversed()) yield [allocation, id];
+    return;
+  }
+  for (const { transaction, events } of chain.receipts(height)?.toReversed() ?? []) {
+    yield null;
+    for (const event of events.toReversed()) {
+      const transfer = transferIn(event, chain.genesis);
+      if (transfer !== null) yield [transfer, transaction];
+    }
+  }
+}
+
 /** A cursor is a height, and how many transfers of that block, from its end, the pages before had. */
-export function* findTransfers(
+export async function findTransfers(
   chain: ChainReader,
   token: string,
   limit: number,
   [start = chain.finalHeight, skipped = 0]: readonly number[] = [],
-  { charge }: CallContext,
-): Coroutine<Result<Page<Transfer> & { readonly oldestHeight: Height }, Fault>> {
+  context: CallContext,
+): Promise<Result<TransferPage, Fault>> {
   if (start > chain.finalHeight) return err(notFinalYet(start, chain.finalHeight));
-  const items: Transfer[] = [];
-  const until = (next: string | null) =>
+  const items: ListedTransfer[] = [];
+  const read = { blocks: 0, receipts: 0, paid: 0 };
+  const until = (next: string | null): Result<TransferPage, Fault> =>
     ok({ items, next: next && encodeCursor(next), oldestHeight: chain.oldestHeight });
-  let [receiptsRead, paid] = [0, 0];
-  for (let height = start; height >= Math.max(1, chain.oldestHeight); height--) {
-    if (start - height === BLOCKS_MAX || receiptsRead >= RECEIPTS_MAX) return until(`${height}.0`);
-    const due = Math.floor((start - height + receiptsRead) / READS_PER_CALL);
-    const limited = due > paid ? charge(due - paid) : null;
-    if (limited) return err(limited);
-    paid = due;
-    yield;
-    const { time, transactionsRoot } = chain.header(height)!.header;
-    if (transactionsRoot === EMPTY_ROOT) continue;
-    const receipts = chain.receipts(height) ?? [];
-    receiptsRead += receipts.length;
-    let seen = 0;
-    for (const { transaction, events } of receipts.toReversed()) {
+
+  /** Returns the answer if the page ends within these blocks. */
+  function* search(heights: readonly Height[]): Coroutine<Result<TransferPage, Fault> | null> {
+    for (const height of heights) {
+      if (read.blocks++ === BLOCKS_MAX || read.receipts >= RECEIPTS_MAX) return until(`${height}.0`);
+      const due = Math.floor((read.blocks + read.receipts) / READS_PER_CALL);
+      const limited = due > read.paid ? context.charge(due - read.paid) : null;
+      if (limited) return err(limited);
+      read.paid = due;
       yield;
-      for (const { kind, attributes } of events.toReversed()) {
-        if (!KINDS.has(kind) || attributes.token !== token) continue;
-        if (seen++ < skipped && height === start) continue;
+      const time = formatTimestamp(chain.header(height)!.header.time);
+      let seen = 0;
+      for (const found of transfersAt(chain, height)) {
+        if (found === null) {
+          read.receipts++;
+          yield;
+          continue;
+        }
+        const [{ token: moved, kind, from, to, amount }, transaction] = found;
+        if (moved !== token || (seen++ < skipped && height === start)) continue;
         if (items.length === limit) return until(`${height}.${seen - 1}`);
-        const { from = null, to = null, amount = '0' } = attributes;
-        const parties = { from: from as Address | null, to: to as Address | null };
-        items.push({ ...parties, amount, forced: kind === FORCED, transaction, height, time: formatTimestamp(time) });
+        const forced = kind === 'tokens.transferForced';
+        items.push({ kind, from, to, amount: `${amount}`, forced, transaction, height, time });
       }
     }
+    return null;
   }
-  return until(null);
+
+  for (let to = start; ; ) {
+    const { heights, next } = await chain.nonEmptyHeights(to, READS_PER_CALL);
+    // After a gap, the genesis would read as if nothing had happened in between.
+    const reachesGenesis = next === null && chain.oldestHeight <= 1;
+    const searched = await runSteps('search', context, search(reachesGenesis ? [...heights, 0] : heights));
+    if (!searched.ok) return searched;
+    if (searched.value !== null) return searched.value;
+    if (next === null) return until(null);
+    // The node has read as many headers as one call may.
+    if (heights.length < READS_PER_CALL) return until(`${next}.0`);
+    to = next;
+  }
 }

@@ -78,13 +78,15 @@ function registerQueries(token: Command): void {
     .action(async (symbol: string, _options, command: Command) => {
       const { rpc, output } = contextOf(command);
       const known = unwrap(await rpc.call('token_get', { token: parseTokenSymbol(symbol) }));
-      const { creator, terms = [], members = [] } = known;
+      const { creator, terms = [], members = [], rewardPool = '0' } = known;
+      const pool = ['reward pool', formatAmount(BigInt(rewardPool), known.decimals)] as const;
       output.answer(known, () =>
         fieldTable([
           ['token', known.token],
           ['name', known.name],
           ['decimals', known.decimals],
           ['supply', formatAmount(BigInt(known.supply), known.decimals)],
+          ...(rewardPool === '0' ? [] : [pool]),
           ['admins', known.admins.length === 0 ? 'none' : known.admins.join(' ')],
           ['creator', creator ?? '-'],
           ['terms', terms.length === 0 ? 'none' : terms.map(wordsOf).join(', ')],

@@ -5,10 +5,12 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { BlockId, Height } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { totalSize } from '../../../ledger/types/transaction.ts';
-import { fault } from '../../errors.ts';
+import { fault, notFinalYet } from '../../errors.ts';
 import { formatTimestamp } from '../../json.ts';
 import type { Lag } from '../../read-index/lag.ts';
+import { UNINDEXED_MAX } from '../../storage/indexes/non-empty-blocks.ts';
 import { VERSION } from '../../version.ts';
+import { historyObject } from '../history.ts';
 import { tooLarge } from '../json-rpc.ts';
 import { type CallContext, type Method, method, RESPONSE_BYTES_MAX } from '../method.ts';
 import { encodeCursor, numericCursor, pageObject, pageParams } from '../pagination.ts';
@@ -37,7 +39,7 @@ import {
   transactionObject,
   type ValueOf,
 } from '../schemas.ts';
-import { resumeCall, runWork } from '../work.ts';
+import { resumeCall, runInTurn, runWork } from '../work.ts';
 
 const limitsObject = named(
   'Limits',
@@ -142,6 +144,7 @@ export function chainMethods(chain: ChainReader, lag: Lag): Method[] {
     }),
     getBlock(chain),
     getBlocks(chain),
+    getNonEmptyBlocks(chain),
   ];
 }
 
@@ -286,6 +289,41 @@ function getBlocks(chain: ChainReader): Method {
         items.push({ id: found.id, header: presentHeader(found.header) });
       }
       return ok({ items, next: height <= last ? encodeCursor(String(height)) : null });
+    },
+  });
+}
+
+function getNonEmptyBlocks(chain: ChainReader): Method {
+  return method({
+    name: 'chain_getNonEmptyBlocks',
+    summary:
+      'Lists the heights of the final blocks that have transactions, from height `to` down. `to` is the newest final ' +
+      'block by default.',
+    notes: [
+      `Of the blocks that a release without this method has stored, a call searches at most ${UNINDEXED_MAX}. So a page can ` +
+        'be short or empty although there is more. The node remembers what it finds there, from the newest down.',
+    ],
+    cost: '1, and 1 for every ten of `limit`',
+    example: { limit: 20 },
+    params: { to: v.optional(heightNumber), ...pageParams, cursor: numericCursor(1) },
+    result: extended(historyObject(heightNumber), {
+      searchedFrom: note('The page has all such blocks from this height on.', showing(0, heightNumber)),
+    }),
+    errors: ['NOT_FINAL_YET', 'RATE_LIMITED'],
+    handler({ to = chain.finalHeight, limit, cursor: [start = to] = [] }, context) {
+      if (start > chain.finalHeight) return err(notFinalYet(start, chain.finalHeight));
+      const refusal = context.charge(Math.floor(limit / ITEMS_PER_CALL));
+      if (refusal) return err(refusal);
+      return runInTurn('search', context, async () => {
+        const { heights, next } = await chain.nonEmptyHeights(start, limit);
+        const { oldestHeight } = chain;
+        return ok({
+          items: heights,
+          next: next === null ? null : encodeCursor(String(next)),
+          oldestHeight,
+          searchedFrom: next === null ? oldestHeight : next + 1,
+        });
+      });
     },
   });
 }

@@ -7,8 +7,8 @@ import { approximateOrder } from '../../../ledger/types/support/approximate-orde
 import type { Allocator } from '../scratch.ts';
 
 /**
- * The first byte of every key. The numbers are stored on disk: changing one is a new format. 11, and those from 32 on,
- * are for the indexes of modules: block-index.ts.
+ * The first byte of every key. The numbers are stored on disk: changing one is a new format. 11, 14 to 16, and those
+ * from 32 on, are for the indexes of blocks: block-index.ts.
  */
 export const BUCKET = {
   /** name → facts about the database, such as its format and its last block: metadata.ts */

@@ -123,6 +123,12 @@ describe('chain', () => {
     expect((await later).data).toMatchObject({ code: 'NOT_FOUND', finalHeight: height });
   });
 
+  test('getNonEmptyBlocks leaves out the empty ones', async () => {
+    const page = await rpc.call('chain_getNonEmptyBlocks', { to: 2 });
+    expect(page).toEqual({ items: [1], next: null, oldestHeight: 0, searchedFrom: 0 });
+    expect((await rpc.refused('chain_getNonEmptyBlocks', { to: 1_000 })).data.code).toBe('NOT_FINAL_YET');
+  });
+
   test('getBlocks returns consecutive pages', async () => {
     const heights: number[] = [];
     let cursor: string | null = null;

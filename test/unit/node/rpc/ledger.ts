@@ -297,6 +297,12 @@ export function memoryLedger() {
       return { transaction: block.transactions[index]!, receipt, height, index, block: block.id, time };
     },
     oldestHeight: 0,
+    genesis: { tokens: [], staking: null },
+    async nonEmptyHeights(to, limit) {
+      const all = blocks.filter(({ header, transactions }) => header.height <= to && transactions.length > 0);
+      const heights = all.map(({ header }) => header.height).reverse();
+      return { heights: heights.slice(0, limit), next: heights.length > limit ? heights[limit - 1]! - 1 : null };
+    },
     included: id => (condition.included?.transaction.id === id ? condition.included : null),
     lazyTransactions: height => blocks[height]?.transactions ?? null,
     transactionsAt: async (height, indexes) =>

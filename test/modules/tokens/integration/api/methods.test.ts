@@ -45,6 +45,10 @@ test('token_listTransfers returns each movement once, newest first, whatever the
     { kind: 'tokens.transferForced', attributes: { token: 'QRT', from, to, amount: `${height}2` } },
     { kind: 'tokens.burnt', attributes: { token: 'QRT', from, amount: `${height}3` } },
   ];
+  vi.spyOn(ledger.chain, 'nonEmptyHeights').mockImplementation(async to => ({
+    heights: [2, 1].filter(height => height <= to),
+    next: null,
+  }));
   vi.spyOn(ledger.chain, 'receipts').mockImplementation(height => [{ ...receipt!, events: eventsAt(height) }]);
   for (const limit of [1, 2, 3, 50]) {
     const all: Json[] = [];
