@@ -5,11 +5,11 @@
 import type { Command, Option, OptionValues } from 'commander';
 import type { ReceiptEvent } from '../client/api.ts';
 import type { Rpc } from '../client/rpc/rpc.ts';
+import { moduleNameOf } from '../client/text/meanings.ts';
 import type { Entry } from '../ledger/modules/entry.ts';
 import type { VerifiedProof } from '../ledger/proof/verdict.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Millis } from '../ledger/types/ids.ts';
-import type { Meaning } from '../ledger/types/shape.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { IdempotencyKeys } from './ledger/idempotency.ts';
 
@@ -31,8 +31,6 @@ export interface ModuleCli {
   encodedFields?(operation: Operation): object | null;
   /** What an operation refers to only by an id, for whoever signs it. `rpc` is null if no node may be asked. */
   referredFields?(operation: Fields, rpc: Rpc | null): Promise<Fields | null>;
-  /** What fields stand for that its rules do not describe, because their codec is written by hand. */
-  readonly meanings?: Readonly<Record<string, Meaning>>;
   /** Shows a text in an operation, event or state entry; null to show it as any other. */
   showField?(kindOrKey: string, name: string, text: string): unknown;
   /** Describes an event that increased (`sign` 1) or decreased (-1) the balance of an account, or neither (0). */
@@ -91,9 +89,6 @@ export const matching =
   (isValid: (part: string) => boolean): ReadPart =>
   part =>
     isValid(part) ? part : null;
-
-/** Returns the name of the module that the kind of an operation or event, or a state key, belongs to. */
-export const moduleNameOf = (kindOrKey: string): string => kindOrKey.split(/[./]/, 1)[0]!;
 
 export const moduleOf = (modules: readonly ModuleCli[], kindOrKey: string): ModuleCli | undefined =>
   modules.find(({ name }) => name === moduleNameOf(kindOrKey));

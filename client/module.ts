@@ -1,6 +1,7 @@
 /** What the shared parts of the client library need from a module. modules/client.ts lists these declarations. */
 
 import type { Receipt } from '../ledger/types/receipt.ts';
+import type { Meaning } from '../ledger/types/shape.ts';
 import type { MethodName } from './api.ts';
 import type { Check } from './rpc/checks.ts';
 
@@ -11,6 +12,8 @@ export interface ModuleClient {
   readonly sharedReads?: readonly MethodName[];
   /** By kind, how its events change what accounts have. */
   readonly holdingChanges?: Readonly<Record<string, readonly HoldingChange[]>>;
+  /** By `module.field`, what fields stand for that its rules do not describe, as their codec is written by hand. */
+  readonly meanings?: Readonly<Record<string, Meaning>>;
   /** Why a transaction had no effect, if the module knows more than the receipt's `code` says; otherwise null. */
   readonly failureIn?: (receipt: RecordedOutcome) => Failure | null;
 }

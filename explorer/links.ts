@@ -38,7 +38,12 @@ export const transactionLink = (id: string): Html => link(transactionUrl(id), sh
 /** For lists, where the id itself would not help anyone. */
 export const detailsLink = (id: string): Html => html`<a href="${transactionUrl(id)}" title="${id}">details</a>`;
 export const tokenLink = (symbol: string): Html => link(tokenUrl(symbol), symbol);
-export const memberLink = (names: Names, id: string): Html => link(memberUrl(id), names.members.get(id) ?? id);
+
+const leftMark = (names: Names, member: string): Part =>
+  names.departed.has(member) ? html` <small class="fault">(has left)</small>` : null;
+
+export const memberLink = (names: Names, id: string): Html =>
+  html`${link(memberUrl(id), names.members.get(id) ?? id)}${leftMark(names, id)}`;
 export const memberLinks = (names: Names, ids: readonly string[]): Part => joined(ids.map(id => memberLink(names, id)));
 
 /** The account's member, if it has one, and enough of the address to tell its accounts apart. */
@@ -46,7 +51,7 @@ export function accountLink(names: Names, address: string): Html {
   const member = names.accountMembers.get(address) ?? null;
   const id = code(address, short(address, 10, 4));
   if (member === null) return link(accountUrl(address), id);
-  return html`${link(accountUrl(address), names.members.get(member) ?? member)} <small>${id}</small>`;
+  return html`${link(accountUrl(address), names.members.get(member) ?? member)}${leftMark(names, member)} <small>${id}</small>`;
 }
 
 export function validatorLink(names: Names, key: string): Html {

@@ -3,16 +3,23 @@
 import type { MemberState, Methods } from '../client/api.ts';
 import { decodeEntry } from '../client/reading/state-reader.ts';
 import { parsePublicKey, publicKeyText } from '../ledger/crypto/keys.ts';
+import { hasLeft } from '../ledger/modules/members/member.ts';
 import { stakingParams } from '../ledger/modules/staking/params.ts';
 import { isPublicKey } from '../ledger/types/ids.ts';
 import { itemsOf, type RpcCall, valuesOf } from './page-handler.ts';
+import { fetchWholeList } from './whole-list.ts';
 
 export type Validator = Methods['validator_list']['result']['items'][number];
+
+export const powerOf = (validators: readonly Validator[]): number =>
+  validators.reduce((sum, validator) => sum + validator.power, 0);
 
 /** Names for the ids on a page. If a name is missing here, the id is shown. */
 export interface Names {
   /** Member id → name. If several members have the same name, the id is added. */
   readonly members: ReadonlyMap<string, string>;
+  /** The ids of the members that have left. */
+  readonly departed: ReadonlySet<string>;
   /** Address → id of the member that owns the account; null: no member does. */
   readonly accountMembers: ReadonlyMap<string, string | null>;
   /** Key → name. */
@@ -25,7 +32,7 @@ export interface Names {
   readonly ledger: string | null;
 }
 
-/** Members and validators whose names are fetched. In larger networks the others appear by their ids. */
+/** More than a set of validators can have. */
 const LISTED_MAX = 500;
 /** Former validator sets that are fetched. A page of blocks does not mention more of them. */
 const FORMER_MAX = 25;
@@ -57,18 +64,20 @@ export async function fetchNames(call: RpcCall, answers: unknown): Promise<Names
   collect(answers, '', null, mentioned);
   const bonded = mentioned.bonds ? await bondedToken(call) : null;
   if (bonded !== null) mentioned.tokens.add(bonded);
-  const [members, validators, accounts, tokens] = await Promise.all([
-    call('member_list', { limit: LISTED_MAX }),
+  const [listed, validators, accounts, tokens] = await Promise.all([
+    fetchWholeList(page => call('member_list', page)),
     call('validator_list', { limit: LISTED_MAX }),
     Promise.all(
       [...mentioned.accounts].slice(0, ACCOUNTS_MAX).map(address => call('account_get', { address, limit: 1 })),
     ),
     Promise.all([...mentioned.tokens].slice(0, TOKENS_MAX).map(token => call('token_get', { token }))),
   ]);
+  const members = listed.ok ? listed.value : [];
   const current = itemsOf(validators);
   const former = await formerValidators(call, mentioned.validators, current);
   return {
-    members: uniqueNames(itemsOf(members)),
+    members: uniqueNames(members),
+    departed: new Set(members.filter(hasLeft).map(({ id }) => id)),
     validators: new Map([...former, ...current].map(validator => [validator.key, validator.name])),
     accountMembers: new Map(valuesOf(accounts).map(account => [account.address, account.member])),
     tokenDecimals: new Map(valuesOf(tokens).map(token => [token.token, token.decimals])),

@@ -24,6 +24,12 @@ export const proofFile = (
 /** What a proof must be about: a key of the state, or a transaction whose receipt `mentions` an id. */
 export type Subject = { readonly key: string } | { readonly transaction: string; readonly mentions?: string };
 
+/** The decimals of all tokens, for `/verify`. Asking for those of one would tell the node what a proof is about. */
+export interface NodeTokens {
+  readonly genesisId: string | null;
+  readonly decimals: readonly (readonly [token: string, decimals: number])[];
+}
+
 const proofCheck = (address: string, subject: Subject, content: Part = null): Html =>
   html`<proof-check data-proof="${address}" data-subject="${JSON.stringify(subject)}">${content}</proof-check>`;
 

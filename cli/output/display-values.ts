@@ -4,6 +4,7 @@
  */
 
 import { formatAmount } from '../../client/text/amount.ts';
+import { meaningOf } from '../../client/text/meanings.ts';
 import { decodePrintable } from '../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { toBase64 } from '../../client/transactions/transaction-file.ts';
@@ -15,7 +16,6 @@ import type { Operation } from '../../ledger/types/transaction.ts';
 import { concernsTime, findOperation, findRefusal } from '../../modules/rules.ts';
 import type { Context } from '../context.ts';
 import { type Fields, type ModuleCli, moduleOf } from '../module.ts';
-import { meaningOf } from './meanings.ts';
 import { type UnitOf, unitsOfNode } from './units.ts';
 
 /** What is needed to show values. */
@@ -77,7 +77,7 @@ async function showField(name: string, fields: Fields, owner: string, display: D
   const value = fields[name];
   const text = String(value);
   if (/^\d+$/.test(text)) {
-    const meaning = name === 'concerns' ? concernsMeaning(String(fields.code), text) : meaningOf(name, owner, modules);
+    const meaning = name === 'concerns' ? concernsMeaning(String(fields.code), text) : meaningOf(name, owner);
     if (meaning === 'amount') return amountText(text, fields, owner, unitOf);
     if (meaning === 'time') return formatTimestamp(Number(text));
   }

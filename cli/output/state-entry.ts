@@ -1,4 +1,6 @@
 /** Explains entries of the state, as proofs contain them: what their key names, and what their value means. */
+
+import { meaningOf } from '../../client/text/meanings.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import { InvariantError } from '../../ledger/types/assert.ts';
@@ -6,7 +8,6 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Fields, ModuleCli, ProvableEntry } from '../module.ts';
 import { toJsonValue } from './display-values.ts';
-import { meaningOf } from './meanings.ts';
 
 /** The form of the keys of a family, with `*` for each part. */
 export const keyPattern = ({ entry, parts }: ProvableEntry): string => entry.path(...Object.keys(parts).map(() => '*'));
@@ -40,16 +41,16 @@ export function stateEntry(
     const named = partsOf(family, key);
     if (named === null) continue;
     if (family.describe) return { key, ...family.describe(value, time) };
-    return { key, present: value !== null, ...named, ...(value && valueFields(family, key, value, modules)) };
+    return { key, present: value !== null, ...named, ...(value && valueFields(family, key, value)) };
   }
   return value && { key: escapeNonAscii(key), present: true, value: toBase64(value) };
 }
 
 /** Shows the bytes of a value that was written under later rules, in a form that this release does not know. */
-function valueFields({ entry }: ProvableEntry, key: string, value: Bytes, modules: readonly ModuleCli[]): Fields {
+function valueFields({ entry }: ProvableEntry, key: string, value: Bytes): Fields {
   try {
     const fields = Object.entries(toJsonValue(entry.get({ get: () => value }, '')) as Fields).map(([name, field]) => {
-      const isTime = typeof field === 'number' && meaningOf(name, key, modules) === 'time';
+      const isTime = typeof field === 'number' && meaningOf(name, key) === 'time';
       return [name, isTime ? formatTimestamp(field) : field];
     });
     return Object.fromEntries(fields);

@@ -1,26 +1,24 @@
 /** Shows the content of a proof. All of it is read from the proof, and none is asked of a node. */
-import { toBase64 } from '../../client/transactions/transaction-file.ts';
+import type { Genesis } from '../../ledger/genesis/genesis.ts';
+import { type Token, tokens } from '../../ledger/modules/tokens/token.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
-import { type Bytes, fromUtf8 } from '../../ledger/types/bytes.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Codec, decode } from '../../ledger/types/codec.ts';
+import { shapeOf } from '../../ledger/types/shape.ts';
 import { findOperation, MODULES } from '../../modules/rules.ts';
 import { printable } from '../html.ts';
 import { capitalize } from '../text.ts';
 import { element } from './element.ts';
+import { createUnits, type Decimals, type Units } from './units.ts';
+import { bytesPart, code, factList, list, type Scope, type Shown, valuePart } from './value-facts.ts';
 
-/** Characters shown of one entry, and entries shown of a list. */
-const LENGTH_MAX = 20_000;
-const ENTRIES_MAX = 100;
-
-function plain(_name: string, value: unknown): unknown {
-  if (value instanceof Uint8Array) return fromUtf8(value) ?? toBase64(value);
-  return typeof value === 'bigint' ? String(value) : value;
-}
+type Claim = VerifiedProof['claim'];
 
 /** Shows the bytes if they were written under rules that this release does not know. */
-function decoded(codec: Codec<unknown> | undefined, bytes: Bytes): string {
+function decoded(codec: Codec<unknown> | undefined, bytes: Bytes, scope: Scope): Shown {
   const read = codec && decode(codec, bytes);
-  return read?.ok ? JSON.stringify(read.value, plain, 2) : toBase64(bytes);
+  // A value without fields, such as the reward pool, has no name but that of its meaning.
+  return read?.ok ? valuePart(read.value, scope, shapeOf(codec!).meaning) : bytesPart(bytes);
 }
 
 /** Keys are declared like `tokens/balance/<symbol>/<address>`. The longest beginning tells their family. */
@@ -31,31 +29,48 @@ function codecOfKey(key: string): Codec<unknown> | undefined {
   return families.sort((a, b) => b.start.length - a.start.length)[0]?.codec;
 }
 
-const code = (text: string): HTMLElement => element('code', {}, printable(text));
-const block = (text: string): HTMLElement =>
-  element('pre', {}, printable(text.length > LENGTH_MAX ? `${text.slice(0, LENGTH_MAX)}…` : text));
-
-function list<T>(items: readonly T[], show: (item: T) => string): HTMLElement {
-  const rest = items.length > ENTRIES_MAX ? [`and ${items.length - ENTRIES_MAX} more`] : [];
-  return element('div', {}, ...items.slice(0, ENTRIES_MAX).map(item => block(show(item))), ...rest);
+/** The token of amounts that name none: that of a key such as `tokens/balance/QRT/…`, or the staked one. */
+function impliedToken(owner: string, { staking }: Genesis): string | null {
+  if (/^staking[./]/.test(owner)) return staking?.token ?? null;
+  return /^tokens\/(?:token|balance)\/([^/]+)/.exec(owner)?.[1] ?? null;
 }
 
-function contentOf({ claim }: VerifiedProof): Readonly<Record<string, HTMLElement | string>> {
+/** A proof of a token, or of its creation, has its decimals. */
+function provenDecimals(claim: Claim, genesis: Genesis): Decimals {
+  if (claim.type === 'transaction') {
+    const created = claim.receipt.events.filter(({ kind }) => kind === 'tokens.created');
+    return new Map(created.map(({ attributes }) => [attributes.token!, Number(attributes.decimals)]));
+  }
+  const symbol = impliedToken(claim.key, genesis);
+  if (symbol === null || claim.value === null || claim.key !== tokens.path(symbol)) return new Map();
+  const token = decode<Token>(tokens.codec, claim.value);
+  return new Map(token.ok ? [[symbol, token.value.decimals]] : []);
+}
+
+const titled = (kind: string, content: Shown): HTMLElement =>
+  element('div', {}, element('strong', {}, printable(kind)), element('div', {}, content));
+
+function contentOf(claim: Claim, genesis: Genesis, units: Units): Readonly<Record<string, Shown>> {
+  const scopeOf = (owner: string): Scope => ({ owner, units, token: impliedToken(owner, genesis), ledger: null });
   if (claim.type === 'state') {
     const { key, value } = claim;
-    return { Key: code(key), Value: value === null ? 'none' : block(decoded(codecOfKey(key), value)) };
+    return { Key: code(key), Value: value === null ? 'none' : decoded(codecOfKey(key), value, scopeOf(key)) };
   }
   const { sender, operations } = claim.transaction.body;
   return {
     Transaction: code(claim.id),
     Sender: code(sender),
-    Operations: list(operations, ({ kind, payload }) => `${kind} ${decoded(findOperation(kind)?.schema, payload)}`),
-    Receipt: list(claim.receipt.events, ({ kind, attributes }) => `${kind} ${JSON.stringify(attributes, null, 2)}`),
+    Operations: list(operations, ({ kind, payload }) =>
+      titled(kind, decoded(findOperation(kind)?.schema, payload, scopeOf(kind))),
+    ),
+    Receipt: list(claim.receipt.events, ({ kind, attributes }) => titled(kind, valuePart(attributes, scopeOf(kind)))),
   };
 }
 
-export function claimFacts(verified: VerifiedProof): HTMLElement {
-  const facts = Object.entries({ ...contentOf(verified), Assumption: capitalize(verified.assumption) });
-  const pairs = facts.map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, value)));
-  return element('dl', { className: 'facts' }, ...pairs);
+/** `told` are the decimals that the node gives the tokens of this genesis. */
+export function claimFacts({ claim, assumption }: VerifiedProof, genesis: Genesis, told: Decimals): HTMLElement[] {
+  const units = createUnits(genesis, provenDecimals(claim, genesis), told);
+  const facts = Object.entries({ ...contentOf(claim, genesis, units), Assumption: capitalize(assumption) });
+  const caveats = units.caveats().map(text => element('p', { className: 'doubt' }, printable(text)));
+  return [...caveats, factList(facts, 'facts')];
 }

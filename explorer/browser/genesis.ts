@@ -1,5 +1,6 @@
 /** The genesis against which proofs are checked: the reader's own file if they have given one, or else the node's. */
 import { parseGenesis } from '../../ledger/genesis/file.ts';
+import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { type TrustedGenesis, trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { type Bytes, fromUtf8, utf8 } from '../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
@@ -7,6 +8,8 @@ import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 
 export interface Anchor {
   readonly genesis: TrustedGenesis;
+  /** All that the file says. */
+  readonly content: Genesis;
   /** Whether the reader has given it. */
   readonly isOwn: boolean;
 }
@@ -15,7 +18,7 @@ const STORAGE_KEY = 'genesis';
 
 function read(bytes: Bytes, isOwn: boolean): Result<Anchor, Fault> {
   const parsed = parseGenesis(normaliseUtf8(bytes));
-  return parsed.ok ? ok({ genesis: trustedGenesis(parsed.value), isOwn }) : parsed;
+  return parsed.ok ? ok({ genesis: trustedGenesis(parsed.value), content: parsed.value, isOwn }) : parsed;
 }
 
 /** Loads a file from the node. */

@@ -63,12 +63,14 @@ export function keepLive(main: HTMLElement, enhance: Enhance): void {
 
   async function load(): Promise<void> {
     const answer = await fetch('', { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    // What the page showed is gone, as a transaction that has expired.
+    if (answer.status === 404 && isWanted()) return location.reload();
     if (!answer.ok) throw answer;
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html');
     if (!isWanted()) return;
     const fresh = partsOf(page);
-    // Another release of the node renders other parts.
-    if (fresh.length !== parts.length) return location.reload();
+    // Another release of the node renders other parts, and a page that will not change again has none.
+    if (fresh.length !== parts.length || page.querySelector('main[data-live]') === null) return location.reload();
     for (const [i, { innerHTML }] of fresh.entries()) {
       if (innerHTML !== rendered[i]) replace(parts[i]!, innerHTML, enhance);
       rendered[i] = innerHTML;

@@ -4,6 +4,7 @@ import { PROOF_BYTES_MAX } from '../../ledger/proof/bundle.ts';
 import { type Bytes, fromUtf8 } from '../../ledger/types/bytes.ts';
 import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 import { printable } from '../html.ts';
+import type { NodeTokens } from '../proof.ts';
 import { claimFacts } from './claim-facts.ts';
 import { element } from './element.ts';
 import { currentAnchor, forgetOwnGenesis, trust } from './genesis.ts';
@@ -32,7 +33,7 @@ const isGenesis = (file: Dropped): boolean => isJson(file) && file.text.includes
 const unreadable = (message: string, hint: string): HTMLElement =>
   faultLine('Not checked', { code: 'PROOF_MALFORMED', message, hint });
 
-async function check(file: Dropped): Promise<readonly HTMLElement[]> {
+async function check(file: Dropped, ofNode: NodeTokens): Promise<readonly HTMLElement[]> {
   const { name, bytes, text } = file;
   if (bytes === null) return [unreadable('this cannot be read, or is larger than any proof', 'choose a .proof file')];
   if (isJson(file))
@@ -40,9 +41,10 @@ async function check(file: Dropped): Promise<readonly HTMLElement[]> {
   const anchor = await currentAnchor();
   if (!anchor.ok) return [faultLine('Not checked', { ...anchor.error, hint: 'add your own genesis.json' })];
   const verified = verify(name, (text && fromWrappedBase64(text)) || bytes, anchor.value);
-  return verified.ok
-    ? [verdictLine(verified.value), claimFacts(verified.value)]
-    : [faultLine('Not proven', verified.error)];
+  if (!verified.ok) return [faultLine('Not proven', verified.error)];
+  // The reader's genesis may be that of another network, whose tokens this node does not know.
+  const told = new Map(verified.value.genesisId === ofNode.genesisId ? ofNode.decimals : []);
+  return [verdictLine(verified.value), ...claimFacts(verified.value, anchor.value.content, told)];
 }
 
 const fileSection = ({ name }: Dropped, content: readonly HTMLElement[]): HTMLElement =>
@@ -95,7 +97,8 @@ export class ProofDrop extends HTMLElement {
       anchor.ok ? anchorLine(anchor.value) : faultLine('No genesis', anchor.error),
       anchor.ok && anchor.value.isOwn ? forget : '',
     );
-    const sections = await Promise.all(this.#proofs.map(async file => fileSection(file, await check(file))));
+    const ofNode: NodeTokens = JSON.parse(this.dataset.tokens!);
+    const sections = await Promise.all(this.#proofs.map(async file => fileSection(file, await check(file, ofNode))));
     this.#results.replaceChildren(...sections);
   }
 }

@@ -1,7 +1,7 @@
 import type { Block } from '../../client/api.ts';
-import { faultMessage, PAGE_SIZE, pagination, paragraph, table } from '../components.ts';
+import { faultMessage, PAGE_SIZE, pagination, paragraph, prunedRemark, table } from '../components.ts';
 import { html } from '../html.ts';
-import { fetchNonEmptyHeights, HEADERS_MAX } from '../latest-transactions.ts';
+import { fetchNonEmptyBlocks } from '../latest-transactions.ts';
 import { blockLink, pageUrl, timeElement, validatorLink } from '../links.ts';
 import { fetchNames } from '../names.ts';
 import { type PageHandler, page, parseNumber, valuesOf } from '../page-handler.ts';
@@ -12,11 +12,10 @@ export const blocks: PageHandler = async (call, query) => {
   if (!status.ok) return status;
   const { finalHeight } = status.value;
   const to = Math.min(parseNumber(query.to) ?? finalHeight, finalHeight);
-  const start = Math.max(0, to - HEADERS_MAX + 1);
-  const filled = await fetchNonEmptyHeights(call, start, to);
+  const filled = await fetchNonEmptyBlocks(call, to, PAGE_SIZE);
   if (!filled.ok) return filled;
-  const heights = filled.value.slice(0, PAGE_SIZE);
-  const from = filled.value.length > PAGE_SIZE ? heights.at(-1)! : start;
+  const { items: heights, next, searchedFrom: from, oldestHeight } = filled.value;
+  const pruned = next === null ? prunedRemark('blocks', oldestHeight) : null;
   const found = await Promise.all(heights.map(height => call('chain_getBlock', { height })));
   const blocks = valuesOf(found);
   const missing = found.find(answer => !answer.ok);
@@ -34,13 +33,14 @@ export const blocks: PageHandler = async (call, query) => {
   return page(
     'Blocks',
     html`<h1>Blocks</h1>
-<div class="live"><p>Heights ${from} to ${to}, newest first. Blocks without transactions are left out.</p>
+<div class="live"><p>Heights ${Math.min(from, to)} to ${to}, newest first. Blocks without transactions are left out.</p>
 ${blocks.length === 0 ? null : list}
 ${missing ? faultMessage(missing.error) : null}
-${found.length === 0 ? paragraph('Nothing was recorded in these blocks.') : null}
+${found.length === 0 && from <= to ? paragraph('Nothing was recorded in these blocks.') : null}
+${pruned && paragraph(pruned)}
 ${pagination([
   ['Newest', to < finalHeight ? '/blocks' : null],
-  ['Earlier', from > 0 ? pageUrl('/blocks', { to: from - 1 }) : null],
+  ['Earlier', next && pageUrl('/blocks', { to: from - 1 })],
 ])}</div>`,
     query.to === undefined,
   );

@@ -1,16 +1,30 @@
 /** The front page of a node: whether it works, and what happened last. */
 
-import type { ChainStatus, NodeInfo, Peer, RegisteredNode } from '../../client/api.ts';
+import type { ChainStatus } from '../../client/api.ts';
 import { CERTIFICATE_RULES } from '../../ledger/types/certificate.ts';
-import { type Fact, facts, live, pagination, paragraph, type Row, rows, section, table } from '../components.ts';
+import type { Fault, Result } from '../../ledger/types/errors.ts';
+import {
+  type Fact,
+  facts,
+  live,
+  pagination,
+  paragraph,
+  prunedRemark,
+  renderResult,
+  rows,
+  section,
+  table,
+} from '../components.ts';
 import { type Html, html, joined, type Part } from '../html.ts';
-import { latestTransactions } from '../latest-transactions.ts';
-import { blockIdLink, blockLink, link, memberLink } from '../links.ts';
-import { type ComposedHandler, fetchAdditions } from '../module-pages.ts';
-import { byName, fetchNames, type Names, type Validator } from '../names.ts';
-import { itemsOf, type PageAnswer, page } from '../page-handler.ts';
+import { fetchLatestTransactions, type LatestTransactions } from '../latest-transactions.ts';
+import { blockIdLink, blockLink, link, memberLink, pageUrl } from '../links.ts';
+import { aliveCount, fetchLiveness, isVoting, type Liveness, validatorName, validatorState } from '../liveness.ts';
+import { type ComposedHandler, fetchAdditions, type Modules } from '../module-pages.ts';
+import { byName, fetchNames, type Names, powerOf, type Validator } from '../names.ts';
+import { type PageAnswer, page } from '../page-handler.ts';
 import { roundedDuration } from '../text.ts';
 import { transactionRow } from '../transaction-words.ts';
+import { fetchWholeList } from '../whole-list.ts';
 
 /** Whether the node is ready to serve requests, as `GET /health/ready` reports it. */
 export interface Readiness {
@@ -21,91 +35,62 @@ export interface Readiness {
 interface FrontView {
   readonly readiness: Readiness;
   readonly status: ChainStatus;
-  readonly info: NodeInfo;
-  readonly peers: readonly Peer[];
+  readonly liveness: Liveness;
   readonly validators: readonly Validator[];
   /** The figures that modules add. */
   readonly figures: readonly Fact[];
   /** What they add below the figures. */
   readonly more: Part;
-  /** The node's own entry in the list of members' nodes; null if it is not among those that a node returns at once. */
-  readonly self: Pick<RegisteredNode, 'name' | 'member'> | null;
-  readonly latest: readonly Row[];
+  readonly latest: Part;
   readonly names: Names;
 }
 
-/** Validators that are shown. The page of validators lists the others. */
-const LISTED_MAX = 100;
-
 export function front(readiness: () => Readiness): ComposedHandler {
-  const latest = latestTransactions();
   return async (call, _query, modules) => {
-    const [status, info, peers, validators, added, nodes] = await Promise.all([
+    const [status, liveness, validators, added] = await Promise.all([
       call('chain_getStatus', {}),
-      call('node_getInfo', {}),
-      call('node_getPeers', { limit: 500 }),
-      call('validator_list', { limit: LISTED_MAX }),
+      fetchLiveness(call),
+      fetchWholeList(page => call('validator_list', page)),
       fetchAdditions(modules, ({ front }) => front?.(call)),
-      call('member_listNodes', { limit: 500 }),
     ]);
     if (!status.ok) return status;
-    if (!info.ok) return info;
-    if (!peers.ok) return peers;
+    if (!liveness.ok) return liveness;
     if (!validators.ok) return validators;
-    const { nodeKey, validatorKey } = info.value;
-    const self =
-      validators.value.items.find(({ key }) => key === validatorKey) ??
-      itemsOf(nodes).find(node => node.nodeKey === nodeKey);
-    const transactions = await latest(call, status.value.finalHeight);
-    const names = await fetchNames(call, transactions);
+    const latest = await fetchLatestTransactions(call, status.value.finalHeight);
+    const names = await fetchNames(call, latest);
     return frontPage({
       readiness: readiness(),
       status: status.value,
-      info: info.value,
-      peers: peers.value.items,
-      validators: validators.value.items.toSorted(byName),
+      liveness: liveness.value,
+      validators: validators.value.toSorted(byName),
       figures: added.facts,
       more: added.body(names, () => '/'),
-      self: self ?? null,
-      latest: transactions.map(known => transactionRow(known, names, modules)),
+      latest: latestPart(latest, names, modules),
       names,
     });
   };
 }
 
-type Connection = 'this node' | 'connected' | 'not responding' | 'not connected';
-
-const isFault = (connection: Connection): boolean => connection === 'not responding' || connection === 'not connected';
+function latestPart(latest: Result<LatestTransactions, Fault>, names: Names, modules: Modules): Part {
+  return renderResult(latest, ({ items, next, searchedFrom, oldestHeight }) => {
+    if (items.length > 0) return rows(items.map(known => transactionRow(known, names, modules)));
+    if (next !== null) {
+      const rest = link(pageUrl('/blocks', { to: searchedFrom - 1 }), 'Search the blocks before it');
+      return html`<p>There are none from block ${searchedFrom} on. ${rest}.</p>`;
+    }
+    return paragraph(
+      prunedRemark('transactions', oldestHeight)?.concat(' There are none since.') ?? 'No transactions yet.',
+    );
+  });
+}
 
 const fault = (text: string): Html => html`<span class="fault">${text}</span>`;
 
-/** How each validator is connected to this node. */
-function connections({ info, peers }: FrontView): (validator: Validator) => Connection {
-  const connected = new Set(peers.map(peer => peer.validatorKey));
-  return ({ key }) => {
-    if (key === info.validatorKey) return 'this node';
-    if (!connected.has(key)) return 'not connected';
-    return info.consensus.missing.includes(key) ? 'not responding' : 'connected';
-  };
-}
-
-/**
- * Whether this node can judge all connections. Only a validator is connected to all other validators. Networks with
- * more validators than are listed here are not judged.
- */
-const seesAll = ({ status, info, validators }: FrontView): boolean =>
-  status.validators === validators.length && validators.some(({ key }) => key === info.validatorKey);
-
-const powerOf = (validators: readonly Validator[]): number =>
-  validators.reduce((sum, validator) => sum + validator.power, 0);
-
 /** What missing validators mean for the network. Null if it works without them and could lose another one. */
-function outlook(view: FrontView): string | null {
-  const { status, validators } = view;
+function outlook({ status, validators, liveness }: FrontView): string | null {
   const quorum = CERTIFICATE_RULES.get(status.engine)?.quorum(powerOf(validators));
-  const connectionOf = connections(view);
-  const available = validators.filter(validator => !isFault(connectionOf(validator)));
-  if (!seesAll(view) || quorum === undefined || available.length === validators.length) return null;
+  const available = validators.filter(validator => isVoting(liveness, validator));
+  if (quorum === undefined || available.length === validators.length) return null;
   if (powerOf(available) < quorum) return 'but too few validators respond to decide a block';
   const afterNextFailure = powerOf(available) - Math.max(...available.map(validator => validator.power));
   return afterNextFailure < quorum ? 'but if one more validator fails, the network stops until enough are back' : null;
@@ -119,15 +104,6 @@ function stateOf(view: FrontView): Html {
   return html`<strong class="good">Ready</strong>${warning === null ? null : [', ', fault(warning)]}`;
 }
 
-function validatorFigure(view: FrontView): Fact {
-  const { status, validators } = view;
-  if (!seesAll(view)) return ['Validators', status.validators];
-  const connectionOf = connections(view);
-  const connected = validators.filter(validator => connectionOf(validator) !== 'not connected').length;
-  const count = `${connected} of ${validators.length}`;
-  return ['Validators connected', connected < validators.length ? fault(count) : count];
-}
-
 const FOR_PROGRAMS = joined([
   html`JSON-RPC 2.0 at <code>POST /</code>`,
   link('/health/ready', 'readiness'),
@@ -136,19 +112,21 @@ const FOR_PROGRAMS = joined([
 ]);
 
 function frontPage(view: FrontView): PageAnswer {
-  const { status, validators, figures, self, latest, names } = view;
-  const organisations = names.members.size === 1 ? 'one organisation' : `${names.members.size} organisations`;
+  const { status, liveness, validators, figures, latest, names } = view;
+  const { nodeKey, validatorKey } = liveness.info;
+  const self = validators.find(({ key }) => key === validatorKey) ?? liveness.byNode.get(nodeKey) ?? null;
+  const count = names.members.size - names.departed.size;
+  const organisations = count === 1 ? 'one organisation' : `${count} organisations`;
   const viewpoint = self && html`, seen by ${self.name} of ${memberLink(names, self.member)}`;
-  const connectionOf = connections(view);
   const head =
     status.height === status.finalHeight ? blockIdLink(status.height, status.head) : html`<code>${status.head}</code>`;
-  const body = html`<h1 class="live">Ledger${names.members.size === 0 ? null : ` of ${organisations}`}${viewpoint}</h1>
+  const body = html`<h1 class="live">Ledger${count === 0 ? null : ` of ${organisations}`}${viewpoint}</h1>
 <p class="live state" role="status">${stateOf(view)}</p>
 ${facts(
   [
     ['Final height', blockLink(status.finalHeight)],
     ['Last block', `${roundedDuration(Date.parse(status.now) - Date.parse(status.time))} ago`],
-    validatorFigure(view),
+    ['Validators alive', aliveCount(liveness, validators)],
     ...figures,
   ],
   'figures live',
@@ -156,7 +134,7 @@ ${facts(
 ${live(view.more)}
 ${section(
   'Latest transactions',
-  html`<div class="live">${rows(latest) ?? paragraph('No recent transactions.')}</div>
+  html`<div class="live">${latest}</div>
 <p class="more"><a href="/blocks">Earlier blocks</a></p>`,
 )}
 ${section('Validators', [
@@ -164,14 +142,8 @@ ${section('Validators', [
     table<Validator>(
       'Validators',
       [
-        { name: 'Name', cell: validator => validator.name },
-        {
-          name: 'Connection',
-          cell(validator) {
-            const connection = connectionOf(validator);
-            return isFault(connection) ? fault(connection) : connection;
-          },
-        },
+        { name: 'Name', cell: validator => validatorName(liveness, validator) },
+        { name: 'State', cell: validator => validatorState(liveness, validator) },
         { name: 'Member', cell: validator => memberLink(names, validator.member) },
         { name: 'Voting power', isNumber: true, cell: validator => validator.power },
       ],

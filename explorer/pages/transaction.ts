@@ -1,19 +1,32 @@
 import type { KnownTransaction, Receipt } from '../../client/api.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { refusalText } from '../../client/transactions/refusals.ts';
+import { utf8 } from '../../ledger/types/bytes.ts';
+import { ok } from '../../ledger/types/errors.ts';
 import { concernsTime } from '../../modules/rules.ts';
-import { backAndMore, type Fact, facts, PAGE_SIZE, section, warning } from '../components.ts';
+import { backAndMore, type Fact, facts, live, PAGE_SIZE, section, warning } from '../components.ts';
 import { type Html, html, type Part } from '../html.ts';
-import { accountLink, amount, blockLink, pageUrl, timeElement, transactionLink, transactionUrl } from '../links.ts';
+import {
+  accountLink,
+  amount,
+  blockLink,
+  link,
+  pageUrl,
+  timeElement,
+  transactionLink,
+  transactionUrl,
+} from '../links.ts';
 import { type ComposedHandler, fetchAdditions, firstAnswer, type Modules, type Operation } from '../module-pages.ts';
 import { fetchNames, type Names } from '../names.ts';
-import { type PageHandler, page, parseNumber, type RpcCall } from '../page-handler.ts';
+import { type PageHandler, type PageResponse, page, parseNumber, type RpcCall } from '../page-handler.ts';
 import { isProvable, proofFile, proofPart } from '../proof.ts';
 import { detailOf, operationWords, referenceOf, transactionWords, usedReference } from '../transaction-words.ts';
 
-export const transaction: ComposedHandler = async (call, { id: wanted = '', from }, modules) => {
+/** `from` is the index of the first operation to show. With `as=json`, all of the transaction comes as a file. */
+export const transaction: ComposedHandler = async (call, { id: wanted = '', from, as }, modules) => {
   const found = await call('tx_get', { id: wanted });
   if (!found.ok) return found;
+  if (as === 'json') return ok(jsonFile(found.value));
   const status = await call('chain_getStatus', {});
   if (!status.ok) return status;
   const known = found.value;
@@ -25,15 +38,14 @@ export const transaction: ComposedHandler = async (call, { id: wanted = '', from
   const parts = only === null ? await partsOf(view, parseNumber(from) ?? 0) : null;
   const url = transactionUrl(id);
   const hasProof = isProvable(status.value) && known.status === 'final';
-  return page(
-    `Transaction ${id.slice(0, 8)}`,
-    html`<h1>${transactionWords(known.transaction, names, modules, { receipt: known.receipt })}</h1>
+  const body = html`<h1>${transactionWords(known.transaction, names, modules, { receipt: known.receipt })}</h1>
 <p>by ${accountLink(names, sender)}</p>
 ${await stateOf(view)}
 ${added.body(names, query => pageUrl(url, query))}${parts}
 ${details(known, only)}
-${hasProof ? proofPart(`${url}/proof`, proofName(id), 'that this transaction is recorded', { transaction: id }) : null}`,
-  );
+${hasProof ? proofPart(`${url}/proof`, proofName(id), 'that this transaction is recorded', { transaction: id }) : null}`;
+  const isLive = known.status !== 'final';
+  return page(`Transaction ${id.slice(0, 8)}`, isLive ? live(body) : body, isLive);
 };
 
 interface View {
@@ -48,12 +60,25 @@ export const proof: PageHandler = async (call, { id = '' }) =>
 
 const proofName = (id: string): string => `${id.slice(0, 8)}.proof`;
 
+const jsonFile = (known: KnownTransaction): PageResponse => ({
+  type: 'file',
+  name: `${known.transaction.id.slice(0, 8)}.json`,
+  bytes: utf8(JSON.stringify(known, null, 2)),
+});
+
+/** Follows a part that is too long for a page. */
+const cutOff = (id: string, what: string): Html =>
+  html`<p>${what} ${link(pageUrl(transactionUrl(id), { as: 'json' }), 'The whole transaction as JSON')}</p>`;
+
 /** Events shown of a receipt, which may have thousands. */
 const EVENTS_MAX = 100;
 
 /** `only` is the operation of a transaction that has a single one. */
 function details({ transaction, receipt, height, time, status }: KnownTransaction, only: OperationPart | null): Html {
+  const count = receipt?.events.length ?? 0;
   const events = receipt?.events.slice(0, EVENTS_MAX) ?? [];
+  const rest =
+    count > EVENTS_MAX ? cutOff(transaction.id, `These are the first ${EVENTS_MAX} of ${count} events.`) : null;
   return section(only === null ? 'Transaction' : 'Details', [
     facts([
       ...(only?.facts ?? []),
@@ -66,7 +91,7 @@ function details({ transaction, receipt, height, time, status }: KnownTransactio
     only?.sent ?? null,
     events.length === 0
       ? null
-      : html`<details><summary>Receipt</summary><pre>${JSON.stringify(events, null, 2)}</pre></details>`,
+      : html`<details><summary>Receipt</summary>${rest}<pre>${JSON.stringify(events, null, 2)}</pre></details>`,
   ]);
 }
 
@@ -113,13 +138,14 @@ interface OperationPart {
 }
 
 async function partOf(operation: Operation, { call, known, names, modules }: View): Promise<OperationPart> {
-  const { sender, operations } = known.transaction;
+  const { id, sender, operations } = known.transaction;
   const reference = referenceOf(operations, operation, modules);
   const context = { call, names, sender, reference, receipt: known.receipt };
   const { facts, sent, isWhole } = await detailOf(operation, context, modules);
+  const rest = isWhole ? null : cutOff(id, `These are only the first ${sent.length} characters.`);
   return {
     facts,
-    sent: html`<details><summary>As sent</summary><pre>${sent}${isWhole ? null : '\n…'}</pre></details>`,
+    sent: html`<details><summary>As sent</summary>${rest}<pre>${sent}${isWhole ? null : '\n…'}</pre></details>`,
   };
 }
 

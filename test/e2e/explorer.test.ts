@@ -378,7 +378,7 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
       dataTransfer.items.add(new File([Uint8Array.of(${[...proof]})], 'dropped.proof'));
       document.querySelector('.drop').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }))`);
     await verdict().toMatch(
-      new RegExp(`^dropped.proof Valid proof: .*${result.payment.transaction}.*"amount": "1250"`),
+      new RegExp(`^dropped.proof Valid proof: .*${result.payment.transaction}.*Amount 12\\.50 QRT`),
     );
     await choose('changed.proof', changed);
     await verdict().toMatch(/^changed.proof Not proven: /);

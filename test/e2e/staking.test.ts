@@ -1,6 +1,4 @@
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { publicKeyOf, sha256Hex, sign } from '#crypto';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import {
   createTransactionBody,
@@ -16,13 +14,11 @@ import { slash } from '../../ledger/modules/staking/slash.ts';
 import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
-import { utf8 } from '../../ledger/types/bytes.ts';
-import { BYZANTINE_COMMIT, votePayload } from '../../ledger/types/certificate.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
-import { loadKey } from '../../node/home/keys.ts';
 import { type Sender, TOKEN } from '../support/funded-network.ts';
+import { equivocationOf } from './equivocation.ts';
 import { expectVerified } from './kill.ts';
 import {
   callNode,
@@ -55,26 +51,6 @@ async function validatorSetOf(node: TestNode): Promise<ValidatorSet> {
   return items.map(({ key, power }) => ({ key: parsePublicKey(key)!, power }));
 }
 
-/**
- * Creates evidence of equivocation: two commit votes for different blocks in one view, signed with the validator's key.
- */
-function equivocation({ genesis }: TestNetwork, { home }: TestNode, height: number) {
-  const secret = loadKey(join(home, 'keys', 'validator.key'));
-  const view = 1_000;
-  const commit = (name: string) => {
-    const block = sha256Hex(utf8(name));
-    return { block, signature: sign(secret, votePayload(BYZANTINE_COMMIT.tag, genesis.chainId, height, view, block)) };
-  };
-  return {
-    offender: publicKeyOf(secret),
-    height,
-    view,
-    phase: 'commit',
-    first: commit('x'),
-    second: commit('y'),
-  } as const;
-}
-
 it('power follows the stake: a bond raises it, and evidence of equivocation removes the validator', async context => {
   const network = await startTestNetwork(context, { senders: 2, engine: 'pos', staking: STAKING });
   const { nodes } = network;
@@ -91,7 +67,7 @@ it('power follows the stake: a bond raises it, and evidence of equivocation remo
   for (const node of nodes) expect(await validatorSetOf(node)).toEqual(weighted);
 
   const offender = nodes[3]!;
-  const evidence = equivocation(network, offender, bonded.height);
+  const evidence = equivocationOf(network.genesis.chainId, offender.home, bonded.height);
   const slashed = await record(network, bob, operationOf(slash, evidence));
   const last = await record(network, bob, operationOf(transfer, { token: TOKEN, to: alice.address, amount: 1n }));
   const height = await waitForSameHead(nodes);

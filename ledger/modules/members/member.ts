@@ -25,6 +25,8 @@ export interface Member {
   readonly validatorNodes: number;
 }
 
+export const hasLeft = ({ roles }: { readonly roles: readonly string[] }): boolean => roles.length === 0;
+
 export const MEMBER_PREFIX = 'members/member/';
 
 export const members = entry(

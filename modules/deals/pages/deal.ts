@@ -1,4 +1,4 @@
-import type { DealPayment, DealState, KnownTransaction, Receipt } from '../../../client/api.ts';
+import type { DealPayment, DealState, KnownTransaction } from '../../../client/api.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import {
   facts,
@@ -110,25 +110,28 @@ function stateWords(status: DealStatus, isSentence = false): Html {
   return html`<strong${mark}>${isSentence ? capitalize(state) : state}</strong>${more.join('')}`;
 }
 
-/** Deals that are shown for one transaction, which may concern one per operation. */
+/** Deals whose state is shown for one transaction, which may concern one per operation. The others are links. */
 const DEALS_MAX = 5;
 
-/** The current state of the deals that a transaction concerns. They may have changed since it was recorded. */
-async function dealsOf(call: RpcCall, receipt: Receipt | null): Promise<readonly DealView[]> {
-  const ids = new Set(receipt?.events.flatMap(({ attributes }) => attributes.deal ?? []));
-  if (ids.size === 0) return [];
+/** The current state of deals. They may have changed since a transaction was recorded. */
+async function dealsOf(call: RpcCall, ids: readonly string[]): Promise<readonly DealView[]> {
+  if (ids.length === 0) return [];
   const status = await call('chain_getStatus', {});
-  const known = await Promise.all([...ids].slice(0, DEALS_MAX).map(id => call('deal_get', { deal: id })));
+  const known = await Promise.all(ids.map(id => call('deal_get', { deal: id })));
   if (!status.ok) return [];
   const { chainId: ledger, now } = status.value;
   return valuesOf(known).map(state => ({ ledger, now, state }));
 }
 
 export async function dealsOfTransaction(call: RpcCall, { receipt }: KnownTransaction): Promise<Addition> {
-  const views = await dealsOf(call, receipt);
+  const ids = [...new Set(receipt?.events.flatMap(({ attributes }) => attributes.deal ?? []))];
+  const views = await dealsOf(call, ids.slice(0, DEALS_MAX));
+  const others = ids.slice(DEALS_MAX);
   return {
-    body: () =>
+    body: () => [
       views.map(view => html`<p>The deal ${dealLink(view.state!.id)} is ${stateWords(dealStatus([view]))}.</p>`),
+      others.length === 0 ? null : html`<p>And ${others.length} more: ${joined(others.map(dealLink))}.</p>`,
+    ],
   };
 }
 

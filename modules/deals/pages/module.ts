@@ -4,6 +4,7 @@ import { accountLink, amount, timeElement } from '../../../explorer/links.ts';
 import { described, type ModulePages, type Operation } from '../../../explorer/module-pages.ts';
 import type { Names } from '../../../explorer/names.ts';
 import { deal, dealLink, dealsOfTransaction, dealUrl, openDeals, paymentAmount } from './deal.ts';
+import { completionWords, isCompletedIn, returnedWords, type SetAside, setAsideWords } from './outcomes.ts';
 
 const CONCERN_A_DEAL: readonly string[] = ['ALREADY_OPEN', 'DEAL_OVER', 'NOTHING_SET_ASIDE', 'UNKNOWN_DEAL'];
 
@@ -16,16 +17,8 @@ function offerWords({ payments, until }: DealTerms, names: Names): Html {
   return html`Offer of a deal with ${count}, deadline ${timeElement(until)}`;
 }
 
-interface SetAside {
-  /** `deal` is null for the deal that the same transaction opens. */
-  readonly which: { readonly ledger?: string; readonly deal?: string | null };
-  readonly payment: number;
-}
-
-function setAsideWords({ which: { ledger, deal }, payment }: SetAside): Html {
-  const which = ledger ? html`a deal on ${ledger}` : deal ? html`the deal ${dealLink(deal)}` : 'this deal';
-  return html`Setting aside of payment ${payment + 1} of ${which}`;
-}
+const openingWords = (terms: DealTerms, names: Names, receipt: Receipt | null): Html =>
+  html`${offerWords(terms, names)}${receipt && isCompletedIn(receipt, receipt.transaction) ? ', completed at once' : null}`;
 
 /**
  * The token that the operation at index `at` sets aside for a deal opened in the same transaction. Null for any other
@@ -60,16 +53,22 @@ export const dealsPages: ModulePages = {
         ? html`End of trust in the proofs of the ledger ${ledger}`
         : html`Trust in the proofs of the ledger ${ledger}`,
     ),
-    'deals.open': described(offerWords, { facts: ({ until }) => [['Deadline', timeElement(until)]] }),
+    'deals.open': described(openingWords, { facts: ({ until }) => [['Deadline', timeElement(until)]] }),
     // The description of an offer includes what its sender gives.
     'deals.setAside': described(setAsideWords, { isAuxiliary: ({ which }) => which.deal === null }),
     'deals.report': described<{ ledger: string; deal: string; payment: number }>(
-      ({ ledger, deal, payment }) =>
+      ({ ledger, deal, payment }, names, receipt) =>
+        completionWords(deal, names, receipt) ??
         html`Proof that payment ${payment + 1} of the deal ${dealLink(deal)} is set aside on ${ledger}`,
     ),
-    'deals.callOff': described<{ deal: string }>(({ deal }) => html`Cancellation of the deal ${dealLink(deal)}`),
+    'deals.callOff': described<{ deal: string }>(
+      ({ deal }, names, receipt) =>
+        html`Cancellation of the deal ${dealLink(deal)}${returnedWords(deal, names, receipt)}`,
+    ),
     'deals.settle': described<{ ledger: string; deal: string }>(
-      ({ ledger, deal }) => html`Proof of how the deal ${dealLink(deal)} ended on ${ledger}`,
+      ({ ledger, deal }, names, receipt) =>
+        completionWords(deal, names, receipt) ??
+        html`Proof of how the deal ${dealLink(deal)} ended on ${ledger}${returnedWords(deal, names, receipt)}`,
     ),
     'deals.checkpoint': described<{ ledger: string }>(
       ({ ledger }) => html`Proof of how the validators of ${ledger} have changed`,

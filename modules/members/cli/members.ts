@@ -3,6 +3,7 @@ import { contextOf } from '../../../cli/context.ts';
 import { parseMemberId } from '../../../cli/input/parse.ts';
 import { printable, table } from '../../../cli/output/layout.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
+import { hasLeft } from '../../../ledger/modules/members/member.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { registerMemberChanges } from './changes.ts';
 
@@ -18,7 +19,12 @@ export function registerMembers(program: Command): void {
       output.answer({ members: items }, () =>
         table(
           ['member', 'name', 'nodes', 'roles'],
-          items.map(({ id, name, nodes, roles }) => [id, name, nodes, roles.join(' ')]),
+          items.map(each => [
+            each.id,
+            each.name,
+            each.nodes,
+            hasLeft(each) ? 'none: it has left' : each.roles.join(' '),
+          ]),
         ),
       );
     });

@@ -1,4 +1,4 @@
-import type { Methods } from '../../../client/api.ts';
+import type { Methods, RegisteredNode } from '../../../client/api.ts';
 import {
   facts,
   listSection,
@@ -8,30 +8,41 @@ import {
   renderResult,
   rows,
   section,
+  table,
   type UrlWith,
   validatorTable,
+  warning,
 } from '../../../explorer/components.ts';
 import { html, type Part } from '../../../explorer/html.ts';
 import { accountLink, memberUrl, pageUrl } from '../../../explorer/links.ts';
+import { fetchLiveness, type Liveness, nodeState } from '../../../explorer/liveness.ts';
 import { type ComposedHandler, fetchAdditions } from '../../../explorer/module-pages.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { itemsOf, page } from '../../../explorer/page-handler.ts';
+import { byName, fetchNames, type Names } from '../../../explorer/names.ts';
+import { page, valuesOf } from '../../../explorer/page-handler.ts';
 import { signersText } from '../../../explorer/text.ts';
+import { fetchWholeList } from '../../../explorer/whole-list.ts';
 
 type Account = Methods['member_listAccounts']['result']['items'][number];
+
+const HAS_LEFT = warning('Has left the network:', ' it has no roles, so its accounts can send nothing.');
 
 /** `accounts` and `prefixes` are the cursors of these lists. */
 export const member: ComposedHandler = async (call, query, modules) => {
   const id = query.id ?? '';
   const accounts = await call('member_listAccounts', { member: id, cursor: query.accounts });
   if (!accounts.ok) return accounts;
-  const [members, prefixes, added, validators] = await Promise.all([
-    call('member_list', { limit: 500 }),
+  const [members, prefixes, added, validators, nodes, liveness] = await Promise.all([
+    fetchWholeList(page => call('member_list', page)),
     call('member_listPrefixes', { member: id, cursor: query.prefixes }),
     fetchAdditions(modules, ({ member }) => member?.(call, id, query)),
     call('validator_list', { limit: 500 }),
+    fetchWholeList(page => call('member_listNodes', page)),
+    fetchLiveness(call),
   ]);
-  const member = itemsOf(members).find(listed => listed.id === id) ?? null;
+  const member =
+    valuesOf([members])
+      .flat()
+      .find(listed => listed.id === id) ?? null;
   const names = await fetchNames(call, accounts.value.items);
   const name = member?.name ?? id;
   const urlWith: UrlWith = query => pageUrl(memberUrl(id), { ...added.keeps, ...query });
@@ -39,6 +50,7 @@ export const member: ComposedHandler = async (call, query, modules) => {
   return page(
     name,
     html`<h1>${name} <small>${id}</small></h1>
+${names.departed.has(id) ? HAS_LEFT : null}
 ${facts([
   ['Roles', member && (member.roles.join(', ') || 'none')],
   [
@@ -52,6 +64,11 @@ ${added.body(names, urlWith)}${section(
   renderResult(validators, list => validatorsOf(id, list)),
   'validators',
 )}
+${section(
+  'Nodes',
+  renderResult(nodes, all => nodesOf(id, all, liveness.ok ? liveness.value : null)),
+  'nodes',
+)}
 ${listSection('Accounts', 'accounts', accounts, urlWith, () => accountRows)}`,
   );
 };
@@ -59,6 +76,21 @@ ${listSection('Accounts', 'accounts', accounts, urlWith, () => accountRows)}`,
 function validatorsOf(member: string, { items, totalPower }: Methods['validator_list']['result']): Part {
   const own = items.filter(validator => validator.member === member);
   return own.length === 0 ? paragraph('None.') : validatorTable(own, totalPower);
+}
+
+function nodesOf(member: string, all: readonly RegisteredNode[], liveness: Liveness | null): Part {
+  const own = all.filter(node => node.member === member);
+  if (own.length === 0) return paragraph('None.');
+  return table<RegisteredNode>(
+    'Nodes',
+    [
+      { name: 'Name', cell: node => node.name },
+      { name: 'Role', cell: node => node.role },
+      { name: 'State', cell: node => nodeState(liveness?.byNode.get(node.nodeKey)) },
+      { name: 'Key', cell: node => html`<code>${node.nodeKey}</code>` },
+    ],
+    own.toSorted(byName),
+  );
 }
 
 function accountRow({ address, suspended, roles, threshold, keys }: Account, names: Names): Row {

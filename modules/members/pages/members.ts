@@ -28,7 +28,7 @@ ${added.body(names, urlWith)}${listSection('Organisations', 'members', members, 
     'Members',
     [
       { name: 'Name', cell: member => memberLink(names, member.id) },
-      { name: 'Roles', cell: member => member.roles.join(', ') },
+      { name: 'Roles', cell: member => member.roles.join(', ') || 'none' },
       { name: 'Nodes', isNumber: true, cell: member => member.nodes },
     ],
     items.toSorted(byName),

@@ -1,10 +1,12 @@
+import type { Receipt } from '../../../client/api.ts';
 import { type Html, html } from '../../../explorer/html.ts';
 import { accountLink, memberLink, memberUrl, timeElement, validatorLink } from '../../../explorer/links.ts';
 import { described, type ModulePages } from '../../../explorer/module-pages.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
+import { fetchNames, type Names, validatorKey } from '../../../explorer/names.ts';
 import { itemsOf } from '../../../explorer/page-handler.ts';
 import { NAMED_MAX, nameSearcher } from '../../../explorer/searcher.ts';
 import { signersText } from '../../../explorer/text.ts';
+import { hasLeft } from '../../../ledger/modules/members/member.ts';
 import { member } from './member.ts';
 import { members } from './members.ts';
 
@@ -21,10 +23,24 @@ const memberAs = (names: Names, member: string, name: string): Html =>
 
 const holdersText = ({ threshold, keys }: Holders): string => signersText(threshold, keys.length);
 
+/** The ledger forgets a node that it removes. Only the receipt has its name. */
+function removalWords({ key }: { readonly key: string }, names: Names, receipt: Receipt | null): Html {
+  const removed = receipt?.events.find(
+    ({ kind, attributes }) => kind === 'members.nodeRemoved' && validatorKey(attributes.key!) === validatorKey(key),
+  );
+  if (removed === undefined) return html`Removal of the node ${validatorLink(names, key)}`;
+  const { name, member } = removed.attributes;
+  return html`Removal of the node ${name!} of ${memberLink(names, member!)}`;
+}
+
 const memberSearcher = nameSearcher(50, async (call, hasName) => {
   const found = itemsOf(await call('member_list', { limit: NAMED_MAX })).filter(({ id, name }) => hasName(id, name));
   const names = found.length === 0 ? null : (await fetchNames(call, [])).members;
-  return found.map(({ id }) => ({ to: memberUrl(id), name: names?.get(id) ?? id, about: `the member ${id}` }));
+  return found.map(each => ({
+    to: memberUrl(each.id),
+    name: names?.get(each.id) ?? each.id,
+    about: `the member ${each.id}${hasLeft(each) ? ', which has left' : ''}`,
+  }));
 });
 
 const nodeSearcher = nameSearcher(53, async (call, hasName) =>
@@ -48,7 +64,9 @@ export const membersPages: ModulePages = {
     ),
     'members.updateMember': described<{ member: string; name: string; roles: readonly string[] }>(
       ({ member, name, roles }, names) =>
-        html`Change of the member ${memberAs(names, member, name)}: ${rolesText(roles)}`,
+        hasLeft({ roles })
+          ? html`Departure of the member ${memberAs(names, member, name)}: no role any more`
+          : html`Change of the member ${memberAs(names, member, name)}: ${rolesText(roles)}`,
     ),
     'members.addAccount': described<{ member: string; holders: Holders; roles: readonly string[] }>(
       ({ member, holders, roles }, names) =>
@@ -68,9 +86,7 @@ export const membersPages: ModulePages = {
     'members.addNode': described<{ name: string; member: string; role: string }>(
       ({ name, member, role }, names) => html`Admission of the node ${name} of ${memberLink(names, member)}, ${role}`,
     ),
-    'members.removeNode': described<{ key: string }>(
-      ({ key }, names) => html`Removal of the node ${validatorLink(names, key)}`,
-    ),
+    'members.removeNode': described(removalWords),
     'members.addPrefix': described<{ member: string; digits: string }>(
       ({ member, digits }, names) => html`Registration of the GS1 prefix ${digits} for ${memberLink(names, member)}`,
     ),

@@ -26,7 +26,6 @@ export const tokensCli: ModuleCli = {
     ...Object.fromEntries(ADMIN_OPERATIONS.map(name => [`tokens.${name} NOT_AUTHORISED`, ADMIN_HINT])),
   },
   reasons: { INSUFFICIENT_BALANCE: async ({ concerns }) => `the account has ${concerns}` },
-  meanings: { supply: 'amount', setAside: 'amount', staked: 'amount' },
   eventText,
   provable: [
     {

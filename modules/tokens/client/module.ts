@@ -6,6 +6,7 @@ const TRANSFER: readonly HoldingChange[] = [
 ];
 
 export const tokensClient: ModuleClient = {
+  meanings: { 'tokens.supply': 'amount', 'tokens.setAside': 'amount', 'tokens.staked': 'amount' },
   holdingChanges: {
     'tokens.transferred': TRANSFER,
     'tokens.transferForced': TRANSFER,

@@ -15,7 +15,7 @@ import { html } from '../../../explorer/html.ts';
 import { accountLink, amountText, memberLink, pageUrl, tokenLink, tokenUrl } from '../../../explorer/links.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import { itemsOf, type PageHandler, page, parseNumber } from '../../../explorer/page-handler.ts';
-import { holderTable, largestFirst, transferRow } from './holders.ts';
+import { holderTable, largestFirst, othersText, transferRow } from './holders.ts';
 
 export const tokens: PageHandler = async (call, { cursor }) => {
   const found = await call('token_list', { cursor });
@@ -54,30 +54,37 @@ const HOLDERS_MAX = 500;
 export const token: PageHandler = async (call, { symbol = '', ...query }) => {
   const found = await call('token_get', { token: symbol });
   if (!found.ok) return found;
-  const { token, name, decimals, supply, admins, creator, terms, members } = found.value;
+  const { token, name, decimals, supply, rewardPool, admins, creator, terms, members } = found.value;
   const [holders, transfers] = await Promise.all([
     call('token_listHolders', { token, limit: HOLDERS_MAX, cursor: query.holders }),
     call('token_listTransfers', { token, limit: PAGE_SIZE, cursor: query.transfers }),
   ]);
   const start = parseNumber(query.from) ?? 0;
-  const shown = largestFirst(itemsOf(holders)).slice(start, start + PAGE_SIZE);
+  const sorted = largestFirst(itemsOf(holders), query.holders === undefined ? rewardPool : '0');
+  const shown = sorted.slice(start, start + PAGE_SIZE);
   const names = await fetchNames(call, [found.value, shown, transfers]);
   const urlOf = (list: string, more: Parameters<typeof pageUrl>[1]) => `${pageUrl(tokenUrl(token), more)}#${list}`;
   const holdersPart = renderResult(holders, ({ items, next }) => {
-    if (items.length === 0) return nothing(next, 'Nobody has any.');
+    if (sorted.length === 0) return nothing(next, 'Nobody has any.');
     const isAll = next === null && query.holders === undefined;
+    const count = `${items.length} ${items.length === 1 ? 'account' : 'accounts'}${rewardPool === '0' ? ' in all' : ' and the reward pool'}`;
+    const isWhole = isAll && shown.length === sorted.length;
     const rest =
-      start + PAGE_SIZE < items.length
+      start + PAGE_SIZE < sorted.length
         ? { holders: query.holders, from: start + PAGE_SIZE }
         : next && { holders: next };
     return [
       paragraph(
         isAll
-          ? `${items.length} in all, the largest first.`
+          ? `${count}, the largest first.`
           : `There are too many to compare: they are listed ${HOLDERS_MAX} addresses at a time, the largest of those first.`,
       ),
       holderTable(shown, found.value, names),
-      pagination([['More', rest ? urlOf('holders', rest) : null]]),
+      isWhole ? null : paragraph(`${shown.length} are shown here. ${othersText(shown, found.value)}`),
+      pagination([
+        ['Back', start > 0 ? urlOf('holders', { holders: query.holders, from: Math.max(0, start - PAGE_SIZE) }) : null],
+        ['More', rest ? urlOf('holders', rest) : null],
+      ]),
     ];
   });
   const transfersPart = renderResult(transfers, list => [

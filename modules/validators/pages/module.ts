@@ -1,6 +1,5 @@
 import type { ProposalState } from '../../../client/api.ts';
-import { truncatedList } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
+import { html, joined } from '../../../explorer/html.ts';
 import { transactionLink, validatorLink } from '../../../explorer/links.ts';
 import { type Addition, described, type ModulePages } from '../../../explorer/module-pages.ts';
 import { itemsOf, type RpcCall } from '../../../explorer/page-handler.ts';
@@ -41,7 +40,7 @@ export const validatorsPages: ModulePages = {
       ({ proposal }) => html`Withdrawal of support for the proposal ${transactionLink(proposal)}`,
     ),
     'validators.succeed': described<{ keep: readonly string[] }>(({ keep }, names) => {
-      const kept = truncatedList(keep, key => validatorLink(names, key));
+      const kept = joined(keep.map(key => validatorLink(names, key)));
       return html`Succession: the other validators are lost, and the network continues with ${kept}`;
     }),
   },

@@ -19,6 +19,7 @@ import {
 import type { Addition, ListAddition } from '../../../explorer/module-pages.ts';
 import type { Names } from '../../../explorer/names.ts';
 import { itemsOf, type Query, type RpcCall } from '../../../explorer/page-handler.ts';
+import { fetchWholeList } from '../../../explorer/whole-list.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 
 interface ProposalView {
@@ -34,8 +35,6 @@ const END_WORDS: ReadonlyMap<string, Html> = new Map([
   ['validators.withdrawn', html`<strong>withdrawn</strong>`],
 ]);
 
-/** Proposals that are shown for one transaction, which may concern one per operation. */
-const PROPOSALS_MAX = 5;
 /**
  * Accounts whose latest transactions are searched for the end of a proposal. The rate limit counts one call for each
  * block that such a history names.
@@ -53,10 +52,10 @@ async function proposalsOf(call: RpcCall, known: KnownTransaction): Promise<read
   const events = known.receipt?.events ?? [];
   const ids = new Set(events.flatMap(({ attributes }) => attributes.proposal ?? []));
   if (ids.size === 0) return [];
-  const listed = await call('validator_listProposals', { limit: 500 });
+  const listed = await fetchWholeList(page => call('validator_listProposals', page));
   if (!listed.ok) return [];
-  const open = new Map(listed.value.items.map(proposal => [proposal.id as string, proposal]));
-  const views = [...ids].slice(0, PROPOSALS_MAX).map(id => ({
+  const open = new Map(listed.value.map(proposal => [proposal.id as string, proposal]));
+  const views = [...ids].map(id => ({
     id,
     open: open.get(id) ?? null,
     end: endOf(id, known.transaction.id, events),
@@ -151,10 +150,8 @@ export async function openProposals(call: RpcCall, query: Query): Promise<ListAd
   };
 }
 
-/** Proposals that the front page counts. */
-const COUNTED_MAX = 100;
-
 export async function proposalCount(call: RpcCall): Promise<Addition> {
-  const { length } = itemsOf(await call('validator_listProposals', { limit: COUNTED_MAX }));
-  return { facts: [['Open proposals', length === 0 ? null : link('/members#proposals', String(length))]] };
+  const open = await fetchWholeList(page => call('validator_listProposals', page));
+  const count = open.ok ? open.value.length : 0;
+  return { facts: [['Open proposals', count === 0 ? null : link('/members#proposals', String(count))]] };
 }

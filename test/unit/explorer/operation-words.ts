@@ -148,7 +148,11 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     { member: 'new', name: 'New', roles: ['submit'] },
     /^Admission of the member new, New: submit$/,
   ],
-  ['members.updateMember', { member: 'shop', name: 'S', roles: [] }, /^Change of the member The shop, S: no role$/],
+  [
+    'members.updateMember',
+    { member: 'shop', name: 'S', roles: [] },
+    /^Departure of the member The shop, S: no role any more$/,
+  ],
   [
     'members.addAccount',
     { member: 'org', holders, roles: ['submit'] },

@@ -19,7 +19,7 @@ const PAYMENT = transferOf('alice', 'bob', 5n).id;
 
 /** An address of each page, with texts that it must contain. */
 const VISITS: readonly (readonly [route: string, query: Query, shows: readonly string[]])[] = [
-  ['/', {}, [' organisations, seen by v2 of <a', 'Ready', 'Transfer of 0.05 <a', 'connected', '/members#proposals']],
+  ['/', {}, [' organisations, seen by v2 of <a', 'Ready', 'Transfer of 0.05 <a', 'alive', '/members#proposals']],
   ['/blocks', {}, ['Heights 0 to 2', '/block/1']],
   ['/block/:at', { at: '1' }, ['Block 1', 'Signed by', '3 validators', `/tx/${PAYMENT}`]],
   [
@@ -114,7 +114,7 @@ test('the history of an account shows base units if the decimals of a token are 
   expect(await visit(withoutTokens, '/account/:address', query)).toContain('−5 base units of QRT');
 });
 
-test('the front page shows how many validators are connected, and the effect of another failure', async () => {
+test('the front page shows how many validators are alive, and the effect of another failure', async () => {
   const frontWith = async (
     away: readonly number[],
     silent: readonly number[] = [],
@@ -125,7 +125,13 @@ test('the front page shows how many validators are connected, and the effect of 
     const changed: Record<string, object> = {
       chain_getStatus: { engine: 'pbft', validators: 4 },
       node_getInfo: { validatorKey: `k${self}`, consensus: { missing } },
-      node_getPeers: { items: four.filter((_, i) => !away.includes(i)).map(({ key }) => ({ validatorKey: key })) },
+      node_getMembers: {
+        items: four.map(({ key }, i) => ({
+          validatorKey: key,
+          state: away.includes(i) ? 'failed' : 'alive',
+          lastSeen: null,
+        })),
+      },
       validator_list: { items: four },
     };
     const network: RpcCall = async (method, params) => {
@@ -133,10 +139,10 @@ test('the front page shows how many validators are connected, and the effect of 
       return answer.ok ? ok(Object.assign({}, answer.value, changed[method])) : answer;
     };
     const text = await visit(network, '/', {});
-    return [/role="status">(.*?)<\/p>/, /<dt>Validators(?: connected)?<\/dt><dd>(.*?)<\/dd>/].map(each =>
+    return [/role="status">(.*?)<\/p>/, /<dt>Validators alive<\/dt><dd>(.*?)<\/dd>/].map(each =>
       each
         .exec(text)![1]!
-        .replace(/<span class="fault">/g, '!')
+        .replace(/<(span|strong) class="fault">/g, '!')
         .replace(/<[^>]*>/g, ''),
     );
   };
@@ -146,8 +152,8 @@ test('the front page shows how many validators are connected, and the effect of 
   expect(await frontWith([], [2])).toEqual([stop, '4 of 4']);
   const few = 'Ready, !but too few validators respond to decide a block';
   expect(await frontWith([1], [2])).toEqual([few, '!3 of 4']);
-  // An observer need not be connected to all of them.
-  expect(await frontWith([1, 2], [], 9)).toEqual(['Ready', '4']);
+  // An observer learns it by gossip.
+  expect(await frontWith([1], [], 9)).toEqual([stop, '!3 of 4']);
 });
 
 test('every page has a test here', () => {
@@ -281,7 +287,7 @@ const HOSTILE = `"'></title></style></script><canary onload="canary()">\u202e${'
 
 /** Fields that the API fills only with certain words, numbers or times. */
 const FORMED =
-  /^(reason|relation|type|status|kind|amount|setAside|staked|supply|time|\w+Time|now|changedAt|until|validUntil|next|origin)$/;
+  /^(reason|relation|type|status|kind|amount|setAside|staked|supply|rewardPool|time|\w+Time|now|changedAt|until|validUntil|next|origin)$/;
 
 function hostile(value: unknown, field = ''): unknown {
   if (typeof value === 'string') return FORMED.test(field) ? value : value + HOSTILE;

@@ -443,7 +443,7 @@ describe('plain pages', () => {
     expect(response.headers.get('x-powered-by')).toBeNull();
   });
 
-  test('the front page shows why the node is not ready, and which validators are not connected', async () => {
+  test('the front page shows why the node is not ready, and which validators are alive', async () => {
     const { condition } = rpc.ledger;
     condition.unready = 'no peers <yet>';
     onTestFinished(() => {
@@ -452,8 +452,8 @@ describe('plain pages', () => {
     const text = await (await fetch(rpc.url)).text();
     expect(text).toMatch(/Not ready:<\/strong> no peers &lt;yet&gt;</);
     expect(text).not.toContain('>Ready<');
-    const states = [...text.matchAll(/<td data-name="Connection">(?:<span[^>]*>)?([^<]*)/g)].map(([, state]) => state);
-    expect(states.toSorted()).toEqual(['connected', 'not connected', 'not responding', 'this node']);
+    const states = [...text.matchAll(/<td data-name="State">(?:<span[^>]*>)?([^<]*)/g)].map(([, state]) => state);
+    expect(states.toSorted()).toEqual(['alive', 'not known', 'not known', 'not known']);
   });
 
   test('the health checks report liveness and readiness', async () => {

@@ -4,8 +4,8 @@
  */
 import type { LedgerModule } from '../../ledger/modules/module.ts';
 import { type Meaning, type Shape, shapeOf } from '../../ledger/types/shape.ts';
+import { MODULE_CLIENTS } from '../../modules/client.ts';
 import { MODULES } from '../../modules/rules.ts';
-import { type ModuleCli, moduleNameOf, moduleOf } from '../module.ts';
 
 type NamedMeaning = readonly [field: string, meaning: Meaning];
 
@@ -27,6 +27,13 @@ function meaningsOf({ operations, state, events }: LedgerModule): ReadonlyMap<st
 
 const DECLARED = new Map(MODULES.map(module => [module.name, meaningsOf(module)]));
 
+const HAND_WRITTEN = new Map(MODULE_CLIENTS.flatMap(({ meanings = {} }) => Object.entries(meanings)));
+
+/** The module that an operation, an event or a state key belongs to. */
+export const moduleNameOf = (kindOrKey: string): string => kindOrKey.split(/[./]/, 1)[0]!;
+
 /** `owner` is the kind of the operation or event, or the state key, that has the field. */
-export const meaningOf = (field: string, owner: string, modules: readonly ModuleCli[]): Meaning | undefined =>
-  DECLARED.get(moduleNameOf(owner))?.get(field) ?? moduleOf(modules, owner)?.meanings?.[field];
+export function meaningOf(field: string, owner: string): Meaning | undefined {
+  const module = moduleNameOf(owner);
+  return DECLARED.get(module)?.get(field) ?? HAND_WRITTEN.get(`${module}.${field}`);
+}
