@@ -27,11 +27,11 @@ small { font-size: var(--small); font-weight: 400; color: var(--soft); }
 .skip { display: block; width: fit-content; margin: var(--s); padding: var(--xs) var(--m); }
 .skip:not(:focus) { position: absolute; clip-path: inset(50%); }
 header { display: flex; flex-wrap: wrap; align-items: center; gap: var(--s) var(--xl); padding-top: var(--l); }
-header nav { display: flex; flex-wrap: wrap; gap: 0 var(--l); flex-basis: 100%; }
+header nav { display: flex; flex-wrap: wrap; align-items: baseline; gap: 0 var(--l); flex-basis: 100%; font-size: 0.9rem; }
 header .live { flex-basis: 100%; }
 header .live:empty { display: none; }
 header nav a { color: var(--soft); text-decoration: none; padding: var(--xs) 0; }
-header nav a:first-child { color: var(--ink); font-weight: 600; margin-right: auto; }
+header nav a:first-child { color: var(--ink); font-size: 1rem; font-weight: 600; margin-right: auto; }
 header nav a:hover { color: var(--mark); }
 header nav [aria-current] { color: var(--mark); text-decoration: underline; }
 header form { display: flex; flex: 1; gap: var(--s); }
@@ -174,6 +174,9 @@ svg a:hover rect { stroke: var(--mark); }
   .rows .dated { padding-left: 13rem; }
   .rows .when { float: left; margin-left: -13rem; line-height: 1.75; }
 }
+@media (max-width: 66rem) {
+  header nav a:first-child { flex-basis: 100%; }
+}
 @media (max-width: 60rem) {
   .picture svg { display: none; }
   .steps { display: block; }
@@ -192,8 +195,6 @@ svg a:hover rect { stroke: var(--mark); }
 }
 @media (max-width: 40rem) {
   .facts > div { grid-template-columns: minmax(0, 1fr); }
-  header nav { font-size: 0.9rem; }
-  header nav a:first-child { flex-basis: 100%; font-size: 1rem; }
   th, td { padding: var(--s); }
   .pause { float: none; display: block; margin-left: auto; }
 }

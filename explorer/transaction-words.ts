@@ -38,7 +38,7 @@ export function referenceOf(operations: readonly Operation[], operation: Operati
 interface Circumstances {
   /** Without it, the words say only what was asked for. */
   readonly receipt?: Receipt | null;
-  readonly viewedAccount?: string | null;
+  readonly viewedAccount?: string | null | undefined;
 }
 
 /**

@@ -1,7 +1,4 @@
 import type { AccountHistory, AccountState, HistoryItem, KnownTransaction } from '../../client/api.ts';
-import { decodeEntry } from '../../client/reading/state-reader.ts';
-import { members } from '../../ledger/modules/members/member.ts';
-import type { MemberId } from '../../ledger/types/ids.ts';
 import { balanceTable } from '../balance-table.ts';
 import {
   earlier,
@@ -20,7 +17,7 @@ import { fetchTransactions } from '../latest-transactions.ts';
 import { accountUrl, amountText, memberLink, pageUrl } from '../links.ts';
 import { type ComposedHandler, fetchAdditions, firstAnswer, type Modules } from '../module-pages.ts';
 import { fetchNames, type Names } from '../names.ts';
-import { itemsOf, page, type RpcCall } from '../page-handler.ts';
+import { everyPage, itemsOf, page, type RpcCall } from '../page-handler.ts';
 import { type Amounts, changesOf, fetchBalancesAfter } from '../running-balance.ts';
 import { capitalize, signersText } from '../text.ts';
 import { listedTransactionRow } from '../transaction-words.ts';
@@ -68,11 +65,18 @@ ${ownMember === null ? null : section('Signing', signingFacts(found.value, keyle
   );
 };
 
+async function hasNoRoles(call: RpcCall, member: string): Promise<boolean> {
+  for await (const listed of everyPage(cursor => call('member_list', { limit: 500, cursor }))) {
+    const found = listed.ok ? listed.value.find(({ id }) => id === member) : undefined;
+    if (found !== undefined) return found.roles.length === 0;
+  }
+  return false;
+}
+
 /** Why an account of a member cannot act, for those who are about to pay it. */
 async function restrictions(call: RpcCall, { member, roles, suspended }: AccountState, names: Names): Promise<Part> {
   // An account has only roles that its member has too.
-  const stored = roles.length > 0 ? null : await call('state_get', { key: members.path(member as MemberId) });
-  const hasLeft = stored?.ok && decodeEntry(members, stored.value.value, member as MemberId)?.roles.length === 0;
+  const hasLeft = roles.length === 0 && (await hasNoRoles(call, member!));
   const unable = 'this account cannot send transactions';
   return [
     suspended ? warning('Suspended', `: ${unable}.`) : null,

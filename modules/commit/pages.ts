@@ -9,9 +9,12 @@ interface Named {
 /** Even a vote to commit aborts, if it is late. Null unless a single vote has led to a decision. */
 function decisionIn(receipt: Receipt | null): string | null {
   const events = receipt?.events ?? [];
-  const isAlone = events.filter(({ kind }) => kind === 'commit.voted').length === 1;
-  const outcome = events.find(({ kind }) => kind === 'commit.decided')?.attributes.outcome;
-  return isAlone && outcome !== undefined ? `, with which it was ${outcome}` : null;
+  const [vote, ...others] = events.filter(({ kind }) => kind === 'commit.voted');
+  if (vote === undefined || others.length > 0) return null;
+  const decided = events.find(
+    ({ kind, attributes }) => kind === 'commit.decided' && attributes.id === vote.attributes.id,
+  );
+  return decided === undefined ? null : `, with which it was ${decided.attributes.outcome}`;
 }
 
 export const commitPages: ModulePages = {

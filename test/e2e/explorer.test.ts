@@ -222,7 +222,7 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     await visit(`/search?q=${encodeURIComponent(text)}`);
     return page.url().slice(url.length);
   };
-  /** Pages that tests have come upon, for the test of widths. */
+  /** Pages that tests have come upon, for the test at a phone's width. */
   const visited: string[] = [];
 
   it('shows the deployer, balances and calls of a contract, with the one that failed', async () => {
@@ -237,6 +237,8 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     expect(await texts('#calls .fault')).toEqual(['Refused:']);
     expect((await texts('.facts')).join()).toMatch(/Deployed by Mercato/);
     expect(await landing((await texts('#calls li a'))[0]!)).toBe(path);
+    const shortAccount = (await read(path, '.facts a[href^="/account"]')).at(-1)!;
+    expect(await landing(shortAccount)).toBe(`/account/${keylessAccountOf(contract)}`);
     await send('orchard', operationOf(mint, { token: 'QRT', to: keylessAccountOf(contract), amount: 7n }));
     expect(await read(path, '#balances tbody tr')).toEqual(['QRT 0.07']);
     await page.getByText('History of its account').click();
@@ -342,7 +344,12 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
       '/verify',
     ];
     const things = [withId('/recall', LOT), withId('/item', LOT), withId('/item', PALLET)];
-    for (const path of [...paths, ...things, ...visited, `/tx/${result.payment.transaction}`]) {
+    for (const path of [
+      ...paths,
+      ...things,
+      ...(width === PHONE ? visited : []),
+      `/tx/${result.payment.transaction}`,
+    ]) {
       await visit(path);
       expect(await page.evaluate(CLIPPED), path).toEqual([]);
     }

@@ -6,7 +6,7 @@ import type { KeylessAccount } from '../../../explorer/module-pages.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { evmAddressOf, isDeadEnd, keylessAccountOf } from '../rules/addresses.ts';
-import { addressUrl } from './links.ts';
+import { addressLink } from './links.ts';
 
 export async function keylessAccount(
   call: RpcCall,
@@ -15,9 +15,9 @@ export async function keylessAccount(
   if (!isAddress(account)) return null;
   const address = evmAddressOf(account);
   if (account !== keylessAccountOf(address) || isDeadEnd(address)) return null;
-  const shown = link(addressUrl(address), html`<code>${address}</code>`);
+  const shown = addressLink(address);
   const found = await call('evm_getAddress', { address });
-  const ofKey = { owner: 'an Ethereum address', signer: html`The Ethereum key of ${shown}` };
+  const ofKey = { owner: 'an Ethereum address', signer: html`The Ethereum key of <code>${address}</code>` };
   const holds = html`It has the tokens of the Ethereum address ${shown}`;
   if (!found.ok) return { ...ofKey, about: html`${holds}.` };
   if (found.value.codeBytes > 0) {

@@ -67,7 +67,7 @@ export const contract: ComposedHandler = async (call, query, modules) => {
     ['Deployed', deployed && renderResult(deployed, each => deploymentText(each, names))],
     ['Code', codeBytes > 1 ? `${codeBytes} bytes` : null],
     [isContract ? 'Registered by' : 'Member', member && memberLink(names, member)],
-    ['May', isContract || !maySend ? null : `send transactions${mayDeploy ? ' and deploy contracts' : ''}`],
+    ['May', isContract || !maySend || !held?.ok ? null : rightsText(held.value, mayDeploy)],
     ['Account', token === null ? accountLink(names, account) : null],
   ];
   const balancesPart = ({ balances, next }: ResultOf<'account_get'>): Part => [
@@ -86,6 +86,12 @@ ${calls && section('Calls', renderResult(calls, callsPart), 'calls')}
 ${logs && section('Events', renderResult(logs, logsPart), 'events')}`,
   );
 };
+
+/** A permission is of no use to an account without the role `submit`. */
+function rightsText({ roles, suspended }: ResultOf<'account_get'>, mayDeploy: boolean): Part {
+  if (roles.includes('submit')) return mayDeploy ? 'send transactions and deploy contracts' : 'send transactions';
+  return html`<span class="fault">not send: its account ${suspended ? 'is suspended' : 'lacks the role submit'}</span>`;
+}
 
 function deploymentText({ deployment, isComplete }: ResultOf<'evm_getDeployment'>, names: Names): Part {
   if (deployment === null)
@@ -106,7 +112,7 @@ function callList(
     rows(items.map(item => listedTransactionRow(item, transactions, names, modules))) ??
       nothing(next, 'No calls were found.'),
     items.at(-1)?.isDeployment ? null : earlier(list, cursor => `${urlWith({ calls: cursor })}#calls`, 'calls'),
-    html`<p class="note">Calls by other contracts are not listed, but their events are.</p>`,
+    html`<p class="note">Calls from other contracts leave no record, so they are not listed.</p>`,
   ];
 }
 

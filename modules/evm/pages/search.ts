@@ -1,7 +1,9 @@
 /** Finds Ethereum's addresses and hashes. */
 import { html } from '../../../explorer/html.ts';
-import { transactionUrl } from '../../../explorer/links.ts';
-import type { ModuleSearch, Search } from '../../../explorer/searcher.ts';
+import { accountUrl, transactionUrl } from '../../../explorer/links.ts';
+import { type ModuleSearch, NAMED_MAX, type Search } from '../../../explorer/searcher.ts';
+import { keylessAccountOf, ZERO_ADDRESS } from '../rules/addresses.ts';
+import type { Hex } from '../rules/port.ts';
 import { addressUrl } from './links.ts';
 
 /** The beginning of an address, and perhaps its end, as lists and wallets show them. */
@@ -23,11 +25,33 @@ const shortenedAddresses: Search = async (call, text, onGivenUp) => {
     }));
 };
 
+/** Lists shorten the account of a contract like any other, but no member has it. */
+const shortenedAccounts: Search = async (call, text, onGivenUp) => {
+  const [, start, end] = /^(qr1\w+)(?:…|\.{3})(\w+)$/.exec(text.toLowerCase()) ?? [];
+  if (start === undefined || !keylessAccountOf(ZERO_ADDRESS).startsWith(start)) return [];
+  const list = await call('evm_listContracts', { limit: NAMED_MAX });
+  if (!list.ok) return [];
+  const isPartial = list.value.next !== null;
+  if (isPartial) onGivenUp('contracts');
+  return list.value.items
+    .map(({ address }) => keylessAccountOf(address as Hex))
+    .filter(account => account.endsWith(end!))
+    .map(account => ({
+      to: accountUrl(account),
+      name: html`<code>${account}</code>`,
+      about: 'Account of a contract',
+      isPartial,
+    }));
+};
+
 export const search: ModuleSearch = {
   addressOfId: async (_call, text) => (/^0x[\da-f]{40}$/i.test(text) ? addressUrl(text) : null),
   async addressOfHash(call, digits) {
     const found = await call('eth_getTransactionReceipt', { hash: `0x${digits}` });
     return found.ok && found.value ? transactionUrl(found.value.quorateTransaction) : null;
   },
-  searchers: [{ rank: 85, words: /^(contract|address)$/, exact: shortenedAddresses }],
+  searchers: [
+    { rank: 85, words: /^(contract|address)$/, exact: shortenedAddresses },
+    { rank: 86, words: /^account$/, exact: shortenedAccounts },
+  ],
 };

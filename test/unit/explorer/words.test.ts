@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { refusalHint } from '../../../cli/ledger/refusal.ts';
-import type { TransactionJson } from '../../../client/api.ts';
+import type { Receipt, TransactionJson } from '../../../client/api.ts';
 import { refusalText } from '../../../client/transactions/refusals.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import { operationWords, transactionWords } from '../../../explorer/transaction-words.ts';
@@ -110,4 +110,15 @@ test('has an explanation for every refusal', () => {
   expect(codes.filter(each => refusalText(each) === refusalText('NO_SUCH_CODE'))).toEqual([]);
   // The command line explains each of them itself instead of referring to a document.
   expect(codes.filter(each => refusalHint(each, MODULE_CLIS).includes('docs/'))).toEqual([]);
+});
+
+test('says that a vote has decided a distributed transaction, also against its voter', async () => {
+  const vote = { kind: 'commit.vote', payload: { terms: { name: 'order-1' }, yes: true } };
+  const names = await fetchNames(call, []);
+  const after = (...events: object[]) =>
+    textOf(operationWords(vote, names, MODULE_PAGES, { events } as unknown as Receipt));
+  const voted = { kind: 'commit.voted', attributes: { id: 'a' } };
+  const decided = (id: string) => ({ kind: 'commit.decided', attributes: { id, outcome: 'aborted' } });
+  expect(after(voted, decided('b'))).toBe('Vote to commit order-1');
+  expect(after(voted, decided('a'))).toBe('Vote to commit order-1, with which it was aborted');
 });

@@ -148,3 +148,20 @@ it('gives all logs to an indexer that follows the hints, and to a filter', LONG,
   const polled = [await rpc('eth_getFilterChanges', filter), await rpc('eth_getFilterChanges', filter)];
   expect(polled.map(logs => logs.length)).toEqual([first.length, rest.length]);
 });
+
+it('shows the payments of a token that is a contract, and leads to all its events', async () => {
+  const textAt = async (path: string) => (await fetch(network.urls[0] + path)).text();
+  const coin = artifactOf('Standard', 'Coin');
+  const holders = [SIGNER, ...Array.from({ length: 109 }, (_, i) => pad(toHex(0x1000 + i), { size: 20 }))];
+  const deployed = await client.deployContract({ ...coin, args: [holders], chain: null });
+  const address = (await client.waitForTransactionReceipt({ hash: deployed })).contractAddress!;
+  const args = [`0x${'ab'.repeat(20)}`, 42];
+  const hash = await client.writeContract({ address, abi: coin.abi, functionName: 'transfer', args, chain: null });
+  await client.waitForTransactionReceipt({ hash });
+  const heading = /<h1>.*<\/h1>/.exec(await textAt(`/search?q=${hash}`))![0].replace(/<[^>]*>/g, '');
+  expect(heading).toMatch(/^Transfer of 42 base units of the token 0x\w+…\w+ from .+ to 0xababab…ababab$/);
+
+  const first = await textAt(`/contract/${address}`);
+  const second = await textAt(/href="([^"]*)#events">Earlier/.exec(first)![1]!.replaceAll('&amp;', '&'));
+  expect((first + second).match(/Issue of/g)).toHaveLength(holders.length);
+});
