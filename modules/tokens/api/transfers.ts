@@ -75,18 +75,22 @@ export async function findTransfers(
 ): Promise<Result<TransferPage, Fault>> {
   if (start > chain.finalHeight) return err(notFinalYet(start, chain.finalHeight));
   const items: ListedTransfer[] = [];
-  const read = { blocks: 0, receipts: 0, paid: 0 };
+  const read = { headers: 0, blocks: 0, receipts: 0, paid: 0 };
   const until = (next: string | null): Result<TransferPage, Fault> =>
     ok({ items, next: next && encodeCursor(next), oldestHeight: chain.oldestHeight });
+
+  function pay(): Fault | null {
+    const due = Math.floor((read.headers + read.blocks + read.receipts) / READS_PER_CALL) - read.paid;
+    read.paid += due;
+    return due > 0 ? context.charge(due) : null;
+  }
 
   /** Returns the answer if the page ends within these blocks. */
   function* search(heights: readonly Height[]): Coroutine<Result<TransferPage, Fault> | null> {
     for (const height of heights) {
       if (read.blocks++ === BLOCKS_MAX || read.receipts >= RECEIPTS_MAX) return until(`${height}.0`);
-      const due = Math.floor((read.blocks + read.receipts) / READS_PER_CALL);
-      const limited = due > read.paid ? context.charge(due - read.paid) : null;
+      const limited = pay();
       if (limited) return err(limited);
-      read.paid = due;
       yield;
       const time = formatTimestamp(chain.header(height)!.header.time);
       let seen = 0;
@@ -107,15 +111,17 @@ export async function findTransfers(
   }
 
   for (let to = start; ; ) {
-    const { heights, next } = await chain.nonEmptyHeights(to, READS_PER_CALL);
+    const { heights, next, headersRead } = await chain.nonEmptyHeights(to, READS_PER_CALL);
+    read.headers += headersRead;
+    const limited = pay();
+    if (limited) return err(limited);
     // After a gap, the genesis would read as if nothing had happened in between.
     const reachesGenesis = next === null && chain.oldestHeight <= 1;
     const searched = await runSteps('search', context, search(reachesGenesis ? [...heights, 0] : heights));
     if (!searched.ok) return searched;
     if (searched.value !== null) return searched.value;
     if (next === null) return until(null);
-    // The node has read as many headers as one call may.
-    if (heights.length < READS_PER_CALL) return until(`${next}.0`);
+    if (read.headers >= BLOCKS_MAX) return until(`${next}.0`);
     to = next;
   }
 }

@@ -293,6 +293,9 @@ function getBlocks(chain: ChainReader): Method {
   });
 }
 
+/** Headers that count as one call if they are only read, and not returned. */
+const SEARCHED_PER_CALL = 200;
+
 function getNonEmptyBlocks(chain: ChainReader): Method {
   return method({
     name: 'chain_getNonEmptyBlocks',
@@ -303,7 +306,7 @@ function getNonEmptyBlocks(chain: ChainReader): Method {
       `Of the blocks that a release without this method has stored, a call searches at most ${UNINDEXED_MAX}. So a page can ` +
         'be short or empty although there is more. The node remembers what it finds there, from the newest down.',
     ],
-    cost: '1, and 1 for every ten of `limit`',
+    cost: `1, 1 for every ten of \`limit\`, and 1 for every ${SEARCHED_PER_CALL} blocks that are searched`,
     example: { limit: 20 },
     params: { to: v.optional(heightNumber), ...pageParams, cursor: numericCursor(1) },
     result: extended(historyObject(heightNumber), {
@@ -315,7 +318,9 @@ function getNonEmptyBlocks(chain: ChainReader): Method {
       const refusal = context.charge(Math.floor(limit / ITEMS_PER_CALL));
       if (refusal) return err(refusal);
       return runInTurn('search', context, async () => {
-        const { heights, next } = await chain.nonEmptyHeights(start, limit);
+        const { heights, next, headersRead } = await chain.nonEmptyHeights(start, limit);
+        const limited = context.charge(Math.floor(headersRead / SEARCHED_PER_CALL));
+        if (limited) return err(limited);
         const { oldestHeight } = chain;
         return ok({
           items: heights,

@@ -29,6 +29,8 @@ export interface NonEmptyHeights {
   readonly heights: readonly Height[];
   /** The highest block that was not searched; null if the node has no earlier ones. */
   readonly next: Height | null;
+  /** Of blocks from before the index. Callers count them as work. */
+  readonly headersRead: number;
 }
 
 /** Finds up to `limit` blocks with transactions, from the height `to` down. There may be more although it finds fewer. */
@@ -100,13 +102,15 @@ export function nonEmptyFinder({ level, blocks, starts, oldest, unwritten }: Por
     let from = Math.min(Math.max(indexedFrom(), lowest), stored + 1);
     // One more than the limit tells whether there is a next page.
     found.push(...(await readIndex(stored, from, limit + 1 - found.length)));
+    const indexed = from;
     if (found.length <= limit && from > lowest) {
       const [older, reached] = await readHeaders(from - 1, lowest, limit + 1 - found.length);
       found.push(...older);
       from = reached;
     }
     const heights = found.slice(0, limit);
-    if (found.length > limit) return { heights, next: heights.at(-1)! - 1 };
-    return { heights, next: from > lowest ? from - 1 : null };
+    const headersRead = indexed - from;
+    if (found.length > limit) return { heights, next: heights.at(-1)! - 1, headersRead };
+    return { heights, next: from > lowest ? from - 1 : null, headersRead };
   };
 }

@@ -61,6 +61,14 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(() => page.clock.runFor(1).then(shown)).toBe('new');
   });
 
+  test('a page whose subject is gone says so, and does not blame the node', async () => {
+    const { page, until } = await open('waiting');
+    await page.route('**/list', route =>
+      route.fulfill({ status: 404, contentType: 'text/html', body: '<ol>gone</ol>' }),
+    );
+    await until('gone');
+  });
+
   test('a link keeps the focus when the list around it changes', async () => {
     const old = row('1', '/a', 'first') + row('2', '/a', 'second') + row('3', '/b', 'third');
     const { page, node, until } = await open(old);

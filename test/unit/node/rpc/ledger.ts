@@ -301,7 +301,11 @@ export function memoryLedger() {
     async nonEmptyHeights(to, limit) {
       const all = blocks.filter(({ header, transactions }) => header.height <= to && transactions.length > 0);
       const heights = all.map(({ header }) => header.height).reverse();
-      return { heights: heights.slice(0, limit), next: heights.length > limit ? heights[limit - 1]! - 1 : null };
+      return {
+        heights: heights.slice(0, limit),
+        next: heights.length > limit ? heights[limit - 1]! - 1 : null,
+        headersRead: 0,
+      };
     },
     included: id => (condition.included?.transaction.id === id ? condition.included : null),
     lazyTransactions: height => blocks[height]?.transactions ?? null,

@@ -48,6 +48,7 @@ test('token_listTransfers returns each movement once, newest first, whatever the
   vi.spyOn(ledger.chain, 'nonEmptyHeights').mockImplementation(async to => ({
     heights: [2, 1].filter(height => height <= to),
     next: null,
+    headersRead: 0,
   }));
   vi.spyOn(ledger.chain, 'receipts').mockImplementation(height => [{ ...receipt!, events: eventsAt(height) }]);
   for (const limit of [1, 2, 3, 50]) {

@@ -59,10 +59,14 @@ test('reads a bounded part of the blocks from before the index, and never again'
   const restart = restarts();
   const last = UNINDEXED_MAX + 100;
   await grow(await restart({ indexes: NO_INDEXES }), last, [7]);
-  expect(await (await restart()).nonEmptyHeights(last, 10)).toEqual({ heights: [], next: 100 });
-  expect(await (await restart()).nonEmptyHeights(last, 10)).toEqual({ heights: [7], next: null });
+  expect(await (await restart()).nonEmptyHeights(last, 10)).toEqual({
+    heights: [],
+    next: 100,
+    headersRead: UNINDEXED_MAX,
+  });
+  expect(await (await restart()).nonEmptyHeights(last, 10)).toEqual({ heights: [7], next: null, headersRead: 100 });
   const store = await restart();
-  expect(await store.nonEmptyHeights(last, 10)).toEqual({ heights: [7], next: null });
+  expect(await store.nonEmptyHeights(last, 10)).toEqual({ heights: [7], next: null, headersRead: 0 });
   const comparison = store.compareIndexes();
   expect(comparison.compare(store.block(7)!, store.receipts(7)!)).toEqual([]);
 });
@@ -72,6 +76,6 @@ test('leaves out blocks that were deleted', async () => {
   await grow(store, 100, [3, 95]);
   await store.flush();
   await expect.poll(() => store.oldest).toBeGreaterThan(3);
-  expect(await store.nonEmptyHeights(100, 10)).toEqual({ heights: [95], next: null });
-  expect(await store.nonEmptyHeights(3, 10)).toEqual({ heights: [], next: null });
+  expect(await store.nonEmptyHeights(100, 10)).toMatchObject({ heights: [95], next: null });
+  expect(await store.nonEmptyHeights(3, 10)).toMatchObject({ heights: [], next: null });
 });
