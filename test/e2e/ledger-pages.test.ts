@@ -1,8 +1,9 @@
 /** Tokens, deals, members and validators on a real network, by RPC and in a browser. The tests build on each other. */
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { nodeHomes } from '../../cli/network/directory.ts';
 import { killNode, runningPid } from '../../cli/network/process.ts';
 import { everyItem, joinPages } from '../../client/reading/pages.ts';
 import {
@@ -40,9 +41,10 @@ beforeAll(async () => {
   ledger = await startLedger(directory);
   url = ledger.nodes[0]!.rpcUrl;
   story = await moveTokens(ledger);
-  return () => {
-    for (const { home } of ledger.nodes) killNode(home);
-  };
+});
+// This runs before the directory is removed, with the ids of the processes in it.
+afterAll(() => {
+  for (const { home } of nodeHomes(directory)) killNode(home);
 });
 
 describe.skipIf(!hasBrowser)('on a phone', () => {
