@@ -2,6 +2,7 @@
  * What a module gives the command line: its commands, and what the shared commands need to know about it.
  * modules/cli.ts lists these declarations, and commands find them in their context.
  */
+
 import type { Command, Option, OptionValues } from 'commander';
 import type { ReceiptEvent } from '../client/api.ts';
 import type { Rpc } from '../client/rpc/rpc.ts';
@@ -9,7 +10,7 @@ import { moduleNameOf } from '../client/text/meanings.ts';
 import type { Entry } from '../ledger/modules/entry.ts';
 import type { VerifiedProof } from '../ledger/proof/verdict.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
-import type { Millis } from '../ledger/types/ids.ts';
+import type { Millis, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { IdempotencyKeys } from './ledger/idempotency.ts';
 
@@ -35,6 +36,9 @@ export interface ModuleCli {
   showField?(kindOrKey: string, name: string, text: string): unknown;
   /** Describes an event that increased (`sign` 1) or decreased (-1) the balance of an account, or neither (0). */
   eventText?(event: ReceiptEvent, sign: number): string | undefined;
+
+  /** The id of the transaction that a text names in the module's own way; null if it is no such text. */
+  transactionOf?(rpc: Rpc, text: string): Promise<TransactionId | null>;
 
   readonly provable?: readonly ProvableEntry[];
   /** Adds options to `verify`, and returns the fields that it shows with them. `proved` replaces the usual sentence. */

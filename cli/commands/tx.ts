@@ -9,6 +9,7 @@ import { addSignature } from '../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../client/transactions/transaction-file.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import type { TransactionId } from '../../ledger/types/ids.ts';
 import { isHash } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { type Context, contextOf } from '../context.ts';
@@ -74,7 +75,7 @@ export function registerTx(program: Command): void {
     .action(async (id: string, _options, command: Command) => {
       const context = contextOf(command);
       const { rpc, output } = context;
-      const known = unwrap(await rpc.call('tx_get', { id: parseHash(id) }));
+      const known = unwrap(await rpc.call('tx_get', { id: await idOf(context, id) }));
       const { status, depth, finalityDepth } = known;
       const shown = status === 'included' ? { ...known, status: depthText({ depth: depth!, finalityDepth }) } : known;
       const text = output.json ? '' : indentedText(await toDisplayValue(shown, displayOf(context)));
@@ -87,12 +88,13 @@ export function registerTx(program: Command): void {
       new Option('--timeout <time>', 'how long to wait, such as 30s').argParser(parseDuration).default(WAIT_MS, '60s'),
     )
     .addHelpText('after', '\nExample:\n  quorate tx wait 98d05a26… --timeout 30s')
-    .action(async (id: string, { timeout }: { timeout: number }, command: Command) => {
+    .action(async (text: string, { timeout }: { timeout: number }, command: Command) => {
       const context = contextOf(command);
       const { rpc, output } = context;
+      const id = await idOf(context, text);
       const { finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
       const options = { timeoutMs: timeout, ...inclusionListener(output, finalityDepth) };
-      const result = await waitUntilFinal(rpc, parseHash(id), options);
+      const result = await waitUntilFinal(rpc, id, options);
       if (!result.ok && result.error.code === 'NOT_FINAL_YET')
         throw new FaultError({
           ...result.error,
@@ -108,9 +110,17 @@ export function registerTx(program: Command): void {
     .requiredOption('--out <file>', 'the file to write')
     .addHelpText('after', '\nExample:\n  quorate tx proof 98d05a26… --out payment.proof')
     .action(async (id: string, { out }: { out: string }, command: Command) => {
-      const { rpc, output } = contextOf(command);
-      writeProof(output, out, unwrap(await rpc.call('tx_getProof', { id: parseHash(id) })));
+      const context = contextOf(command);
+      writeProof(context.output, out, unwrap(await context.rpc.call('tx_getProof', { id: await idOf(context, id) })));
     });
+}
+
+async function idOf({ modules, rpc }: Context, text: string): Promise<TransactionId> {
+  for (const { transactionOf } of modules) {
+    const id = await transactionOf?.(rpc, text);
+    if (id) return id;
+  }
+  return parseHash(text);
 }
 
 /**

@@ -51,6 +51,16 @@ export class AttemptFiles implements AttemptStore {
     return this.#readAll().some(kept => kept.request === id);
   }
 
+  /** The id of an attempt for which no command waits, and that `isLike` selects; null if there is none. */
+  findReleased(isLike: (kept: KeptAttempt) => boolean): string | null {
+    for (const kept of this.#readAll().filter(isLike)) {
+      const attempt = this.#claim(kept);
+      attempt?.release();
+      if (attempt !== null) return kept.transaction.id;
+    }
+    return null;
+  }
+
   claim(request: Request): ClaimedAttempt | null {
     const id = requestId(request);
     for (const kept of this.#readAll()) {

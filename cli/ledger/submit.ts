@@ -2,7 +2,7 @@
 
 import type { FinalReceipt, Inclusion } from '../../client/api.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
-import { type AttemptStore, NO_ATTEMPTS, type Request } from '../../client/transactions/attempts.ts';
+import { type AttemptStore, NO_ATTEMPTS, type Request, requestId } from '../../client/transactions/attempts.ts';
 import { type SubmitOptions, submitUntilFinal, waitUntilFinal } from '../../client/transactions/submit.ts';
 import { submitRequest } from '../../client/transactions/submit-request.ts';
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
@@ -38,6 +38,7 @@ export async function sendRequest(
   const isNamed = idempotency.keysIn(request.operations).length > 0;
   // Do not send a transaction that was already done: the ledger would record its refusal for ever.
   if (await printEarlierReceipt(context, request, finalityDepth)) return files.claim(request)?.forget();
+  if (!files.isEmpty() && !files.has(request)) checkNotRenamed(context, request, files);
   const hintFor = (signed: IdentifiedTransaction): string =>
     `run the same command again, which takes effect once; ${waitHint(context, signed)}`;
   let stopListening = (): void => {};
@@ -71,6 +72,22 @@ export async function sendRequest(
     stopListening();
     close(isReported);
   }
+}
+
+/** Whoever adds --once to a retry, or leaves it out, means the same payment. Throws EARLIER_RUN_OPEN. */
+function checkNotRenamed({ idempotency, urls }: Context, request: Request, files: AttemptFiles): void {
+  const unnamed = ({ sender, operations }: CommandRequest): string =>
+    requestId({ ...request, sender, operations: operations.filter(one => idempotency.keysIn([one]).length === 0) });
+  const wanted = unnamed(request);
+  const isNamed = wanted !== requestId(request);
+  const id = files.findReleased(kept => (isNamed ? kept.request : unnamed(kept.transaction.body)) === wanted);
+  if (id === null) return;
+  throw new FaultError({
+    code: 'EARLIER_RUN_OPEN',
+    message: `nothing was sent: the outcome of the same command ${isNamed ? 'without' : 'with'} --once is not known`,
+    hint: `run that one again, which finishes it; or run quorate tx wait ${id}${rpcOptionText(urls)}, after which this one takes effect too`,
+    data: { earlier: id },
+  });
 }
 
 /** The ledger remembers a request that has a name, so its command also works in a home that cannot be written. */

@@ -1,7 +1,9 @@
 /** The files that the output of a command must never replace: keys, what a node keeps, and private data. */
+
 import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { parseKeyFile } from '../../client/wallet/key-file.ts';
+import { containsMnemonic } from '../../client/wallet/mnemonic.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { decodeText } from '../../ledger/types/support/byte-order-mark.ts';
 import { parseConfig } from '../../node/home/config.ts';
@@ -104,6 +106,7 @@ export function checkContent(path: string): void {
     closeSync(file);
   }
   if (parseKeyFile(text).ok) throw refusal(path, 'is a wallet', 'WALLET_EXISTS');
+  if (containsMnemonic(text)) throw refusal(path, 'has the recovery words of a wallet');
   const found = CONTENTS.find(([, pattern]) => pattern.test(text));
   if (found !== undefined) throw refusal(path, found[0]);
 }

@@ -17,6 +17,18 @@ export function generateMnemonic(entropy: Entropy): string {
   return entropyToMnemonic(entropy(ENTROPY_BYTES), wordlist);
 }
 
+/** Whether a text has a mnemonic anywhere in it, such as in the saved output of a command. */
+export function containsMnemonic(text: string): boolean {
+  const words = text.toLowerCase().match(/\p{L}+/gu) ?? [];
+  let run = 0;
+  return words.some((word, i) => {
+    run = KNOWN.has(word) ? run + 1 : 0;
+    return WORD_COUNTS.some(
+      count => count <= run && validateMnemonic(words.slice(i + 1 - count, i + 1).join(' '), wordlist),
+    );
+  });
+}
+
 /**
  * Parses a mnemonic as people type it, and returns its words in lower case with single spaces. Case, separators and
  * numbers in front of the words do not matter.

@@ -334,7 +334,7 @@ it('a payment submitted without a quorum is made once, after the quorum is back'
   for (const home of network.homes.slice(2)) expect(await stopNode(home)).toBe('stopped');
   const payment = ['wallet', 'send', 'treasury', '--to', 'org2', '--amount', '1', '--token', 'QRT', '--timeout', '3s'];
   const { stderr } = await runCommand([...payment, ...at(), ...signing()]);
-  expect(stderr).toMatch(/^error: OUTCOME_UNKNOWN: /);
+  expect(stderr).toMatch(/^error: OUTCOME_UNKNOWN: /m);
   const wait = /quorate (tx wait \S+ --rpc \S+) waits/.exec(stderr)![1]!.split(' ');
   await runCommand(['network', 'up', network.directory], spawnCli);
   expect((await runCommand([...wait, '--json'], spawnCli)).json()).toMatchObject({ succeeded: true });

@@ -1,4 +1,5 @@
 import type { ModuleCli } from '../../../cli/module.ts';
+import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hex } from '../rules/port.ts';
 import { registerContract } from './contract.ts';
 import { registerEvm } from './evm.ts';
@@ -24,6 +25,16 @@ export const evmCli: ModuleCli = {
       const { revertText } = await import('./abi.ts');
       return `the contract has reverted with ${revertText([], concerns as Hex)}`;
     },
+  },
+  async transactionOf(rpc, hash) {
+    if (!/^0x[\da-f]{64}$/i.test(hash)) return null;
+    const receipt = unwrap(await rpc.call('eth_getTransactionReceipt', { hash: hash.toLowerCase() as Hex }));
+    if (receipt !== null) return receipt.quorateTransaction;
+    throw new FaultError({
+      code: 'NOT_FOUND',
+      message: `no final Ethereum transaction has the hash ${hash}`,
+      hint: 'ask again once it is in a block',
+    });
   },
   showField: (_kind, _name, text) => (text.startsWith('0x') ? text : null),
   provable: [provableSlot],

@@ -106,6 +106,16 @@ describe('a command that is run again', () => {
     expect(pendingFiles()).toEqual([]);
   });
 
+  it.each([
+    [[], ['--once', 'late']],
+    [['--once', 'early'], []],
+  ])('is refused if --once was added or left out', async (first, second) => {
+    await killed('answers', [...paying(9), ...first]);
+    expect((await run(...paying(9), ...second)).stderr).toMatch(/^error: EARLIER_RUN_OPEN: /m);
+    expect((await run(...paying(9), ...first)).code).toBe(0);
+    expect(pendingFiles()).toEqual([]);
+  });
+
   it('is refused a day later, until tx wait has shown the outcome', async () => {
     await killed('answers', paying(4));
     const path = join(pending, pendingFiles()[0]!);

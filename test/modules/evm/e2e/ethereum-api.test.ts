@@ -99,7 +99,7 @@ it('shows a reverted transaction as failed, with its reason, wherever it appears
   const { quorateTransaction: id } = await rpc('eth_getTransactionReceipt', transactionHash);
   const failed = { succeeded: false, code: 'REVERTED', reason };
   expect((await runCommand(line('tx', 'get', id, '--json'))).json()).toMatchObject({ receipt: failed });
-  expect((await runCommand(line('tx', 'wait', id))).stderr).toMatch(/REVERTED: .*sold <out>/);
+  expect((await runCommand(line('tx', 'wait', transactionHash))).stderr).toMatch(/REVERTED: .*sold <out>/);
 
   const options = { filter: { succeeded: false }, from: `${blockNumber}:0` };
   for await (const { item } of subscribe(network.urls, 'transactions', options)) {

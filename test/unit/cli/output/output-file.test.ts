@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { writeOutputFile } from '../../../../cli/output/output-file.ts';
 import { askPassphrase } from '../../../../cli/wallet/passphrase.ts';
+import { generateMnemonic, randomBytes } from '../../../../client/index.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 const root = temporaryDirectory();
@@ -108,6 +109,14 @@ describe('an output file', () => {
     expectProtected(join(home, name));
     expect(readFileSync(join(home, name), 'utf8')).toBe(content);
   });
+
+  it.each(['%s\n', '{"name": "shop", "words": "%s", "type": "ed25519"}'])(
+    'does not replace recovery words in %j',
+    form => {
+      writeFileSync(join(root, 'words'), form.replace('%s', generateMnemonic(randomBytes)));
+      expectProtected(join(root, 'words'));
+    },
+  );
 
   it('is not added to the files of a node, also through a link', () => {
     symlinkSync(join(home, 'node0', 'keys'), join(root, 'shortcut'));

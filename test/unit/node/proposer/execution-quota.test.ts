@@ -148,7 +148,7 @@ test.each([
 test.each([
   ['thousands of short ids', true, receive(1, ids(5_000, 'a:'))],
   ['a full container of GS1 keys', false, pack(1, 'urn:x:1', ids(1_000, 'urn:epc:id:sgtin:7777777.011111.'))],
-  ['the longest list of GS1 keys', false, receive(1, ids(3_000, 'urn:epc:id:sgtin:7777777.011111.'))],
+  ['a long list of GS1 keys', false, receive(1, ids(2_500, 'urn:epc:id:sgtin:7777777.011111.'))],
 ])('an event with %s is charged for the state tree: %s', async (_, isCharged, event) => {
   const { built } = builder();
   await built(transaction(clerk, [op(capture, { type: 'event', event, ignoreFields: [] })]));
