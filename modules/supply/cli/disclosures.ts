@@ -3,6 +3,7 @@
  * are the only way to show what an event conceals, so they must be on the disk before it is recorded. Each file is
  * named by the group of its events, and has a line of JSON for each event.
  */
+
 import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { listDirectory, readText } from '../../../cli/input/input-files.ts';
@@ -13,9 +14,10 @@ import { LIMITS_DEFAULT } from '../../../ledger/genesis/genesis.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { writeJson } from '../../../ledger/types/json.ts';
-import { concealEvents, type EventDisclosures, type GroupedDisclosures } from '../client/conceal.ts';
+import { concealEvents, type EventDisclosures, type GroupedDisclosures, wasConcealed } from '../client/conceal.ts';
 import { parseDocument } from '../client/epcis.ts';
 import type { DisclosedField } from '../client/reveal.ts';
+import type { SplitEvent } from '../rules/epcis/document.ts';
 import type { EpcisEvent } from '../rules/epcis/event.ts';
 import { hashUri } from '../rules/epcis/event-hash.ts';
 import { namedBy } from '../rules/record.ts';
@@ -46,13 +48,22 @@ const parseDisclosures = (text: string): readonly (EventDisclosures | null)[] =>
 const readKept = (path: string): readonly EventDisclosures[] =>
   existsSync(path) ? parseDisclosures(readText(path)).filter(line => line !== null) : [];
 
+const divide = (event: SplitEvent): readonly SplitEvent[] =>
+  chunkEvent(event, LIMITS_DEFAULT.eventBytesMax - DIGESTS_BYTES_MAX);
+
+/** Tells the originals of what was concealed with this home. Undefined if nothing was. */
+export const concealedIn = (home: string): ((event: SplitEvent) => boolean) | undefined =>
+  existsSync(disclosuresFolder(home))
+    ? event => wasConcealed(divide(event)[0]!, group => readKept(fileOf(home, group)))
+    : undefined;
+
 /** Conceals fields of an EPCIS document. Events that were concealed before stay as they are. */
 export function concealDocument(bytes: Bytes, fields: readonly string[], home: string) {
   const { events, notices, masterData } = unwrap(parseDocument(bytes));
   const concealed = unwrap(
     concealEvents(events, fields, {
       earlier: group => readKept(fileOf(home, group)),
-      divide: event => chunkEvent(event, LIMITS_DEFAULT.eventBytesMax - DIGESTS_BYTES_MAX),
+      divide,
     }),
   );
   const leftOut = 'master data cannot be concealed, and was left out: quorate supply describe records it openly';

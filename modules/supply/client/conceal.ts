@@ -125,6 +125,28 @@ export function concealEvents(
   }
 }
 
+/** Whether this is the original of an event whose disclosures are kept. */
+export function wasConcealed(split: SplitEvent, earlier: NonNullable<ConcealOptions['earlier']>): boolean {
+  const parsed = parseJson(split.json, split.json.length);
+  const event = parsed.ok && isJsonObject(parsed.value) ? parsed.value : new Map<string, Json>();
+  const terms = readContext(event.get('@context'));
+  const standard = readJsonEvent(
+    replaceNamed(
+      event,
+      written => ownFieldIri(written, terms) ?? undefined,
+      () => null,
+    ),
+    split.ignoreFields,
+  );
+  return (
+    standard.ok &&
+    earlier(bindingOf(standard.value)).some(kept => {
+      const again = concealEvents([split], disclosedNames(kept), { earlier });
+      return again.ok && again.value.disclosures[0]?.eventID === kept.eventID;
+    })
+  );
+}
+
 const documentOf = (eventList: readonly JsonObject[], ignoreFields: readonly string[]): JsonObject =>
   new Map<string, Json>([
     ...(ignoreFields.length === 0

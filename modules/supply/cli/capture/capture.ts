@@ -284,6 +284,8 @@ const HINTS: Readonly<Record<string, string>> = {
   DECLARED_ERROR:
     'this event was declared an error, and does not count: if it happened all the same, give it another eventTime, ' +
     'such as a more precise one, or a field of your own; another eventID alone is not enough',
+  WAS_CONCEALED:
+    'fields of this event were concealed, which this would publish: capture the file that supply conceal has written',
   SAME_CONTENT:
     'an event with the same content is recorded under that eventID, and the two count as one: ' +
     'if it happened twice, give this one a more precise eventTime, or a field of your own that tells them apart',
@@ -339,7 +341,7 @@ async function partsOf({ events, notices }: SplitDocument, document: number, fir
  * Reads the events, and refuses those that no node would accept. `declared` are the events that are declared an error,
  * even if the declaration itself cannot be read.
  */
-async function readEvents(parts: readonly Part[], { chainInfo, nodes }: CapturePorts) {
+async function readEvents(parts: readonly Part[], { chainInfo, nodes, wasConcealed }: CapturePorts) {
   const refused = new Map<Part['index'], EventResult>();
   const readable: Readable[] = [];
   const declared: (DeclaredError & Part)[] = [];
@@ -355,6 +357,8 @@ async function readEvents(parts: readonly Part[], { chainInfo, nodes }: CaptureP
     const unconverted = event.ok ? null : unconvertedIn(json);
     if (unconverted !== null)
       refused.set(part.index, failed({ position, event: null }, 'NOT_EPCIS', unconverted, null, 'correct the XML'));
+    else if (event.ok && error === null && wasConcealed?.(split))
+      refused.set(part.index, failed({ position, event: null }, 'WAS_CONCEALED', ''));
     else if (mistaken !== null)
       refused.set(
         part.index,

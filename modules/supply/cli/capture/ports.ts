@@ -1,6 +1,7 @@
 import type { ChainInfo } from '../../../../cli/ledger/chain-info.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import type { Wallet } from '../../../../client/wallet/wallet.ts';
+import type { SplitEvent } from '../../rules/epcis/document.ts';
 
 export interface CapturePorts {
   /** Batches are spread over these nodes: see `submitMany`. */
@@ -11,6 +12,8 @@ export interface CapturePorts {
   readonly onConflict?: 'refuse' | 'flag';
   /** The attributes of master data that are published besides those of the standard. */
   readonly attributes?: readonly string[] | undefined;
+  /** Selects the events that are refused because they have been concealed. */
+  readonly wasConcealed?: ((event: SplitEvent) => boolean) | undefined;
   readonly onProgress?: (done: number, total: number) => void;
   readonly onMasterData?: (done: number, total: number) => void;
   /**

@@ -22,6 +22,7 @@ import {
   type Outcome,
 } from '../capture/capture.ts';
 import { checkCanFlag, onConflictOption } from '../capture/options.ts';
+import { concealedIn } from '../disclosures.ts';
 import { documentsIn, hasLines } from '../documents/document-files.ts';
 import { contextOption, readLocalContexts } from '../documents/local-contexts.ts';
 import type { ReadOptions } from '../documents/read-document.ts';
@@ -75,6 +76,7 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
     timeoutMs: options.timeout,
     onConflict: options.onConflict,
     attributes: options.attributes,
+    wasConcealed: concealedIn(home),
   };
   const release = onTerminationSignal(() => output.fault(outcomeUnknown('interrupted while events were being sent')));
   // Other commands end with success once their reader has seen enough. This one still has work to do.

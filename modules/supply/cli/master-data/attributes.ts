@@ -2,14 +2,16 @@
  * Decides which attributes are published. Headers and spreadsheets come from other systems, with contacts and prices
  * beside the names, and every member can read master data for ever.
  */
+
 import { unescape as percentDecoded } from 'node:querystring';
 import { Option } from 'commander';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { isJsonArray, isJsonObject, type Json, parseJson, writeJson } from '../../../../ledger/types/json.ts';
 import { EPCIS_CONTEXT } from '../../rules/epcis/document.ts';
+import { canonicalUri, digitsOf } from '../../rules/epcis/epc-id.ts';
 import { readContext } from '../../rules/epcis/json-ld-context.ts';
-import type { Attribute } from '../../rules/master-data/describe.ts';
-import { attributeUri, CBV_ATTRIBUTES } from '../../rules/master-data/vocabularies.ts';
+import type { Attribute, VocabularyElement } from '../../rules/master-data/describe.ts';
+import { attributeUri, CBV_ATTRIBUTES, VOCABULARY_TYPES } from '../../rules/master-data/vocabularies.ts';
 
 const wordsIn = (text: string): readonly string[] => text.trim().split(/\s+/);
 
@@ -64,13 +66,15 @@ function nameOf(id: string): string {
 }
 
 export interface AttributeFilter {
+  /** False for an entry of a vocabulary that the standard lacks, such as one of employees, unless it has a GS1 key. */
+  isPublished(element: VocabularyElement): boolean;
   /** Returns what may be published of the attributes. */
   published(attributes: readonly Attribute[]): readonly Attribute[];
   /** The names of what it has left out so far, as `--attributes` takes them. */
   readonly leftOut: ReadonlySet<string>;
 }
 
-/** `named` are the attributes, and the fields within standard ones, that the user publishes besides the standard's. */
+/** `named` are the attributes, the vocabularies, and the fields within standard ones, that the user publishes besides the standard's. */
 export function createAttributeFilter(named: readonly string[] = []): AttributeFilter {
   const allowed = new Set([...named, ...named.map(attributeNamed)]);
   const leftOut = new Set<string>();
@@ -90,17 +94,26 @@ export function createAttributeFilter(named: readonly string[] = []): AttributeF
   }
 
   function publishedPart(attribute: Attribute): readonly Attribute[] {
-    const { id, json } = attribute;
+    const { id } = attribute;
     if (!STANDARD.has(id)) {
       if (allowed.has(id)) return [attribute];
       leftOut.add(nameOf(id));
       return [];
     }
-    const value = parseJson(utf8(json), Number.MAX_SAFE_INTEGER);
-    return [value.ok ? { id, json: writeJson(standardPart(value.value)) } : attribute];
+    const value = parseJson(utf8(attribute.json), Number.MAX_SAFE_INTEGER);
+    if (!value.ok) return [attribute];
+    const json = writeJson(standardPart(value.value));
+    return json === '{}' && attribute.json !== json ? [] : [{ id, json }];
   }
 
-  return { published: attributes => attributes.flatMap(publishedPart), leftOut };
+  function isPublished({ id, vocabularies }: VocabularyElement): boolean {
+    const isStandard = (type: string): boolean => type.startsWith(VOCABULARY_TYPES) || allowed.has(type);
+    if (vocabularies.length === 0 || vocabularies.some(isStandard) || digitsOf(canonicalUri(id)) !== null) return true;
+    for (const type of vocabularies) leftOut.add(type);
+    return false;
+  }
+
+  return { isPublished, published: attributes => attributes.flatMap(publishedPart), leftOut };
 }
 
 export const attributesOption = (): Option =>

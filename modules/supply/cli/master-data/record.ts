@@ -126,7 +126,7 @@ export async function planMasterData(
 function readElements(given: readonly VocabularyElement[], { attributes: named }: CapturePorts, replace: boolean) {
   const result: Pending['result'] = { recorded: 0, unchanged: 0, refused: [] };
   const filter = createAttributeFilter(named);
-  const readable = given.flatMap(element => {
+  const readable = given.filter(filter.isPublished).flatMap(element => {
     const attributes = filter.published(element.attributes);
     // Even the id can be private, such as that of an employee.
     if (element.attributes.length > 0 && attributes.length + element.children.length === 0 && !replace) return [];

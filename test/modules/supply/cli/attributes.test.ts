@@ -15,6 +15,19 @@ it('leaves out what the standard lacks, also in its namespaces and within its at
   expect([...filter.leftOut]).toEqual(['erp:manager', others[0]!.id, 'price', others[2]!.id]);
 });
 
+it('leaves out an attribute of which nothing is standard, and the entries of other vocabularies', () => {
+  const filter = createAttributeFilter();
+  expect(filter.published([attribute(`${MDA}city`, { 'erp:gate': 4 })])).toEqual([]);
+  const [OWN, STANDARD] = ['https://erp.example/Employee', 'urn:epcglobal:epcis:vtype:ReadPoint'];
+  const entries = [
+    ['erp:jane', OWN],
+    ['erp:dock', STANDARD],
+    ['urn:epc:id:sgln:4012345.00025.0', OWN],
+  ].map(([id, type]) => ({ id: id!, vocabularies: [type!], attributes: [name], children: [] }));
+  expect(entries.map(filter.isPublished)).toEqual([false, true, true]);
+  expect(entries.every(createAttributeFilter([...filter.leftOut]).isPublished)).toBe(true);
+});
+
 it('publishes all that it has left out, given these names', () => {
   const first = createAttributeFilter();
   first.published([name, ...others]);

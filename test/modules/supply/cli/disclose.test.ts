@@ -27,7 +27,9 @@ it('reads each file once, however many events are disclosed', async () => {
   const disclose = ['supply', 'disclose', '--fields', PRICE, '--out', join(home, 'out'), '--home', home, '--json'];
   const eventIDs = disclosures.map(each => each.eventID);
   const opened = await countFileCalls('openSync', disclosuresFolder(home), async () => {
-    expect((await runCli([...disclose, ...eventIDs])).json().events).toEqual(disclosures);
+    expect((await runCli([...disclose, ...eventIDs])).json().events).toEqual(
+      disclosures.map(({ group, ...kept }) => kept),
+    );
   });
   expect(opened, 'with .gitignore').toBe(events.length + 1);
   expect((await runCli([...disclose, ...eventIDs, 'other'])).stderr).toMatch(/nothing is kept .+ in event other; /);

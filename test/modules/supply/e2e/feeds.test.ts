@@ -70,10 +70,40 @@ it('flags a receipt for both parties, and confirms it once the shipment is recor
   expect(await query(`EQ_eventID=${encodeURIComponent(confirmed.eventID)}`)).toHaveLength(1);
 });
 
+it('refuses the original of a concealed event', async () => {
+  const harvest = (price: number) =>
+    saved(
+      commission(1, [], { quantityList: [amount('urn:epc:class:lgtin:9521010.000778.R', 12)], 'example:price': price }),
+    );
+  const out = join(network.scratch, 'concealed');
+  await runCli([
+    'supply',
+    'conceal',
+    harvest(1),
+    '--fields',
+    'example:price',
+    '--out',
+    out,
+    '--home',
+    network.directory,
+  ]);
+  const results = [await capture(out), await capture(harvest(1)), await capture(harvest(2))];
+  expect(results.flatMap(outcomes)).toEqual(['recorded', 'refused WAS_CONCEALED', 'recorded']);
+});
+
 it('withdraws a flagged event with retract', async () => {
   const { events } = await capture(saved(receive(3, ['urn:epc:id:sgtin:9521030.000777.2'])), FLAG);
   expect((await as('org0', 'supply', 'retract', events[0]!.transaction!)).code).toBe(0);
   expect((await ask('supply', 'conflicts')).stdout).toBe('no conflicts\n');
+});
+
+it('finds a lot that only a flagged event names', async () => {
+  await capture(
+    saved(ship(1, [], { quantityList: [amount('urn:epc:class:lgtin:9521010.000779.FL-9', 1)] })),
+    FLAG,
+    'org1',
+  );
+  expect((await ask('supply', 'lots', 'fl9')).stdout).toContain('/10/FL-9');
 });
 
 it('records names from a spreadsheet, shows them, and finds events by them', async () => {
@@ -182,7 +212,7 @@ it('refuses a wrong event of XML, a wrong unit and a wrong id of master data, ea
   const elements = ['apples', 'urn:example:a'].map(id => `<VocabularyElement id="${id}"/>`).join('');
   const captured = await capture(
     saved(`<e:EPCISDocument xmlns:e="urn:epcglobal:epcis:xsd:2"><EPCISHeader><EPCISMasterData><VocabularyList>
-      <Vocabulary type="urn:example:kinds"><VocabularyElementList>${elements}</VocabularyElementList></Vocabulary>
+      <Vocabulary type="urn:epcglobal:epcis:vtype:EPCClass"><VocabularyElementList>${elements}</VocabularyElementList></Vocabulary>
       </VocabularyList></EPCISMasterData></EPCISHeader>
       <EPCISBody><EventList>${['<colour/>', weighed, ''].map(event).join('')}</EventList></EPCISBody></e:EPCISDocument>`),
   );
