@@ -558,6 +558,8 @@ export interface ItemState {
   /** The event that last changed its state. */
   readonly lastEvent: Hash;
   readonly changedAt: string;
+  /** The last change of the item, or of a `container` around it, with which it has moved. */
+  readonly lastChange: { readonly event: Hash; readonly time: string; readonly container: string | null };
   /**
    * The last alert for each reason and member, newest first, without those of events that were declared
    * errors.
@@ -587,6 +589,10 @@ export interface LotState {
    * Containers are read last: everybody who has, used or sold some of it outside of containers is listed.
    */
   readonly stockIncomplete: boolean;
+  /** With `includeItems`: who has how many of its items. These are not in `stock`. */
+  readonly items?: readonly (Whereabouts & { readonly count: number })[];
+  /** Whether only the first 20,000 items were counted. `supply_recall` lists all. */
+  readonly itemsIncomplete?: boolean;
   /**
    * The last alert for each reason and member, newest first, without those of events that were declared
    * errors.
@@ -710,6 +716,7 @@ export interface Recall {
     | 'contains'
     | 'contained'
     | 'itemsOfIt'
+    | 'allItems'
     | 'perhaps';
   /** The members that still state that it is recalled, the owner of its GS1 prefix first. */
   readonly members: readonly string[];
@@ -717,6 +724,33 @@ export interface Recall {
   readonly event: SupplyEventRecord;
   /** Whether that event is flagged, or every way from the recalled thing to yours has a flagged event. */
   readonly unconfirmed: boolean;
+}
+
+/** A recall that has ended, and how it concerned the thing that was asked about. */
+export interface EndedRecall {
+  /** The thing that was recalled. */
+  readonly id: string;
+  readonly concern:
+    | 'itself'
+    | 'itsLot'
+    | 'itsClass'
+    | 'wasIn'
+    | 'madeFrom'
+    | 'contains'
+    | 'contained'
+    | 'itemsOfIt'
+    | 'allItems'
+    | 'perhaps';
+  /** The last event that recalled it. */
+  readonly event: SupplyEventRecord;
+  readonly end: {
+    /** `declaredError`: that event was declared an error. */
+    readonly how: 'ended' | 'declaredError';
+    readonly member: string;
+    /** The event time of the end, or when the declaration was recorded. */
+    readonly time: string;
+    readonly transaction: TransactionId;
+  };
 }
 
 /** An item, or an amount of a lot, in a list of stock. */
@@ -745,6 +779,7 @@ export interface StockLine {
     | 'contains'
     | 'contained'
     | 'itemsOfIt'
+    | 'allItems'
     | 'perhaps';
 }
 
@@ -769,12 +804,17 @@ export interface NamedThing {
 export interface FoundEvent extends SupplyEventRecord {
   readonly readPoint: string | null;
   readonly bizLocation: string | null;
+  /** The conditions that the event begins and ends. A recall can be among them. */
+  readonly persistentDisposition: { readonly set: readonly string[]; readonly unset: readonly string[] };
   /** Business transactions of any type: purchase orders, invoices, despatch advices. */
   readonly orders: readonly { readonly type: string | null; readonly id: string }[];
   /** From whom and where the things came, as far as the event says so. */
   readonly sources: readonly EventParty[];
   readonly destinations: readonly EventParty[];
-  /** Up to ten of the things that the event names, products before their ingredients. */
+  /**
+   * Up to ten of the things that the event names, or all with `allThings`, products before their
+   * ingredients.
+   */
   readonly things: readonly NamedThing[];
   /** How many things the event names. */
   readonly thingsCount: number;
@@ -1327,6 +1367,18 @@ export interface Methods {
     AccountState
   >;
   /**
+   * Lists the addresses that begin with a text, such as a shortened one, and belong to a member or hold a
+   * token. It reads up to 500 accounts and as many balances.
+   */
+  readonly account_find: Method<
+    {
+      start: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    readonly Address[]
+  >;
+  /**
    * Lists what an account sent and received, newest first: its own transactions, and from those of others
    * the events that name it, with what they were done for. The history starts at block `oldestHeight`.
    */
@@ -1563,6 +1615,7 @@ export interface Methods {
       epc: string;
       /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
       consistency?: 'local' | 'current' | 'linearizable';
+      includeItems?: boolean;
     },
     ItemState | LotState
   >;
@@ -1599,16 +1652,18 @@ export interface Methods {
    */
   readonly supply_recall: Method<
     {
-      epc: string;
+      epc?: string;
       /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
       consistency?: 'local' | 'current' | 'linearizable';
+      /** Instead of `epc`: all things that this event recalls are bad, except those whose recall has ended. */
+      event?: string;
     } & PageRequest,
     Page<RecallStep>
   >;
   /**
-   * Lists every recall that concerns an item or lot: of the thing itself, its lot or class, its containers,
-   * contents or ingredients, and for a lot also of its items. An empty list means that no recall is
-   * recorded.
+   * Lists every recall that concerns an item, lot or product: of the thing itself, its lot or class, its
+   * containers, contents or ingredients, and also of its items or lots. An empty list means that no recall
+   * is in force.
    */
   readonly supply_getRecalls: Method<
     {
@@ -1617,6 +1672,18 @@ export interface Methods {
       consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<Recall>
+  >;
+  /**
+   * Lists the recalls that `supply_getRecalls` would return if they had not ended or been declared errors,
+   * each with its end.
+   */
+  readonly supply_getEndedRecalls: Method<
+    {
+      epc: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<EndedRecall>
   >;
   /** Says for each of up to 500 items or lots how the most direct recall concerns it, in the order of `epcs`. */
   readonly supply_checkRecalls: Method<
@@ -1637,6 +1704,7 @@ export interface Methods {
       | 'contains'
       | 'contained'
       | 'itemsOfIt'
+      | 'allItems'
       | 'perhaps'
     )[]
   >;
@@ -1656,9 +1724,19 @@ export interface Methods {
     } & PageRequest,
     Page<StockLine>
   >;
+  /** Lists the lots of a product, and then its items. */
+  readonly supply_listOfProduct: Method<
+    {
+      epc: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<string>
+  >;
   /**
-   * Lists the lots of all products whose number contains a text, in any case, for labels that are damaged;
-   * or with `exact`, those with exactly this number. A page can be short or empty without being the last.
+   * Lists the lots of all products whose number contains a text, in any case and with any punctuation, for
+   * labels that are damaged; or with `exact`, those with exactly this number. A page can be short or empty
+   * without being the last.
    */
   readonly supply_findLots: Method<
     {
@@ -1691,7 +1769,8 @@ export interface Methods {
       bizStep?: string;
       /**
        * Where it happened, or where the things are after it: an id, or the thirteen digits of a GLN. A GLN
-       * includes everything in it, such as its dock doors.
+       * includes everything in it, such as its dock doors, and what master data puts within it. A party stands
+       * for all places under its GS1 prefix, and for what comes from it or goes to it.
        */
       place?: string;
       /** A business transaction of any type, such as an order or an invoice: its URI, or the last part of that. */
@@ -1717,6 +1796,12 @@ export interface Methods {
       bizLocation?: string;
       /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
       consistency?: 'local' | 'current' | 'linearizable';
+      /** For an item or lot in `epc`: all its history, as `supply_getEvents` has it with containers. */
+      includeContainers?: boolean;
+      /** The hash of an event, its URI, or the `eventID` that it was captured with. */
+      event?: string;
+      /** Lists all things of each event. Pages then have fewer events. */
+      allThings?: boolean;
     } & PageRequest,
     Page<FoundEvent> & { readonly oldestHeight: number }
   >;
@@ -1996,9 +2081,9 @@ export interface Methods {
   /** Lists the collections: all, or those that a member is in. */
   readonly collection_list: Method<
     {
-      member?: string;
       /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
       consistency?: 'local' | 'current' | 'linearizable';
+      member?: string;
     } & PageRequest,
     Page<Collection>
   >;

@@ -141,9 +141,11 @@ export const nothing = (next: string | object | null, text: string): Html =>
 export const faultMessage = (fault: Fault): Html =>
   html`<p class="fault">${capitalize(fault.message)}.</p>${faultHint(fault)}`;
 
-/** The hints of a busy node are meant for programs. */
-export const faultHint = ({ code, hint }: Fault): Html =>
-  html`<p>${code === 'BUSY' || code === 'RATE_LIMITED' ? 'Load the page again in a moment' : capitalize(hint)}.</p>`;
+/** Replaces the hints that are meant for programs. */
+export function faultHint({ code, hint }: Fault): Html {
+  if (code === 'BUSY' || code === 'RATE_LIMITED') return paragraph('Load the page again in a moment.');
+  return paragraph(hint.includes('docs/reference/') ? 'Correct that, or search above.' : `${capitalize(hint)}.`);
+}
 
 /** Shows a part of a page, or the reason why the node refused it. The other parts are shown in either case. */
 export const renderResult = <T>(answer: Result<T, Fault>, show: (value: T) => Part): Part =>
@@ -161,15 +163,19 @@ export function listSection<L extends { readonly next: string | null }>(
   return shown === null ? null : section(title, [shown, more(id, list.ok ? list.value.next : null, urlWith)], id);
 }
 
-/** Entries shown of a list that a sender can make as long as it likes. */
+/** Entries that are shown at first of a list that a sender can make as long as it likes. */
 export const ENTRIES_MAX = 50;
 
-/** A list of at most {@link ENTRIES_MAX} entries. Only those are rendered. Null if there are none. */
-export function truncatedList<T>(items: readonly T[], show: (item: T) => Part): Part {
+/** Shows the first {@link ENTRIES_MAX} entries, and the others on request. */
+export const folded = <T>(items: readonly T[], show: (some: readonly T[]) => Part): Part => [
+  show(items.slice(0, ENTRIES_MAX)),
+  items.length <= ENTRIES_MAX
+    ? null
+    : html`<details><summary>and ${items.length - ENTRIES_MAX} more</summary>${show(items.slice(ENTRIES_MAX))}</details>`,
+];
+
+/** A {@link folded} list. Null if it has no entries. */
+export function foldedList<T>(items: readonly T[], show: (item: T) => Part): Part {
   if (items.length === 0) return null;
-  const left = items.length - ENTRIES_MAX;
-  return [
-    html`<ul>${items.slice(0, ENTRIES_MAX).map(item => html`<li>${show(item)}</li>`)}</ul>`,
-    left > 0 ? `and ${left} more` : null,
-  ];
+  return folded(items, some => html`<ul>${some.map(item => html`<li>${show(item)}</li>`)}</ul>`);
 }

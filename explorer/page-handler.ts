@@ -13,18 +13,20 @@ export type RpcCall = <M extends MethodName>(
 /** The parameters in the address of a page, each once. */
 export type Query = Readonly<Record<string, string | undefined>>;
 
-/** A part of a file in an archive. Successive parts with the same name are one file. */
-export interface FilePart {
-  readonly name: string;
-  readonly text: string;
+export type Cell = string | number | null;
+
+export interface Sheet {
+  readonly title: string;
+  readonly columns: readonly string[];
+  /** They are made while the file is written, because together they could fill the node's memory. Throws FaultError. */
+  readonly rows: AsyncIterable<readonly Cell[]>;
 }
 
 export type PageResponse =
   /** `body` goes between the header and footer that all pages share. A live page refreshes itself. */
   | { readonly type: 'page'; readonly title: string; readonly body: Html; readonly isLive: boolean }
   | { readonly type: 'file'; readonly name: string; readonly bytes: Uint8Array }
-  /** A ZIP archive. Its parts are rendered while it is written, because together they could fill the node's memory. */
-  | { readonly type: 'archive'; readonly name: string; readonly parts: AsyncIterable<Result<FilePart, Fault>> }
+  | { readonly type: 'spreadsheet'; readonly name: string; readonly sheet: Sheet }
   | { readonly type: 'redirect'; readonly to: string };
 
 export type HtmlPage = Extract<PageResponse, { type: 'page' }>;

@@ -5,7 +5,8 @@ import { MODULE_PAGES } from '../modules/pages.ts';
 import { faultHint } from './components.ts';
 import { html } from './html.ts';
 import { type PageLayout, renderDocument } from './layout.ts';
-import type { ComposedHandler, Modules, NavigationLink } from './module-pages.ts';
+import type { ComposedHandler, Modules } from './module-pages.ts';
+import { navigationOf } from './navigation.ts';
 import { type HtmlPage, type PageHandler, page } from './page-handler.ts';
 import { account } from './pages/account.ts';
 import { block } from './pages/block.ts';
@@ -14,9 +15,19 @@ import { front, type Readiness } from './pages/front.ts';
 import { proof, transaction } from './pages/transaction.ts';
 import { verify } from './pages/verify.ts';
 import { search, searchExamples } from './search.ts';
-import { byRank } from './searcher.ts';
 import { capitalize } from './text.ts';
 import { warnIfIncomplete } from './unanswered-calls.ts';
+
+/** If the address of a page has a text instead of an id, such as `/account/alice`, searches for that. */
+const orSearch =
+  (path: string, handle: ComposedHandler): ComposedHandler =>
+  async (call, query, modules) => {
+    const answer = await handle(call, query, modules);
+    const q = query[/:(\w+)$/.exec(path)?.[1] ?? 'id'];
+    const isNoId = !answer.ok && (answer.error.code === 'INVALID_PARAMS' || answer.error.code === 'BAD_ID');
+    // With further parameters, one of those may be wrong.
+    return isNoId && q && Object.keys(query).length === 1 ? search(call, { q }, modules) : answer;
+  };
 
 const completed =
   (handle: ComposedHandler, modules: Modules): PageHandler =>
@@ -46,18 +57,13 @@ export function routes(
   return Object.fromEntries(
     [own, ...modules.map(module => module.routes ?? {})]
       .flatMap(handlers => Object.entries(handlers))
-      .map(([path, handle]) => [path, warnIfIncomplete(completed(handle, modules))]),
+      .map(([path, handle]) => [path, warnIfIncomplete(completed(orSearch(path, handle), modules))]),
   );
 }
 
-const OWN_LINKS: readonly NavigationLink[] = [
-  { rank: 30, name: 'Blocks', to: '/blocks' },
-  { rank: 90, name: 'Proofs', to: '/verify' },
-];
-
 export const renderPage = (content: HtmlPage, layout: PageLayout, modules: Modules = MODULE_PAGES): string =>
   renderDocument(content, layout, {
-    links: [...OWN_LINKS, ...modules.flatMap(({ navigation = [] }) => navigation)].sort(byRank),
+    links: navigationOf(modules),
     searchExamples: searchExamples(modules),
   });
 

@@ -3,11 +3,12 @@
  */
 
 import { isAddress } from '../ledger/types/address.ts';
-import { err } from '../ledger/types/errors.ts';
-import { rows } from './components.ts';
+import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
+import { paragraph, rows } from './components.ts';
 import { html } from './html.ts';
 import { accountUrl, blockUrl, memberUrl, transactionUrl } from './links.ts';
 import { type ComposedHandler, firstAnswer, type Modules } from './module-pages.ts';
+import { navigationOf } from './navigation.ts';
 import { itemsOf, page, parseNumber, type RpcCall } from './page-handler.ts';
 import {
   byRank,
@@ -36,15 +37,20 @@ const BLOCK_SEARCH: ModuleSearch = {
   finds: { rank: 70, text: 'a block' },
 };
 
+/** The pages in the menu, also by the singular of their names. */
+function menuSearch(modules: Modules): ModuleSearch {
+  const exact: Search = async (_call, text) =>
+    navigationOf(modules)
+      .filter(({ name }) => [text.toLowerCase(), `${text.toLowerCase()}s`].includes(name.toLowerCase()))
+      .map(({ name, to }) => ({ to, name, about: null }));
+  return { searchers: [{ rank: 90, words: /^all$/, exact }] };
+}
+
 const searchesOf = (modules: Modules): readonly ModuleSearch[] => [
   BLOCK_SEARCH,
+  menuSearch(modules),
   ...modules.flatMap(({ search }) => search ?? []),
 ];
-
-const searchersOf = (modules: Modules): readonly Searcher[] =>
-  searchesOf(modules)
-    .flatMap(({ searchers = [] }) => searchers)
-    .sort(byRank);
 
 const findsOf = (modules: Modules) =>
   searchesOf(modules)
@@ -57,10 +63,46 @@ export function searchExamples(modules: Modules): string {
   return `${capitalize(examples.join(', '))}…`;
 }
 
-export const search: ComposedHandler = async (given, { q = '' }, modules): Promise<Found> => {
-  const searches = searchesOf(modules);
-  const text = searches.reduce((text, { normalize }) => normalize?.(text) ?? text, q.trim()).replaceAll(/\s+/g, ' ');
+/** `of` is a text that goes before `q`, such as the product of a serial number. */
+export const search: ComposedHandler = async (call, { q = '', of = '' }, modules): Promise<Found> => {
+  const { run, text, found, givenUp, fault } = await runSearch(call, `${of} ${q}`, modules, searchesOf(modules));
   if (text === '') return redirect('/');
+  if (found?.type === 'matches') return showMatches(found, fault === null);
+  // A redirect or an empty result must be reliable: people act on it.
+  if (fault !== null) return err(fault);
+  return found === null ? noResult(run, text, givenUp) : redirect(found.address);
+};
+
+/** What a text matches among some kinds of things, for fields other than that of the search. */
+export async function findMatches(
+  call: RpcCall,
+  typed: string,
+  search: ModuleSearch,
+): Promise<Result<readonly SearchMatch[], Fault>> {
+  const { text, found, fault } = await runSearch(call, typed, [{ search }], [search]);
+  if (fault !== null) return err(fault);
+  return ok(found?.type === 'address' ? [{ to: found.address, name: text, about: null }] : (found?.found ?? []));
+}
+
+interface Outcome {
+  readonly run: Run;
+  /** What was typed, as it was searched for. */
+  readonly text: string;
+  readonly found: Finding | null;
+  readonly givenUp: readonly string[];
+  /** Of the first call that the node has not answered. */
+  readonly fault: Fault | null;
+}
+
+async function runSearch(
+  given: RpcCall,
+  typed: string,
+  modules: Modules,
+  searches: readonly ModuleSearch[],
+): Promise<Outcome> {
+  const text = searches
+    .reduce((text, { normalize }) => normalize?.(text) ?? text, typed.trim())
+    .replaceAll(/\s+/g, ' ');
   const { call, unanswered } = watchCalls(given);
   const answers = new Map<string, Promise<unknown>>();
   /** Caches answers, because several searches need the same data, such as all accounts. */
@@ -71,20 +113,19 @@ export const search: ComposedHandler = async (given, { q = '' }, modules): Promi
     return answer as ReturnType<typeof call<typeof method>>;
   };
   const givenUp = new Set<string>();
-  const run: Run = { call: cachedCall, modules, onGivenUp: things => givenUp.add(things) };
+  const kinds = searches.flatMap(({ searchers = [] }) => searchers).sort(byRank);
+  const run: Run = { call: cachedCall, modules, kinds, onGivenUp: things => givenUp.add(things) };
   const isIndivisible = searches.some(({ isIndivisible }) => isIndivisible?.(text));
-  const found = (await find(run, text, searchersOf(modules))) ?? (isIndivisible ? null : await findLastWord(run, text));
-  const fault = unanswered();
-  if (found?.type === 'matches') return showMatches(found, fault === null);
-  // A redirect or an empty result must be reliable: people act on it.
-  if (fault !== null) return err(fault);
-  return found === null ? noResult(run, text, [...givenUp]) : redirect(found.address);
-};
+  const found =
+    text === '' ? null : ((await find(run, text, kinds)) ?? (isIndivisible ? null : await findLastWord(run, text)));
+  return { run, text, found, givenUp: [...givenUp], fault: unanswered() };
+}
 
 /** What the steps of one search share. */
 interface Run {
   readonly call: RpcCall;
   readonly modules: Modules;
+  readonly kinds: readonly Searcher[];
   readonly onGivenUp: OnGivenUp;
 }
 
@@ -96,6 +137,8 @@ interface Matches {
   /** What was searched for. */
   readonly text: string;
   readonly found: readonly SearchMatch[];
+  /** The whole text, if only its last word matches. */
+  readonly missed?: string;
 }
 
 /** Searches for a text; null if nothing matches. */
@@ -116,14 +159,21 @@ async function find(run: Run, text: string, kinds: readonly Searcher[]): Promise
 async function findLastWord(run: Run, text: string): Promise<Finding | null> {
   const [, before, last] = /^(.*?)[ :#]+([^ :#]+)$/.exec(text) ?? [];
   if (before === undefined || last === undefined) return null;
-  const all = searchersOf(run.modules);
-  const kinds = all.filter(({ words }) => words.test(before.toLowerCase()));
-  // If the words before it are unknown, such as `carton`, it can be anything except a block.
-  return find(run, last, kinds.length > 0 ? kinds : all.filter(({ words }) => !words.test('block')));
+  const kinds = run.kinds.filter(({ words }) => words.test(before.toLowerCase()));
+  if (kinds.length > 0) return find(run, last, kinds);
+  // If the words before it are unknown, it can be anything except a block. But `pallet 1` does not mean item 1.
+  const found = await find(
+    run,
+    last,
+    run.kinds.filter(({ words }) => !words.test('block')),
+  );
+  return found?.type === 'matches'
+    ? { ...found, missed: text, found: found.found.map(match => ({ ...match, isPartial: true })) }
+    : found;
 }
 
 /** Unless all calls were answered, a single match may be another thing with the same number. */
-function showMatches({ text, found }: Matches, isAllAnswered: boolean): Found {
+function showMatches({ text, found, missed }: Matches, isAllAnswered: boolean): Found {
   const matches = [...new Map(found.map(match => [match.to, match])).values()];
   const [only, ...others] = matches;
   if (isAllAnswered && others.length === 0 && !only!.isPartial) return redirect(only!.to);
@@ -133,7 +183,10 @@ function showMatches({ text, found }: Matches, isAllAnswered: boolean): Found {
       about: [about],
     })),
   );
-  return page(text, html`<h1>Results for “${text}”</h1>\n${list}`);
+  return page(
+    text,
+    html`<h1>Results for “${text}”</h1>\n${missed ? paragraph(`Nothing matches “${missed}”.`) : null}${list}`,
+  );
 }
 
 /**
@@ -164,12 +217,11 @@ async function addressOfHash({ call, modules }: Run, id: string): Promise<string
 /** Finds an account by its address, also in the shortened form that lists use. */
 async function addressOfAccount(call: RpcCall, text: string): Promise<string | null> {
   if (isAddress(text)) return accountUrl(text);
-  const [start, end, ...more] = text.split(/…|\.{3}/);
+  const [start, end, ...more] = text.split(/ ?(?:…|\.{2,3}) ?/);
   if (end === undefined || more.length > 0) return null;
-  const matching = (await fetchAccounts(call)).filter(
-    ({ address }) => address.startsWith(start!) && address.endsWith(end),
-  );
-  return matching.length === 1 ? accountUrl(matching[0]!.address) : null;
+  const found = /^qr1[0-9a-z]{4,61}$/.test(start!) ? await call('account_find', { start: start! }) : null;
+  const [address, ...others] = found?.ok ? found.value.filter(address => address.endsWith(end)) : [];
+  return address !== undefined && others.length === 0 ? accountUrl(address) : null;
 }
 
 /**

@@ -146,7 +146,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^sorted-btree$/, file: /^gateways\/namespace\/replica\.ts$/ },
   { library: /^pg$/, file: /^(gateways\/sql\/postgres(-pool)?\.ts$|modules\/commit\/example\/)/ },
   { library: /^uplot/, file: /^explorer\/browser\/chart\.ts$/ },
-  { library: /^fflate$/, file: /^node\/rpc\/http\/zip\.ts$/ },
+  { library: /^hucre\//, file: /^node\/rpc\/http\/workbook\.ts$/ },
   { library: /^csv-parse(\/.+)?$/, file: /^cli\/input\/csv\.ts$/ },
   { library: /^smol-toml$/, file: /^(node\/home\/(change-)?config|cli\/)/ },
 ];

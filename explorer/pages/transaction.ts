@@ -85,7 +85,12 @@ function details({ transaction, receipt, height, time, status }: KnownTransactio
       ['Recorded', time && timeElement(time)],
       ['Block', height !== null && status === 'final' ? blockLink(height) : height],
       ['Depends on', transaction.after && transactionLink(transaction.after)],
-      ['Signed with', transaction.signatures.map(({ key }) => html`<div><code>${key}</code></div>`)],
+      [
+        'Signed with',
+        transaction.signatures.length === 0
+          ? null
+          : transaction.signatures.map(({ key }) => html`<div><code>${key}</code></div>`),
+      ],
       ['Transaction id', html`<code>${transaction.id}</code>`],
     ]),
     only?.sent ?? null,

@@ -11,7 +11,7 @@ import { resumeCall } from '../rpc/work.ts';
 import type { Lag } from './lag.ts';
 import { RETRY_MS, type ReadIndex } from './read-index.ts';
 
-/** A method declares it itself, as its last parameter, only if its handler needs the value. */
+/** A method declares it itself if its handler needs the value, or if other parameters follow it. */
 export const consistencyParam = v.optional(
   note(
     '`local` allows old state, `current` is the default, and `linearizable` asks a quorum.',
@@ -32,7 +32,7 @@ const noQuorum = (): Fault =>
 /** Separates the value of `consistency`, which has this position, from the other parameters. */
 function split(given: Params, position: number): readonly [unknown, Params] {
   if (Array.isArray(given))
-    return given.length === position + 1 ? [given[position], given.slice(0, -1)] : [null, given];
+    return [given[position] ?? null, given.length === position + 1 ? given.slice(0, -1) : given];
   if (!Object.hasOwn(given, 'consistency')) return [null, given];
   const { consistency, ...others } = given as Record<string, unknown>;
   return [consistency, others];
@@ -82,13 +82,14 @@ export function withConsistency(method: Method, ports: ConsistencyPorts): Method
   if (!readsLedger(method.name)) return { ...method, local: method, call: callCurrent };
   const isDeclared = 'consistency' in method.params.entries;
   const positions = isDeclared ? method.positions : [...method.positions, ['consistency']];
+  const position = positions.findIndex(([name]) => name === 'consistency');
   return {
     ...method,
     params: v.strictObject({ ...method.params.entries, consistency: consistencyParam }),
     positions,
     local: method,
     call(given, context) {
-      const [consistency, others] = split(given, positions.length - 1);
+      const [consistency, others] = split(given, position);
       const params = isDeclared ? given : others;
       if (consistency === null || consistency === 'current') return callCurrent(params, context);
       const call = () => method.call(params, context);

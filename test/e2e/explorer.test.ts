@@ -85,8 +85,8 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
       await visit('/');
       await tabTo('input');
       await page.keyboard.type('apples');
-      await Promise.all([page.waitForURL('**/search?q=apples'), page.keyboard.press('Enter')]);
-      await tabTo('main a');
+      await Promise.all([page.waitForURL('**/item?*'), page.keyboard.press('Enter')]);
+      await tabTo('main a[href^="/recall?"]');
       await Promise.all([page.waitForURL('**/recall?*'), page.keyboard.press('Enter')]);
       const boxes = await texts('.tree .affected');
       expect(boxes[0]).toMatch(/^recalled .*apples.* Lot A-0901 .* Used up by Riva Press \(1200 kg\)$/i);
@@ -105,11 +105,14 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     await visit(withId('/item', LOT));
     await visit(`/search?q=${encodeURIComponent((await page.textContent('h1'))!)}`);
     expect(page.url()).toBe(url + withId('/item', LOT));
-    await page.getByText('Master data of the product').click();
-    await page.waitForURL('**/about?*');
+    await page.getByText('Its product').click();
+    await page.getByLabel('Enter the lot or serial number on yours').fill('a0903');
     expect(await texts('main')).toEqual([
-      expect.stringMatching(/Latest recalls Apples, Lot A-0901 .* Stated by Alta Orchard/),
+      expect.stringMatching(/Some of its lots .* Apples, Lot A-0901 .* Stated by Alta Orchard/),
     ]);
+    await page.getByRole('button', { name: 'Check' }).click();
+    await page.waitForURL('**/item?*A-0903');
+    expect(await texts('main')).toEqual([expect.stringContaining('No recall is recorded')]);
   });
 
   it('marks all that was made from a recalled lot on its page, too', async () => {

@@ -35,6 +35,11 @@ export const COLLECTION_MUTANTS: readonly Mutant[] = [
     'return true;',
   ),
   mutant('stores a version without checking its signature', 'exchange', ' || !isSigned(replica.chainId, version)', ''),
-  mutant('answers a node outside the collection', 'replica', '({ member }) => members.includes(member)', '({ member }) => member'),
+  mutant(
+    'answers a node outside the collection',
+    'replica',
+    '({ member }) => members.includes(member)',
+    '({ member }) => member',
+  ),
   mutant('takes a version back that a purge has erased', 'store', 'time <= (floor?.time ?? -1)', 'false'),
 ];

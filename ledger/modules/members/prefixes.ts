@@ -47,7 +47,7 @@ export const delegations = entry(
 );
 
 /** Returns the registered prefix with which `digits` start, and its owner. */
-function prefixOf(state: StateReader, digits: string): { digits: string; owner: MemberId } | null {
+export function prefixOf(state: StateReader, digits: string): { digits: string; owner: MemberId } | null {
   for (let length = PREFIX_DIGITS_MIN; length <= Math.min(digits.length, PREFIX_DIGITS_MAX); length++) {
     const beginning = digits.slice(0, length);
     const branch = prefixTrie.get(state, beginning);

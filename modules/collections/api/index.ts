@@ -5,6 +5,7 @@ import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import { formatTimestamp } from '../../../node/json.ts';
+import { consistencyParam } from '../../../node/read-index/consistency.ts';
 import { findMember, memberIdText, memberText } from '../../../node/rpc/accounts.ts';
 import { type Method, method } from '../../../node/rpc/method.ts';
 import type { ModuleApi } from '../../../node/rpc/module-api.ts';
@@ -93,7 +94,7 @@ function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
     method({
       name: 'collection_list',
       summary: 'Lists the collections: all, or those that a member is in.',
-      params: { ...pageParams, member: v.optional(memberIdText) },
+      params: { ...pageParams, consistency: consistencyParam, member: v.optional(memberIdText) },
       result: pageObject(collectionObject),
       errors: ['NOT_FOUND'],
       handler({ member, ...page }, context) {

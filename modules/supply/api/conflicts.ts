@@ -9,8 +9,8 @@ import { named, note, textLike, timeText, transactionIdText, type ValueOf } from
 import { conflicts, conflictsPrefix } from '../rules/conflicts/conflict.ts';
 import { eventOf } from '../rules/queries/events.ts';
 import type { Reader } from '../rules/queries/reader.ts';
-import { presentEvent } from './methods.ts';
 import { eventRecordObject } from './schemas.ts';
+import { presentEvent } from './things.ts';
 
 const conflictObject = named(
   'SupplyConflict',

@@ -1,8 +1,8 @@
 import * as v from 'valibot';
-import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { err, ok } from '../../../ledger/types/errors.ts';
 import { createPageLimiter } from '../../../node/json.ts';
-import { findMember, memberIdText } from '../../../node/rpc/accounts.ts';
-import { parsePeriod } from '../../../node/rpc/history.ts';
+import { consistencyParam } from '../../../node/read-index/consistency.ts';
+import { memberIdText } from '../../../node/rpc/accounts.ts';
 import { type Method, method } from '../../../node/rpc/method.ts';
 import { encodeCursor, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
 import type { ChainReader } from '../../../node/rpc/ports.ts';
@@ -19,36 +19,18 @@ import {
   textLike,
   type ValueOf,
 } from '../../../node/rpc/schemas.ts';
+import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
 import { eventIndex } from '../indexes/event-index.ts';
 import { formatDecimal } from '../rules/epcis/decimal.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Party, Quantity, RecordedContent } from '../rules/epcis/event.ts';
 import { EVENT_TYPES } from '../rules/epcis/fields.ts';
 import { eventOf } from '../rules/queries/events.ts';
-import { idsOf, type Reader } from '../rules/queries/reader.ts';
-import { eventRecords } from '../rules/record.ts';
-import {
-  parseBizStep,
-  parseDisposition,
-  parseEpcId,
-  parseEventType,
-  parseLot,
-  parseOrder,
-  parsePlace,
-  resolveTerms,
-  termFilter,
-} from './event-filters.ts';
-import {
-  ALWAYS,
-  type Condition,
-  type EventQuery,
-  type FoundEvent,
-  SEARCH_COST,
-  searchCursor,
-  searchEvents,
-} from './event-search.ts';
-import { presentEvent, unrecorded } from './methods.ts';
+import type { Reader } from '../rules/queries/reader.ts';
+import { toEventQuery } from './event-query.ts';
+import { type FoundEvent, SEARCH_COST, searchCursor, searchEvents } from './event-search.ts';
 import { epcText, eventRecordObject, idOrNull, idText, textOrNull } from './schemas.ts';
+import { presentEvent } from './things.ts';
 
 /** Whether a thing is the parent of an event, goes into a transformation, comes out of it, or none of these. */
 const THING_ROLES = ['parent', 'object', 'input', 'output'] as const;
@@ -83,6 +65,10 @@ const foundObject = named(
   extended(eventRecordObject, {
     readPoint: idOrNull,
     bizLocation: idOrNull,
+    persistentDisposition: note(
+      'The conditions that the event begins and ends. A recall can be among them.',
+      v.object({ set: v.array(v.string()), unset: v.array(v.string()) }),
+    ),
     orders: note(
       'Business transactions of any type: purchase orders, invoices, despatch advices.',
       v.array(v.object({ type: textOrNull, id: textLike('https://orders.example/po/P-700') })),
@@ -90,7 +76,7 @@ const foundObject = named(
     sources: note('From whom and where the things came, as far as the event says so.', v.array(partyObject)),
     destinations: v.array(partyObject),
     things: note(
-      'Up to ten of the things that the event names, products before their ingredients.',
+      'Up to ten of the things that the event names, or all with `allThings`, products before their ingredients.',
       v.array(thingObject),
     ),
     thingsCount: note('How many things the event names.', countNumber),
@@ -102,53 +88,11 @@ const THINGS_SHOWN = 10;
 
 const wordText = text('a word or an id of 1 to 512 characters', /^.{1,512}$/su);
 
-const FILTERS = {
-  bizStep: termFilter(parseBizStep, 'bizStep'),
-  place: termFilter(parsePlace, 'place'),
-  readPoint: termFilter(parsePlace, 'readPoint'),
-  bizLocation: termFilter(parsePlace, 'bizLocation'),
-  order: termFilter(parseOrder, 'order'),
-  epc: termFilter(parseEpcId, 'thing'),
-  lot: termFilter(parseLot, 'lot'),
-  type: termFilter(parseEventType, 'eventType'),
-  disposition: termFilter(parseDisposition, 'disposition', 'persistentDisposition_set'),
-};
-
-type Filters = { readonly [K in keyof typeof FILTERS | 'member' | 'since' | 'until']?: string | undefined } & {
-  readonly void?: boolean | undefined;
-};
-
-function toEventQuery(
-  reader: Reader,
-  { member, void: isVoid, since, until, ...filters }: Filters,
-): Result<EventQuery, Fault> {
-  const terms: EventQuery['terms'][number][] = [];
-  for (const [name, value] of Object.entries(filters)) {
-    if (value === undefined) continue;
-    const alternatives = resolveTerms(FILTERS[name as keyof typeof FILTERS], [value], name);
-    if (!alternatives.ok) return alternatives;
-    terms.push(alternatives.value);
-  }
-  const thing = filters.epc === undefined ? null : parseEpcId(filters.epc, 'epc');
-  if (thing?.ok && idsOf(reader, 'history', thing.value).next().done) return err(unrecorded({ uri: thing.value }));
-  const recorder = member === undefined ? null : findMember(reader, member);
-  if (recorder?.ok === false) return recorder;
-  const isRecordedSo: Condition = function* ({ hash }) {
-    yield;
-    const record = eventRecords.get(reader, hash)!;
-    return (
-      (member === undefined || member === record.member) && (isVoid === undefined || isVoid === (record.void !== null))
-    );
-  };
-  const conditions = member === undefined && isVoid === undefined ? [] : [isRecordedSo];
-  const happened = parsePeriod(since, until, ['since', 'until']);
-  return happened.ok
-    ? ok({ terms, conditions, happened: happened.value, recorded: ALWAYS, heights: null, declarations: false })
-    : happened;
-}
-
 /** The number of things that an event names, and some of them: products before their ingredients. */
-function thingsOf(content: RecordedContent) {
+function thingsOf(
+  content: RecordedContent,
+  shown: number,
+): Pick<ValueOf<typeof foundObject>, 'things' | 'thingsCount'> {
   const inputs = withRole('input', content.inputs, content.inputQuantities);
   const others = [
     ...withRole('parent', content.parent === null ? [] : [content.parent]),
@@ -156,9 +100,9 @@ function thingsOf(content: RecordedContent) {
     ...withRole('output', content.outputs, content.outputQuantities),
   ];
   // A thousand bottles must not hide the lot that they were filled from.
-  const shownInputs = inputs.slice(0, Math.max(THINGS_SHOWN / 2, THINGS_SHOWN - others.length));
+  const shownInputs = inputs.slice(0, Math.max(shown / 2, shown - others.length));
   return {
-    things: [...others.slice(0, THINGS_SHOWN - shownInputs.length), ...shownInputs],
+    things: [...others.slice(0, shown - shownInputs.length), ...shownInputs],
     thingsCount: others.length + inputs.length,
   };
 }
@@ -176,7 +120,7 @@ const withRole = (role: Role, items: readonly Id[], amounts: readonly Quantity[]
 ];
 
 export function findEvents(chain: ChainReader, reader: Reader): Method {
-  const present = ({ hash, content }: FoundEvent): ValueOf<typeof foundObject> => {
+  const present = ({ hash, content }: FoundEvent, thingsMax: number): ValueOf<typeof foundObject> => {
     const { container: _, ...event } = presentEvent(eventOf(reader, hash)!);
     return {
       ...event,
@@ -185,7 +129,8 @@ export function findEvents(chain: ChainReader, reader: Reader): Method {
       orders: content.transactions,
       sources: content.sources.map(presentParty),
       destinations: content.destinations.map(presentParty),
-      ...thingsOf(content),
+      persistentDisposition: content.persistentDisposition,
+      ...thingsOf(content, thingsMax),
     };
   };
   return method({
@@ -200,7 +145,8 @@ export function findEvents(chain: ChainReader, reader: Reader): Method {
       place: v.optional(
         note(
           'Where it happened, or where the things are after it: an id, or the thirteen digits of a GLN. A GLN ' +
-            'includes everything in it, such as its dock doors.',
+            'includes everything in it, such as its dock doors, and what master data puts within it. A party ' +
+            'stands for all places under its GS1 prefix, and for what comes from it or goes to it.',
           wordText,
         ),
       ),
@@ -229,15 +175,28 @@ export function findEvents(chain: ChainReader, reader: Reader): Method {
       bizLocation: v.optional(note('Exactly this place in that field.', wordText)),
       ...pageParams,
       cursor: searchCursor,
+      consistency: consistencyParam,
+      includeContainers: v.optional(
+        note(
+          'For an item or lot in `epc`: all its history, as `supply_getEvents` has it with containers.',
+          v.boolean(),
+        ),
+      ),
+      event: v.optional(note('The hash of an event, its URI, or the `eventID` that it was captured with.', wordText)),
+      allThings: v.optional(note('Lists all things of each event. Pages then have fewer events.', v.boolean())),
     },
     result: extended(pageObject(foundObject), { oldestHeight: showing(0, heightNumber) }),
-    errors: ['NOT_FOUND', 'BAD_ID', 'BAD_CHECK_DIGIT', 'RATE_LIMITED'],
-    async handler({ limit, cursor = null, ...filters }, context) {
-      const eventQuery = toEventQuery(reader, filters);
-      if (!eventQuery.ok) return eventQuery;
+    errors: ['NOT_FOUND', 'BAD_ID', 'BAD_CHECK_DIGIT', 'RATE_LIMITED', 'RESPONSE_TOO_LARGE'],
+    async handler({ limit, cursor = null, allThings, consistency: _, ...filters }, context) {
       const limited = context.charge(SEARCH_COST - 1);
       if (limited) return err(limited);
-      const page = await searchEvents(chain, eventQuery.value, limit, cursor, present, context, createPageLimiter());
+      const prepared = await runInTurn('search', context, () =>
+        runSteps('search', context, toEventQuery(reader, filters)),
+      );
+      const eventQuery = prepared.ok ? prepared.value : prepared;
+      if (!eventQuery.ok) return eventQuery;
+      const show = (event: FoundEvent) => present(event, allThings ? Number.MAX_SAFE_INTEGER : THINGS_SHOWN);
+      const page = await searchEvents(chain, eventQuery.value, limit, cursor, show, context, createPageLimiter());
       if (!page.ok) return page;
       const { items, next } = page.value;
       return ok({ items, next: next && encodeCursor(next.join('.')), oldestHeight: chain.index(eventIndex).from });

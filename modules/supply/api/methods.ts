@@ -1,50 +1,30 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { fault, refusalFault } from '../../../node/errors.ts';
+import { fault } from '../../../node/errors.ts';
 import { createPageLimiter, formatTimestamp } from '../../../node/json.ts';
+import { consistencyParam } from '../../../node/read-index/consistency.ts';
 import { findMember, memberIdText } from '../../../node/rpc/accounts.ts';
 import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
-import {
-  encodeCursor,
-  PAGE_ITEMS_MAX,
-  type PageRequest,
-  pageObject,
-  pageParams,
-} from '../../../node/rpc/pagination.ts';
+import { encodeCursor, type PageRequest, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
 import { oneOf, text, type ValueOf } from '../../../node/rpc/schemas.ts';
-import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
-import { parseScannedId } from '../rules/epcis/barcode.ts';
-import type { Id } from '../rules/epcis/epc-id.ts';
+import { classUriOf, type Id } from '../rules/epcis/epc-id.ts';
 import { issuerOf } from '../rules/items/registration.ts';
 import { type ConnectedStep, trace } from '../rules/queries/connected-trace.ts';
-import { type EventAnswer, eventsOf } from '../rules/queries/events.ts';
+import { eventsOf } from '../rules/queries/events.ts';
 import { contentsPage, inbound, inventory } from '../rules/queries/inventory.ts';
-import { type ItemAnswer, isRecorded, itemOf, type LotAnswer } from '../rules/queries/item.ts';
+import { type ItemAnswer, itemOf, type LotAnswer } from '../rules/queries/item.ts';
 import { itemsWith, lotsNumbered } from '../rules/queries/label-numbers.ts';
+import { countItems } from '../rules/queries/lot-items.ts';
 import { lotsWith } from '../rules/queries/lots.ts';
 import type { Page, Reader } from '../rules/queries/reader.ts';
-import { recall } from '../rules/queries/recall.ts';
-import { nearestRecalls, type RecallAnswer, recallsOf } from '../rules/queries/recall-lookup.ts';
+import { nearestRecalls } from '../rules/queries/recall-answers.ts';
+import { thingsOfClass } from '../rules/queries/things-of-class.ts';
 import { createLotHistory } from './lot-history.ts';
-import {
-  epcText,
-  eventObject,
-  idText,
-  itemObject,
-  lotObject,
-  nearestRecall,
-  recallObject,
-  recallStep,
-  stockLine,
-  traceStep,
-} from './schemas.ts';
-import { createWalkPager, createWalkPorts, WALK_COST, WALK_ERRORS, type WalkPorts } from './walk-pager.ts';
-
-const WALK_NOTE =
-  'A node keeps a limited number of these lists between their pages. If it has to begin one again, or gets the ' +
-  'cursor of another node, and events have changed the earlier pages, it answers `LIST_CHANGED`: discard those ' +
-  'pages and begin again. `everyItem` of the client library does that up to twice.';
+import { recallMethods, runLookup } from './recalls.ts';
+import { epcText, eventObject, idText, itemObject, lotObject, stockLine, traceStep } from './schemas.ts';
+import { parseEpc, parseRecordedEpc, presentEvent, stateless } from './things.ts';
+import { createWalkPager, createWalkPorts, WALK_COST, WALK_ERRORS, WALK_NOTE, type WalkPorts } from './walk-pager.ts';
 
 export function supplyMethods(reader: Reader): Method[] {
   const walks = createWalkPorts(reader, epc => parseRecordedEpc(reader, epc));
@@ -52,10 +32,9 @@ export function supplyMethods(reader: Reader): Method[] {
     getItem(reader),
     getEvents(reader),
     traceItem(reader, walks),
-    recallItem(walks),
-    getRecalls(walks),
-    checkRecalls(reader),
+    ...recallMethods(walks),
     listItems(reader),
+    listOfProduct(reader),
     findLots(reader),
     findItems(reader),
   ];
@@ -63,10 +42,22 @@ export function supplyMethods(reader: Reader): Method[] {
 
 function presentItem(answer: ItemAnswer | LotAnswer): ValueOf<typeof itemObject> | ValueOf<typeof lotObject> {
   const alerts = answer.alerts.map(alert => ({ ...alert, time: formatTimestamp(alert.time) }));
-  return answer.type === 'lot'
-    ? { ...answer, alerts }
-    : { ...answer, changedAt: formatTimestamp(answer.changedAt), alerts };
+  if (answer.type === 'lot') return { ...answer, alerts };
+  const lastChange = { ...answer.lastChange, time: formatTimestamp(answer.lastChange.time) };
+  return { ...answer, changedAt: formatTimestamp(answer.changedAt), lastChange, alerts };
 }
+
+const ITEMS_PER_CALL = 1_000;
+
+/** A lot that only its items name. Nobody has commissioned it. */
+const lotOfItems = ({ uri: id }: Id): LotAnswer => ({
+  id,
+  type: 'lot',
+  origin: 'external',
+  stock: [],
+  stockIncomplete: false,
+  alerts: [],
+});
 
 function getItem(reader: Reader): Method {
   return method({
@@ -74,65 +65,25 @@ function getItem(reader: Reader): Method {
     summary:
       'Returns the state of an item or lot: where it is, which member is responsible for it, and which containers ' +
       'it is in.',
-    params: { epc: epcText },
+    cost: `1, and 1 more for every ${ITEMS_PER_CALL} items that are counted`,
+    params: { epc: epcText, consistency: consistencyParam, includeItems: v.optional(v.boolean()) },
     result: v.union([itemObject, lotObject]),
-    errors: ['NOT_FOUND', 'BAD_ID', 'BAD_CHECK_DIGIT'],
-    handler({ epc }) {
+    errors: ['NOT_FOUND', 'BAD_ID', 'BAD_CHECK_DIGIT', 'RATE_LIMITED'],
+    work: 'call',
+    *handler({ epc, includeItems }, context) {
       const id = parseEpc(epc);
       if (!id.ok) return id;
       const answer = itemOf(reader, id.value);
-      return answer ? ok(presentItem(answer)) : err(stateless(id.value));
+      if (!includeItems || id.value.level !== 'lot') return answer ? ok(presentItem(answer)) : err(stateless(id.value));
+      const counted = yield* countItems(reader, id.value.uri);
+      const count = counted.items.reduce((sum, { count }) => sum + count, 0);
+      const limited = context.charge(Math.floor(count / ITEMS_PER_CALL));
+      if (limited) return err(limited);
+      if (answer === null && count === 0) return err(stateless(id.value));
+      return ok({ ...presentItem(answer ?? lotOfItems(id.value)), ...counted });
     },
   });
 }
-
-/** The form of a lot number, apart from characters that a shell interprets. */
-const LOT_NUMBER = /^[\w./+-]{1,20}$/;
-
-/** Parses an id in any spelling; BAD_ID or BAD_CHECK_DIGIT if it is not valid. */
-function parseEpc(epc: string) {
-  const id = parseScannedId(epc);
-  if (id.ok) return id;
-  const refused = refusalFault(id.error);
-  if (refused.code !== 'BAD_ID') return err(refused);
-  const lots = LOT_NUMBER.test(epc) ? `if it is a lot number, quorate supply lots ${epc} finds the id; otherwise ` : '';
-  return err({
-    ...refused,
-    message: `${epc} is not an EPC, a GS1 Digital Link or the text of a label`,
-    hint: lots + refused.hint,
-  });
-}
-
-export const unrecorded = ({ uri }: Pick<Id, 'uri'>): Fault => fault('NOT_FOUND', `nothing is recorded of ${uri}`);
-
-/** A NOT_FOUND fault for an id that has no state. A class has none: only its lots and items are somewhere. */
-const stateless = (id: Id): Fault =>
-  id.level === 'class'
-    ? fault('NOT_FOUND', `${id.uri} is a class of products: only its lots and items have records`, {
-        hint: 'ask for one of its lots or items: supply_recall, or quorate supply recall, lists them',
-      })
-    : unrecorded(id);
-
-/**
- * Parses an id, and returns NOT_FOUND if nothing is recorded about it. Without this check, a mistyped id would get an
- * empty list.
- */
-function parseRecordedEpc(reader: Reader, epc: string): Result<Id, Fault> {
-  const id = parseEpc(epc);
-  return !id.ok || isRecorded(reader, id.value) ? id : err(unrecorded(id.value));
-}
-
-export const presentEvent = ({
-  alias: clientEventID,
-  void: voidedBy,
-  ...event
-}: EventAnswer): ValueOf<typeof eventObject> => ({
-  ...event,
-  clientEventID,
-  voidedBy,
-  eventTime: formatTimestamp(event.eventTime),
-  recordTime: formatTimestamp(event.recordTime),
-});
 
 function getEvents(reader: Reader): Method {
   const lotHistory = createLotHistory(reader);
@@ -192,139 +143,6 @@ function traceItem(reader: Reader, walks: WalkPorts): Method {
     result: pageObject(traceStep),
     errors: WALK_ERRORS,
     handler: ({ direction, ...request }, context) => pages[direction](request, context),
-  });
-}
-
-function recallItem(walks: WalkPorts): Method {
-  return method({
-    name: 'supply_recall',
-    summary:
-      'Lists everything that a bad item, lot, class or container affects, and where it is now: what was made from ' +
-      'it, belongs to it, was in it or was packed with it.',
-    notes: [
-      '**The list is complete only if `next` is null.** A page ends after two seconds, even if it is empty. If the ' +
-        'next page is refused with `RESPONSE_TOO_LARGE`, more things may be affected: ask for the recall of each ' +
-        'listed lot.',
-      '**Recall** what has the reason `bad` (the thing that you asked about), `madeFrom` (a bad thing), ' +
-        '`belongsTo` (a bad lot or class) or `wasIn` (a bad container). Everything that follows from these is ' +
-        'listed.',
-      '**Inspect** what has the reason `contained` (a container that a bad thing was in, one around that at the ' +
-        'time, or a product that it is a part of), `packedWith` (in the same container at the same time) or ' +
-        '`perhapsMadeFrom` (made from the class of a bad thing after that existed, by an event that names no lot). ' +
-        'These are not followed: if one is bad too, ask for its own recall.',
-      '`perhapsStandsFor` is the class that such an event names instead of the bad thing. It only shows why things ' +
-        'are listed.',
-      'If a member declares an input of a transformation an error, the products that it had recorded by then ' +
-        'remain in the recall, because they may have been delivered. They become `void` once an administrator of ' +
-        'another member declares the same error.',
-      'An amount of a lot cannot be told from the rest. If some of it was in a bad container, all of it is listed. ' +
-        'A reusable crate brings in everything that was ever in it.',
-      'For things that are bad only because they were in a bad container, nothing is listed as `contained` or ' +
-        '`packedWith`.',
-      'If a member made more than 10,000 things that would be `perhapsMadeFrom` one class, only the recall of the ' +
-        'class itself lists them. `stockIncomplete` of the class is then true.',
-      'For a bad lot, unverified claims come after everything else that is bad: items that were admitted to the ' +
-        'lot, and products of members that never had any of the lot, as far as is recorded.',
-      WALK_NOTE,
-    ],
-    cost: String(WALK_COST),
-    params: { epc: epcText, ...pageParams },
-    result: pageObject(recallStep),
-    errors: WALK_ERRORS,
-    handler: createWalkPager(walks, 'wideWalk', recall, step => step),
-  });
-}
-
-function getRecalls(walks: WalkPorts): Method {
-  const present = ({ event, ...recall }: RecallAnswer) => {
-    const { container: _, ...shown } = presentEvent(event);
-    return { ...recall, event: shown };
-  };
-  return method({
-    name: 'supply_getRecalls',
-    summary:
-      'Lists every recall that concerns an item or lot: of the thing itself, its lot or class, its containers, ' +
-      'contents or ingredients, and for a lot also of its items. An empty list means that no recall is recorded.',
-    notes: [
-      '**An empty answer means that no recall is recorded only if `next` is null.** If there is more to search ' +
-        'than a node does for one answer, it returns `RESPONSE_TOO_LARGE`. Events that are recorded after the first ' +
-        'page has begun may be missing: ask again without a cursor.',
-      '`concern` says what the recalled thing is to yours: `itself`, `itsLot` or `itsClass`; `wasIn`, a container ' +
-        'that it was in at any time; or `madeFrom`, something that it was made from in any number of steps, or the ' +
-        'lot or a container of that. These cover everything for which `supply_recall` of the recalled thing lists ' +
-        'yours as bad.',
-      '`contains`: something that is in it or built into it now, at any depth, or that concerns such a thing in ' +
-        'one of those ways. A lot that was packed without a quantity counts as being in it, even if it was unpacked ' +
-        'since. `contained`: the same for what was packed into it in the past. `itemsOfIt`: something that concerns ' +
-        'an item of your lot.',
-      '`perhaps`: a lot or item of the class that you asked about; or of a class that the thing was made from, if ' +
-        'no event names the lot that was used and the recalled thing existed by then. These come last.',
-      'Recalls that are `unconfirmed` follow all others.',
-      'An event recalls a thing if its `disposition` is `recalled`, or if it sets `recalled` as a ' +
-        '`persistentDisposition`, whoever recorded it and whichever disposition the thing had later.',
-      'The recall ends if the member that recorded the event declares it an error, or records one with a later ' +
-        '`eventTime` that unsets `recalled` as `persistentDisposition` of the same item, lot or class. If several ' +
-        'members recorded the event, each ends the recall only for itself. An administrator who declares it an error ' +
-        'ends it for all.',
-      'You can ask about a lot that no event names, such as the lot number on a bottle, if its items are recorded. ' +
-        'The search starts from the recalls, so the size of the lot rarely matters. It fails if recalls concern ' +
-        'more than about 5,000 of its items one by one (those found by then are returned first), if 50,000 items of ' +
-        'the product were recalled one by one, or after 300,000 steps.',
-      'That search takes a few steps for each container, ingredient and transformation to which any recall leads, ' +
-        'even an ended one, for each such item of the same product, and for each item of the lot that has contents. ' +
-        'If other lots of the product are recalled, it also takes one for each item of those or of this lot, ' +
-        'whichever are fewer.',
-      'A search also fails after 50,000 steps through what a thing was made from and packed in. Inputs, ' +
-        'transformations and containers to which no recall leads count an eighth, and those behind them not at all, ' +
-        'as long as following all recalls takes at most 100,000 steps. So it can miss a recall that is many ' +
-        'thousands of reworked batches back, and says so with the same error.',
-      'Of a reused crate or pallet, only the trips with the goods are read. A crate itself is concerned by all ' +
-        'that it has held, so its search follows each such lot to which a recall leads into all its other crates. ' +
-        'Once a crate has been in recalled containers more than eight times, those are all its lots.',
-      WALK_NOTE,
-    ],
-    cost: String(WALK_COST),
-    params: { epc: epcText, ...pageParams },
-    result: pageObject(recallObject),
-    errors: WALK_ERRORS,
-    // Callers take an empty page for the answer that nothing is recalled.
-    handler: createWalkPager(walks, 'check', recallsOf, present, Number.POSITIVE_INFINITY),
-  });
-}
-
-/** Charges the caller for a look-up of recalls, and runs that in its turn. */
-async function runLookup<T>(steps: Coroutine<T>, context: CallContext): Promise<Result<T, Fault>> {
-  const limited = context.charge(WALK_COST - 1);
-  return limited ? err(limited) : runInTurn('check', context, () => runSteps('check', context, steps));
-}
-
-function checkRecalls(reader: Reader): Method {
-  function* check(epcs: readonly string[]): Coroutine<ValueOf<typeof nearestRecall>[]> {
-    const uris: (string | null)[] = [];
-    for (const epc of epcs) {
-      const id = parseRecordedEpc(reader, epc);
-      uris.push(id.ok ? id.value.uri : null);
-      yield;
-    }
-    const recorded = uris.filter(uri => uri !== null);
-    const nearest = (yield* nearestRecalls(reader, recorded)).values();
-    return uris.map(uri => (uri === null ? 'unknown' : nearest.next().value!));
-  }
-  return method({
-    name: 'supply_checkRecalls',
-    summary: 'Says for each of up to 500 items or lots how the most direct recall concerns it, in the order of `epcs`.',
-    notes: [
-      'Each answer is the first `concern` that `supply_getRecalls` would return, `unconfirmed` if that ' +
-        'recall rests on a flagged event, `none` or `unknown`. **Only `none` means that no recall is recorded.**',
-      'The things share the search effort of one answer. `unknown` means that a thing needs more, such as the ' +
-        'hundredth full pallet of a product that is partly recalled, or that its id is wrong or not recorded: ask ' +
-        'for its recalls alone.',
-    ],
-    cost: String(WALK_COST),
-    params: { epcs: v.pipe(v.array(epcText), v.maxLength(PAGE_ITEMS_MAX), v.description('a list of at most 500 ids')) },
-    result: v.array(nearestRecall),
-    errors: ['RATE_LIMITED'],
-    handler: ({ epcs }, context) => runLookup(check(epcs), context),
   });
 }
 
@@ -390,11 +208,28 @@ function listPage(
   return member.ok ? ok(list(reader, member.value, cursor, limit)) : member;
 }
 
+function listOfProduct(reader: Reader): Method {
+  return method({
+    name: 'supply_listOfProduct',
+    summary: 'Lists the lots of a product, and then its items.',
+    example: { epc: 'urn:epc:idpat:sgtin:4012345.011111.*' },
+    params: { epc: epcText, ...pageParams },
+    result: pageObject(idText),
+    errors: ['NOT_FOUND', 'BAD_ID', 'BAD_CHECK_DIGIT'],
+    handler({ epc, limit, cursor = null }) {
+      const id = parseRecordedEpc(reader, epc);
+      if (!id.ok) return id;
+      const found = [...thingsOfClass(reader, classUriOf(id.value.uri), cursor).take(limit + 1)];
+      return ok({ items: found.slice(0, limit), next: found.length > limit ? encodeCursor(found[limit - 1]!) : null });
+    },
+  });
+}
+
 function findLots(reader: Reader): Method {
   return method({
     name: 'supply_findLots',
     summary:
-      'Lists the lots of all products whose number contains a text, in any case, for labels that are damaged; or ' +
+      'Lists the lots of all products whose number contains a text, in any case and with any punctuation, for labels that are damaged; or ' +
       'with `exact`, those with exactly this number. A page can be short or empty without being the last.',
     cost: String(WALK_COST),
     example: { number: '0901' },

@@ -87,6 +87,10 @@ export const itemObject = named(
     lot: idOrNull,
     lastEvent: note('The event that last changed its state.', hashText),
     changedAt: timeText,
+    lastChange: note(
+      'The last change of the item, or of a `container` around it, with which it has moved.',
+      v.object({ event: hashText, time: timeText, container: idOrNull }),
+    ),
     alerts,
   }),
 );
@@ -103,6 +107,15 @@ export const lotObject = named(
       'Whether the lot is or was in more than about 1,000 places, so that there may be more of it in others. ' +
         'Containers are read last: everybody who has, used or sold some of it outside of containers is listed.',
       v.boolean(),
+    ),
+    items: v.optional(
+      note(
+        'With `includeItems`: who has how many of its items. These are not in `stock`.',
+        v.array(extended(whereaboutsObject, { count: countNumber })),
+      ),
+    ),
+    itemsIncomplete: v.optional(
+      note('Whether only the first 20,000 items were counted. `supply_recall` lists all.', v.boolean()),
     ),
     alerts,
   }),
@@ -224,6 +237,22 @@ export const recallObject = named(
       'Whether that event is flagged, or every way from the recalled thing to yours has a flagged event.',
       v.boolean(),
     ),
+  }),
+);
+
+export const endedRecallObject = named(
+  'EndedRecall',
+  'A recall that has ended, and how it concerned the thing that was asked about.',
+  v.object({
+    id: note('The thing that was recalled.', idText),
+    concern: oneOf(...CONCERNS),
+    event: note('The last event that recalled it.', eventRecordObject),
+    end: v.object({
+      how: note('`declaredError`: that event was declared an error.', oneOf('ended', 'declaredError')),
+      member: memberText,
+      time: note('The event time of the end, or when the declaration was recorded.', timeText),
+      transaction: transactionIdText,
+    }),
   }),
 );
 

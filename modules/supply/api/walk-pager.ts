@@ -52,10 +52,13 @@ export const newReaderId = (): string => randomBytes(6).toString('base64url');
 /** How long a page may take. Clients do not wait much longer for an answer. */
 const PAGE_MS_MAX = 2_000;
 
+/** Where a walk begins. */
+type Start = Pick<Id, 'uri'>;
+
 /** What all pagers share. */
 export interface WalkPorts {
   readonly reader: Reader;
-  readonly parse: (epc: string) => Result<Id, Fault>;
+  readonly parse: (epc: string) => Result<Start, Fault>;
   readonly kept: ReturnType<typeof createKeptWalks>;
 }
 
@@ -67,6 +70,11 @@ export const createWalkPorts = (reader: Reader, parse: WalkPorts['parse']): Walk
 
 /** The parameters of a method that follows what is recorded of a thing. */
 type WalkRequest = PageRequest & { readonly epc: string };
+
+export const WALK_NOTE =
+  'A node keeps a limited number of these lists between their pages. If it has to begin one again, or gets the ' +
+  'cursor of another node, and events have changed the earlier pages, it answers `LIST_CHANGED`: discard those ' +
+  'pages and begin again. `everyItem` of the client library does that up to twice.';
 
 export const WALK_ERRORS: readonly ErrorCode[] = [
   'NOT_FOUND',
@@ -88,12 +96,12 @@ export const WALK_ERRORS: readonly ErrorCode[] = [
 export function createWalkPager<T, U>(
   { reader, parse, kept }: WalkPorts,
   work: WorkClass,
-  begin: (reader: Reader, id: Id) => Walk<T>,
+  begin: (reader: Reader, id: Start) => Walk<T>,
   present: (step: T) => U,
   pageMsMax = PAGE_MS_MAX,
 ) {
   async function continueWalk(
-    id: Id,
+    id: Start,
     { limit, cursor }: PageRequest,
     context: CallContext,
   ): Promise<Result<Page<U>, Fault>> {
@@ -127,7 +135,7 @@ export function createWalkPager<T, U>(
   };
 }
 
-const walkTooLarge = ({ uri }: Id): Fault =>
+const walkTooLarge = ({ uri }: Start): Fault =>
   fault('RESPONSE_TOO_LARGE', `finding everything for ${uri} takes more work than a node does for one answer`, {
     hint: 'query each lot that it contains, was made from or was made into by itself: supply_trace lists those first',
   });

@@ -18,9 +18,12 @@ import { refusalText } from '../../../client/transactions/refusals.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { RecallSummary, Total } from '../client/recall-summary.ts';
 import {
+  clearedText,
+  concernText,
+  endText,
   isConclusive,
+  needsNumber,
   PERHAPS_WORDS,
-  RECALL_WORDS,
   type RecallStatus,
   recallReasonText,
   recallText,
@@ -89,6 +92,12 @@ function eventRow(event: SupplyEvent): string[] {
   return [event.eventTime, shown, by, String(event.height), event.hash, event.transaction];
 }
 
+/** The conditions that an event begins and ends, apart from its usual disposition. */
+const conditionsOf = ({ disposition, persistentDisposition: { set, unset } }: FoundEvent): readonly string[] => [
+  ...new Set([...(word(disposition) === 'recalled' ? ['recalled'] : []), ...set.map(word)]),
+  ...unset.map(each => `no longer ${word(each)}`),
+];
+
 /** Returns the columns time, step, things, place, recorder and transaction. */
 export function foundEventRow(event: FoundEvent, names = NO_NAMES): string[] {
   const { eventTime, type, action, bizStep, things, thingsCount, readPoint, bizLocation, member } = event;
@@ -99,7 +108,7 @@ export function foundEventRow(event: FoundEvent, names = NO_NAMES): string[] {
   const more = thingsCount - shown.length;
   return [
     eventTime,
-    marked(event, step),
+    marked(event, [step, ...conditionsOf(event)].join(', ')),
     [...(shown.length > 0 ? shown : ['nothing named']), ...(more > 0 ? [`and ${more} more`] : [])].join(' '),
     namedId(names, bizLocation ?? readPoint ?? ''),
     member,
@@ -109,7 +118,7 @@ export function foundEventRow(event: FoundEvent, names = NO_NAMES): string[] {
 
 export function stockTable(items: readonly StockLine[], names = NO_NAMES): string {
   const inbound = items.some(item => item.from !== undefined);
-  const recallOf = ({ recall = 'none' }: StockLine): string => (recall === 'none' ? '' : recallText(recall));
+  const recallOf = ({ id, recall = 'none' }: StockLine): string => (recall === 'none' ? '' : recallText(recall, id));
   const isMarked = items.some(item => recallOf(item) !== '');
   const isNamed = items.some(({ id }) => names(id) !== null);
   return table(
@@ -216,10 +225,13 @@ export const traceTree = (steps: readonly TraceStep[], names = NO_NAMES): string
   );
 
 /** Says whether something is recalled, with a line for each recall that concerns it. */
-export const recallLines = ({ recalled, incompleteReason, asOf, items }: RecallStatus): string =>
-  [
-    ...items.map(recallLine),
-    ...(recalled === false ? [`No recall is recorded as of ${asOf}`] : []),
+export function recallLines(status: RecallStatus, thing: string): string {
+  const { recalled, incompleteReason, asOf, items, ended } = status;
+  return [
+    ...items.map(recall => recallLine(recall, thing)),
+    ...(needsNumber(status, thing) ? ['Ask for the lot or the item to know whether yours is affected'] : []),
+    ...(recalled === false ? [`${clearedText(status)} as of ${asOf}`] : []),
+    ...ended.map(each => `The recall of ${each.id} by ${each.event.member} ${endText(each)}: ${each.end.time}`),
     ...(incompleteReason === null
       ? []
       : [
@@ -229,11 +241,12 @@ export const recallLines = ({ recalled, incompleteReason, asOf, items }: RecallS
   ]
     .map(printable)
     .join('\n');
+}
 
-export function recallLine({ id, concern, members, event, unconfirmed }: Recall): string {
+export function recallLine({ id, concern, members, event, unconfirmed }: Recall, thing: string): string {
   const by = `by ${members.join(', ')}, ${event.eventTime}${unconfirmedMark({ unconfirmed })}`;
   if (concern === 'perhaps') return `May be affected by the recall of ${id} ${by}: ${PERHAPS_WORDS}`;
-  return concern === 'itself' ? `${RECALL_WORDS.itself} ${by}` : `${RECALL_WORDS[concern]}: ${id}, ${by}`;
+  return `${concernText(concern, thing)}${concern === 'itself' ? '' : `: ${id},`} ${by}`;
 }
 
 /** Lists the alerts of a thing. `events` are its events, which show who recorded each. */

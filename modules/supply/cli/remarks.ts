@@ -11,6 +11,8 @@ import { hasHash } from '../rules/epcis/event.ts';
 
 /** Each event can take a request. A pallet can have thousands. */
 const EVENTS_MAX = 50;
+const cbvText = (uri: string): string => termText(uri).replace(/^disp-/, '');
+
 /** Characters shown of the remarks of an event. */
 const TEXT_MAX = 300;
 
@@ -28,8 +30,11 @@ export async function fetchRemarks(rpc: Rpc, events: readonly SupplyEvent[]): Pr
 
 function remarksIn(sent: SentEvent | undefined): string {
   if (sent === undefined) return '';
-  const text = additionsOf(JSON.parse(fromUtf8(sent.json)!))
-    .map(([name, value]) => `${termText(name)}: ${value}`)
-    .join('; ');
+  const { set, unset } = sent.event.persistentDisposition;
+  const text = [
+    ...set.map(each => `from now on ${cbvText(each)}`),
+    ...unset.map(each => `no longer ${cbvText(each)}`),
+    ...additionsOf(JSON.parse(fromUtf8(sent.json)!)).map(([name, value]) => `${termText(name)}: ${value}`),
+  ].join('; ');
   return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
 }

@@ -1,15 +1,26 @@
 /** Tells whether an item or lot was recalled, and why. */
 
-import type { FoundEvent, MethodName, Methods, Recall, RecallStep, StockLine } from '../../../client/api.ts';
+import type {
+  EndedRecall,
+  FoundEvent,
+  MethodName,
+  Methods,
+  Page,
+  PageRequest,
+  Recall,
+  RecallStep,
+  StockLine,
+} from '../../../client/api.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
+import { parseScannedId } from '../rules/epcis/barcode.ts';
 import { UNDECIDED } from '../rules/queries/recall-lookup.ts';
 
 export interface RecallStatus {
   /**
    * null if it is not known for certain: the lookup failed, a recall may concern the thing, or only some items of a lot
-   * were recalled. `items` then has the details.
+   * or product were recalled. `items` then has the details.
    */
   readonly recalled: boolean | null;
   /** Whether it is recalled only according to flagged events. */
@@ -18,8 +29,10 @@ export interface RecallStatus {
   readonly incompleteReason: string | null;
   /** Time of the newest block when the recalls were looked up, RFC 3339. null if the node did not answer. */
   readonly asOf: string | null;
-  /** The recalls that concern the thing, the most direct ones first, 25 at most. */
+  /** The recalls that concern the thing, the most direct ones first. */
   readonly items: readonly Recall[];
+  /** If it is not recalled: the recalls that concerned it, and have ended. */
+  readonly ended: readonly EndedRecall[];
 }
 
 /** Calls an RPC method. */
@@ -28,25 +41,60 @@ type Call = <M extends MethodName>(
   params: Methods[M]['params'],
 ) => Promise<Result<Methods[M]['result'], Fault>>;
 
-const ITEMS_MAX = 25;
+const PAGE_ITEMS_MAX = 500;
 
-/** Looks up whether an item or lot is recalled. Never fails: if a call does, `incompleteReason` says so. */
-export async function fetchRecallStatus(call: Call, epc: string): Promise<RecallStatus> {
+/** Says that there are further recalls. */
+export const MORE_RECALLS = 'there is more to look through than is shown here';
+
+/**
+ * Looks up whether an item, lot or product is recalled, with up to `itemsMax` recalls. Never fails: if a call does,
+ * `incompleteReason` says so.
+ */
+export async function fetchRecallStatus(
+  call: Call,
+  epc: string,
+  itemsMax = Number.POSITIVE_INFINITY,
+): Promise<RecallStatus> {
   const newest = await call('chain_getBlock', {});
   const asOf = newest.ok ? newest.value.header.time : null;
-  const answer = await call('supply_getRecalls', { epc, limit: ITEMS_MAX });
-  if (!answer.ok) return { recalled: null, incompleteReason: answer.error.message, asOf, items: [] };
-  const { items, next } = answer.value;
+  const { items, incompleteReason } = await collect(page => call('supply_getRecalls', { epc, ...page }), itemsMax);
   // Confirmed recalls come first.
   const decisive = items.find(({ concern }) => !UNDECIDED.includes(concern));
   const recalled = decisive !== undefined || null;
-  const incompleteReason = next === null ? null : 'there is more to look through than is shown here';
-  if (next !== null || items.length > 0)
-    return { recalled, ...(decisive?.unconfirmed && { unconfirmed: true }), incompleteReason, asOf, items };
-  return newest.ok
-    ? { recalled: false, incompleteReason: null, asOf, items }
-    : { recalled, incompleteReason: newest.error.message, asOf, items };
+  if (incompleteReason !== null || items.length > 0)
+    return { recalled, ...(decisive?.unconfirmed && { unconfirmed: true }), incompleteReason, asOf, items, ended: [] };
+  if (!newest.ok) return { recalled, incompleteReason: newest.error.message, asOf, items, ended: [] };
+  const ended = await collect(page => call('supply_getEndedRecalls', { epc, ...page }), itemsMax);
+  return { recalled: false, incompleteReason: ended.incompleteReason, asOf, items, ended: ended.items };
 }
+
+async function collect<T>(
+  fetchPage: (page: PageRequest) => Promise<Result<Page<T>, Fault>>,
+  itemsMax: number,
+): Promise<{ readonly items: readonly T[]; readonly incompleteReason: string | null }> {
+  const items: T[] = [];
+  for (let cursor: string | undefined; ; ) {
+    const page = await fetchPage({ limit: Math.min(itemsMax, PAGE_ITEMS_MAX), cursor });
+    if (!page.ok) return { items, incompleteReason: page.error.message };
+    items.push(...page.value.items);
+    if (page.value.next === null) return { items, incompleteReason: null };
+    if (itemsMax <= Math.max(items.length, PAGE_ITEMS_MAX)) return { items, incompleteReason: MORE_RECALLS };
+    cursor = page.value.next;
+  }
+}
+
+/** The words for a thing that is not recalled. */
+export const clearedText = ({ ended, incompleteReason }: RecallStatus): string =>
+  ended.length === 0 && incompleteReason === null ? 'No recall is recorded' : 'No recall is in force';
+
+export const endText = ({ end }: EndedRecall): string => (end.how === 'ended' ? 'ended' : 'was declared an error');
+
+/** With these, all that follows from a thing is affected too. What was in a bad pallet may have been bad for a day. */
+const PASSED_ON: readonly Recall['concern'][] = ['itself', 'itsLot', 'itsClass', 'madeFrom'];
+
+/** Whether what `supply_recall` lists as bad for this thing is recalled. Otherwise that list is hypothetical. */
+export const isPassedOn = ({ items }: Pick<RecallStatus, 'items'>): boolean =>
+  items.some(({ concern, unconfirmed }) => !unconfirmed && PASSED_ON.includes(concern));
 
 /**
  * Whether further recalls would not change the answer. Recalls of single items come after all others that concern their
@@ -56,20 +104,22 @@ export const isConclusive = ({ recalled, items }: Pick<RecallStatus, 'recalled' 
   recalled !== null || items.some(({ concern }) => concern === 'itemsOfIt');
 
 /**
- * The documents that the recall of the thing itself refers to, such as a test result. Empty if the thing itself was not
- * recalled, or the node no longer has the event; null if it has not answered.
+ * The event with this hash, which has the documents that a recall refers to, such as a test result. Undefined if the
+ * node no longer has it; null if it has not answered.
  */
-export async function fetchRecallDocuments(call: Call, { items }: RecallStatus): Promise<FoundEvent['orders'] | null> {
-  const itself = items.find(({ concern }) => concern === 'itself');
-  if (itself === undefined) return [];
-  const answer = await call('supply_findEvents', { epc: itself.id, disposition: 'recalled', limit: ITEMS_MAX });
-  if (!answer.ok && isUnanswered(answer.error)) return null;
-  const event = answer.ok ? answer.value.items.find(({ hash }) => hash === itself.event.hash) : undefined;
-  return event?.orders ?? [];
+export async function fetchRecallEvent(call: Call, hash: string | undefined): Promise<FoundEvent | undefined | null> {
+  if (hash === undefined) return undefined;
+  const answer = await call('supply_findEvents', { event: hash, limit: 1 });
+  if (!answer.ok) return isUnanswered(answer.error) ? null : undefined;
+  return answer.value.items[0];
 }
 
+/** The hash of the event that recalls the thing itself, if one does. */
+export const ownRecallOf = ({ items }: RecallStatus): string | undefined =>
+  items.find(({ concern }) => concern === 'itself')?.event.hash;
+
 /** Describes how a recall concerns the queried thing. */
-export const RECALL_WORDS: Readonly<Record<Exclude<Recall['concern'], 'perhaps'>, string>> = {
+const RECALL_WORDS: Readonly<Record<Exclude<Recall['concern'], 'perhaps'>, string>> = {
   itself: 'Recalled',
   itsLot: 'Its lot was recalled',
   itsClass: 'All of its kind were recalled',
@@ -78,15 +128,31 @@ export const RECALL_WORDS: Readonly<Record<Exclude<Recall['concern'], 'perhaps'>
   contains: 'Something in it was recalled',
   contained: 'Something that was in it was recalled',
   itemsOfIt: 'Some items of it are affected by a recall',
+  allItems: 'All its items are affected by a recall',
 };
+
+/** `id` is the thing that was asked about. */
+export const concernText = (concern: keyof typeof RECALL_WORDS, id: string): string =>
+  concern === 'itemsOfIt' && isProduct(id)
+    ? 'Some of its lots or items are affected by a recall'
+    : RECALL_WORDS[concern];
+
+function isProduct(text: string): boolean {
+  const id = parseScannedId(text);
+  return id.ok && id.value.level === 'class';
+}
+
+/** Whether only a lot or serial number can tell if what somebody has of this product is recalled. */
+export const needsNumber = ({ recalled, items }: RecallStatus, id: string): boolean =>
+  recalled === null && items.some(({ concern }) => concern === 'itemsOfIt') && isProduct(id);
 
 /** What lists say of a thing that is not cleared of recalls. */
 export type ListedConcern = Exclude<NonNullable<StockLine['recall']>, 'none'>;
 
 /** A short form for lists. */
-export function recallText(concern: ListedConcern): string {
+export function recallText(concern: ListedConcern, id: string): string {
   if (concern === 'unconfirmed') return 'Affected by a recall according to an unconfirmed event';
-  return concern === 'unknown' || concern === 'perhaps' ? 'not known whether it is recalled' : RECALL_WORDS[concern];
+  return concern === 'unknown' || concern === 'perhaps' ? 'not known whether it is recalled' : concernText(concern, id);
 }
 
 /** Explains `perhaps`: nothing records which lot of a class it was. */

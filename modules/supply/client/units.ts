@@ -55,3 +55,5 @@ export function unitHint(unit: string): string {
     ? 'give the unit by its code in UN/ECE Recommendation 20, such as KGM for kg'
     : `write ${code} for ${unit}, the code in UN/ECE Recommendation 20`;
 }
+
+export const itemsText = (count: number): string => (count === 1 ? '1 item' : `${count} items`);

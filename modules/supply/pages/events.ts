@@ -1,6 +1,6 @@
 /** Searches for events: on an order, at a place, about a thing. */
 
-import type { FoundEvent, Methods } from '../../../client/api.ts';
+import type { FoundEvent, Methods, PageRequest } from '../../../client/api.ts';
 import { toTimestamp } from '../../../client/text/timestamp.ts';
 import {
   earlier,
@@ -13,47 +13,35 @@ import {
   rows,
 } from '../../../explorer/components.ts';
 import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { memberLink, pageUrl } from '../../../explorer/links.ts';
+import { link, memberLink, pageUrl } from '../../../explorer/links.ts';
 import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { itemsOf, type PageHandler, page, type Query, type RpcCall } from '../../../explorer/page-handler.ts';
+import { itemsOf, type PageHandler, page, type RpcCall } from '../../../explorer/page-handler.ts';
 import { isProvable } from '../../../explorer/proof.ts';
 import { capitalize } from '../../../explorer/text.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
 import { BIZ_STEP, DISPOSITION, type Vocabulary } from '../rules/epcis/vocabulary.ts';
-import { circumstances, placeWords } from './parts/event.ts';
+import { type Choice, readFilter } from './event-filter.ts';
+import { circumstances, conditionsOf, placeWords } from './parts/event.ts';
 import { fetchIssuers, type Issuers } from './parts/issuers.ts';
-import { cbvText, cbvWord, documentText, parseLabel } from './parts/labels.ts';
-import { type EventFilter, itemLink, orderLink, thingLink } from './parts/links.ts';
+import { cbvText, cbvWord, documentText } from './parts/labels.ts';
+import { type EventFilter, eventsUrl, itemLink, orderLink, recallUrl, thingLink } from './parts/links.ts';
 import { eventRow } from './parts/rows.ts';
 
 type Found = Methods['supply_findEvents']['result'];
 
-const FILTERS = ['order', 'place', 'epc', 'lot', 'bizStep', 'disposition', 'member', 'since', 'until'] as const;
-
-/** Reads the search filters. Empty fields of the form are ignored. */
-function filterIn(query: Query): EventFilter {
-  const filter: EventFilter = Object.fromEntries(
-    FILTERS.map(name => [name, query[name]?.trim().replaceAll(/\s+/g, ' ')]).filter(([, value]) => value),
-  );
-  const { epc, place } = filter;
-  return {
-    ...filter,
-    ...(epc && { epc: parseLabel(epc) ?? epc }),
-    // A number of 13 digits means a place here, not a product.
-    ...(place && { place: (/^\d+$/.test(place) ? null : parseLabel(place)) ?? place }),
-  };
-}
-
-/** Finds the events that an address asks for. */
-export function findEvents(call: RpcCall, query: Query, limit: number): Promise<Result<Found, Fault>> {
-  const filter = filterIn(query);
+/** The events of an item or lot are those of its history, which has what happened to its containers too. */
+export function findEvents(
+  call: RpcCall,
+  filter: EventFilter,
+  request: PageRequest & { readonly allThings?: true },
+): Promise<Result<Found, Fault>> {
   const { since, until } = filter;
   return call('supply_findEvents', {
     ...filter,
     ...(since && { since: toTimestamp(since) }),
     ...(until && { until: toTimestamp(until) }),
-    limit,
-    cursor: query.cursor,
+    includeContainers: true,
+    ...request,
   });
 }
 
@@ -61,10 +49,14 @@ const ENDED_RECALLS =
   'Recalls that have ended are listed, too: the page of the item or lot says whether it is still recalled.';
 
 export const events: PageHandler = async (call, query) => {
-  const filter = filterIn(query);
-  const found = await findEvents(call, query, PAGE_SIZE);
-  const isFound = itemsOf(found).length > 0;
+  const read = await readFilter(call, query);
+  if (!read.ok) return read;
+  const { filter, choice } = read.value;
   const names = await fetchNames(call, []);
+  if (choice !== null)
+    return page('Events', html`<h1>Events</h1>\n${choicePart(choice, filter)}\n${form(filter, names)}`);
+  const found = await findEvents(call, filter, { limit: PAGE_SIZE, cursor: query.cursor });
+  const isFound = itemsOf(found).length > 0;
   const isPlaced = filter.place !== undefined || itemsOf(found).some(event => placesOf(event).length > 0);
   const issuers = isPlaced ? await fetchIssuers(call, names) : new Map();
   const status = await call('chain_getStatus', {});
@@ -83,6 +75,17 @@ ${live(renderResult(found, list))}`,
     query.cursor === undefined,
   );
 };
+
+/** Lets the reader choose what a text in the filter means. */
+const choicePart = ({ field, text, options }: Choice, filter: EventFilter): Part => [
+  html`<p class="state">${options.length === 0 ? `Nothing matches “${text}”.` : `Which one does “${text}” mean?`}</p>`,
+  rows(
+    options.map(({ match, meaning }) => ({
+      what: link(eventsUrl({ ...filter, [field]: undefined, ...meaning }), html`${match.name}`),
+      about: [match.about],
+    })),
+  ),
+];
 
 export const placesOf = ({ readPoint, bizLocation }: FoundEvent): readonly string[] =>
   [...new Set([readPoint, bizLocation])].filter(place => place !== null);
@@ -128,8 +131,8 @@ function form(filter: EventFilter, names: Names): Html {
   const words = (vocabulary: Vocabulary) => new Map([...vocabulary.words].map(word => [word, cbvText(word)]));
   return html`<form class="filters" action="/events">
 ${field('order', 'Order or invoice')}
-${field('place', 'Place')}
-${field('epc', 'Item or lot')}
+${field('place', 'Place or company')}
+${field('epc', 'Item, lot or product')}
 ${field('lot', 'Lot number')}
 ${choice('bizStep', 'Step', words(BIZ_STEP))}
 ${choice('disposition', 'Disposition', words(DISPOSITION))}
@@ -140,10 +143,11 @@ ${day('until', 'Before (UTC)')}
 }
 
 function foundRow(event: FoundEvent, names: Names, issuers: Issuers, hasProofs: boolean): Row {
-  const { things, thingsCount, orders, disposition } = event;
+  const { things, thingsCount, orders } = event;
   const [named, used] = [things.find(thing => thing.role !== 'input'), things.find(thing => thing.role === 'input')];
   const more = thingsCount - [named, used].filter(thing => thing !== undefined).length;
-  const isRecall = disposition !== null && cbvWord(disposition) === 'recalled' && event.voidedBy === null;
+  const isRecall =
+    conditionsOf(event).dispositions.some(each => cbvWord(each) === 'recalled') && event.voidedBy === null;
   const { about, ...row } = eventRow({ ...event, container: null }, names, hasProofs, [
     named === undefined ? null : html` of ${thingLink(named)}`,
     used === undefined ? null : html` from ${thingLink(used)}`,
@@ -152,9 +156,7 @@ function foundRow(event: FoundEvent, names: Names, issuers: Issuers, hasProofs: 
   return {
     ...row,
     about: [
-      isRecall && named !== undefined
-        ? html`<a href="${pageUrl('/recall', { id: named.id })}">affected goods</a>`
-        : null,
+      isRecall ? link(recallUrl(event.hash), 'affected goods') : null,
       ...circumstances(
         issuers,
         { places: placesOf(event), documents: orders.map(({ type, id }) => ({ kind: documentText(type), id })) },

@@ -3,7 +3,6 @@ import type {
   Page as Listed,
   LotState,
   MasterData,
-  Stock,
   StockLine,
   SupplyEvent,
   TraceStep,
@@ -22,33 +21,43 @@ import {
   table,
 } from '../../../explorer/components.ts';
 import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { pageUrl, timeElement } from '../../../explorer/links.ts';
+import { link, pageUrl, timeElement } from '../../../explorer/links.ts';
 import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { itemsOf, type PageAnswer, type PageHandler, page } from '../../../explorer/page-handler.ts';
+import {
+  type HtmlPage,
+  itemsOf,
+  type PageAnswer,
+  type PageHandler,
+  page,
+  type RpcCall,
+} from '../../../explorer/page-handler.ts';
 import { isProvable, proofFile, proofName, proofPart } from '../../../explorer/proof.ts';
-import type { Fault, Result } from '../../../ledger/types/errors.ts';
+import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
-import { fetchRecallStatus, type RecallStatus } from '../client/recalls.ts';
+import { fetchRecallStatus, needsNumber, type RecallStatus } from '../client/recalls.ts';
+import { parseScannedId } from '../rules/epcis/barcode.ts';
+import { classUriOf, isClass } from '../rules/epcis/epc-id.ts';
 import { items } from '../rules/items/item.ts';
 import { segment } from '../rules/state-keys.ts';
 import { type AlertWithRecord, alertsPart, fetchAlertRecords, isDisputed } from './parts/alerts.ts';
 import { descriptionsPart } from './parts/descriptions.ts';
-import { circumstances, type EventSummary } from './parts/event.ts';
+import { circumstances, type EventSummary, transformedWords } from './parts/event.ts';
 import { fetchSent } from './parts/history.ts';
 import { fetchIssuers, type Issuers } from './parts/issuers.ts';
-import { itemLabelHtml, itemLabelText, quantityText } from './parts/labels.ts';
-import { aboutUrl, eventsUrl, itemLink } from './parts/links.ts';
+import { itemLabelHtml, itemLabelText } from './parts/labels.ts';
+import { eventsUrl, itemLink, itemUrl } from './parts/links.ts';
 import { fetchPageNames, type MasterNames, withName } from './parts/master-names.ts';
+import { fetchProductThings, numberForm, type ProductThing, productRow } from './parts/product.ts';
 import { readingCharts } from './parts/reading-charts.ts';
 import { type Concerns, fetchConcerns, recallWords } from './parts/recalls.ts';
 import { eventRow, stockRow } from './parts/rows.ts';
 import { traceGraph } from './parts/trace-graph.ts';
-import { whereWords } from './parts/whereabouts.ts';
+import { type Share, sharesOf, whereWords } from './parts/whereabouts.ts';
 
 interface ItemView {
-  /** The canonical id; or the id as requested, if the ledger knows at most events about it. */
+  /** The canonical id. */
   readonly id: string;
-  /** Null for a class, and for a lot that only its items name. */
+  /** Null for a class, and for what only events or master data name. */
   readonly state: ItemState | LotState | null;
   readonly events: Listed<SupplyEvent>;
   /** The events as they were sent. */
@@ -56,6 +65,8 @@ interface ItemView {
   readonly recalls: RecallStatus;
   readonly alerts: readonly AlertWithRecord[];
   readonly contents: Result<Listed<StockLine>, Fault>;
+  /** The lots and items of a product; null for any other thing. */
+  readonly things: Result<Listed<ProductThing>, Fault> | null;
   readonly upstream: Result<Listed<TraceStep>, Fault>;
   readonly downstream: Result<Listed<TraceStep>, Fault>;
   /** How recalls concern the things in these two traces. */
@@ -74,10 +85,10 @@ const STEPS = 40;
 /** How long the page waits for a busy node to tell where its events happened. */
 const DETAILS_MS_MAX = 3_000;
 
-/** `events` and `contents` are the cursors of these lists. */
+/** The page of an item, lot or product. `events`, `contents` and `things` are the cursors of these lists. */
 export const item: PageHandler = async (call, query) => {
   const epc = query.id ?? '';
-  const state = await call('supply_getItem', { epc });
+  const state = await call('supply_getItem', { epc, includeItems: true });
   if (!state.ok && state.error.code !== 'NOT_FOUND') return state;
   const events = await call('supply_getEvents', {
     epc,
@@ -87,35 +98,40 @@ export const item: PageHandler = async (call, query) => {
   });
   if (!events.ok) return events;
   const known = state.ok ? state.value : null;
+  const parsed = parseScannedId(epc);
+  const id = parsed.ok ? parsed.value.uri : epc;
   // Before the traces, which may use up the rate limit.
-  const recalls = await fetchRecallStatus(call, epc);
-  const [alerts, contents, upstream, downstream] = await Promise.all([
+  const recalls = await fetchRecallStatus(call, epc, PAGE_SIZE);
+  const [described, things, alerts, contents, upstream, downstream] = await Promise.all([
+    call('supply_getMasterData', { ids: [id] }),
+    isClass(id) ? fetchProductThings(call, id, query.things) : null,
     fetchAlertRecords(call, known?.alerts ?? []),
     call('supply_listItems', { container: epc, includeRecalls: true, cursor: query.contents }),
     call('supply_trace', { epc, direction: 'upstream', limit: STEPS }),
     call('supply_trace', { epc, direction: 'downstream', limit: STEPS }),
   ]);
-  // A lot that only its items name may have neither state nor events, but it still leads to them.
-  if (!state.ok && events.value.items.length === 0 && !downstream.ok) return state;
+  const masterData = described.ok ? described.value[0] : undefined;
+  // A product has neither state nor events of its own, but it leads to its lots.
+  if (!state.ok && events.value.items.length === 0 && !downstream.ok) return unrecordedPage(call, id, masterData);
   const status = await call('chain_getStatus', {});
   const steps = [upstream, downstream].flatMap(itemsOf);
   const names = await fetchNames(call, []);
   // Missing details must not hide the page, which may warn of a recall.
   const endsAt = performance.now() + DETAILS_MS_MAX;
-  const [issuers, { sent }, concerns, masterNames, described] = await Promise.all([
+  const [issuers, { sent }, concerns, masterNames] = await Promise.all([
     fetchIssuers(call, names),
     fetchSent(call, events.value.items, () => performance.now() > endsAt),
-    steps.length > 2 ? fetchConcerns(call, steps) : new Map(),
+    steps.length > 2 && things === null ? fetchConcerns(call, steps) : new Map(),
     fetchPageNames(
       call,
       steps.map(({ id }) => id),
     ),
-    call('supply_getMasterData', { ids: [epc] }),
   ]);
   return itemPage({
     recalls,
     alerts,
-    id: known?.id ?? epc,
+    id,
+    things,
     state: known,
     events: events.value,
     contents,
@@ -123,13 +139,33 @@ export const item: PageHandler = async (call, query) => {
     downstream,
     concerns,
     masterNames,
-    masterData: described.ok ? described.value[0] : undefined,
+    masterData,
     isProvable: status.ok && isProvable(status.value),
     names,
     issuers,
     sent,
   });
 };
+
+/** No event names the thing. That clears it of no recall: its lot or its product may have one. */
+async function unrecordedPage(
+  call: RpcCall,
+  id: string,
+  masterData: MasterData | undefined,
+): Promise<Result<HtmlPage, Fault>> {
+  const description = descriptionsPart(masterData, await fetchNames(call, []));
+  const product = classUriOf(id);
+  const hint =
+    product === id ? 'compare it with the label' : `compare it with the label, or search for ${itemLabelText(product)}`;
+  if (description === null) return err({ code: 'NOT_FOUND', message: `nothing is recorded of ${id}`, hint });
+  return page(
+    itemLabelText(id),
+    html`<h1>${itemLabelHtml(id)}</h1>
+<p><code>${id}</code></p>
+<p class="state">No event names it, so it is not known where it is, or whether it is recalled.</p>
+${description}`,
+  );
+}
 
 /** A proof of where an item is. */
 export const itemProof: PageHandler = async (call, { id = '' }) => {
@@ -142,18 +178,23 @@ export const itemProof: PageHandler = async (call, { id = '' }) => {
 const proofNameOf = (id: string): string => proofName('item', segment(id));
 
 function itemPage(view: ItemView): PageAnswer {
-  const { id, state, events, recalls, alerts, contents, names } = view;
-  const { name } = view.masterData ?? {};
+  const { id, state, events, recalls, alerts, contents, things, names } = view;
+  const product = classUriOf(id);
   const urlWith = (query: Readonly<Record<string, string>>): string => pageUrl('/item', { id, ...query });
   return page(
     withName(view.masterNames, id, itemLabelText(id)),
     html`<h1>${itemLabelHtml(id)}</h1>
 <p><code>${id}</code></p>
-${recallWords(recalls, names)}
+${recallWords(recalls, id, names)}
+${needsNumber(recalls, id) ? numberForm(id) : null}
 ${alertsPart(alerts, names)}
 ${state === null ? null : state.type === 'item' ? itemState(state, names) : lotState(state, names)}
 ${descriptionsPart(view.masterData, names)}
-${pagination([['Master data of the product', name && name.of !== id ? aboutUrl(name.of) : null]])}
+${pagination([
+  ['Its product', product === id ? null : itemUrl(product)],
+  ['Events with it', things && eventsUrl({ epc: id })],
+])}
+${things && listSection('Lots and items', 'things', things, urlWith, ({ items }) => rows(items.map(thing => productRow(thing, names))))}
 ${listSection('Contents', 'contents', contents, urlWith, ({ items }) => rows(items.map(line => stockRow(line, names))))}
 ${provenance(view)}
 ${readingsPart(view)}
@@ -198,19 +239,23 @@ const proofOf = ({ id, state, events }: ItemView): Part => {
 };
 
 function historyRow(event: SupplyEvent, { names, issuers, sent, isProvable }: ItemView): Row {
-  const row = eventRow(event, names, isProvable);
   const found = sent.get(event.hash);
+  const made = found?.type === 'TransformationEvent' ? transformedWords(found) : undefined;
+  const row = eventRow(event, names, isProvable, made, found);
   return found === undefined ? row : { ...row, about: [...circumstances(issuers, found, event.member), ...row.about] };
 }
 
-function itemState({ where, containers, lot, origin, changedAt, alerts }: ItemState, names: Names): Html {
+function itemState({ where, containers, lot, origin, lastChange, alerts }: ItemState, names: Names): Html {
   const disputed = html`, but <strong class="fault">another member also reports having it</strong>: see the alert`;
   return html`<p class="state">${whereWords(names, where)}${isDisputed(alerts) ? disputed : null}</p>
 ${facts([
   ['Inside', containers.length === 0 ? null : joined(containers.map(itemLink), ', in ')],
   ['Lot', lot && itemLink(lot)],
   ['Origin', ORIGINS[origin] ?? origin],
-  ['Last change', timeElement(changedAt)],
+  [
+    'Last change',
+    [timeElement(lastChange.time), lastChange.container && html`, with ${itemLink(lastChange.container)}`],
+  ],
 ])}`;
 }
 
@@ -220,27 +265,30 @@ const ORIGINS: Readonly<Record<string, string>> = {
   external: 'received from outside the network: its maker does not use this ledger',
 };
 
-const lotState = ({ stock, stockIncomplete, origin }: LotState, names: Names): Html =>
-  html`${section(
+function lotState(state: LotState, names: Names): Html {
+  const { id, stockIncomplete, itemsIncomplete, origin } = state;
+  const shares = sharesOf(state);
+  const places = table<Share>(
     'Where it is',
-    stock.length === 0
-      ? paragraph('No quantity is recorded.')
-      : table<Stock>(
-          'Where it is',
-          [
-            { name: 'Amount', cell: part => quantityText(part.quantity, part.unit) },
-            { name: 'Where', cell: part => whereWords(names, part) },
-            stock.some(part => part.container !== null)
-              ? { name: 'In', cell: part => part.container && itemLink(part.container) }
-              : null,
-          ],
-          stock,
-        ),
-  )}
+    [
+      { name: 'Amount', cell: ({ amount }) => amount },
+      { name: 'Where', cell: ({ where }) => whereWords(names, where) },
+      shares.some(({ where }) => where.container !== null)
+        ? { name: 'In', cell: ({ where }) => where.container && itemLink(where.container) }
+        : null,
+    ],
+    shares,
+  );
+  const all = link(pageUrl('/recall', { id }), 'the list of all');
+  return html`${section('Where it is', shares.length === 0 ? paragraph('No quantity is recorded.') : places)}
 ${stockIncomplete ? paragraph('There may be more elsewhere.') : null}\
+${itemsIncomplete ? html`<p>It has more items than are counted here: see ${all}.</p>` : null}\
 <p class="more">Origin: ${ORIGINS[origin] ?? origin}.</p>`;
+}
 
-function provenance({ id, recalls, upstream, downstream, concerns, masterNames, names }: ItemView): Part {
+function provenance({ id, things, recalls, upstream, downstream, concerns, masterNames, names }: ItemView): Part {
+  if (things !== null)
+    return pagination([['Who has all of it, and what was made from it', pageUrl('/recall', { id })]]);
   if (!upstream.ok || !downstream.ok)
     return section(
       'Made from, and made into',

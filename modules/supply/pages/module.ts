@@ -9,8 +9,10 @@ import { operations } from './operations.ts';
 import { raisedAlerts } from './parts/alerts.ts';
 import { eventsUrl, itemLink } from './parts/links.ts';
 import { fillNames } from './parts/master-names.ts';
+import { fillRecallMarks } from './parts/recalls.ts';
 import { flagWarnings, isFlagged } from './parts/unconfirmed.ts';
 import { recall } from './recall.ts';
+import { recalls } from './recalls.ts';
 import { digitalLinks, search } from './search.ts';
 import { eventsSheet, historySheet, recallSheet } from './sheets.ts';
 import { trace } from './trace.ts';
@@ -26,6 +28,7 @@ export const supplyPages: ModulePages = {
     '/item/sheet': historySheet,
     '/trace': trace,
     '/recall': recall,
+    '/recalls': recalls,
     '/recall/sheet': recallSheet,
     ...digitalLinks,
   },
@@ -36,7 +39,7 @@ export const supplyPages: ModulePages = {
   ],
   search,
   operations,
-  complete: fillNames,
+  complete: async (call, body) => fillNames(call, await fillRecallMarks(call, body)),
   outcome: receipt => (isFlagged(receipt) ? 'Recorded' : null),
   remark: receipt => (isFlagged(receipt) ? html`<strong class="doubt">flagged</strong>` : null),
   concern: ({ concerns }) => (/^https:\/\/id\.gs1\.org\/\S+$/.test(concerns) ? itemLink(concerns) : null),

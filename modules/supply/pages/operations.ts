@@ -1,7 +1,7 @@
 /** Describes the operations that record events, opening stock and master data. */
 
 import type { KnownTransaction } from '../../../client/api.ts';
-import { type Fact, truncatedList } from '../../../explorer/components.ts';
+import { type Fact, foldedList } from '../../../explorer/components.ts';
 import { type Html, html } from '../../../explorer/html.ts';
 import { link, timeElement, transactionLink } from '../../../explorer/links.ts';
 import { described, type OperationContext, type OperationDescriptions } from '../../../explorer/module-pages.ts';
@@ -53,7 +53,7 @@ const decoded = (base64: string): string => Buffer.from(base64, 'base64').toStri
 
 const stockFacts = (stock: Stock): readonly Fact[] => [
   ['Held since', timeElement(stock.heldSince)],
-  ['Things', truncatedList(thingsIn(stock), thingLink)],
+  ['Things', foldedList(thingsIn(stock), thingLink)],
 ];
 
 /** The events of a transaction share the issuers, which take a call for each member. Each page has its own names. */
@@ -102,6 +102,6 @@ export const operations: OperationDescriptions = {
   'supply.capture': capture,
   'supply.captureOrFlag': capture,
   'supply.describe': described(describeWords, {
-    facts: ({ elements }) => [['Ids', elements.length < 2 ? null : truncatedList(elements, describedLink)]],
+    facts: ({ elements }) => [['Ids', elements.length < 2 ? null : foldedList(elements, describedLink)]],
   }),
 };

@@ -1,11 +1,22 @@
 /** The page for recalls: which lots to name in the notice, and who has how much of them. */
 
-import type { FoundEvent, Page as Listed, RecallStep, Stock, Whereabouts } from '../../../client/api.ts';
-import { PAGE_SIZE, pagination, type Row, rows, section, table, warning } from '../../../explorer/components.ts';
+import type { Page as Listed, Methods, RecallStep, Stock, Whereabouts } from '../../../client/api.ts';
+import {
+  folded,
+  foldedList,
+  PAGE_SIZE,
+  pagination,
+  type Row,
+  rows,
+  section,
+  table,
+  warning,
+} from '../../../explorer/components.ts';
 import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { pageUrl } from '../../../explorer/links.ts';
+import { link, pageUrl } from '../../../explorer/links.ts';
 import { fetchNames, type Names } from '../../../explorer/names.ts';
 import { type PageHandler, page, type RpcCall, withinRateLimit } from '../../../explorer/page-handler.ts';
+import { notFound, redirect } from '../../../explorer/searcher.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import {
   createRecallSum,
@@ -15,11 +26,12 @@ import {
   type RecallSummary,
   type Total,
 } from '../client/recall-summary.ts';
-import { fetchRecallDocuments, fetchRecallStatus, type RecallStatus, recallReasonText } from '../client/recalls.ts';
+import { recallReasonText } from '../client/recalls.ts';
 import { documentText, itemLabelOf, quantityText } from './parts/labels.ts';
-import { itemLink, itemUrl, orderLink, thingLink } from './parts/links.ts';
+import { itemLink, itemUrl, orderLink, recallUrl, thingLink } from './parts/links.ts';
 import { nameBefore } from './parts/master-names.ts';
 import { recallGraph } from './parts/recall-graph.ts';
+import { fetchStanding, type Standing, startsIn, subjectIn } from './parts/recall-subject.ts';
 import { recallWords } from './parts/recalls.ts';
 import { BY_UNCONFIRMED, UNCONFIRMED, unconfirmedMark } from './parts/unconfirmed.ts';
 import { whereWords } from './parts/whereabouts.ts';
@@ -36,28 +48,42 @@ const ROWS_MAX = 1_000;
 
 type Steps = Listed<RecallStep>;
 
-export const recall: PageHandler = async (call, { id: wanted = '', cursor }) => {
+/** The page is about the thing `id`, or about all that `event` recalls. */
+export const recall: PageHandler = async (call, query) => {
+  const { event, cursor } = query;
+  const subject = subjectIn(query);
   const endsAt = performance.now() + SUMMING_MS_MAX;
-  const first = await call('supply_recall', { epc: wanted, limit: STEPS, cursor });
+  const first = await call('supply_recall', { ...subject, limit: STEPS, cursor });
   if (!first.ok)
-    return first.error.code === 'LIST_CHANGED' ? changedListPage(pageUrl('/recall', { id: wanted })) : first;
+    return first.error.code === 'LIST_CHANGED'
+      ? changedListPage(pageUrl('/recall', { id: subject.epc, event }))
+      : first;
   const { items, next } = first.value;
   const isFirstPage = cursor === undefined;
-  const id = (isFirstPage && items[0]?.id) || wanted;
-  const overview = isFirstPage ? await overviewOf(call, id, first.value, () => performance.now() > endsAt) : null;
+  const starts = startsIn(items);
+  if (event !== undefined && isFirstPage && next === null && starts.length === 0)
+    return notFound('this event recalls nothing, or its recall has ended', 'search for the item or lot');
+  if (event !== undefined && isFirstPage && starts.length === 1)
+    return redirect(pageUrl('/recall', { id: starts[0]!.id }));
+  const id = (isFirstPage && items[0]?.id) || subject.epc;
+  const address = event === undefined ? { id } : { event };
+  const overview =
+    isFirstPage && id ? await overviewOf(call, id, subject, first.value, () => performance.now() > endsAt) : null;
   const names = await fetchNames(call, []);
   /** Lots and classes that are where their items are. */
   const listed = new Set(items.flatMap(({ lot, reason, reachedFrom }) => [lot, reason === 'belongsTo' && reachedFrom]));
   const unplaced = items.filter(({ id, where, stock }) => where === null && stock.length === 0 && !listed.has(id));
   const unplacedRows = rows(unplaced.map(step => ({ what: itemLink(step.id), about: [reasonWords(step)] })));
   const [before, after] = headingWords(overview);
+  const several = overview ? `${overview.starts} things` : 'several things';
   return page(
-    before + itemLabelOf(id).name + after,
-    html`<h1>${before}${itemLink(id)}${after}</h1>
-${overview && statusPart(id, overview, names)}
+    before + (event === undefined ? itemLabelOf(id!).name : several) + after,
+    html`<h1>${before}${event === undefined ? itemLink(id!) : several}${after}</h1>
+${overview && event !== undefined ? startsPart(starts, overview) : null}
+${overview && statusPart(id!, overview, names, event === undefined)}
 ${pagination([
-  ['Back to the summary', overview ? null : pageUrl('/recall', { id })],
-  ['Download as a spreadsheet', pageUrl('/recall/sheet', { id })],
+  ['Back to the summary', overview ? null : pageUrl('/recall', address)],
+  ['Download as a spreadsheet', pageUrl('/recall/sheet', address)],
 ])}
 ${overview && graphPart(first.value, overview, names)}
 ${overview && summaryPart(overview.sum, names)}
@@ -67,14 +93,14 @@ ${rows(group.map(foundRow))}</section>
 `,
 )}
 ${unplacedRows && section('Location not recorded', unplacedRows)}
-${pagination([['More', next && pageUrl('/recall', { id, cursor: next })]])}`,
+${pagination([['More', next && pageUrl('/recall', { ...address, cursor: next })]])}`,
   );
 };
 
 /** What the first page says of all that is affected. */
-interface Overview {
-  readonly recalls: RecallStatus;
-  readonly documents: FoundEvent['orders'];
+interface Overview extends Standing {
+  /** How many things it begins with. */
+  readonly starts: number;
   readonly sum: RecallSummary;
   /** How many things were summed up, if there are more; null: all of them. */
   readonly countedThings: number | null;
@@ -82,49 +108,64 @@ interface Overview {
   readonly unconfirmed: number;
 }
 
-async function overviewOf(call: RpcCall, epc: string, first: Steps, isDue: () => boolean): Promise<Overview> {
+async function overviewOf(
+  call: RpcCall,
+  id: string,
+  subject: Methods['supply_recall']['params'],
+  first: Steps,
+  isDue: () => boolean,
+): Promise<Overview> {
   // Before the sum, which may use up the rate limit.
-  const recalls = await fetchRecallStatus(call, epc);
-  const documents = (await fetchRecallDocuments(call, recalls)) ?? [];
+  const standing = await fetchStanding(call, id, subject.event);
   const sum = createRecallSum();
-  let [things, unconfirmed] = [0, 0];
+  let [starts, things, unconfirmed] = [0, 0, 0];
   let cursor: string | null = null;
   // The sum needs a walk of its own. A node continues that of `first` only once: for the link to the next page.
-  const again = first.next === null ? null : await call('supply_recall', { epc, limit: STEPS });
+  const again = first.next === null ? null : await call('supply_recall', { ...subject, limit: STEPS });
   let steps: Result<Steps, Fault> = again?.ok ? again : ok(first);
   for (let pages = 1; steps.ok; pages++) {
     const { items, next }: Steps = steps.value;
     sum.add(items);
+    starts += startsIn(items).length;
     things += items.length;
     unconfirmed += items.filter(step => step.unconfirmed).length;
     cursor = next;
     if (next === null || pages === PAGES_SUMMED || isDue()) break;
-    steps = await withinRateLimit(() => call('supply_recall', { epc, limit: STEPS, cursor: next }), isDue);
+    steps = await withinRateLimit(() => call('supply_recall', { ...subject, limit: STEPS, cursor: next }), isDue);
   }
-  return { recalls, documents, sum: sum.summary(), unconfirmed, countedThings: cursor === null ? null : things };
+  return { ...standing, starts, sum: sum.summary(), unconfirmed, countedThings: cursor === null ? null : things };
 }
 
 /** The words before and after the name of the thing. They must not claim a recall that nobody has recorded. */
 function headingWords(overview: Overview | null): readonly [before: string, after: string] {
   if (overview === null) return ['Goods affected by a recall of ', ''];
+  if (overview.isHypothetical) return ['What a recall of ', ' would affect'];
   const isRecalled = overview.recalls.items.some(({ concern, unconfirmed }) => concern === 'itself' && !unconfirmed);
-  return isRecalled ? ['Recall of ', ''] : ['What a recall of ', ' would affect'];
+  return [isRecalled ? 'Recall of ' : 'Goods affected through ', ''];
 }
 
+const startsPart = (shown: readonly RecallStep[], { starts }: Overview): Part => [
+  foldedList(shown, ({ id }) => itemLink(id)),
+  starts > shown.length
+    ? html`<p>and ${starts - shown.length} more, on the next pages and in the spreadsheet</p>`
+    : null,
+];
+
 /** Who recalled it and why, and whether the summary is complete. */
-const statusPart = (
-  id: string,
-  { recalls, documents, sum, countedThings, unconfirmed }: Overview,
-  names: Names,
-): Html =>
-  html`${recallWords(recalls, names, id)}
-${
-  documents.length === 0
-    ? null
-    : html`<p class="note">Reason: ${joined(documents.map(order => html`${documentText(order.type)} ${orderLink(order.id)}`))}</p>`
-}
+function statusPart(id: string, overview: Overview, names: Names, isOfThing: boolean): Html {
+  const { recalls, recorded, sum, countedThings, unconfirmed } = overview;
+  const documents = (recorded?.orders ?? []).map(order => html`${documentText(order.type)} ${orderLink(order.id)}`);
+  const own = { ...recalls, items: recalls.items.filter(({ event }) => event.hash === recorded?.hash) };
+  const further =
+    isOfThing && recorded && recorded.thingsCount > 1
+      ? warning('The same event names further things', html`: ${link(recallUrl(recorded.hash), 'all affected goods')}`)
+      : null;
+  return html`${recallWords(isOfThing || own.items.length === 0 ? recalls : own, id, names)}
+${further}
+${documents.length === 0 ? null : html`<div class="note">Reason: ${folded(documents, some => joined(some))}</div>`}
 ${unconfirmed === 0 ? null : html`<p class="note">This includes what only ${UNCONFIRMED} events lead to (${unconfirmed}).</p>`}
 ${gapsOf(sum, countedThings).map(gap => warning('Incomplete summary', html`: ${gap}.`))}`;
+}
 
 function gapsOf({ lots, holders, incompleteLots }: RecallSummary, countedThings: number | null): readonly Part[] {
   const rest = 'Download the spreadsheet for the rest';
@@ -142,11 +183,11 @@ function gapsOf({ lots, holders, incompleteLots }: RecallSummary, countedThings:
   ].filter(gap => gap !== null);
 }
 
-const graphPart = ({ items, next }: Steps, { recalls }: Overview, names: Names): Html =>
+const graphPart = ({ items, next }: Steps, { isHypothetical }: Overview, names: Names): Html =>
   section(
     'Where it went',
     [
-      recallGraph(items, names, recalls.recalled === true && !recalls.unconfirmed),
+      recallGraph(items, names, !isHypothetical),
       next === null ? null : warning('Incomplete graph', `: it has only the first ${items.length} things.`),
     ],
     'graph',

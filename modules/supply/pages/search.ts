@@ -2,7 +2,7 @@
 
 import type { Page, PageRequest } from '../../../client/api.ts';
 import type { Part } from '../../../explorer/html.ts';
-import { memberUrl } from '../../../explorer/links.ts';
+import { encode, memberUrl } from '../../../explorer/links.ts';
 import type { ComposedHandler } from '../../../explorer/module-pages.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import { itemsOf, type RpcCall } from '../../../explorer/page-handler.ts';
@@ -13,24 +13,30 @@ import {
   notFound,
   redirect,
   type Search,
+  type Searcher,
   type SearchMatch,
 } from '../../../explorer/searcher.ts';
 import { capitalize } from '../../../explorer/text.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
 import { stripSymbology } from '../rules/epcis/barcode.ts';
-import { CANONICAL_DOMAIN, canonicalUri, digitsOf, isClass, lotNumberOf, parseId } from '../rules/epcis/epc-id.ts';
+import { CANONICAL_DOMAIN, canonicalUri, digitsOf, lotNumberOf, parseId } from '../rules/epcis/epc-id.ts';
 import { BIZ_STEP, DISPOSITION } from '../rules/epcis/vocabulary.ts';
+import { plainNumber } from '../rules/queries/lots.ts';
 import { lastPart } from '../rules/queries/search-terms.ts';
 import { nameSearch } from './name-search.ts';
 import { fetchIssuers, issuerOf } from './parts/issuers.ts';
 import { cbvText, documentText, GS1_KEYS, isPlace, itemLabelHtml, parseLabel } from './parts/labels.ts';
 import { type EventFilter, eventsUrl, itemUrl } from './parts/links.ts';
+import { recallMark } from './parts/recalls.ts';
 
 /** `isAll`: whether all products were searched for the number. */
 const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
   to: itemUrl(id),
   name: itemLabelHtml(id),
-  about: isAll ? null : 'other products may use the same number: to be sure, scan the barcode or enter the GTIN',
+  about: [
+    recallMark(id),
+    isAll ? null : ' other products may use the same number: to be sure, scan the barcode or enter the GTIN',
+  ],
   isPartial: !isAll,
 });
 
@@ -65,12 +71,12 @@ const similarLots: Search = async (call, part, onGivenUp) => {
   if (part.length < PART_LENGTH_MIN || part.length > 20) return [];
   const { items, next } = await scan(page => call('supply_findLots', { number: part, ...page }));
   if (next !== null) onGivenUp('lots');
-  const about = next === null ? null : 'there are more lots like this: enter more of the number';
+  const about = next === null ? null : ' there are more lots like this: enter more of the number';
   return items.map(id => ({
     to: itemUrl(id),
     name: itemLabelHtml(id),
-    about,
-    isPartial: lotNumberOf(id)?.toLowerCase() !== part.toLowerCase(),
+    about: [recallMark(id), about],
+    isPartial: plainNumber(lotNumberOf(id) ?? '') !== plainNumber(part),
   }));
 };
 
@@ -79,6 +85,20 @@ const items: Search = async (call, number, onGivenUp) => {
   const { items, next } = await scan(page => call('supply_findItems', { number, ...page }));
   if (next !== null) onGivenUp('products');
   return items.map(id => numberMatch(id, next === null));
+};
+
+/** A GTIN, and then a serial or lot number. */
+const GTIN_AND_NUMBER = /^(?:GTIN )?(\d{8}|\d{12,14})[ ,;/]+(?:(?:lot|serial|item) )?(\S{1,20})$/i;
+
+const numbered: Search = async (call, text, onGivenUp) => {
+  const [, gtin, number] = GTIN_AND_NUMBER.exec(text) ?? [];
+  if (gtin === undefined || number === undefined) return [];
+  const product = `${CANONICAL_DOMAIN}01/${gtin.padStart(14, '0')}`;
+  const ids = ['10', '21'].map(ai => canonicalUri(`${product}/${ai}/${encode(number)}`));
+  const known = await Promise.all(ids.map(id => isKnown(call, id)));
+  const found = ids.filter((_, i) => known[i]).map(id => numberMatch(id, true));
+  if (found.length > 0) return found;
+  return (await similarLots(call, number, onGivenUp)).filter(({ to }) => to.startsWith(itemUrl(product)));
 };
 
 async function eventsOn(call: RpcCall, filter: EventFilter, name: Part): Promise<readonly SearchMatch[]> {
@@ -123,15 +143,14 @@ const ignoringCase =
   };
 
 /** The id of a thing in any spelling, also without `https://`; null for any other text. */
-function epcOf(text: string): string | null {
+export function epcOf(typed: string): string | null {
+  const text = typed.replace(/(?<=\/\d{2,4}\/[^/?]+)\/(?=\?|$)/, '');
   const link = `https://${text}`;
   const id = /^[^:/ ]+\.[^:/ ]+\//.test(text) ? parseId(link) : null;
   // Pages write the name from master data before the label.
   const label = parseLabel(text) ?? (text.includes(', ') ? parseLabel(text.split(', ').at(-1)!) : null);
   return label ?? (id?.ok && id.value.ai !== null ? link : parseId(text).ok ? text : null);
 }
-
-const thingAddress = (epc: string): string => (isClass(epc) ? eventsUrl({ epc: canonicalUri(epc) }) : itemUrl(epc));
 
 /** Often only the items and lots of a product have events, so those are searched too. */
 async function isKnown(call: RpcCall, epc: string): Promise<boolean> {
@@ -141,12 +160,18 @@ async function isKnown(call: RpcCall, epc: string): Promise<boolean> {
 }
 
 async function explainMiss(call: RpcCall, text: string, givenUp: readonly string[]): Promise<Found | null> {
+  const [, gtin, number] = GTIN_AND_NUMBER.exec(text) ?? [];
+  if (gtin !== undefined && (await isKnown(call, gtin)))
+    return notFound(
+      `no lot or item of GTIN ${gtin} has the number ${number}`,
+      'compare it with the label. This does not mean that it is safe',
+    );
   const epc = epcOf(text);
   const id = epc === null ? null : parseId(epc);
   if (id?.ok && id.value.ai !== null) {
     const owner = isPlace(epc!) ? issuerOf(await fetchIssuers(call, await fetchNames(call, [])), epc!) : null;
     // The page of the thing then says that nothing is recorded about it.
-    return redirect(owner === null ? thingAddress(epc!) : memberUrl(owner.id));
+    return redirect(owner === null ? itemUrl(epc!) : memberUrl(owner.id));
   }
   if (id?.ok === false && id.error.code === 'BAD_CHECK_DIGIT')
     return notFound(`one of the digits of ${text} is wrong`, 'compare them with the label');
@@ -164,29 +189,38 @@ const NUMBER_HINT =
   'compare it with the label or document. For a serial number, scan the barcode, or enter everything printed ' +
   'below it, such as (01)09521003003016(21)3101';
 
+export const SEARCHERS = {
+  numbered: { rank: 5, words: /^gtin$/, exact: numbered },
+  lots: { rank: 10, words: /^(lot|batch)( number)?$/, exact: lots, similar: similarLots },
+  items: { rank: 20, words: /^(item|serial)( number)?$/, exact: items },
+  documents: {
+    rank: 30,
+    words: /^(order|purchase order|po|invoice|document)$/,
+    exact: documents,
+    similar: ignoringCase(documents),
+  },
+  places: { rank: 40, words: /^(place|location|party|gln)$/, exact: places },
+  names: nameSearch,
+  steps: { rank: 60, words: /^(step|disposition)$/, exact: stepsAndDispositions },
+} as const satisfies Record<string, Searcher>;
+
+/** Labels print these application identifiers before a number, also where the GTIN is elsewhere. */
+const normalize = (text: string): string =>
+  stripSymbology(text)
+    .replace(/^\(21\) ?(?=[^(]+$)/, 'serial ')
+    .replace(/^\(10\) ?(?=[^(]+$)/, 'lot ');
+
 export const search: ModuleSearch = {
-  searchers: [
-    { rank: 10, words: /^(lot|batch)( number)?$/, exact: lots, similar: similarLots },
-    { rank: 20, words: /^(item|serial)( number)?$/, exact: items },
-    {
-      rank: 30,
-      words: /^(order|purchase order|po|invoice|document)$/,
-      exact: documents,
-      similar: ignoringCase(documents),
-    },
-    { rank: 40, words: /^(place|location|party|gln)$/, exact: places },
-    nameSearch,
-    { rank: 60, words: /^(step|disposition)$/, exact: stepsAndDispositions },
-  ],
+  searchers: Object.values(SEARCHERS),
   finds: { rank: 10, text: 'a product, an order, a lot, an item, a place', example: 'product, item, lot, order' },
-  normalize: stripSymbology,
+  normalize,
   // An id of a thing takes precedence, so that nobody can hide the thing behind an order with the same name.
   async addressOfId(call, text) {
     const epc = epcOf(text);
-    return epc !== null && (await isKnown(call, epc)) ? thingAddress(epc) : null;
+    return epc !== null && (await isKnown(call, epc)) ? itemUrl(epc) : null;
   },
   // A part of a GS1 key could find another thing.
-  isIndivisible: text => digitsOf(epcOf(text) ?? '') !== null,
+  isIndivisible: text => GTIN_AND_NUMBER.test(text) || digitsOf(epcOf(text) ?? '') !== null,
   explainMiss,
   hint: (text, usual) => (/\d/.test(text) ? NUMBER_HINT : `${usual}, ${LABEL_HINT}`),
 };
@@ -196,7 +230,7 @@ const LINK_PAIRS_MAX = 4;
 
 /** Digital Links on this node's own domain, so that a company's QR codes can lead here. */
 export const digitalLinks: Readonly<Record<string, ComposedHandler>> = Object.fromEntries(
-  Array.from({ length: LINK_PAIRS_MAX }, (_, i) => {
+  Array.from({ length: LINK_PAIRS_MAX }).flatMap((_, i) => {
     const names = Array.from({ length: 2 * i + 1 }, (_, at) => `part${at}`);
     const openLink: ComposedHandler = (call, { key = '', ...query }, modules) =>
       searchPage(
@@ -206,6 +240,7 @@ export const digitalLinks: Readonly<Record<string, ComposedHandler>> = Object.fr
         },
         modules,
       );
-    return [`/:key(^(?:${[...GS1_KEYS.keys()].join('|')})$)${names.map(name => `/:${name}`).join('')}`, openLink];
+    const path = `/:key(^(?:${[...GS1_KEYS.keys()].join('|')})$)${names.map(name => `/:${name}`).join('')}`;
+    return [path, `${path}/`].map(each => [each, openLink]);
   }),
 );

@@ -5,17 +5,22 @@ import { prunedRemark } from '../../../explorer/components.ts';
 import { utcText } from '../../../explorer/links.ts';
 import { fetchNames, type Names } from '../../../explorer/names.ts';
 import { everyPage, fileName, type PageHandler } from '../../../explorer/page-handler.ts';
+import { notFound, redirect } from '../../../explorer/searcher.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { termText } from '../client/event-additions.ts';
 import { isAffected, isToInspect } from '../client/recall-summary.ts';
-import { recallReasonText } from '../client/recalls.ts';
+import { type ListedConcern, recallReasonText, recallText } from '../client/recalls.ts';
 import { canonicalUri, lotNumberOf } from '../rules/epcis/epc-id.ts';
 import { lastPart } from '../rules/queries/search-terms.ts';
 import { segment } from '../rules/state-keys.ts';
+import { readFilter } from './event-filter.ts';
 import { findEvents, placesOf } from './events.ts';
-import { type EventSummary, eventTitle } from './parts/event.ts';
+import { type Conditions, conditionsOf, type EventSummary, eventTitle } from './parts/event.ts';
 import { type HistoryEntry, historyOf } from './parts/history.ts';
 import { cbvText, documentText, itemLabelOf, itemLabelText, quantityText, unitText } from './parts/labels.ts';
-import type { Thing } from './parts/links.ts';
+import { eventsUrl, type Thing } from './parts/links.ts';
+import { fetchStanding, subjectIn } from './parts/recall-subject.ts';
+import { fetchConcerns } from './parts/recalls.ts';
 import { type NameOf, type SheetColumn, spreadsheet } from './parts/spreadsheet.ts';
 import { placeText } from './parts/whereabouts.ts';
 
@@ -40,15 +45,20 @@ const THING: readonly SheetColumn<ThingRow>[] = [
   { name: 'Unit', cell: ({ amount }) => amount && (amount.unit === null ? 'pieces' : unitText(amount.unit)) },
 ];
 
+interface CheckedStep extends RecallStep {
+  /** How the recalls that are in force concern it; undefined if none does, or if this recall is one of them. */
+  readonly concern: ListedConcern | undefined;
+}
+
 interface RecallRow extends ThingRow {
-  readonly step: RecallStep;
+  readonly step: CheckedStep;
   readonly where: Whereabouts | null;
 }
 
 const ONE_ITEM = { quantity: '1', unit: null };
 
 /** A row for each place where some of a thing is. */
-function recallRows(step: RecallStep): readonly RecallRow[] {
+function recallRows(step: CheckedStep): readonly RecallRow[] {
   const { id, lot, where, stock, stockIncomplete } = step;
   const row = { step, id, lot, where, amount: where && ONE_ITEM };
   const places = stock.map(part => {
@@ -58,12 +68,16 @@ function recallRows(step: RecallStep): readonly RecallRow[] {
   return stockIncomplete || places.length === 0 ? [...places, row] : places;
 }
 
-function affectedText(step: RecallStep): string {
-  if (isAffected(step)) return step.unconfirmed ? 'yes, unconfirmed' : 'yes';
-  return isToInspect(step) ? 'to be checked' : 'no';
+function affectedText(step: RecallStep, isHypothetical: boolean): string {
+  if (isAffected(step)) return (isHypothetical ? 'would be' : 'yes') + (step.unconfirmed ? ', unconfirmed' : '');
+  if (!isToInspect(step)) return 'no';
+  return isHypothetical ? 'would have to be checked' : 'to be checked';
 }
 
-const recallColumns = (names: Names): readonly SheetColumn<RecallRow>[] => [
+const isCertain = (step: RecallStep, isHypothetical: boolean): boolean =>
+  !isHypothetical && isAffected(step) && !step.unconfirmed;
+
+const recallColumns = (names: Names, isHypothetical: boolean): readonly SheetColumn<RecallRow>[] => [
   ...THING,
   {
     name: 'Where',
@@ -76,7 +90,10 @@ const recallColumns = (names: Names): readonly SheetColumn<RecallRow>[] => [
     cell: ({ where }, nameOf) => (where?.to ? (names.members.get(where.to) ?? labelsText([where.to], nameOf)) : null),
   },
   { name: 'In', cell: ({ where }, nameOf) => (where?.container ? labelsText([where.container], nameOf) : null) },
-  { name: 'Affected', cell: ({ step }) => affectedText(step) },
+  {
+    name: isHypothetical ? 'Affected (hypothetical)' : 'Affected',
+    cell: ({ step }) => affectedText(step, isHypothetical),
+  },
   {
     name: 'Why',
     cell: ({ step: { reason, reachedFrom, void: isVoid, unconfirmed } }, nameOf) =>
@@ -86,22 +103,64 @@ const recallColumns = (names: Names): readonly SheetColumn<RecallRow>[] => [
         ...(unconfirmed ? ['by an unconfirmed event'] : []),
       ].join(', '),
   },
+  {
+    name: 'Recalls in force',
+    cell({ step }) {
+      if (isCertain(step, isHypothetical)) return 'Affected by this recall';
+      return step.concern === undefined ? 'none' : recallText(step.concern, step.id);
+    },
+  },
 ];
 
 const memberName = (names: Names, id: string | null): string | null => id && (names.members.get(id) ?? id);
 
-export const recallSheet: PageHandler = async (call, { id = '' }) =>
-  spreadsheet(call, {
-    name: fileName('recall', segment(canonicalUri(id))),
-    columns: recallColumns(await fetchNames(call, [])),
-    pages: everyPage(cursor => call('supply_recall', { epc: id, limit: ITEMS, cursor })),
+export const recallSheet: PageHandler = async (call, query) => {
+  const subject = subjectIn(query);
+  const pages = everyPage(cursor => call('supply_recall', { ...subject, limit: ITEMS, cursor }));
+  let first: readonly RecallStep[] = [];
+  while (first.length === 0) {
+    const { value: page } = await pages.next();
+    if (!page) return notFound('this event recalls nothing, or its recall has ended', 'search for the item or lot');
+    if (!page.ok) return page;
+    first = page.value;
+  }
+  const { id } = first[0]!;
+  const { recalls, isHypothetical } = await fetchStanding(call, id, subject.event);
+  // Without the answer, a real recall would be called hypothetical.
+  if (isHypothetical && recalls.items.length === 0 && recalls.recalled === null)
+    return err({
+      code: 'BUSY',
+      message: `it is not known whether it is recalled: ${recalls.incompleteReason}`,
+      hint: 'try again',
+    });
+  async function checked(steps: readonly RecallStep[]): Promise<Result<readonly CheckedStep[], Fault>> {
+    const concerns = await fetchConcerns(
+      call,
+      steps.filter(step => !isCertain(step, isHypothetical)),
+      () => false,
+    );
+    return ok(steps.map(step => ({ ...step, concern: concerns.get(step.id) })));
+  }
+  async function* checkedPages(): AsyncGenerator<Result<readonly CheckedStep[], Fault>, void> {
+    yield await checked(first);
+    for await (const page of pages) yield page.ok ? await checked(page.value) : page;
+  }
+  return spreadsheet(call, {
+    name: fileName(
+      isHypothetical ? 'hypothetical-recall' : 'recall',
+      subject.event === undefined ? segment(id) : `event-${subject.event.slice(0, 8)}`,
+    ),
+    columns: recallColumns(await fetchNames(call, []), isHypothetical),
+    pages: checkedPages(),
     rowsOf: recallRows,
     idsOf: ({ id, step, where }) => present([id, step.reachedFrom, where?.to, where?.container]),
   });
+};
 
 interface EventRow extends ThingRow {
   readonly event: Omit<SupplyEvent, 'container'>;
   readonly circumstances: Pick<EventSummary, 'places' | 'documents' | 'sources' | 'destinations'>;
+  readonly conditions: Conditions;
   readonly role: string | null;
   readonly remark: string | null;
 }
@@ -114,21 +173,18 @@ const ROLES: Readonly<Record<NamedThing['role'], string | null>> = {
   output: 'made',
 };
 
-/** A row for each thing that is listed with an event, and one for all others. */
+/** A row for each thing that an event names, or one if it names none. */
 function eventRows(event: FoundEvent): readonly EventRow[] {
-  const { things, thingsCount, orders } = event;
+  const { things, orders } = event;
   const circumstances = {
     places: placesOf(event),
     documents: orders.map(({ type, id }) => ({ kind: documentText(type), id })),
     sources: event.sources.map(party => party.id),
     destinations: event.destinations.map(party => party.id),
   };
-  const row = { event, circumstances, lot: null, remark: remarkOn(event) };
+  const row = { event, circumstances, conditions: conditionsOf(event), lot: null, remark: remarkOn(event) };
   const rows = things.map(thing => ({ ...row, id: thing.id, role: ROLES[thing.role], amount: amountOf(thing) }));
-  const others = thingsCount - things.length;
-  const remark = present([row.remark, `${others} more things: see the transaction`]).join('; ');
-  const unnamed = { id: null, amount: null, role: null, remark };
-  return others > 0 ? [...rows, { ...row, ...unnamed }] : rows;
+  return rows.length > 0 ? rows : [{ ...row, id: null, amount: null, role: null }];
 }
 
 function remarkOn({ voidedBy, conflict, unconfirmed }: EventRow['event']): string | null {
@@ -160,7 +216,11 @@ const eventColumns = <Row extends EventRow>(
 ): readonly SheetColumn<Row>[] => [
   { name: 'Happened (UTC)', cell: ({ event }) => utcText(event.eventTime) },
   { name: 'Event', cell: ({ event: { type, action, bizStep } }) => eventTitle(type, action, bizStep) },
-  { name: 'Disposition', cell: ({ event: { disposition } }) => disposition && cbvText(disposition) },
+  {
+    name: 'Disposition',
+    cell: ({ conditions: { dispositions, ended } }) =>
+      [...new Set(dispositions.map(cbvText)), ...ended.map(each => `no longer ${cbvText(each)}`)].join(', '),
+  },
   ...THING,
   { name: 'Role', cell: ({ role }) => role },
   { name: 'Where', cell: ({ circumstances }, nameOf) => labelsText(circumstances.places, nameOf) },
@@ -178,12 +238,16 @@ const eventColumns = <Row extends EventRow>(
 ];
 
 export const eventsSheet: PageHandler = async (call, query) => {
+  const read = await readFilter(call, query);
+  if (!read.ok) return read;
+  const { filter, choice } = read.value;
+  if (choice !== null) return redirect(eventsUrl(filter));
   let oldestHeight = 1;
   return spreadsheet(call, {
     name: 'events',
     columns: eventColumns(await fetchNames(call, [])),
     pages: everyPage(async cursor => {
-      const page = await findEvents(call, { ...query, cursor }, ITEMS);
+      const page = await findEvents(call, filter, { limit: ITEMS, cursor, allThings: true });
       if (page.ok) ({ oldestHeight } = page.value);
       return page;
     }),
@@ -208,7 +272,15 @@ function historyRows(entry: HistoryEntry): readonly HistoryRow[] {
   const missing = sent === null && event.eventID !== null ? 'this node does not have the details: ask another' : null;
   const claimed = entry.unconfirmed ? 'unconfirmed: only a flagged event leads to this thing' : null;
   const remark = present([remarkOn(event), claimed, missing]).join('; ') || null;
-  const row = { entry, event, circumstances: sent ?? NO_CIRCUMSTANCES, id, lot, remark };
+  const row = {
+    entry,
+    event,
+    circumstances: sent ?? NO_CIRCUMSTANCES,
+    conditions: sent ?? conditionsOf(event),
+    id,
+    lot,
+    remark,
+  };
   const rowOf = (role: NamedThing['role'], amount: ThingRow['amount']): HistoryRow => ({
     ...row,
     role: ROLES[role],
@@ -226,9 +298,6 @@ function historyRows(entry: HistoryEntry): readonly HistoryRow[] {
   return [rowOf(isThis(sent?.parent ?? null) ? 'parent' : 'object', null)];
 }
 
-/** Things in a cell. The products of an event can be a thousand bottles. */
-const LISTED_MAX = 20;
-
 const HISTORY_COLUMNS: readonly SheetColumn<HistoryRow>[] = [
   {
     name: 'In',
@@ -240,14 +309,11 @@ const HISTORY_COLUMNS: readonly SheetColumn<HistoryRow>[] = [
   {
     name: 'Made from or into',
     cell: ({ counterparts }, nameOf) =>
-      [
-        ...counterparts
-          .slice(0, LISTED_MAX)
-          .map(({ id, quantity, unit }) =>
-            [labelsText([id], nameOf), ...(quantity === null ? [] : [quantityText(quantity, unit)])].join(' '),
-          ),
-        ...(counterparts.length > LISTED_MAX ? [`${counterparts.length - LISTED_MAX} more`] : []),
-      ].join(', '),
+      counterparts
+        .map(({ id, quantity, unit }) =>
+          [labelsText([id], nameOf), ...(quantity === null ? [] : [quantityText(quantity, unit)])].join(' '),
+        )
+        .join(', '),
   },
   { name: 'Made at', cell: ({ entry }, nameOf) => labelsText(entry.madeAt, nameOf) },
   { name: 'Local time', cell: ({ entry }) => entry.sent?.localTime ?? null },
@@ -266,6 +332,6 @@ export const historySheet: PageHandler = async (call, { id = '' }) =>
     idsOf: row => [
       ...idsInEvent(row),
       ...present([row.entry.event.container, row.entry.sent?.parent, ...row.entry.madeAt]),
-      ...row.counterparts.slice(0, LISTED_MAX).map(({ id }) => id),
+      ...row.counterparts.slice(0, NAMED_MAX).map(({ id }) => id),
     ],
   });

@@ -34,7 +34,7 @@ export const trace: PageHandler = async (call, { id = '', direction: wanted, cur
   const steps = items.map(step => ({
     what: itemLink(step.id),
     about: [
-      concerns.has(step.id) ? concernWords(concerns.get(step.id)!) : null,
+      concerns.has(step.id) ? concernWords(concerns.get(step.id)!, step.id) : null,
       relation(step),
       step.void ? 'by an event that was declared an error' : null,
       step.unconfirmed ? BY_UNCONFIRMED : null,

@@ -1,7 +1,6 @@
 /** Routes other than API calls: the explorer for people, and health and version for monitoring. */
 
 import { hash } from 'node:crypto';
-import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import helmet from '@fastify/helmet';
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteHandlerMethod } from 'fastify';
@@ -25,7 +24,7 @@ import { parseMaxBlocksBehind, readiness } from './health.ts';
 import { inProcessClient } from './in-process-client.ts';
 import { servePageFiles } from './page-files.ts';
 import { beginError, sendError } from './response.ts';
-import { zip } from './zip.ts';
+import { workbook } from './workbook.ts';
 
 export interface PagePorts {
   readonly dispatcher: Dispatcher;
@@ -87,7 +86,7 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
       if (!answer.ok) beginError(reply, answer.error);
       const content = answer.ok ? answer.value : faultPage(answer.error);
       if (content.type === 'redirect') return reply.redirect(content.to);
-      if (content.type === 'archive') return download(reply, content.name).send(content.stream);
+      if (content.type === 'spreadsheet') return download(reply, content.name).send(content.stream);
       const body = content.type === 'file' ? content.bytes : renderPage(content, layout);
       if (body.length >= LARGE_BYTES && !context.tryReserve(body.length))
         return sendError(reply, fault('BUSY', 'too many large pages are being sent'));
@@ -105,35 +104,34 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
   });
 }
 
-/** An estimate of what an archive keeps while it is written: pages of its list, and text that waits for compression. */
-const ARCHIVE_BYTES = 8 * 1024 * 1024;
+/** An estimate of what a spreadsheet keeps while it is written: pages of its list, and text that waits for compression. */
+const SPREADSHEET_BYTES = 8 * 1024 * 1024;
 
 type BegunResponse =
-  | Exclude<PageResponse, { type: 'archive' }>
-  | { readonly type: 'archive'; readonly name: string; readonly stream: Readable };
+  | Exclude<PageResponse, { type: 'spreadsheet' }>
+  | { readonly type: 'spreadsheet'; readonly name: string; readonly stream: Readable };
 
-/** Waits for the first piece of an archive. Until that is sent, a fault can still be the response. */
+/** Waits for the first rows of a spreadsheet. Until they are sent, a fault can still be the response. */
 async function begin(
   content: PageResponse,
   { method }: FastifyRequest,
   context: CallContext,
   lag: Lag,
 ): Promise<Result<BegunResponse, Fault>> {
-  if (content.type !== 'archive') return ok(content);
+  if (content.type !== 'spreadsheet') return ok(content);
   // Unlike a page, a spreadsheet has no place for a warning.
   if (!lag.isCurrent())
     return err(fault('NOT_CURRENT', 'this node is behind or cut off', { hint: 'use another node' }));
-  // The framework would read the whole archive, after the response and so outside of all limits.
+  // The framework would read the whole file, after the response and so outside of all limits.
   if (method === 'HEAD') return ok({ ...content, stream: Readable.from([]) });
-  if (!context.tryReserve(ARCHIVE_BYTES)) return err(fault('BUSY', 'too many downloads are under way'));
-  const stream = Readable.from(zip(content.parts, context), { objectMode: false, highWaterMark: 0 });
+  if (!context.tryReserve(SPREADSHEET_BYTES)) return err(fault('BUSY', 'too many downloads are under way'));
   try {
-    await once(stream, 'readable');
+    const stream = await workbook(content.sheet, context);
+    return context.isCancelled ? err(cancelled()) : ok({ ...content, stream });
   } catch (error) {
     if (error instanceof FaultError) return err(error);
     throw error;
   }
-  return context.isCancelled ? err(cancelled()) : ok({ ...content, stream });
 }
 
 const download = (reply: FastifyReply, name: string): FastifyReply =>

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { outcomeOf } from '../../../client/transactions/outcome.ts';
+import { ACCOUNT_PREFIX } from '../../../ledger/modules/members/account.ts';
 import { hasAny, holdingOf, tokens } from '../../../ledger/modules/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
@@ -22,6 +23,7 @@ import {
   note,
   nullable,
   showing,
+  text,
   timeText,
   tokenText,
   type ValueOf,
@@ -141,6 +143,32 @@ export function accountMethods({ state, chain }: ModulePorts, purposes: readonly
         return listed.then(page => (page.ok ? present(page.value) : page));
       },
     }),
+    findAccounts(state),
     getHistory(chain, purposes),
   ];
+}
+
+/** Entries that are read of each kind. An account has one for each of its tokens. */
+const FOUND_MAX = 500;
+
+function findAccounts(state: ModulePorts['state']): Method {
+  return method({
+    name: 'account_find',
+    summary:
+      'Lists the addresses that begin with a text, such as a shortened one, and belong to a member or hold a token. ' +
+      `It reads up to ${FOUND_MAX} accounts and as many balances.`,
+    example: { start: 'qr1qyqp548' },
+    params: { start: text('the first 7 or more characters of an address', /^qr1[0-9a-z]{4,61}$/) },
+    result: v.array(addressText),
+    async handler({ start }, context) {
+      const found = new Set<string>();
+      for (const prefix of [ACCOUNT_PREFIX, 'tokens/held/']) {
+        const addressOf = (rest: string): string => start + rest.split('/')[0];
+        const page = await entriesPage(state, prefix + start, { limit: FOUND_MAX }, context, () => addressOf);
+        if (!page.ok) return page;
+        for (const address of page.value.items) found.add(address);
+      }
+      return ok([...found]);
+    },
+  });
 }

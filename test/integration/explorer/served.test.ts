@@ -25,7 +25,9 @@ test.each([
   ['/00/040123450000000016', '/item?id=https%3A%2F%2Fid.gs1.org%2F00%2F040123450000000016'],
   ['/01/04012345111118/10/A%2F1?17=270131', '/item?id=https%3A%2F%2Fid.gs1.org%2F01%2F04012345111118%2F10%2FA%252F1'],
   ['/01/4012345111118/22/V/10/A/21/1', '/item?id=https%3A%2F%2Fid.gs1.org%2F01%2F04012345111118%2F21%2F1'],
-  ['/01/04012345111118', '/events?epc=https%3A%2F%2Fid.gs1.org%2F01%2F04012345111118'],
+  ['/01/04012345111118', '/item?id=https%3A%2F%2Fid.gs1.org%2F01%2F04012345111118'],
+  ['/01/04012345111118/21/1/', '/item?id=https%3A%2F%2Fid.gs1.org%2F01%2F04012345111118%2F21%2F1'],
+  ['/account/shop', '/member/shop'],
 ])('the Digital Link %s on this node redirects to %s', async (path, to) => {
   const answer = await fetch(rpc.url + path, { redirect: 'manual' });
   expect([answer.status, answer.headers.get('location')]).toEqual([302, to]);
@@ -56,7 +58,7 @@ async function withSecondPage() {
   const server = await rpcServer({ limitLoopback: true, callsPerSecond: 1_000_000 });
   const { promise, resolve: give } = Promise.withResolvers<Result<unknown, Fault>>();
   const secondPage = vi.fn(() => promise);
-  server.methods.find(each => each.name === 'supply_findEvents')!.call = params =>
+  server.methods.find(each => each.name === 'supply_findEvents')!.local!.call = params =>
     Reflect.get(params, 'cursor') ? secondPage() : ok({ items: [], next: 'MQ' });
   return { url: `${server.url}/events/sheet`, secondPage, give };
 }

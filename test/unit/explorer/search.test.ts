@@ -12,7 +12,7 @@ const PAYMENT = transferOf('alice', 'bob', 5n).id;
 const BLOCK = ledger.chain.header(1)!.id;
 /** Ends a value of variable length in a barcode. */
 const GS = '\x1d';
-const product = (gtin: string) => `/events?epc=${encodeURIComponent(`https://id.gs1.org/01/${gtin}`)}`;
+const product = (gtin: string) => item(`01/${gtin}`);
 
 test.each([
   ['', '/'],
@@ -70,6 +70,8 @@ test.each([
   ['The Shop', '/member/shop'],
   ['the  sh', '/member/shop'],
   ['v0', '/validators'],
+  ['recall', '/events?disposition=recalled'],
+  ['Blocks', '/blocks'],
   ['Recalled', '/events?disposition=recalled'],
   ['org/price', '/key?name=org%2Fprice'],
   ['old', '/key?name=old'],

@@ -52,7 +52,8 @@ const VISITS: readonly (readonly [route: string, query: Query, shows: readonly s
     ['<dt>Created by</dt>', 'can move it from one account to another', '<a href="/member/shop">The shop'],
   ],
   ['/validators', {}, ['v0', 'Missed votes', '<strong class="fault">2 of 2</strong>', '<time-chart']],
-  ['/about', { id: SERIAL(3) }, ['Item 3', 'None is recorded']],
+  ['/about', { id: 'urn:epc:id:sgln:4012345.00025.0' }, ['Location 4012345000252', 'None is recorded']],
+  ['/recalls', { id: SERIAL(3) }, ['Recalls that concern', 'None.']],
   ['/members', {}, ['The shop', 'v0', 'Voting power (total 10)', 'that <', 'is no longer a validator']],
   ['/member/:id', { id: 'org' }, ['The org', '0614141', '<a href="/keys?in=org%2F">org/</a>']],
   ['/member/:id', { id: 'shop' }, ['<dt>Shared values</dt><dd>none</dd>']],
@@ -83,7 +84,8 @@ const VISITS: readonly (readonly [route: string, query: Query, shows: readonly s
       '/events?order=P-700&amp;bizStep=shipping&amp;member=org&amp;since=2026-01-01&amp;cursor=MQ',
     ],
   ],
-  ['/events', { place: '1', epc: `(00)${'1'.repeat(18)}` }, ['<p class="fault">', 'value="1"']],
+  ['/events', { epc: `(00)${'1'.repeat(18)}` }, ['<p class="fault">']],
+  ['/events', { place: '1' }, ['Nothing matches “1”', 'value="1"']],
   ['/trace', { id: SERIAL(9) }, ['<title>What was made from it: Item 9 ·', 'made from', '>Item 3<']],
   ['/trace', { id: SERIAL(3), direction: 'upstream' }, ['went into', '>Item 9<']],
   [
@@ -287,7 +289,7 @@ const HOSTILE = `"'></title></style></script><canary onload="canary()">\u202e${'
 
 /** Fields that the API fills only with certain words, numbers or times. */
 const FORMED =
-  /^(reason|relation|type|status|kind|amount|setAside|staked|supply|rewardPool|time|\w+Time|now|changedAt|until|validUntil|next|origin)$/;
+  /^(concern|reason|relation|type|status|kind|amount|setAside|staked|supply|rewardPool|time|\w+Time|now|changedAt|until|validUntil|next|origin)$/;
 
 function hostile(value: unknown, field = ''): unknown {
   if (typeof value === 'string') return FORMED.test(field) ? value : value + HOSTILE;
@@ -300,7 +302,11 @@ describe('hostile texts on the ledger', () => {
   /** Makes every text in every answer hostile, even where the ledger would not accept so long a text. */
   const poisoned: RpcCall = async (method, params) => {
     const clean = JSON.parse(JSON.stringify(params).replaceAll(JSON.stringify(HOSTILE).slice(1, -1), ''));
-    const answer = await call(method, clean);
+    const answer = await call(method === 'supply_getRecalls' ? 'supply_getEvents' : method, clean);
+    if (answer.ok && method === 'supply_getRecalls') {
+      const recallIn = (event: object) => ({ id: clean.epc, concern: 'madeFrom', members: ['org'], event });
+      return ok(hostile({ items: answer.value.items.map(recallIn), next: null }));
+    }
     return answer.ok ? ok(hostile(answer.value) as typeof answer.value) : answer;
   };
 

@@ -119,7 +119,7 @@ function recallWarnings(shipments: readonly EpcisEvent[], found: Answers<'supply
   const recallOf = (id: string) => found.get(id)?.items.find(({ concern }) => WARNED_OF.includes(concern));
   const warnings = ids.flatMap(id => {
     const recall = recallOf(id);
-    return recall === undefined ? [] : [`${id} was shipped, and a recall concerns it. ${recallLine(recall)}`];
+    return recall === undefined ? [] : [`${id} was shipped, and a recall concerns it. ${recallLine(recall, id)}`];
   });
   const isChecked = (id: string) => recallOf(id) !== undefined || found.get(id)?.next === null;
   const unchecked = ids.filter(id => !isChecked(id)).length;

@@ -11,7 +11,10 @@ import { everyItem } from '../../../../client/reading/pages.ts';
 import { valueIfAny } from '../../../../client/rpc/node-faults.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import { summarizeRecall } from '../../client/recall-summary.ts';
-import { fetchRecallDocuments, fetchRecallStatus } from '../../client/recalls.ts';
+import { fetchRecallEvent, fetchRecallStatus, isPassedOn, ownRecallOf } from '../../client/recalls.ts';
+import { itemsText } from '../../client/units.ts';
+import { parseScannedId } from '../../rules/epcis/barcode.ts';
+import { parseEventHash } from '../../rules/epcis/event-hash.ts';
 import { items } from '../../rules/items/item.ts';
 import {
   alertLines,
@@ -52,7 +55,7 @@ export function registerSupply(program: Command): void {
   registerReveal(supply);
   supply
     .command('item <epc>')
-    .description('show an item or lot: whether it is recalled, where it is, and its events')
+    .description('show an item, lot or product: whether it is recalled, where it is, and its events')
     .addHelpText(
       'after',
       paragraph(
@@ -82,30 +85,14 @@ export function registerSupply(program: Command): void {
     .option('--csv', 'CSV output: every item and where it is')
     .addHelpText(
       'after',
+      paragraph('With the hash of an event instead of an id, it follows all that the event recalls.'),
+    )
+    .addHelpText(
+      'after',
       '\nExample:\n  quorate supply recall urn:epc:class:lgtin:9521001.000101.A-0901\n' +
         '  quorate supply recall urn:epc:class:lgtin:9521001.000101.A-0901 --csv > recall.csv',
     )
-    .action(async (epc: string, { csv }: { csv?: true }, command: Command) => {
-      const { rpc, output } = contextOf(command);
-      const item = valueIfAny(await rpc.call('supply_getItem', { epc }));
-      const recalls = await fetchRecallStatus(rpc.call, epc);
-      const documents = await fetchRecallDocuments(rpc.call, recalls);
-      // Last, as it may use up the rate limit.
-      const steps = unwrap(await everyItem(rpc, 'supply_recall', { epc }));
-      const summary = summarizeRecall(steps);
-      const names = await namesOf(steps, { rpc, output });
-      output.answer({ recalls, documents, summary, steps }, () => {
-        if (csv) return csvOf(recallRows(steps, names));
-        const why = (documents ?? []).map(({ id }) => `\nwhy: ${printable(id)}`).join('');
-        return [recallLines(recalls) + why, recallSummary(summary, names), recallTree(steps, names)].join('\n\n');
-      });
-      if (documents === null) output.warn('warning: no node has told which documents this recall refers to: try again');
-      if (item?.type === 'item' && item.lot !== null)
-        output.note(
-          'note: this recalls one item, not its lot; ' +
-            `to recall the lot, run quorate supply recall '${printable(item.lot)}'`,
-        );
-    });
+    .action((epc: string, { csv }: { csv?: true }, command: Command) => recall(epc, csv === true, contextOf(command)));
   supply
     .command('proof <epc>')
     .description('write a proof of where an item is, for quorate verify')
@@ -131,6 +118,34 @@ export function registerSupply(program: Command): void {
 /** Programs ask `supply_getMasterData` for names. */
 const namesOf = (things: readonly { readonly id: string }[], { rpc, output }: Pick<Context, 'rpc' | 'output'>) =>
   fetchNames(rpc, output.json ? [] : things.map(({ id }) => id));
+
+async function recall(epc: string, csv: boolean, { rpc, output }: Context): Promise<void> {
+  const event = parseEventHash(epc) ?? undefined;
+  const item = event ? null : valueIfAny(await rpc.call('supply_getItem', { epc }));
+  const recalls = event ? null : await fetchRecallStatus(rpc.call, epc);
+  const recorded = await fetchRecallEvent(rpc.call, recalls ? ownRecallOf(recalls) : event);
+  const documents = recorded === null ? null : (recorded?.orders ?? []);
+  // Last, as it may use up the rate limit.
+  const steps = unwrap(await everyItem(rpc, 'supply_recall', event ? { event } : { epc }));
+  const summary = summarizeRecall(steps);
+  const names = await namesOf(steps, { rpc, output });
+  output.answer({ recalls, documents, summary, steps }, () => {
+    if (csv) return csvOf(recallRows(steps, names));
+    const starts = steps.filter(({ reason }) => reason === 'bad').length;
+    const status = recalls ? recallLines(recalls, epc) : `Things that this event recalls: ${starts}`;
+    const why = (documents ?? []).map(({ id }) => `\nwhy: ${printable(id)}`).join('');
+    return [status + why, recallSummary(summary, names), recallTree(steps, names)].join('\n\n');
+  });
+  if (documents === null) output.warn('warning: no node has told which documents this recall refers to: try again');
+  if (recalls && !isPassedOn(recalls)) output.note('note: this is hypothetical: it lists what a recall would affect');
+  if (recalls && recorded && recorded.thingsCount > 1)
+    output.warn(`warning: the same event recalls further things: run quorate supply recall ${recorded.hash}`);
+  if (item?.type === 'item' && item.lot !== null)
+    output.note(
+      'note: this recalls one item, not its lot; ' +
+        `to recall the lot, run quorate supply recall '${printable(item.lot)}'`,
+    );
+}
 
 async function proveItem(epc: string, file: string, context: Context): Promise<void> {
   const { type, id } = unwrap(await context.rpc.call('supply_getItem', { epc }));
@@ -190,7 +205,8 @@ function stateText(epc: string, known: Methods['supply_getItem']['result'], name
         ['origin', known.origin],
       ]),
       ...known.stock.map(stock => printable(`  ${amountText(stock)}  ${whereaboutsText(stock)}`)),
-      ...(known.stockIncomplete ? [`  ${MORE_STOCK}`] : []),
+      ...(known.items ?? []).map(each => printable(`  ${itemsText(each.count)}  ${whereaboutsText(each)}`)),
+      ...(known.stockIncomplete || known.itemsIncomplete ? [`  ${MORE_STOCK}`] : []),
     ].join('\n');
   return fieldTable([
     ['item', namedId(names, known.id)],
@@ -198,25 +214,32 @@ function stateText(epc: string, known: Methods['supply_getItem']['result'], name
     ...(known.containers.length === 0 ? [] : [['inside', known.containers.join(' in ')] as const]),
     ...(known.lot === null ? [] : [['lot', known.lot + otherLotText(epc, known.lot)] as const]),
     ['origin', known.origin],
-    ['changed', `${known.changedAt} by ${known.lastEvent}`],
+    ['changed', `${known.lastChange.time} by ${known.lastChange.event}`],
   ]);
 }
 
 async function item(epc: string, { rpc, output }: Context): Promise<void> {
-  const state = await rpc.call('supply_getItem', { epc });
+  const state = await rpc.call('supply_getItem', { epc, includeItems: true });
   const events = unwrap(await everyItem(rpc, 'supply_getEvents', { epc, includeContainers: true }));
-  // There can be events of a thing that was never commissioned.
-  if (!state.ok && (state.error.code !== 'NOT_FOUND' || events.length === 0)) throw new FaultError(state.error);
+  if (!state.ok && state.error.code !== 'NOT_FOUND') throw new FaultError(state.error);
+  const id = parseScannedId(epc);
+  const isProduct = id.ok && id.value.level === 'class';
+  // There can be events of a thing that was never commissioned, and a product may have only those of its lots.
+  if (isProduct) unwrap(await rpc.call('supply_listOfProduct', { epc, limit: 1 }));
+  else if (!state.ok && events.length === 0) throw new FaultError(state.error);
   const known = state.ok ? state.value : null;
   const recalls = await fetchRecallStatus(rpc.call, epc);
+  const stateless = isProduct
+    ? 'is a product: quorate supply recall lists its lots and items'
+    : 'was never commissioned';
   const remarks = output.json ? new Map() : await fetchRemarks(rpc, events);
   const names = await namesOf(known === null ? [] : [known], { rpc, output });
   output.answer({ state: known, recalls, events }, () =>
     [
-      recallLines(recalls),
+      recallLines(recalls, epc),
       ...(known === null || known.alerts.length === 0 ? [] : [alertLines(known.alerts, events)]),
-      known === null ? `${epc} was never commissioned` : stateText(epc, known, names),
-      eventTable(events, remarks),
+      known === null ? printable(`${epc} ${stateless}`) : stateText(epc, known, names),
+      ...(events.length === 0 ? [] : [eventTable(events, remarks)]),
     ].join('\n\n'),
   );
   const unread = events.filter(({ hash }) => !remarks.has(hash)).length;

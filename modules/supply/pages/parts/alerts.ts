@@ -3,7 +3,7 @@
 import type { Receipt, SupplyAlert } from '../../../../client/api.ts';
 import { decodeEntry } from '../../../../client/reading/state-reader.ts';
 import { refusalText } from '../../../../client/transactions/refusals.ts';
-import { PAGE_SIZE, rows, section } from '../../../../explorer/components.ts';
+import { foldedList, rows, section } from '../../../../explorer/components.ts';
 import { html, type Part } from '../../../../explorer/html.ts';
 import { detailsLink, memberLink, timeElement } from '../../../../explorer/links.ts';
 import type { Names } from '../../../../explorer/names.ts';
@@ -60,8 +60,8 @@ export const isDisputed = (alerts: readonly SupplyAlert[]): boolean =>
 export function raisedAlerts(receipt: Receipt | null): Part {
   const found = receipt?.events.filter(event => event.kind === 'supply.alert') ?? [];
   if (found.length === 0) return null;
-  const items = found
-    .slice(0, PAGE_SIZE)
-    .map(({ attributes }) => html`<li>${itemLink(attributes.id ?? '')}: ${refusalText(attributes.reason ?? '')}</li>`);
-  return section('Alerts', html`<ul>${items}</ul>`);
+  return section(
+    'Alerts',
+    foldedList(found, ({ attributes: { id = '', reason = '' } }) => html`${itemLink(id)}: ${refusalText(reason)}`),
+  );
 }

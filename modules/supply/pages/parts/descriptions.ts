@@ -1,7 +1,7 @@
 /** Master data: what the owner of an id says about it, and what others claim. */
 
 import type { Description, MasterData } from '../../../../client/api.ts';
-import { ENTRIES_MAX, type Fact, facts, section, truncatedList } from '../../../../explorer/components.ts';
+import { type Fact, facts, folded, foldedList, section } from '../../../../explorer/components.ts';
 import { html, type Part } from '../../../../explorer/html.ts';
 import { detailsLink, link, memberLink, timeElement } from '../../../../explorer/links.ts';
 import type { Names } from '../../../../explorer/names.ts';
@@ -13,15 +13,11 @@ import { aboutUrl, memberText } from './links.ts';
 function descriptionPart(description: Description, isClaim: boolean, names: Names): Part {
   const { member, attributes, children, recordTime, transaction } = description;
   const by = html`${isClaim ? 'Claimed' : 'Stated'} by ${memberLink(names, member)}`;
-  const left = attributes.length - ENTRIES_MAX;
   return [
     html`<p class="note">${by}${isClaim ? ', which does not own the id' : null}, ${timeElement(recordTime)}: \
 ${detailsLink(transaction)}</p>`,
-    facts([
-      ...attributes.slice(0, ENTRIES_MAX).map(({ id, value }): Fact => [capitalize(termText(id)), memberText(value)]),
-      ['Further attributes', left > 0 ? left : null],
-      ['Within it', truncatedList(children, id => itemLabelHtml(id, name => link(aboutUrl(id), name)))],
-    ]),
+    folded(attributes, some => facts(some.map(({ id, value }): Fact => [capitalize(termText(id)), memberText(value)]))),
+    facts([['Within it', foldedList(children, id => itemLabelHtml(id, name => link(aboutUrl(id), name)))]]),
   ];
 }
 

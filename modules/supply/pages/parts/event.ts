@@ -3,9 +3,10 @@
  * that does not have the form of an event is left out of the description; the page also shows the original text.
  */
 
+import type { FoundEvent } from '../../../../client/api.ts';
 import { tryParseJson } from '../../../../client/rpc/untrusted-json.ts';
 import type { Fact } from '../../../../explorer/components.ts';
-import { ENTRIES_MAX, truncatedList } from '../../../../explorer/components.ts';
+import { ENTRIES_MAX, facts, folded, foldedList } from '../../../../explorer/components.ts';
 import { type Html, html, joined, type Part } from '../../../../explorer/html.ts';
 import { memberUrl, timeElement, utcText } from '../../../../explorer/links.ts';
 import { capitalize } from '../../../../explorer/text.ts';
@@ -196,26 +197,47 @@ const dispositionText = (disposition: string): Part =>
 const USUAL_DISPOSITIONS: ReadonlySet<string> = new Set(['active', 'in_progress']);
 
 /** Adds to the name of an event the conditions that are not the usual ones. */
-export const withDispositions = (title: Part, dispositions: readonly string[]): Part =>
+export const withDispositions = (title: Part, { dispositions, ended }: Conditions): Part =>
   joined([
     title,
-    ...dispositions.filter(disposition => !USUAL_DISPOSITIONS.has(cbvWord(disposition))).map(dispositionText),
+    ...firstOf(
+      [...new Set(dispositions.map(cbvWord))].filter(word => !USUAL_DISPOSITIONS.has(word)),
+      dispositionText,
+    ),
+    ...firstOf(ended, disposition => `no longer ${cbvText(disposition)}`),
   ]);
+
+export type Conditions = Pick<EventSummary, 'dispositions' | 'ended'>;
+
+/** The conditions that an event begins and ends, as far as the answer that lists it tells. */
+export function conditionsOf(
+  event: Pick<FoundEvent, 'disposition'> & Partial<Pick<FoundEvent, 'persistentDisposition'>>,
+): Conditions {
+  const { set = [], unset: ended = [] } = event.persistentDisposition ?? {};
+  return { dispositions: ids([event.disposition, ...set]), ended };
+}
+
+/** The beginning of a list in a row, whose link to the details leads to the rest. */
+const firstOf = <T>(items: readonly T[], show: (item: T) => Part): readonly Part[] => [
+  ...items.slice(0, ENTRIES_MAX).map(show),
+  ...(items.length > ENTRIES_MAX ? [`and ${items.length - ENTRIES_MAX} more`] : []),
+];
 
 /** Describes an event in one line: what happened, to what, and the resulting condition. */
 export function eventWords(event: EventSummary): Html {
   const action = actionWords(event);
-  if (event.isDeclaration) return action;
-  const ended = event.ended.slice(0, ENTRIES_MAX).map(disposition => `, no longer ${cbvText(disposition)}`);
-  return html`${withDispositions(action, event.dispositions.slice(0, ENTRIES_MAX))}${ended}`;
+  return event.isDeclaration ? action : html`${withDispositions(action, event)}`;
 }
 
+/** The inputs and products of a transformation, with their amounts. */
+export const transformedWords = ({ inputs, outputs }: EventSummary): Html =>
+  html` of ${summarizeThings(inputs)} into ${summarizeThings(outputs)}`;
+
 function actionWords(event: EventSummary): Html {
-  const { type, action, step, parent, things, inputs, outputs } = event;
+  const { type, action, step, parent, things } = event;
   const title = eventTitle(type, action, step);
   if (event.isDeclaration) return html`Error declaration: ${title.toLowerCase()} of ${summarizeThings(things)}`;
-  if (type === 'TransformationEvent')
-    return html`${title} of ${summarizeThings(inputs)} into ${summarizeThings(outputs)}`;
+  if (type === 'TransformationEvent') return html`${title}${transformedWords(event)}`;
   if (parent === null) return html`${title} of ${summarizeThings(things)}`;
   // Unpacking without naming any contents takes out everything.
   if (things.length === 0) return html`${title} of ${itemLink(parent)}`;
@@ -247,31 +269,31 @@ export const circumstances = (
   recorder: string,
 ): readonly Part[] => [
   ...places.map(place => placeWords(issuers, place, recorder)),
-  ...documents.slice(0, ENTRIES_MAX).map(({ kind, id }) => html`${kind} ${orderLink(id)}`),
+  ...firstOf(documents, ({ kind, id }) => html`${kind} ${orderLink(id)}`),
 ];
 
 /** The details that the one-line description leaves out, as names and values. */
 export function eventFacts(event: EventSummary | null, issuers: Issuers): readonly Fact[] {
   if (event === null) return [];
   const isSummarized = [event.things, event.inputs, event.outputs].some(things => things.length > 1);
-  const unlessSummarized = (things: readonly Thing[]): Part => (isSummarized ? truncatedList(things, thingLink) : null);
+  const unlessSummarized = (things: readonly Thing[]): Part => (isSummarized ? foldedList(things, thingLink) : null);
   const inLine = <T>(items: readonly T[], show: (item: T) => Part): Part =>
-    items.length === 0 ? null : joined(items.slice(0, ENTRIES_MAX).map(show));
+    items.length === 0 ? null : folded(items, some => joined(some.map(show)));
   const andIssuer =
     (show: (id: string) => Part) =>
     (id: string): Part =>
       withIssuer(issuers, id, show(id));
-  const documents = Map.groupBy(event.documents.slice(0, ENTRIES_MAX), ({ kind }) => kind);
+  const additions = event.additions.map(([name, value]): Fact => [capitalize(termText(name)), memberText(value)]);
+  const documents = Map.groupBy(event.documents, ({ kind }) => kind);
   return [
     ['Happened', event.time && timeOf(event.time)],
     ['Step', event.step && stepLink(event.step)],
     ['Things', unlessSummarized(event.things)],
     ['From', unlessSummarized(event.inputs)],
     ['Into', unlessSummarized(event.outputs)],
-    ['Measured', truncatedList(event.readings, readingWords)],
-    ...event.additions
-      .slice(0, ENTRIES_MAX)
-      .map(([name, value]): Fact => [capitalize(termText(name)), memberText(value)]),
+    ['Measured', foldedList(event.readings, readingWords)],
+    ...additions.slice(0, ENTRIES_MAX),
+    ['Further fields', additions.length > ENTRIES_MAX ? folded(additions.slice(ENTRIES_MAX), facts) : null],
     ['Disposition', inLine(event.dispositions, dispositionText)],
     ['No longer', inLine(event.ended, cbvText)],
     ['Where', inLine(event.places, andIssuer(placeLink))],

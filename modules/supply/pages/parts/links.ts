@@ -5,14 +5,21 @@ import { type Html, html, type Part } from '../../../../explorer/html.ts';
 import { link, pageUrl, short } from '../../../../explorer/links.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
 import { lastPart } from '../../rules/queries/search-terms.ts';
-import { cbvText, cbvWord, itemLabelHtml, quantityText } from './labels.ts';
+import { cbvText, cbvWord, isPlace, itemLabelHtml, quantityText } from './labels.ts';
 
 export const itemUrl = (id: string): string => pageUrl('/item', { id: canonicalUri(id) });
 
-export const aboutUrl = (id: string): string => pageUrl('/about', { id: canonicalUri(id) });
+export const aboutUrl = (id: string): string =>
+  isPlace(id) ? pageUrl('/about', { id: canonicalUri(id) }) : itemUrl(id);
+
+/** The page of all that an event recalls. */
+export const recallUrl = (event: string): string => pageUrl('/recall', { event });
 
 /** Filters for events, as parameters of `supply_findEvents`. */
-export type EventFilter = Omit<Methods['supply_findEvents']['params'], 'limit' | 'cursor' | 'void'>;
+export type EventFilter = Omit<
+  Methods['supply_findEvents']['params'],
+  'limit' | 'cursor' | 'void' | 'includeContainers' | 'allThings'
+>;
 export const eventsUrl = (filter: EventFilter): string => pageUrl('/events', filter);
 export const placeLink = (id: string): Html => link(eventsUrl({ place: id }), itemLabelHtml(id));
 export const orderLink = (id: string): Html => link(eventsUrl({ order: id }), lastPart(id));

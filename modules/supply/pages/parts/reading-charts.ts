@@ -1,6 +1,7 @@
 /** Charts of what sensors have measured: one for each property and unit. */
 
 import { chart, charts } from '../../../../explorer/chart.ts';
+import { paragraph } from '../../../../explorer/components.ts';
 import type { Part } from '../../../../explorer/html.ts';
 import { capitalize } from '../../../../explorer/text.ts';
 import { termText } from '../../client/event-additions.ts';
@@ -40,10 +41,10 @@ export function readingCharts(events: readonly EventSummary[]): Part {
     .flatMap(({ readings, time }) => readings.map(each => ({ ...each, at: Date.parse(each.time ?? time ?? '') })))
     .filter(point => !Number.isNaN(point.at) && SERIES.some(({ of }) => of(point) !== null));
   const groups = Map.groupBy(points, ({ what, substance, unit }) => JSON.stringify([termText(what), substance, unit]));
-  return charts(
-    [...groups.values()]
-      .filter(({ length }) => length > 1)
-      .slice(0, CHARTS_MAX)
-      .map(chartOf),
-  );
+  const series = [...groups.values()].filter(({ length }) => length > 1);
+  const drawn = charts(series.slice(0, CHARTS_MAX).map(chartOf));
+  const left = series.length - CHARTS_MAX;
+  return left > 0
+    ? [drawn, paragraph(`${left} more properties were measured. The details of each event list them.`)]
+    : drawn;
 }

@@ -104,14 +104,11 @@ function holdersPart(steps: readonly RecallStep[], names: Names): Part {
   ];
 }
 
-/** `steps` begins with the thing itself. `isRecalled`: whether a recall concerns it, or the reader only asks what if. */
+/** `steps` begins with the bad things. `isRecalled`: whether a recall concerns them, or the reader only asks what if. */
 export function recallGraph(steps: readonly RecallStep[], names: Names, isRecalled: boolean): Part {
   if (steps.length === 0) return null;
-  const root = branchOf(
-    steps.slice(0, 1),
-    Map.groupBy(steps, step => step.reachedFrom),
-    1,
-  );
+  const after = Map.groupBy(steps, step => step.reachedFrom);
+  const roots = [...Map.groupBy(after.get(null) ?? [], boxKey).values()].map(group => branchOf(group, after, 1));
   function draw({ steps, branches, isCut }: Branch): Html {
     const step = steps[0]!;
     const reason = step.void ? 'by an event that was declared an error' : REASONS[step.reason];
@@ -122,5 +119,8 @@ ${holdersPart(steps, names)}\
 ${isCut ? html`<p>${link(pageUrl('/recall', { id: step.id }), 'What follows from it')}</p>` : null}</div>\
 ${branches.length === 0 ? null : html`<ul>${branches.map(draw)}</ul>`}</li>\n`;
   }
-  return html`<ul class="tree${levelsOf(root) <= COLUMNS_MAX ? ' across' : ''}" aria-label="Graph of the recall">${draw(root)}</ul>`;
+  return roots.map(
+    root =>
+      html`<ul class="tree${levelsOf(root) <= COLUMNS_MAX ? ' across' : ''}" aria-label="Graph of the recall">${draw(root)}</ul>`,
+  );
 }

@@ -1,67 +1,88 @@
 /** Shows whether a thing was recalled. */
 
-import type { Methods, Page, Recall, StockLine, TraceStep } from '../../../../client/api.ts';
+import type { EndedRecall, Methods, Page, Recall, StockLine } from '../../../../client/api.ts';
 import { warning } from '../../../../explorer/components.ts';
-import { type Html, html, type Part } from '../../../../explorer/html.ts';
-import { detailsLink, memberLinks, pageUrl, timeElement } from '../../../../explorer/links.ts';
+import {
+  fillPlaceholders,
+  type Html,
+  html,
+  type Part,
+  placeholder,
+  placeholdersIn,
+} from '../../../../explorer/html.ts';
+import { detailsLink, link, memberLink, memberLinks, pageUrl, timeElement } from '../../../../explorer/links.ts';
 import type { Names } from '../../../../explorer/names.ts';
-import { itemsOf, type RpcCall, withinRateLimit } from '../../../../explorer/page-handler.ts';
+import { type RpcCall, withinRateLimit } from '../../../../explorer/page-handler.ts';
 import { capitalize } from '../../../../explorer/text.ts';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
+import { idBatches } from '../../client/id-batches.ts';
 import {
+  clearedText,
+  concernText,
+  endText,
   isConclusive,
   type ListedConcern,
+  MORE_RECALLS,
   PERHAPS_WORDS,
-  RECALL_WORDS,
   type RecallStatus,
   recallText,
 } from '../../client/recalls.ts';
-import { canonicalUri, classUriOf } from '../../rules/epcis/epc-id.ts';
-import { itemLink } from './links.ts';
+import { itemLink, recallUrl } from './links.ts';
 import { unconfirmedMark } from './unconfirmed.ts';
 
-/**
- * Says whether the thing or items of it are recalled, that no recall is recorded, or that this is not known.
- * `recallPageOf`: the id of the thing whose recall page this is.
- */
-export const recallWords = (
-  { recalled, incompleteReason, asOf, items }: RecallStatus,
-  names: Names,
-  recallPageOf: string | null = null,
-): Part => [
-  items.map(recall => recallLine(recall, names, recallPageOf)),
-  incompleteReason === null
-    ? null
-    : isConclusive({ recalled, items })
-      ? html`<p>${capitalize(incompleteReason)}.</p>`
-      : html`${warning('Not known whether it is recalled', `: ${incompleteReason}.`)}\n`,
-  recalled === false
-    ? html`<p class="state"><strong>No recall is recorded</strong> as of ${timeElement(asOf!)}.</p>
-`
-    : null,
-];
+/** Says whether a thing or items of it are recalled, that no recall is in force, or that this is not known. */
+export function recallWords(status: RecallStatus, thing: string, names: Names): Part {
+  const { recalled, incompleteReason, asOf, items, ended } = status;
+  const list = link(pageUrl('/recalls', { id: thing, ended: recalled === false ? 'true' : null }), 'all its recalls');
+  const rest = incompleteReason === MORE_RECALLS ? html`: see ${list}` : null;
+  return [
+    items.map(recall => recallLine(recall, thing, names)),
+    recalled === false
+      ? html`<p class="state"><strong>${clearedText(status)}</strong> as of ${timeElement(asOf!)}.</p>\n`
+      : null,
+    ended.map(recall => endedLine(recall, names)),
+    incompleteReason === null
+      ? null
+      : isConclusive(status)
+        ? html`<p>${capitalize(incompleteReason)}${rest}.</p>`
+        : html`${warning('Not known whether it is recalled', html`: ${incompleteReason}${rest}.`)}\n`,
+  ];
+}
 
 /** The short form for lists. The page of the thing itself has the details. */
-export const concernWords = (concern: ListedConcern): Html =>
+export const concernWords = (concern: ListedConcern, id: string): Html =>
   concern === 'unknown' || concern === 'perhaps'
-    ? html`${recallText(concern)}`
-    : html`<strong class="${concern === 'unconfirmed' ? 'doubt' : 'fault'}">${recallText(concern)}</strong>`;
+    ? html`${recallText(concern, id)}`
+    : html`<strong class="${concern === 'unconfirmed' ? 'doubt' : 'fault'}">${recallText(concern, id)}</strong>`;
 
 /** Any member can record a recall, not only the maker. So the line names the members that did. */
-function recallLine(
-  { id, concern, members, event, unconfirmed }: Recall,
-  names: Names,
-  recallPageOf: string | null,
-): Html {
+export function recallLine({ id, concern, members, event, unconfirmed }: Recall, thing: string, names: Names): Html {
   const by = html`by ${memberLinks(names, members)}, ${timeElement(event.eventTime)}${unconfirmedMark({ unconfirmed })}`;
   if (concern === 'perhaps')
     return html`<p class="state"><strong>May be affected</strong> by the recall of ${itemLink(id)} ${by}: \
 ${PERHAPS_WORDS}.</p>
 `;
   const named = concern === 'itself' ? null : html`: ${itemLink(id)},`;
-  const affectedLink = id === recallPageOf ? null : html`<a href="${pageUrl('/recall', { id })}">affected goods</a>, `;
-  const more = html`: ${affectedLink}${detailsLink(event.transaction)}`;
-  return html`${warning(RECALL_WORDS[concern], html`${named} ${by}${more}`)}\n`;
+  const more = html`: ${link(recallUrl(event.hash), 'affected goods')}, ${detailsLink(event.transaction)}`;
+  return html`${warning(concernText(concern, thing), html`${named} ${by}${more}`)}\n`;
+}
+
+export function endedLine(recall: EndedRecall, names: Names): Html {
+  const { id, event, end } = recall;
+  return html`<p>The recall of ${itemLink(id)} by ${memberLink(names, event.member)} ${endText(recall)}: \
+${timeElement(end.time)}, ${detailsLink(end.transaction)}</p>
+`;
+}
+
+/** How a recall concerns a thing, if one does. It is filled in once the whole page is known. */
+export const recallMark = (id: string): Html => placeholder('recall', id);
+
+export async function fillRecallMarks(call: RpcCall, body: Html): Promise<Html> {
+  const concerns = await fetchConcerns(
+    call,
+    placeholdersIn(body, ['recall']).map(id => ({ id })),
+  );
+  return fillPlaceholders(body, { recall: id => (concerns.has(id) ? concernWords(concerns.get(id)!, id) : null) });
 }
 
 /** How many things a search for recalled goods looks up at a time, which counts as a trace, and how often. */
@@ -92,32 +113,19 @@ export async function recalledStock(
 /** How a recall concerns each thing, by its id. Things that none concerns are left out. */
 export type Concerns = ReadonlyMap<string, ListedConcern>;
 
-/** Looks up the things of a trace, of which there may be 500. */
-export async function fetchConcerns(call: RpcCall, steps: readonly TraceStep[]): Promise<Concerns> {
-  const epcs = [...new Set(steps.map(({ id }) => id))];
-  const found = await call('supply_checkRecalls', { epcs });
-  return new Map(
-    epcs.flatMap((id, i) => {
+/** Waits for a busy node until `isDue` returns true. */
+export async function fetchConcerns(
+  call: RpcCall,
+  things: readonly { readonly id: string }[],
+  isDue: () => boolean = () => true,
+): Promise<Concerns> {
+  const concerns = new Map<string, ListedConcern>();
+  for (const epcs of idBatches([...new Set(things.map(({ id }) => id))])) {
+    const found = await withinRateLimit(() => call('supply_checkRecalls', { epcs }), isDue);
+    for (const [i, id] of epcs.entries()) {
       const concern = found.ok ? found.value[i]! : 'unknown';
-      return concern === 'none' ? [] : [[id, concern]];
-    }),
-  );
-}
-
-const LATEST_RECALLS = 10;
-
-/** The lots and items of a product that its latest recalls name, unless their recall has ended. */
-export async function fetchRecalledOf(call: RpcCall, product: string): Promise<Concerns> {
-  const events = itemsOf(
-    await call('supply_findEvents', { epc: product, disposition: 'recalled', limit: LATEST_RECALLS }),
-  );
-  const named = new Set(events.flatMap(({ things }) => things.map(({ id }) => canonicalUri(id))));
-  const epcs = [...named].filter(id => id === product || classUriOf(id) === product).slice(0, LATEST_RECALLS);
-  const found = epcs.length === 0 ? null : await call('supply_checkRecalls', { epcs });
-  return new Map(
-    epcs.flatMap((id, i) => {
-      const concern = found?.ok ? found.value[i] : 'none';
-      return concern === 'itself' || concern === 'unconfirmed' ? [[id, concern]] : [];
-    }),
-  );
+      if (concern !== 'none') concerns.set(id, concern);
+    }
+  }
+  return concerns;
 }

@@ -6,7 +6,7 @@ import { html, type Part } from '../../../../explorer/html.ts';
 import { detailsLink, memberLink, memberLinks, timeElement } from '../../../../explorer/links.ts';
 import type { Names } from '../../../../explorer/names.ts';
 import { proofLink } from '../../../../explorer/proof.ts';
-import { eventTitle, withDispositions } from './event.ts';
+import { type Conditions, conditionsOf, eventTitle, withDispositions } from './event.ts';
 import { quantityText } from './labels.ts';
 import { itemLink } from './links.ts';
 import { concernWords } from './recalls.ts';
@@ -25,11 +25,12 @@ export function eventRow(
   names: Names,
   isProvable: boolean,
   of: Part = event.container === null ? null : html`, in ${itemLink(event.container)}`,
+  conditions: Conditions = conditionsOf(event),
 ): Row {
-  const { type, action, bizStep, disposition, eventTime, recordTime } = event;
+  const { type, action, bizStep, eventTime, recordTime } = event;
   const isLate = Date.parse(recordTime) - Date.parse(eventTime) > LATE_MS;
   const title = [eventTitle(type, action, bizStep), of];
-  const what = withDispositions(title, disposition === null ? [] : [disposition]);
+  const what = withDispositions(title, conditions);
   return {
     when: timeElement(eventTime),
     what:
@@ -56,7 +57,7 @@ export function stockRow(line: StockLine, names: Names): Row {
   return {
     what: type === 'lot' ? html`${quantityText(quantity, unit)} of ${itemLink(id)}` : itemLink(id),
     about: [
-      recall === 'none' ? null : concernWords(recall),
+      recall === 'none' ? null : concernWords(recall, id),
       contents === 0 ? null : `contains ${contents}`,
       from === undefined ? null : html`from ${memberLink(names, from)}`,
       to ? html`to ${receiver(names, to)}` : null,

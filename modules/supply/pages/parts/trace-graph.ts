@@ -116,7 +116,7 @@ function list(direction: Direction, [, ...steps]: readonly TraceStep[], aboutOf:
     return html`<li>${itemLink(step.id)}${mark && html` <strong class="fault">${mark}</strong>`} <small>${issuer}</small></li>`;
   });
   const left = steps.length - items.length;
-  return html`<p>${traceTitle(direction, steps)}</p><ul>${items}</ul>${left > 0 ? html`<p>and more</p>` : null}`;
+  return html`<p>${traceTitle(direction, steps)}</p><ul>${items}</ul>${left > 0 ? html`<p>and ${left} more</p>` : null}`;
 }
 
 function picture(upstream: readonly TraceStep[], downstream: readonly TraceStep[], aboutOf: AboutOf): Html {
@@ -167,6 +167,7 @@ const MARKS: Partial<Record<ListedConcern | 'none', string>> = {
   contains: 'contains recalled goods',
   contained: 'held recalled goods',
   itemsOfIt: 'partly recalled',
+  allItems: 'affected by a recall',
   perhaps: 'perhaps recalled',
   unconfirmed: 'unconfirmed recall',
   unknown: 'recalls not checked',

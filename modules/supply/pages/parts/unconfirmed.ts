@@ -2,7 +2,7 @@
 
 import type { Receipt } from '../../../../client/api.ts';
 import { refusalText } from '../../../../client/transactions/refusals.ts';
-import { PAGE_SIZE, warning } from '../../../../explorer/components.ts';
+import { folded, warning } from '../../../../explorer/components.ts';
 import { html, type Part } from '../../../../explorer/html.ts';
 import { shortId } from '../../../../explorer/links.ts';
 import { isHash } from '../../../../ledger/types/ids.ts';
@@ -30,14 +30,13 @@ export const isFlagged = (receipt: Receipt): boolean => flagsIn(receipt).length 
 export function flagWarnings(receipt: Receipt | null): Part {
   const flags = flagsIn(receipt);
   if (flags.length === 0) return null;
-  const left = flags.length - PAGE_SIZE;
   return [
-    flags
-      .slice(0, PAGE_SIZE)
-      .map(({ attributes: { code = '', concerns = '' } }) =>
+    folded(flags, some =>
+      some.map(({ attributes: { code = '', concerns = '' } }) =>
         warning('Flagged', [': ', conflictWords({ code, concerns })]),
       ),
-    html`<p class="note">${left > 0 ? `And ${left} more. ` : null}A flagged event is only the claim of its sender, and \
+    ),
+    html`<p class="note">A flagged event is only the claim of its sender, and \
 moves no custody and no quantity. It is among the <a href="/conflicts">conflicts</a> until it is confirmed or withdrawn.</p>`,
   ];
 }

@@ -1,10 +1,22 @@
 /** Describes where something is and who is responsible for it. */
 
-import type { Whereabouts } from '../../../../client/api.ts';
+import type { LotState, Whereabouts } from '../../../../client/api.ts';
 import { type Html, html, type Part } from '../../../../explorer/html.ts';
 import { memberLink } from '../../../../explorer/links.ts';
 import type { Names } from '../../../../explorer/names.ts';
-import { itemLabelHtml } from './labels.ts';
+import { itemsText } from '../../client/units.ts';
+import { itemLabelHtml, quantityText } from './labels.ts';
+
+/** A part of a lot in one place. */
+export interface Share {
+  readonly where: Whereabouts;
+  readonly amount: string;
+}
+
+export const sharesOf = ({ stock, items = [] }: LotState): readonly Share[] => [
+  ...stock.map(where => ({ where, amount: quantityText(where.quantity, where.unit) })),
+  ...items.map(where => ({ where, amount: itemsText(where.count) })),
+];
 
 /** The receiver of a shipment: a member, or a party outside the network. */
 export const receiver = (names: Names, to: string): Part =>

@@ -33,6 +33,10 @@ function wordsIn(text: string): readonly string[] {
   return (folded.match(WORD) ?? []).map(word => encodeURIComponent([...word].slice(0, WORD_LENGTH_MAX).join('')));
 }
 
+/** A text does not end within a number: pallet 10 is not pallet 1. */
+const begins = (word: string, start: string): boolean =>
+  word.startsWith(start) && !(/\d$/.test(decodeURIComponent(start)) && /^\d/.test(word.slice(start.length)));
+
 const wordsOf = (described: Description): readonly string[] =>
   [...new Set(namesIn(described).flatMap(wordsIn))].slice(0, WORDS_MAX);
 
@@ -69,7 +73,7 @@ export function* findByName(
   const [longest] = wanted;
   const items: NameMatch[] = [];
   if (longest === undefined) return { items, next: null };
-  const hasAll = (words: readonly string[]) => wanted.every(start => words.some(word => word.startsWith(start)));
+  const hasAll = (words: readonly string[]) => wanted.every(start => words.some(word => begins(word, start)));
   const prefix = BY_WORD + longest;
   let read = 0;
   for (const rest of keysUnder(reader, prefix, cursor && prefix + cursor)) {
@@ -78,7 +82,7 @@ export function* findByName(
     const described = descriptions.get(reader, id, member);
     const words = described === null ? [] : wordsOf(described);
     // A name is listed under only one of its words that match.
-    if (hasAll(words) && words.find(word => word.startsWith(longest)) === longest + end) {
+    if (hasAll(words) && words.find(word => begins(word, longest)) === longest + end) {
       const names = namesIn(described!);
       const name = names.find(each => hasAll(wordsIn(each))) ?? names[0]!;
       const isClaim = issuerOf(reader, { digits: digitsOf(id) }) !== member;

@@ -86,8 +86,13 @@ function* withConnections(
   }));
 }
 
-export function trace(reader: Reader, { uri }: Id, direction: Direction, thingsMax = THINGS_MAX): Walk<ConnectedStep> {
-  const steps = pagedWalk(walk(reader, uri, direction, thingsMax), step => step);
+export function trace(
+  reader: Reader,
+  { uri }: Pick<Id, 'uri'>,
+  direction: Direction,
+  thingsMax = THINGS_MAX,
+): Walk<ConnectedStep> {
+  const steps = pagedWalk(walk(reader, [uri], direction, thingsMax), step => step);
   return {
     *page(cursor, limit, isFullWith = () => false, isDue) {
       const found = yield* steps.page(cursor, limit, step => isFullWith({ ...step, alsoReachedFrom: [] }), isDue);

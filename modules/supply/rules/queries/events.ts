@@ -58,7 +58,7 @@ export interface Mention extends Pick<EventAnswer, 'container'> {
   readonly isClaimed: boolean;
 }
 
-const hashIn = (name: string): Hash => name.split('/')[1] as Hash;
+export const hashIn = (name: string): Hash => name.split('/')[1] as Hash;
 
 /** Finds up to `countMax` events of {@link eventsOf} that follow the one named `cursor`. */
 export function* findMentions(

@@ -21,6 +21,8 @@ export interface ItemAnswer {
   readonly lot: string | null;
   readonly lastEvent: Hash;
   readonly changedAt: Millis;
+  /** The last change of the item or of a container around it. */
+  readonly lastChange: { readonly event: Hash; readonly time: Millis; readonly container: string | null };
   readonly alerts: readonly Alert[];
 }
 
@@ -40,7 +42,13 @@ export function itemOf(reader: Reader, id: Id): ItemAnswer | LotAnswer | null {
   const item = items.get(reader, id.uri);
   if (item !== null) {
     const { origin, changed, changedAt } = item;
-    const containers = containersAround(reader, item.place).map(([uri]) => uri);
+    const around = containersAround(reader, item.place);
+    const containers = around.map(([uri]) => uri);
+    const lastChange = around.reduce<ItemAnswer['lastChange']>(
+      (last, [container, { changed: event, changedAt: time }]) =>
+        time > last.time ? { event, time, container } : last,
+      { event: changed, time: changedAt, container: null },
+    );
     return {
       id: id.uri,
       type: 'item',
@@ -50,6 +58,7 @@ export function itemOf(reader: Reader, id: Id): ItemAnswer | LotAnswer | null {
       lot: itemLot(reader, id.uri),
       lastEvent: changed,
       changedAt,
+      lastChange,
       alerts: alertsOf(reader, id.uri),
     };
   }
@@ -74,7 +83,8 @@ function observedItem(reader: Reader, uri: string): ItemAnswer | null {
   const changed = last.key.split('/').at(-1) as Hash;
   const { eventTime: changedAt } = eventRecords.get(reader, changed)!;
   const known = { lot: itemLot(reader, uri), lastEvent: changed, changedAt, alerts: alertsOf(reader, uri) };
-  return { id: uri, type: 'item', origin: 'external', where: UNKNOWN, containers: [], ...known };
+  const lastChange = { event: changed, time: changedAt, container: null };
+  return { id: uri, type: 'item', origin: 'external', where: UNKNOWN, containers: [], lastChange, ...known };
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Finds items and lots by their number alone, without the GTIN of their product. */
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../epcis/epc-id.ts';
-import { lots } from '../items/item.ts';
 import { isListed, LAST, type Page, type Reader } from './reader.ts';
 
 /**
@@ -34,4 +33,6 @@ const searchOfProducts = (prefix: string, ai: string, isRecorded: (reader: Reade
 export const itemsWith = searchOfProducts('supply/history/01~', '21', (reader, id) => isListed(reader, 'history', id));
 
 /** The ids of lots with exactly this number. */
-export const lotsNumbered = searchOfProducts('supply/class/01~', '10', (reader, id) => lots.get(reader, id) !== null);
+export const lotsNumbered = searchOfProducts('supply/history/01~', '10', (reader, id) =>
+  ['history', 'lot'].some(family => isListed(reader, family, id)),
+);

@@ -1,23 +1,40 @@
 /** Finds lots by a part of their number, as far as it can be read on a damaged label. */
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
-import { lotNumberOf } from '../epcis/epc-id.ts';
-import { uriOfSegment } from '../state-keys.ts';
-import { keysUnder, type Page, type Reader } from './reader.ts';
+import { classUriOf, lotNumberOf } from '../epcis/epc-id.ts';
+import { segment } from '../state-keys.ts';
+import { idAfter, LAST, type Page, type Reader } from './reader.ts';
+import { thingsOfClass } from './things-of-class.ts';
 
-/** Lots that are looked at for one page, at about a microsecond each. */
+/** Lots that are looked at for one page, at a few microseconds each. */
 const LOTS_READ_MAX = 100_000;
 
-/** The ids of lots whose number contains `part`, in any case. A page can be short or empty without being the last. */
+/** Also those that only items or flagged events name. Yields undefined between products. */
+function* allLots(reader: Reader, after: string | null): Generator<string | undefined, void> {
+  let product = after === null ? idAfter(reader, 'history', '01~', null) : after;
+  while (product !== null) {
+    const kind = classUriOf(product);
+    for (const id of thingsOfClass(reader, kind, product === after ? after : null)) {
+      if (lotNumberOf(id) === null) break;
+      yield id;
+    }
+    yield;
+    product = idAfter(reader, 'history', '01~', segment(kind) + LAST);
+  }
+}
+
+/** A number without the capitals and the punctuation that people leave out. */
+export const plainNumber = (number: string): string => number.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
+
+/** The ids of lots whose number contains `part`, in any case and with any punctuation. A page can be short or empty without being the last. */
 export function* lotsWith(reader: Reader, part: string, cursor: string | null, limit: number): Coroutine<Page<string>> {
-  const wanted = part.toLowerCase();
-  const prefix = 'supply/class/';
+  const wanted = plainNumber(part);
+  if (wanted === '') return { items: [], next: null };
   const items: string[] = [];
   let lotsRead = 0;
-  for (const key of keysUnder(reader, prefix, cursor && prefix + cursor)) {
+  for (const lot of allLots(reader, cursor)) {
     yield;
-    const lot = uriOfSegment(key);
-    if (lotNumberOf(lot)?.toLowerCase().includes(wanted)) items.push(lot);
-    if (items.length === limit || ++lotsRead === LOTS_READ_MAX) return { items, next: key };
+    if (lot !== undefined && plainNumber(lotNumberOf(lot)!).includes(wanted)) items.push(lot);
+    if (lot !== undefined && (items.length === limit || ++lotsRead >= LOTS_READ_MAX)) return { items, next: lot };
   }
   return { items, next: null };
 }

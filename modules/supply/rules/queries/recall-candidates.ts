@@ -5,7 +5,7 @@
  */
 
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
-import { classUriOf } from '../epcis/epc-id.ts';
+import { classUriOf, isClass } from '../epcis/epc-id.ts';
 import { DEPTH_MAX } from '../items/contents.ts';
 import { items } from '../items/item.ts';
 import { insideOf, placePath } from '../items/place.ts';
@@ -23,6 +23,7 @@ import {
   type ReachedIds,
   type RecallReach,
 } from './recall-reach.ts';
+import { thingsOfClass } from './things-of-class.ts';
 import { uncountedPrefix } from './uncounted.ts';
 
 export interface RecallCandidates {
@@ -38,7 +39,7 @@ export interface RecallCandidates {
   readonly isUnreached: (name: string) => boolean;
   /**
    * Items of a lot, including all that a recall concerns other than one of the item itself or one that concerns the
-   * whole lot. A lot is missing if there was too much to read.
+   * whole lot. For a class, the same of its lots and items. An id is missing if there was too much to read.
    */
   readonly itemsByLot: ReadonlyMap<string, readonly string[]>;
 }
@@ -159,7 +160,14 @@ function createSearch(reader: Reader, reachedIn: RecallReach, unconcerned: Map<s
     return [...found];
   }
 
-  return { mayConcern, candidatesOf };
+  function* candidatesOfClass(kind: string): Coroutine<readonly string[]> {
+    const found = new Set((yield* reachedIn(kind))?.ids);
+    for (const id of containersOf(reader, kind)) if (classUriOf(id) === kind && (yield* mayConcern(id))) found.add(id);
+    found.delete(kind);
+    return [...found];
+  }
+
+  return { mayConcern, candidatesOf, candidatesOfClass };
 }
 
 /** Followed by a container, and a lot of which an unknown amount was put into it. */
@@ -203,9 +211,12 @@ export function* findRecallCandidates(reader: Reader, uris: readonly string[], f
   const unconcerned = new Map<string, Period>();
   const itemsByLot = new Map<string, readonly string[]>();
   const largeLots = new Set<string>();
+  const largeClasses = new Set<string>();
   for (const uri of uris) {
     yield;
-    if (reader.list(`supply/lot/${segment(uri)}/`, null, few + 1).length > few) largeLots.add(uri);
+    if (isClass(uri)) {
+      if (!thingsOfClass(reader, uri).drop(few).next().done) largeClasses.add(uri);
+    } else if (reader.list(`supply/lot/${segment(uri)}/`, null, few + 1).length > few) largeLots.add(uri);
     else itemsByLot.set(uri, [...new Set(itemsOfLots(reader, [uri]))]);
   }
 
@@ -215,10 +226,13 @@ export function* findRecallCandidates(reader: Reader, uris: readonly string[], f
       const found = yield* search.candidatesOf(lot);
       if (found.length <= ITEMS_MAX) itemsByLot.set(lot, found);
     }
+    // An answer cannot check even these, so it never takes them for all.
+    for (const kind of largeClasses)
+      itemsByLot.set(kind, (yield* search.candidatesOfClass(kind)).slice(0, ITEMS_MAX + 1));
     for (const uri of uris) yield* search.mayConcern(uri);
   }
 
-  if (largeLots.size > 0 || (yield* haveManyContents(reader, uris, few))) {
+  if (largeLots.size + largeClasses.size > 0 || (yield* haveManyContents(reader, uris, few))) {
     const steps = searchAll();
     for (let count = 0; count < STEPS_MAX && !steps.next().done; count++) yield;
   }

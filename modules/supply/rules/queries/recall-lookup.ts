@@ -1,10 +1,8 @@
 /** Finds the recalls that concern a thing, directly or through other things. This is the reverse of `recall.ts`. */
 
 import type { Hash, MemberId, Millis } from '../../../../ledger/types/ids.ts';
-import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { isUnconfirmed } from '../conflicts/conflict.ts';
-import { classUriOf, digitsOf, type Id } from '../epcis/epc-id.ts';
-import { isVoidedByRecorder } from '../error-declarations.ts';
+import { classUriOf, digitsOf, isClass } from '../epcis/epc-id.ts';
 import { eachContent } from '../items/contents.ts';
 import { beganInLot, lotMembers } from '../items/item.ts';
 import { insideOf, placePath } from '../items/place.ts';
@@ -12,23 +10,14 @@ import { issuerOf } from '../items/registration.ts';
 import { eventRecords } from '../record.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';
 import { walkContainments } from './containments.ts';
-import { type EventAnswer, eventOf } from './events.ts';
 import { ALWAYS, FOR_EVER, type Period } from './periods.ts';
 import { firstIdOf, isListed, keysUnder, LOOKUPS_PER_STEP, type Reader } from './reader.ts';
 import { introducedAt } from './recall.ts';
-import { findRecallCandidates, isRuledOut, type RecallCandidates } from './recall-candidates.ts';
+import { isRuledOut, type RecallCandidates } from './recall-candidates.ts';
 import { isItemOf } from './recall-reach.ts';
-import {
-  type Findings,
-  isPart,
-  lotEdges,
-  pagedWalk,
-  REACH,
-  type Reach,
-  TRUNCATED,
-  transformationEdges,
-  type Walk,
-} from './trace.ts';
+import { recallersOf } from './recallers.ts';
+import { thingsOfClass } from './things-of-class.ts';
+import { isPart, lotEdges, REACH, type Reach, transformationEdges } from './trace.ts';
 import { uncountedPrefix, uncountedUnder } from './uncounted.ts';
 
 /** How a recalled thing is related to the queried thing. */
@@ -41,34 +30,21 @@ export const CONCERNS = [
   'contains',
   // It was packed into the queried thing. The member that unpacked it may still have it.
   'contained',
-  // The queried thing is a lot, and one of the above applies to an item of it.
+  // The queried thing is a lot or a class, and one of the above applies to an item or a lot of it.
   'itemsOfIt',
-  // It is of the same class as the queried thing, or as something that this was made from. No event tells whether it is
-  // the same lot or item.
+  // The same for a lot that consists of items, if a recall concerns each of them.
+  'allItems',
+  // It is of the same class as something that the queried thing was made from. No event tells whether it is the same lot
+  // or item.
   'perhaps',
 ] as const;
 export type Concern = (typeof CONCERNS)[number];
 
-export interface RecallAnswer {
-  /** The recalled thing. */
-  readonly id: string;
-  readonly concern: Concern;
-  /** The members that still state that it is recalled: its maker first, then those that stated it first. */
-  readonly members: readonly MemberId[];
-  /** The first event, by event time, in which the first of these members recalled it. */
-  readonly event: EventAnswer;
-  /** Whether the recall, or every way from it to the thing, has a flagged event. */
-  readonly unconfirmed: boolean;
-}
-
 /** These do not decide whether the thing itself is recalled: a lot is not recalled because one bottle of it was. */
 export const UNDECIDED: readonly Concern[] = ['perhaps', 'itemsOfIt'];
 
-/** How the nearest recall concerns a thing. `unconfirmed`: only through a flagged event. */
-export type NearestRecall = Concern | 'unconfirmed' | 'none' | 'unknown';
-
 /** A search that leaves out flagged events. */
-interface ConfirmedOnly {
+export interface ConfirmedOnly {
   /** Whether it has met one, so that a search with them may find more. */
   hasSkipped: boolean;
 }
@@ -79,12 +55,6 @@ function follows(only: ConfirmedOnly | null, isFlagged: () => boolean): boolean 
   only.hasSkipped = true;
   return false;
 }
-
-/**
- * Entries that are read for one answer, at about 50 µs each. A pallet takes eight for each thing on it, and more for
- * what those things are made of.
- */
-const ENTRIES_MAX = 50_000;
 
 /** Items of a lot that are checked before uncertain recalls are reported. The others may be more than can be read. */
 const ITEMS_FIRST = 2_000;
@@ -252,61 +222,15 @@ function* causesOfItems(
   }
 }
 
-/**
- * The members that state that an event happened: they recorded it, and did not declare it an error. An administrator's
- * declaration applies to all of them.
- */
-function* recordersOf(reader: Reader, event: Hash): Coroutine<readonly MemberId[]> {
-  const record = eventRecords.get(reader, event)!;
-  if (record.void !== null && !isVoidedByRecorder(reader, event)) return [];
-  const recorders = record.void === null ? [record.member] : [];
-  for (const member of keysUnder(reader, `supply/attestation/${event}/event/`)) {
-    recorders.push(member as MemberId);
-    yield;
-  }
-  return recorders;
+export interface FoundRecall {
+  /** The recalled thing. */
+  readonly id: string;
+  readonly concern: Concern;
+  /** The members that still state that it is recalled: its maker first, then those that stated it first. */
+  readonly members: readonly MemberId[];
+  /** The first event, by event time, in which the first of these members recalled it. */
+  readonly event: Hash;
 }
-
-/** The members that recorded this event and still state that the thing is recalled. */
-function* recallersOf(reader: Reader, id: string, event: Hash): Coroutine<readonly MemberId[]> {
-  const { eventTime } = eventRecords.get(reader, event)!;
-  function* hasEnded(member: MemberId): Coroutine<boolean> {
-    for (const rest of keysUnder(reader, `supply/recallEnded/${segment(id)}/${member}/`, null, 'listBack')) {
-      yield;
-      const [time, end] = rest.split('/');
-      if (Number(time) <= eventTime) return false;
-      if ((yield* recordersOf(reader, end as Hash)).includes(member)) return true;
-    }
-    return false;
-  }
-  const recallers: MemberId[] = [];
-  for (const member of yield* recordersOf(reader, event)) if (!(yield* hasEnded(member))) recallers.push(member);
-  return recallers;
-}
-
-type Found = Omit<RecallAnswer, 'event'> & { readonly event: Hash };
-
-/** Yields the recalls to which confirmed events lead, and then those that rest on a flagged one. */
-function* markedFindings(
-  reader: Reader,
-  start: string,
-  candidates: RecallCandidates,
-): Generator<Found | undefined, void> {
-  const only = reader.list('supply/conflict/', null, 1).length === 0 ? null : { hasSkipped: false };
-  const confirmed = new Map<string, Concern>();
-  for (const found of findings(reader, start, candidates, only)) {
-    if (found !== undefined) confirmed.set(found.id, found.concern);
-    yield found && { ...found, unconfirmed: false };
-  }
-  if (!only?.hasSkipped) return;
-  for (const found of findings(reader, start, candidates)) {
-    const before = found && confirmed.get(found.id);
-    const isNew = before === undefined || (UNDECIDED.includes(before) && !UNDECIDED.includes(found!.concern));
-    yield found && isNew ? { ...found, unconfirmed: true } : undefined;
-  }
-}
-
-type FoundRecall = Omit<Found, 'unconfirmed'>;
 
 /** Contracts run this too, so what it reads and yields is a rule of the ledger: change that only in a new version. */
 export function* findings(
@@ -314,6 +238,7 @@ export function* findings(
   start: string,
   { unconcerned, isUnreached, itemsByLot }: RecallCandidates,
   only: ConfirmedOnly | null = null,
+  membersOf: typeof recallersOf = recallersOf,
 ): Generator<FoundRecall | undefined, void> {
   const checked = new Set<string>();
   /** All valid recalls of a thing as one. */
@@ -326,7 +251,7 @@ export function* findings(
       yield;
       const event = rest.split('/')[1] as Hash;
       if (!follows(only, () => isUnconfirmed(reader, event))) continue;
-      for (const member of yield* recallersOf(reader, id, event))
+      for (const member of yield* membersOf(reader, id, event))
         if (!eventByMember.has(member)) eventByMember.set(member, event);
       if (eventByMember.size > 0 && ++repeated === REPEATED_MAX) break;
     }
@@ -367,6 +292,14 @@ export function* findings(
     for (const [kind, usedAt] of lastUseByClass) yield* recallsIn(kind, usedAt);
     lastUseByClass.clear();
   }
+  /** The lots and items of a class. People know a product by its barcode, which names neither. */
+  function* recallsWithin(kind: string): Generator<FoundRecall | undefined, void> {
+    for (const id of recalledOf(kind))
+      if (id === undefined) yield;
+      else yield* recallOf(id, 'itemsOfIt');
+    for (const id of itemsByLot.get(kind) ?? thingsOfClass(reader, kind))
+      yield* recallsBy(causesOf(reader, id, 'itemsOfIt', followed));
+  }
   /** Items of a lot that were recalled themselves. */
   function* recallsOfItems(lot: string): Generator<FoundRecall | undefined, void> {
     for (const id of recalledOf(classUriOf(lot))) {
@@ -384,7 +317,8 @@ export function* findings(
     only,
   };
   yield* recallsBy(causesOf(reader, start, null, followed));
-  if (isListed(reader, 'lot', start)) {
+  if (isClass(start)) yield* recallsWithin(start);
+  else if (isListed(reader, 'lot', start)) {
     yield* recallsOfItems(start);
     const items = itemsByLot.get(start);
     yield* recallsBy(causesOfItems(reader, start, items?.slice(0, ITEMS_FIRST) ?? [], followed));
@@ -392,55 +326,4 @@ export function* findings(
     yield* recallsBy(causesOfItems(reader, start, items?.slice(ITEMS_FIRST) ?? itemsOf(reader, start), followed));
   }
   yield* uncertainRecalls();
-}
-
-function* bounded(found: Generator<Found | undefined, void>): Findings<Found> {
-  let entriesRead = 0;
-  for (const each of found) {
-    while (entriesRead === ENTRIES_MAX) yield TRUNCATED;
-    entriesRead += 1;
-    yield each;
-  }
-}
-
-/**
- * How the nearest recall concerns each of several things: `none` if there is no recall, `unknown` if the search had to
- * stop. The things share the read limit of one answer. What one of them does not use is left to the others.
- */
-export function* nearestRecalls(reader: Reader, uris: readonly string[]): Coroutine<readonly NearestRecall[]> {
-  yield;
-  if (reader.list('supply/recalled/', null, 1).length === 0) return uris.map(() => 'none');
-  let remaining = ENTRIES_MAX;
-  const candidates = yield* findRecallCandidates(reader, uris);
-  function* nearest(uri: string, others: number): Coroutine<NearestRecall> {
-    const reserved = (remaining / (others + 1)) * others;
-    for (const found of markedFindings(reader, uri, candidates)) {
-      if (found !== undefined) return found.unconfirmed ? 'unconfirmed' : found.concern;
-      if (remaining <= reserved) return 'unknown';
-      remaining -= 1;
-      yield;
-    }
-    return 'none';
-  }
-  const open = [...new Set(uris)].filter(uri => !isRuledOut(candidates.unconcerned, uri));
-  const concerns = new Map<string, NearestRecall>();
-  function* check(things: readonly string[]): Coroutine<void> {
-    for (const [i, uri] of things.entries()) concerns.set(uri, yield* nearest(uri, things.length - 1 - i));
-  }
-  yield* check(open);
-  // The first things were checked before it was known what recalls lead to, and how little the others would need.
-  yield* check(open.filter(uri => concerns.get(uri) === 'unknown'));
-  return uris.map(uri => concerns.get(uri) ?? 'none');
-}
-
-/** All recalls that concern a thing, nearest first. */
-export function recallsOf(
-  reader: Reader,
-  { uri }: Id,
-  search = findRecallCandidates(reader, [uri]),
-): Walk<RecallAnswer> {
-  function* all(): Findings<Found> {
-    yield* bounded(markedFindings(reader, uri, yield* search));
-  }
-  return pagedWalk(all(), found => ({ ...found, event: eventOf(reader, found.event)! }));
 }

@@ -10,6 +10,7 @@ import { segment } from '../state-keys.ts';
 import { type Containment, containmentsIn, containmentsOf, walkContainments } from './containments.ts';
 import { ALL_TIME, addPeriod, covers, isAllTime, type Period, periodsWithin } from './periods.ts';
 import { keysUnder, type Reader } from './reader.ts';
+import { thingsRecalledBy } from './recallers.ts';
 import { hasTimelines, PERIODS_READ_MAX } from './timelines.ts';
 import {
   type Findings,
@@ -248,11 +249,11 @@ export function* introducedAt(reader: Reader, uri: string): Coroutine<Millis> {
  * from it, and what it was packed in and with. Things that were in a bad container are an exception: what they were
  * packed with later was never near that container. Things that only a void event connects with a bad one come last.
  */
-function* findings(reader: Reader, start: string, thingsMax: number): Findings<Found> {
+function* findings(reader: Reader, starts: readonly string[], thingsMax: number): Findings<Found> {
   const reached = new Map<string, number>();
   const voidOnes: Found[] = [];
   const claimed = new Set<string>();
-  for (const step of walk(reader, start, 'downstream', thingsMax, reached)) {
+  for (const step of walk(reader, starts, 'downstream', thingsMax, reached)) {
     if (step === TRUNCATED || step === undefined) {
       yield step;
       continue;
@@ -284,8 +285,19 @@ function* findings(reader: Reader, start: string, thingsMax: number): Findings<F
   for (const found of voidOnes) yield isShown(found.id) ? undefined : found;
 }
 
-export const recall = (reader: Reader, id: Id, thingsMax = THINGS_MAX): Walk<RecallStep> =>
-  pagedWalk(findings(reader, id.uri, thingsMax), ({ isIncomplete = false, unconfirmed = false, ...rest }) => {
+export const recall = (reader: Reader, { uri }: Pick<Id, 'uri'>, thingsMax = THINGS_MAX): Walk<RecallStep> =>
+  withPlaces(reader, findings(reader, [uri], thingsMax));
+
+/** One recall of all the things that an event recalls. */
+export function recallByEvent(reader: Reader, event: Hash): Walk<RecallStep> {
+  function* all(): Findings<Found> {
+    yield* findings(reader, yield* thingsRecalledBy(reader, event), THINGS_MAX);
+  }
+  return withPlaces(reader, all());
+}
+
+const withPlaces = (reader: Reader, steps: Findings<Found>): Walk<RecallStep> =>
+  pagedWalk(steps, ({ isIncomplete = false, unconfirmed = false, ...rest }) => {
     const found = { ...rest, unconfirmed };
     const [item, lot] = [items.get(reader, found.id), itemLot(reader, found.id)];
     if (item !== null)

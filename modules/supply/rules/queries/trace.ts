@@ -344,13 +344,13 @@ export const SHOWN: Reached = REACH.around;
  */
 export function* walk(
   reader: Reader,
-  start: string,
+  starts: readonly string[],
   direction: Direction,
   thingsMax: number,
   reached = new Map<string, Reached>(),
 ): Findings<TraceStep> {
-  reached.set(start, combine(0, REACH.all));
-  const queue = [start];
+  for (const start of starts) reached.set(start, combine(0, REACH.all));
+  const queue = [...starts];
   const followed = new Map<string, number>();
   const voidSteps: TraceStep[] = [];
   /** What flagged events lead to waits until all else is found. Null from then on. */
@@ -383,14 +383,14 @@ export function* walk(
       const reach = reachIn(reached.get(id)!);
       yield;
       if (reach <= REACH.around) continue;
-      for (const edge of edges(reader, id, id === start, reach, direction, trust, followed))
+      for (const edge of edges(reader, id, depthIn(reached.get(id)!) === 0, reach, direction, trust, followed))
         if (edge === undefined) yield;
         else yield* visit(edge, reach);
     }
   }
 
-  const origin = { id: start, depth: 0, reachedFrom: null, transformation: null, event: null };
-  yield { ...origin, relation: 'start', void: false, unconfirmed: false };
+  const origin = { depth: 0, reachedFrom: null, transformation: null, event: null };
+  for (const id of starts) yield { id, ...origin, relation: 'start', void: false, unconfirmed: false };
   yield* followQueue();
   const waiting = claimed;
   claimed = null;

@@ -468,6 +468,10 @@ describe('state', () => {
 });
 
 describe('accounts', () => {
+  test('account_find lists each address with a beginning once', async () => {
+    expect(await rpc.call('account_find', [addressOf('alice').slice(0, 12)])).toEqual([addressOf('alice')]);
+  });
+
   test.each([false, true])('account_get returns pages of balances (many tokens: %s)', async manyTokens => {
     rpc.ledger.condition.manyTokens = manyTokens;
     const spendable = { setAside: '0', staked: '0' };

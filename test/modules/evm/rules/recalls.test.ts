@@ -14,7 +14,7 @@ import { capture, captureOrFlag } from '../../../../modules/supply/rules/capture
 import { readId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { LISTED_PREFIXES } from '../../../../modules/supply/rules/key-lists.ts';
 import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
-import { type RecallAnswer, recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
+import { type RecallAnswer, recallsOf } from '../../../../modules/supply/rules/queries/recall-answers.ts';
 import { listedKeys } from '../../../../modules/supply/rules/queries/uncounted.ts';
 import { sized } from '../../../support/long.ts';
 import { alice, bob, CHAIN_ID, clerk, op, type TestAccount } from '../../../unit/ledger/fixtures.ts';
@@ -220,7 +220,7 @@ describe('on random histories', () => {
   );
 
   const isCertain = ({ concern, unconfirmed }: RecallAnswer): boolean =>
-    !unconfirmed && concern !== 'perhaps' && concern !== 'itemsOfIt';
+    !unconfirmed && !['perhaps', 'itemsOfIt', 'allItems'].includes(concern);
 
   /** null if `supply item` leaves it open, or marks it as unconfirmed. */
   function expectedOf(index: Reader, id: string, member?: string): boolean | null {
@@ -255,7 +255,9 @@ describe('on random histories', () => {
           const expected = expectedOf(reader, id, member);
           const answer = ask(id, member);
           seen.add(answer);
-          if (expected === false && hasDoubt) expect([false, 'RECALL_UNCERTAIN'], id).toContain(answer);
+          // It cannot list the lots of a product, nor the amounts of a lot.
+          if (expected === false && id === PRODUCT) expect(answer).toBe('RECALL_UNCERTAIN');
+          else if (expected === false && hasDoubt) expect([false, 'RECALL_UNCERTAIN'], id).toContain(answer);
           else expect(answer, id).toBe(expected ?? 'RECALL_UNCERTAIN');
         }
     });

@@ -47,7 +47,7 @@ test('the page of an item shows whether it is recalled, or that this is not know
   for (const next of [null, 'MQ']) {
     const some = ok({ items: [recall('itemsOfIt')], next });
     expect(await shown(some)).toEqual(['! Some items of it are affected by a recall']);
-    expect((await fetchRecallStatus(answering(some), SERIAL(3))).recalled).toBeNull();
+    expect((await fetchRecallStatus(answering(some), SERIAL(3), 25)).recalled).toBeNull();
   }
 });
 

@@ -1,14 +1,16 @@
-import { crc32, inflateRawSync } from 'node:zlib';
+import { hash } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import type { Page } from '../../../../client/api.ts';
-import { everyPage, type Query, type RpcCall } from '../../../../explorer/page-handler.ts';
+import { everyPage, type Query, type RpcCall, type Sheet } from '../../../../explorer/page-handler.ts';
 import { routes } from '../../../../explorer/routes.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { spreadsheet } from '../../../../modules/supply/pages/parts/spreadsheet.ts';
 import { eventRecords } from '../../../../modules/supply/rules/record.ts';
-import { zip } from '../../../../node/rpc/http/zip.ts';
+import { workbook } from '../../../../node/rpc/http/workbook.ts';
+import { cellsIn, rowsIn } from '../../../support/spreadsheet.ts';
 import { changing, createTestLedger, failing } from '../../../unit/explorer/test-ledger.ts';
 import { unlimited } from '../../../unit/node/rpc/context.ts';
 import { pack, receive, ship, transform, unpack } from '../rules/event-builders.ts';
@@ -18,41 +20,14 @@ import { ACME, amount, BETA, DOCK, from, LOT, PALLET, PREFIXES, SERIAL, to } fro
 const { call } = createTestLedger();
 const pages = routes(() => ({ ready: true, reasons: [] }));
 
-/** The files in a ZIP archive, as its directory lists them. */
-function unzip(archive: Buffer): ReadonlyMap<string, string> {
-  const files = new Map<string, string>();
-  let at = archive.readUInt32LE(archive.length - 6);
-  for (let left = archive.readUInt16LE(archive.length - 12); left > 0; left--) {
-    const nameLength = archive.readUInt16LE(at + 28);
-    const name = archive.toString('utf8', at + 46, at + 46 + nameLength);
-    const start = archive.readUInt32LE(at + 42) + 30 + nameLength;
-    const content = inflateRawSync(archive.subarray(start, start + archive.readUInt32LE(at + 20)));
-    expect(content).toHaveLength(archive.readUInt32LE(at + 24));
-    expect(crc32(content), name).toBe(archive.readUInt32LE(at + 16));
-    files.set(name, content.toString());
-    at += 46 + nameLength;
-  }
-  return files;
-}
+const fileOf = async (sheet: Sheet) => new Uint8Array(await buffer(await workbook(sheet, unlimited)));
 
-/** The text of the only sheet in a workbook. */
-async function sheetIn(parts: Parameters<typeof zip>[0]): Promise<string> {
-  const pieces: Buffer[] = [];
-  for await (const piece of zip(parts, unlimited)) pieces.push(piece);
-  return unzip(Buffer.concat(pieces)).get('xl/sheet.xml')!;
-}
-
-/** The rows of a spreadsheet, by the names of their columns. Empty cells are left out. */
 async function rowsAt(route: string, query: Query, caller: RpcCall = call) {
   const answer = await pages[route]!(caller, query);
   if (!answer.ok) throw new Error(answer.error.code);
-  if (answer.value.type !== 'archive') throw new Error(answer.value.type);
+  if (answer.value.type !== 'spreadsheet') throw new Error(answer.value.type);
   expect(answer.value.name).toMatch(/^[\w-]+\.xlsx$/);
-  const sheet = await sheetIn(answer.value.parts);
-  const [names, ...rows] = [...sheet.matchAll(/<row>(.*?)<\/row>/g)].map(([, row]) =>
-    [...row!.matchAll(/<c\/>|<c.*?<\/c>/g)].map(([cell]) => cell.replace(/<[^>]*>/g, '')),
-  );
-  return rows.map(row => Object.fromEntries(row.flatMap((cell, i) => (cell === '' ? [] : [[names![i]!, cell]]))));
+  return rowsIn(await fileOf(answer.value.sheet));
 }
 
 test('the spreadsheet of a recall has a row for each place of each thing', async () => {
@@ -70,21 +45,21 @@ test('the spreadsheet of a recall has a row for each place of each thing', async
   };
   const mistake = { ...lot, void: true, stockIncomplete: false, stock: [] };
   const withLot = changing(call, 'supply_recall', ({ items }) => ({ items: [items[0], lot, mistake] }));
-  const what = { Thing: 'Lot 09-03', GTIN: '04012345111118', Lot: '09-03', Affected: 'yes' };
+  const what = { Thing: 'Lot 09-03', GTIN: '04012345111118', Lot: '09-03', 'Affected (hypothetical)': 'would be' };
   expect(await rowsAt('/recall/sheet', { id: SERIAL(9) }, withLot)).toEqual([
     expect.objectContaining({ Thing: 'Item 9', Quantity: '1', Where: 'used up', Why: 'starting point' }),
-    expect.objectContaining({ ...what, Quantity: '12.50', Unit: 'kg', Where: 'held', Responsible: 'The shop' }),
+    expect.objectContaining({ ...what, Quantity: '12.5', Unit: 'kg', Where: 'held', Responsible: 'The shop' }),
     expect.objectContaining({ ...what, Where: 'not recorded: there may be more' }),
     expect.objectContaining({
       ...what,
       Where: 'not recorded',
-      Affected: 'no',
+      'Affected (hypothetical)': 'no',
       Why: 'made from Item 9 GTIN 04012345111118, by an event that was declared an error',
     }),
   ]);
 });
 
-test('the spreadsheet of a search has the things of each event, and the number of those that are not listed', async () => {
+test('the spreadsheet of a search has the things of each event, and says if the node lacks blocks', async () => {
   const onePage = changing(call, 'supply_findEvents', () => ({ next: null }));
   const event = {
     'Happened (UTC)': '2026-01-02 03:04:05',
@@ -98,7 +73,6 @@ test('the spreadsheet of a search has the things of each event, and the number o
   expect(await rowsAt('/events/sheet', { order: 'P-700' }, onePage)).toEqual([
     expect.objectContaining({ ...event, Thing: 'SSCC 040123450000000016' }),
     expect.objectContaining({ ...event, Thing: 'Item 1' }),
-    expect.objectContaining({ ...event, Remark: '10 more things: see the transaction' }),
     { 'Happened (UTC)': 'This node has no events from before block 5.' },
   ]);
 });
@@ -180,49 +154,37 @@ test('the spreadsheet of a lot follows it from the field through containers to i
 });
 
 /** A spreadsheet of a list whose pages, after the first, are given by their cursors. */
-async function sheetOf(pages: Readonly<Record<string, Result<Page<string>, Fault>[]>>, rowsPerItem = 1) {
+async function sheetOf(pages: Readonly<Record<string, Result<Page<string>, Fault>[]>>) {
   const answer = await spreadsheet<string, string>(call, {
     name: 'list',
     columns: [{ name: 'Name', cell: row => row }],
     pages: everyPage(async cursor =>
       cursor === undefined ? ok({ items: ['first'], next: 'a' }) : pages[cursor]!.shift()!,
     ),
-    rowsOf: item => new Array(rowsPerItem).fill(item),
+    rowsOf: item => [item],
   });
-  if (!answer.ok || answer.value.type !== 'archive') throw new Error('no spreadsheet');
-  return sheetIn(answer.value.parts);
+  if (!answer.ok || answer.value.type !== 'spreadsheet') throw new Error('no spreadsheet');
+  return (await cellsIn(await fileOf(answer.value.sheet))).flat();
 }
 
 test('a spreadsheet has all pages of a list, or is not completed', async () => {
   const [next, last] = [ok({ items: ['second'], next: 'b' }), ok({ items: ['third'], next: null })];
   const limited = err({ code: 'RATE_LIMITED', message: '', hint: '', data: { retryAfterMs: 1 } });
   const sheet = await sheetOf({ a: [limited, next], b: [last] });
-  expect(sheet.match(/first|second|third/g)).toEqual(['first', 'second', 'third']);
+  expect(sheet).toEqual(['Name', 'first', 'second', 'third']);
   const failed = err({ code: 'RESPONSE_TOO_LARGE', message: 'too much', hint: '' });
   await expect(sheetOf({ a: [next], b: [failed] })).rejects.toThrow('too much');
-  await expect(sheetOf({ a: [last] }, 1_048_576)).rejects.toThrow('too long');
 });
 
-test('a spreadsheet renders one row at a time, so that a long list or a large event does not block the node', async () => {
-  const events = changing(call, 'supply_findEvents', ({ items }) => ({
-    items: new Array(100).fill(items[0]),
-    next: null,
-  }));
-  const answer = await pages['/events/sheet']!(events, { order: 'P-700' });
-  if (!answer.ok || answer.value.type !== 'archive') throw new Error('no spreadsheet');
-  for await (const part of answer.value.parts)
-    expect(part.ok && part.value.text.split('<row>').length).toBeLessThanOrEqual(2);
-});
+async function* rowsOf(cells: readonly string[]) {
+  for (const cell of cells) yield [cell];
+}
 
-test('text that looks like an escape of a spreadsheet stays as it is', async () => {
-  async function* lots() {
-    yield ok(['L_x0041_', '_x000d_x0041_', '_x005F_', 'a_x_b']);
-  }
-  const columns = [{ name: 'Lot', cell: (lot: string) => lot }];
-  const answer = await spreadsheet(call, { name: 'lots', columns, pages: lots(), rowsOf: lot => [lot] });
-  if (!answer.ok || answer.value.type !== 'archive') throw new Error('no spreadsheet');
-  const cells = [...(await sheetIn(answer.value.parts)).matchAll(/"preserve">(.*?)</g)].map(([, text]) => text);
-  expect(cells).toEqual(['Lot', 'L_x005F_x0041_', '_x005F_x000d_x005F_x0041_', '_x005F_x005F_', 'a_x_b']);
+test('text stays text, and says so if it does not fit into a cell', async () => {
+  const texts = ['L_x0041_', '_x000d_x0041_', '_x005F_', 'a_x_b', '=1+1', '0012', ' <&> '];
+  const rows = rowsOf([...texts, 'x'.repeat(40_000)]);
+  const cells = (await cellsIn(await fileOf({ title: 'Lots', columns: ['Lot'], rows }))).flat();
+  expect(cells).toEqual(['Lot', ...texts, expect.stringMatching(/^x{32000,32740}… \(the rest does not fit/)]);
 });
 
 test('spreadsheets have the names of things and places, and mark claims and unconfirmed events', async () => {
@@ -238,36 +200,23 @@ test('spreadsheets have the names of things and places, and mark claims and unco
   };
   expect((await rowsAt('/events/sheet', { order: 'P-700' }, named))[1]).toMatchObject({
     Thing: 'Item 1',
-    Name: '=Jam &amp; co',
+    Name: '=Jam & co',
     Where: 'claimed name “Dock” (Location 9521321000001)',
     Remark: 'unconfirmed: NOT_HOLDER',
   });
   for (const route of ['/recall/sheet', '/item/sheet'])
-    expect((await rowsAt(route, { id: SERIAL(9) }, named))[0]).toMatchObject({ Name: '=Jam &amp; co' });
+    expect((await rowsAt(route, { id: SERIAL(9) }, named))[0]).toMatchObject({ Name: '=Jam & co' });
 });
 
-test('many small parts are compressed together, and sent before the last one is made', async () => {
-  const rows = Array.from({ length: 20_000 }, (_, i) => `<row>Item ${i} ${'of the same lot, größer '.repeat(4)}</row>`);
+test('a long spreadsheet is sent while its rows are made', async () => {
   let made = 0;
-  async function* parts() {
-    for (; made < rows.length; made++) yield ok({ name: 'rows.xml', text: rows[made]! });
+  async function* rows() {
+    for (; made < 50_000; made++) yield [hash('sha256', String(made))];
   }
-  const pieces: Buffer[] = [];
-  const madeBefore: number[] = [];
-  for await (const piece of zip(parts(), unlimited)) {
-    pieces.push(piece);
-    madeBefore.push(made);
+  let bytes = 0;
+  for await (const piece of await workbook({ title: 'Long', columns: ['Id'], rows: rows() }, unlimited)) {
+    bytes += piece.length;
+    if (bytes > 10_000) break;
   }
-  const archive = Buffer.concat(pieces);
-  expect(unzip(archive).get('rows.xml')).toBe(rows.join(''));
-  expect(archive.length).toBeLessThan(rows.join('').length / 10);
-  expect(madeBefore[0]).toBeLessThan(rows.length / 4);
-});
-
-test('nothing of a small archive is sent before a fault', async () => {
-  async function* parts() {
-    for (const name of ['a.xml', 'b.xml', 'c.xml']) yield ok({ name, text: 'text' });
-    yield err({ code: 'BUSY', message: 'busy', hint: 'wait' });
-  }
-  await expect(zip(parts(), unlimited).next()).rejects.toMatchObject({ code: 'BUSY' });
+  expect(made).toBeLessThan(25_000);
 });

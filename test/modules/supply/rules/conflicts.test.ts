@@ -10,7 +10,7 @@ import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { trace } from '../../../../modules/supply/rules/queries/connected-trace.ts';
 import { eventOf, eventsOf } from '../../../../modules/supply/rules/queries/events.ts';
 import { recall } from '../../../../modules/supply/rules/queries/recall.ts';
-import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
+import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-answers.ts';
 import type { Walk } from '../../../../modules/supply/rules/queries/trace.ts';
 import {
   commission,

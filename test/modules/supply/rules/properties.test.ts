@@ -20,7 +20,7 @@ import { total } from '../../../../modules/supply/rules/lots/arrivals.ts';
 import { balance } from '../../../../modules/supply/rules/lots/balances.ts';
 import { isRecorded } from '../../../../modules/supply/rules/queries/item.ts';
 import { type RecallStep, recall } from '../../../../modules/supply/rules/queries/recall.ts';
-import { recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
+import { recallsOf } from '../../../../modules/supply/rules/queries/recall-answers.ts';
 import { segment, thingOfPath, thingPath, uriOfSegment } from '../../../../modules/supply/rules/state-keys.ts';
 import { LONG } from '../../../support/long.ts';
 import { declared } from './event-builders.ts';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { type Id, parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
-import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
+import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-answers.ts';
 import { attach, commission, declared, detach, inspect, pack, transform, unpack } from './event-builders.ts';
 import { captureAll, event, hashOf, type Ledger } from './harness.ts';
 import { amount, CRATE, LOT, PALLET, SERIAL } from './ids.ts';
@@ -68,7 +68,26 @@ it('finds recalls that concern items of a lot, even if no event names the lot', 
   const lots = () => ['B', 'PHONES', 'OTHERS'].map(lot => concerns(ledger, LOT(lot)));
   expect(lots()).toEqual([[], [], []]);
   captureAll(ledger, [['acme', inspect(4, [SERIAL('apple'), SERIAL('chip')], RECALLED)]]);
+  expect(lots()).toEqual([['allItems 01/04012345111118/21/apple'], ['allItems 01/04012345111118/21/chip'], []]);
+  const good = [commission(5, [ofLot('5', 'B')]), commission(5, [], { quantityList: [amount(LOT('PHONES'), 2)] })];
+  captureAll(
+    ledger,
+    good.map(each => ['acme', each]),
+  );
   expect(lots()).toEqual([['itemsOfIt 01/04012345111118/21/apple'], ['itemsOfIt 01/04012345111118/21/chip'], []]);
+});
+
+it('finds the one affected lot of a product with hundreds of items, and no recall of another such product', () => {
+  const many = (lot: string) => Array.from({ length: 150 }, (_, i) => ofLot(`${lot}${i}`, lot));
+  const ledger = ledgerWith(
+    commission(1, [...Array.from({ length: 150 }, (_, i) => SERIAL(i)), ...many('A')]),
+    commission(1, [], { quantityList: [amount('urn:epc:class:lgtin:4012345.033333.MILK', 5)] }),
+    transform(2, [], many('B'), { inputQuantityList: [amount('urn:epc:class:lgtin:4012345.033333.MILK', 5)] }),
+    recallLot(3, 'urn:epc:class:lgtin:4012345.033333.MILK'),
+  );
+  const things = [CLASS, LOT('B'), LOT('A'), 'urn:epc:idpat:sgtin:4012345.011111.*'];
+  const milk = '01/04012345333336/10/MILK';
+  expect(things.map(id => concerns(ledger, id))).toEqual([[`itemsOfIt ${milk}`], [`allItems ${milk}`], [], []]);
 });
 
 it('finds recalls of a lot with more items than a query may read', () => {
@@ -207,7 +226,7 @@ it('reports an uncertain recall for things made from the class of a recalled lot
   );
   expect(concerns(ledger, SERIAL('before'))).toEqual([]);
   expect(concerns(ledger, SERIAL('after'))).toEqual(['perhaps 01/04012345222227/10/BAD']);
-  expect(concerns(ledger, CLASS)).toEqual(['perhaps 01/04012345222227/10/BAD']);
+  expect(concerns(ledger, CLASS)).toEqual(['itemsOfIt 01/04012345222227/10/BAD']);
 });
 
 it('reports a certain recall for things made from the recalled lot, even if the class was used as well', () => {

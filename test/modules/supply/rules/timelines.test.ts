@@ -10,7 +10,7 @@ import { eventsOf } from '../../../../modules/supply/rules/queries/events.ts';
 import type { Period } from '../../../../modules/supply/rules/queries/periods.ts';
 import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
 import { recall } from '../../../../modules/supply/rules/queries/recall.ts';
-import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-lookup.ts';
+import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-answers.ts';
 import { followRecalls } from '../../../../modules/supply/rules/queries/recall-reach.ts';
 import { hasTimelines, keysDuring } from '../../../../modules/supply/rules/queries/timelines.ts';
 import { sortableTime } from '../../../../modules/supply/rules/record.ts';

@@ -81,7 +81,13 @@ test('trace and recall follow transformations and containers, with stable pages'
     ['contained', 'transit'],
     ['packedWith', 'transit'],
   ]);
-  expect(await rpc.call('supply_getRecalls', [SERIAL(9)])).toEqual({ items: [], next: null });
+  for (const method of ['supply_getRecalls', 'supply_getEndedRecalls'])
+    expect(await rpc.call(method, [SERIAL(9)])).toEqual({ items: [], next: null });
+  expect((await rpc.call('supply_recall', [SERIAL(9), 1, null, 'local'])).items).toHaveLength(1);
+  const first = await rpc.call('supply_listOfProduct', [SERIAL(9), 1]);
+  const rest = await rpc.call('supply_listOfProduct', [SERIAL(9), 500, first.next]);
+  expect([...first.items, ...rest.items]).toEqual((await rpc.call('supply_listOfProduct', [SERIAL(9)])).items);
+  expect(rest.items).toContain(link(9));
   expect((await rpc.refused('supply_trace', [SERIAL(9), 'sideways'])).message).toContain('one of upstream, downstream');
   // Request every page twice, as if the first response had been lost.
   const pages: Json[] = [];

@@ -405,7 +405,7 @@ describe('capture', () => {
     const shipped = await runCli(['supply', 'events', '--of', JUICE, '--step', 'shipping', ...at]);
     expect(shipped).toMatchObject({
       stdout: 'no events found\n',
-      stderr: expect.stringContaining('supply item'),
+      stderr: expect.stringContaining('--with-containers'),
     });
     const ofLot = (await runCli(['supply', 'events', '--of', LOT, ...at])).stdout;
     expect(ofLot).toMatch(/ \S+\/21\/J1 from \S+\/10\/L1 .*https/);
@@ -1049,13 +1049,13 @@ describe('text output', () => {
   it('says whether an item is recalled, by whom, when and why, or that this is unknown', () => {
     const event = { member: 'orchard', eventTime: '2026-03-01T08:00:00.000Z' } as Recall['event'];
     const of = (concern: Recall['concern']) => ({ id: 'L1', concern, members: ['orchard'], event, unconfirmed: false });
-    const known = { recalled: true, incompleteReason: null, asOf: '2026-03-02T00:00:00.000Z' };
-    expect(recallLines({ ...known, items: [of('itself'), of('madeFrom'), of('perhaps')] }).split('\n')).toEqual([
+    const known = { recalled: true, incompleteReason: null, asOf: '2026-03-02T00:00:00.000Z', ended: [] };
+    expect(recallLines({ ...known, items: [of('itself'), of('madeFrom'), of('perhaps')] }, 'L2').split('\n')).toEqual([
       'Recalled by orchard, 2026-03-01T08:00:00.000Z',
       'Made from what was recalled: L1, by orchard, 2026-03-01T08:00:00.000Z',
       expect.stringMatching(/^May be affected by the recall of L1 by orchard, .+ is not recorded$/),
     ]);
-    expect(recallLines({ ...known, recalled: null, incompleteReason: 'too much', items: [] })).toBe(
+    expect(recallLines({ ...known, recalled: null, incompleteReason: 'too much', items: [] }, 'L2')).toBe(
       'Not known whether it is recalled: too much',
     );
   });

@@ -1,0 +1,120 @@
+import { prefixOf } from '../../../ledger/modules/members/prefixes.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { fault } from '../../../node/errors.ts';
+import { findMember } from '../../../node/rpc/accounts.ts';
+import { parsePeriod } from '../../../node/rpc/history.ts';
+import { CANONICAL_DOMAIN, type Id } from '../rules/epcis/epc-id.ts';
+import { hashUri } from '../rules/epcis/event-hash.ts';
+import { findMentions, hashIn, heightsOf, resolveEvent } from '../rules/queries/events.ts';
+import { idsOf, type Reader } from '../rules/queries/reader.ts';
+import { eventRecords } from '../rules/record.ts';
+import { withDescendants } from './epcis/master-data-filters.ts';
+import {
+  parseBizStep,
+  parseDisposition,
+  parseEpcId,
+  parseEventType,
+  parseLot,
+  parseOrder,
+  parsePlace,
+  resolveTerms,
+  termFilter,
+} from './event-filters.ts';
+import { ALWAYS, type Condition, type EventQuery } from './event-search.ts';
+import { parseEpc, unrecorded } from './things.ts';
+
+const FILTERS = {
+  bizStep: termFilter(parseBizStep, 'bizStep'),
+  readPoint: termFilter(parsePlace, 'readPoint'),
+  bizLocation: termFilter(parsePlace, 'bizLocation'),
+  order: termFilter(parseOrder, 'order'),
+  epc: termFilter(parseEpcId, 'thing'),
+  lot: termFilter(parseLot, 'lot'),
+  type: termFilter(parseEventType, 'eventType'),
+  disposition: termFilter(parseDisposition, 'disposition', 'persistentDisposition_set'),
+};
+
+type Filters = {
+  readonly [K in keyof typeof FILTERS | 'place' | 'event' | 'member' | 'since' | 'until']?: string | undefined;
+} & {
+  readonly void?: boolean | undefined;
+  readonly includeContainers?: boolean | undefined;
+};
+
+export function* toEventQuery(
+  reader: Reader,
+  { member, void: isVoid, since, until, place, event, includeContainers, ...filters }: Filters,
+): Coroutine<Result<EventQuery, Fault>> {
+  const thing = filters.epc === undefined ? null : parseEpc(filters.epc);
+  const history = includeContainers && thing?.ok && thing.value.level !== 'class' ? thing.value : null;
+  const places = place === undefined ? null : placeTerms(reader, place);
+  if (places?.ok === false) return places;
+  const terms: EventQuery['terms'][number][] = places === null ? [] : [places.value];
+  for (const [name, value] of Object.entries(filters)) {
+    if (value === undefined || (name === 'epc' && history !== null)) continue;
+    const alternatives = resolveTerms(FILTERS[name as keyof typeof FILTERS], [value], name);
+    if (!alternatives.ok) return alternatives;
+    terms.push(alternatives.value);
+  }
+  if (thing?.ok && idsOf(reader, 'history', thing.value.uri).next().done) return err(unrecorded(thing.value));
+  const named = yield* namedEvents(reader, history, event);
+  if (!named.ok) return named;
+  const hashes = named.value;
+  const heights = hashes && (yield* heightsOf(reader, Array.from(hashes, hashUri)));
+  const recorder = member === undefined ? null : findMember(reader, member);
+  if (recorder?.ok === false) return recorder;
+  const isRecordedSo: Condition = function* ({ hash }) {
+    yield;
+    const record = eventRecords.get(reader, hash)!;
+    return (
+      (hashes?.has(hash) ?? true) &&
+      (member === undefined || member === record.member) &&
+      (isVoid === undefined || isVoid === (record.void !== null))
+    );
+  };
+  const conditions = member === undefined && isVoid === undefined && hashes === null ? [] : [isRecordedSo];
+  const happened = parsePeriod(since, until, ['since', 'until']);
+  return happened.ok
+    ? ok({ terms, conditions, happened: happened.value, recorded: ALWAYS, heights, declarations: false })
+    : happened;
+}
+
+const PARTY = `${CANONICAL_DOMAIN}417/`;
+
+/** No event happens at a party, but at its places. The index cannot look those up by their prefix. */
+function placeTerms(reader: Reader, text: string): Result<EventQuery['terms'][number], Fault> {
+  const place = parsePlace(text, 'place');
+  if (!place.ok) return place;
+  const within = withDescendants(reader, [place.value], 'place');
+  if (!within.ok) return within;
+  const terms = within.value.map(each => `place ${each}`);
+  if (!place.value.startsWith(PARTY)) return ok(terms);
+  const gln = place.value.slice(PARTY.length);
+  const domain = CANONICAL_DOMAIN.replaceAll('.', '\\.');
+  const places = `${domain}414/${prefixOf(reader, gln)?.digits ?? gln}`;
+  return ok([...terms, new RegExp(`^place ${places}|^(?:source|destination)_\\S+ (?:${places}|${domain}417/${gln})`)]);
+}
+
+/** Events in the history of one thing. Each page of the search finds them again. */
+const HISTORY_MAX = 50_000;
+
+/** The events that a search is limited to; null if it is not. */
+function* namedEvents(
+  reader: Reader,
+  history: Id | null,
+  event?: string,
+): Coroutine<Result<ReadonlySet<Hash> | null, Fault>> {
+  const named = event === undefined ? null : new Set(resolveEvent(reader, event));
+  if (history === null) return ok(named);
+  const mentions = yield* findMentions(reader, history, null, HISTORY_MAX + 1, true);
+  if (mentions.length > HISTORY_MAX)
+    return err(
+      fault('RESPONSE_TOO_LARGE', `${history.uri} has too many events to search them with those of its containers`, {
+        hint: 'read its history instead',
+      }),
+    );
+  const hashes = mentions.map(({ name }) => hashIn(name));
+  return ok(new Set(hashes.filter(hash => named?.has(hash) ?? true)));
+}

@@ -1,0 +1,58 @@
+import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
+import { fault, refusalFault } from '../../../node/errors.ts';
+import { formatTimestamp } from '../../../node/json.ts';
+import type { ValueOf } from '../../../node/rpc/schemas.ts';
+import { parseScannedId } from '../rules/epcis/barcode.ts';
+import type { Id } from '../rules/epcis/epc-id.ts';
+import type { EventAnswer } from '../rules/queries/events.ts';
+import { isRecorded } from '../rules/queries/item.ts';
+import type { Reader } from '../rules/queries/reader.ts';
+import type { eventObject } from './schemas.ts';
+
+/** The form of a lot number, apart from characters that a shell interprets. */
+const LOT_NUMBER = /^[\w./+-]{1,20}$/;
+
+/** Parses an id in any spelling; BAD_ID or BAD_CHECK_DIGIT if it is not valid. */
+export function parseEpc(epc: string): Result<Id, Fault> {
+  const id = parseScannedId(epc);
+  if (id.ok) return id;
+  const refused = refusalFault(id.error);
+  if (refused.code !== 'BAD_ID') return err(refused);
+  const lots = LOT_NUMBER.test(epc) ? `if it is a lot number, quorate supply lots ${epc} finds the id; otherwise ` : '';
+  return err({
+    ...refused,
+    message: `${epc} is not an EPC, a GS1 Digital Link or the text of a label`,
+    hint: lots + refused.hint,
+  });
+}
+
+export const unrecorded = ({ uri }: Pick<Id, 'uri'>): Fault => fault('NOT_FOUND', `nothing is recorded of ${uri}`);
+
+/** A NOT_FOUND fault for an id that has no state. A class has none: only its lots and items are somewhere. */
+export const stateless = (id: Id): Fault =>
+  id.level === 'class'
+    ? fault('NOT_FOUND', `${id.uri} is a class of products: only its lots and items have records`, {
+        hint: 'ask for one of its lots or items: supply_recall, or quorate supply recall, lists them',
+      })
+    : unrecorded(id);
+
+/**
+ * Parses an id, and returns NOT_FOUND if nothing is recorded about it. Without this check, a mistyped id would get an
+ * empty list.
+ */
+export function parseRecordedEpc(reader: Reader, epc: string): Result<Id, Fault> {
+  const id = parseEpc(epc);
+  return !id.ok || isRecorded(reader, id.value) ? id : err(unrecorded(id.value));
+}
+
+export const presentEvent = ({
+  alias: clientEventID,
+  void: voidedBy,
+  ...event
+}: EventAnswer): ValueOf<typeof eventObject> => ({
+  ...event,
+  clientEventID,
+  voidedBy,
+  eventTime: formatTimestamp(event.eventTime),
+  recordTime: formatTimestamp(event.recordTime),
+});

@@ -1,0 +1,192 @@
+/** What nodes answer about the recalls of a thing: the findings of `recall-lookup.ts`, marked and within limits. */
+
+import type { Hash } from '../../../../ledger/types/ids.ts';
+import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
+import type { Id } from '../epcis/epc-id.ts';
+import { lots } from '../items/item.ts';
+import { segment } from '../state-keys.ts';
+import { type EventAnswer, eventOf } from './events.ts';
+import { isListed, keysUnder, type Reader } from './reader.ts';
+import { findRecallCandidates, isRuledOut, type RecallCandidates } from './recall-candidates.ts';
+import { type Concern, type FoundRecall, findings, UNDECIDED } from './recall-lookup.ts';
+import { endOf, formerRecallersOf, type RecallEnd } from './recallers.ts';
+import { type Findings, lotEdges, pagedWalk, TRUNCATED, type Walk } from './trace.ts';
+import { stockOf } from './whereabouts.ts';
+
+interface Found extends FoundRecall {
+  /** Whether the recall, or every way from it to the thing, has a flagged event. */
+  readonly unconfirmed: boolean;
+}
+
+export interface RecallAnswer extends Omit<Found, 'event'> {
+  readonly event: EventAnswer;
+}
+
+export interface EndedRecall extends Pick<RecallAnswer, 'id' | 'concern' | 'event'> {
+  readonly end: RecallEnd;
+}
+
+/** How the nearest recall concerns a thing. `unconfirmed`: only through a flagged event. */
+export type NearestRecall = Concern | 'unconfirmed' | 'none' | 'unknown';
+
+/**
+ * Entries that are read for one answer, at about 50 µs each. A pallet takes eight for each thing on it, and more for
+ * what those things are made of.
+ */
+const ENTRIES_MAX = 50_000;
+
+/** Yields the recalls to which confirmed events lead, and then those that rest on a flagged one. */
+function* markedFindings(
+  reader: Reader,
+  start: string,
+  candidates: RecallCandidates,
+): Generator<Found | undefined, void> {
+  const only = reader.list('supply/conflict/', null, 1).length === 0 ? null : { hasSkipped: false };
+  const confirmed = new Map<string, Concern>();
+  for (const found of findings(reader, start, candidates, only)) {
+    if (found !== undefined) confirmed.set(found.id, found.concern);
+    yield found && { ...found, unconfirmed: false };
+  }
+  if (!only?.hasSkipped) return;
+  for (const found of findings(reader, start, candidates)) {
+    const before = found && confirmed.get(found.id);
+    const isNew = before === undefined || (UNDECIDED.includes(before) && !UNDECIDED.includes(found!.concern));
+    yield found && isNew ? { ...found, unconfirmed: true } : undefined;
+  }
+}
+
+function* bounded<T>(found: Generator<T | undefined, void>): Findings<T> {
+  let entriesRead = 0;
+  for (const each of found) {
+    while (entriesRead === ENTRIES_MAX) yield TRUNCATED;
+    entriesRead += 1;
+    yield each;
+  }
+}
+
+/** Events that made one item. Of an item with more, nothing is concluded about others. */
+const MAKINGS_MAX = 4;
+
+/** Whether a lot consists only of items, and confirmed events lead from a recall to each of them. */
+function* isEveryItemRecalled(reader: Reader, lot: string, candidates: RecallCandidates): Coroutine<boolean> {
+  // Only its maker knows all items of a lot.
+  if (lots.get(reader, lot)?.origin !== 'commissioned' || !isListed(reader, 'lot', lot)) return false;
+  if (stockOf(reader, lot).stock.length > 0) return false;
+  // Items that the same events have made share their ingredients.
+  const badMakings = new Set<string>();
+  function* isRecalled(id: string): Coroutine<boolean> {
+    const makings = [...keysUnder(reader, `supply/making/${segment(id)}/`).take(MAKINGS_MAX)];
+    if (badMakings.has(makings.join())) return true;
+    for (const found of findings(reader, id, candidates, { hasSkipped: false })) {
+      yield;
+      if (found === undefined || UNDECIDED.includes(found.concern)) continue;
+      if (found.concern === 'madeFrom' && makings.length > 0 && makings.length < MAKINGS_MAX)
+        badMakings.add(makings.join());
+      return true;
+    }
+    return false;
+  }
+  for (const trust of ['verified', 'unverified'] as const)
+    for (const edge of lotEdges(reader, lot, 'downstream', trust)) {
+      if (edge === undefined) continue;
+      yield;
+      if (!edge.unconfirmed && !(yield* isRecalled(edge.id))) return false;
+    }
+  return true;
+}
+
+/** Runs a check for up to `stepsMax` steps. It counts as false if it needs more. */
+function* within(check: Coroutine<boolean>, stepsMax: number): Coroutine<[isTrue: boolean, steps: number]> {
+  for (let steps = 0; steps < stepsMax; steps++) {
+    const { done, value } = check.next();
+    if (done) return [value, steps];
+    yield;
+  }
+  return [false, Math.max(0, stepsMax)];
+}
+
+const isOfItems = ({ concern, unconfirmed }: Found): boolean => concern === 'itemsOfIt' && !unconfirmed;
+
+/**
+ * How the nearest recall concerns each of several things: `none` if there is no recall, `unknown` if the search had to
+ * stop. The things share the read limit of one answer. What one of them does not use is left to the others.
+ */
+export function* nearestRecalls(reader: Reader, uris: readonly string[]): Coroutine<readonly NearestRecall[]> {
+  yield;
+  if (!hasRecalls(reader)) return uris.map(() => 'none');
+  let remaining = ENTRIES_MAX;
+  const candidates = yield* findRecallCandidates(reader, uris);
+  function* nearest(uri: string, others: number): Coroutine<NearestRecall> {
+    const reserved = (remaining / (others + 1)) * others;
+    for (const found of markedFindings(reader, uri, candidates)) {
+      if (found !== undefined) return found.unconfirmed ? 'unconfirmed' : found.concern;
+      if (remaining <= reserved) return 'unknown';
+      remaining -= 1;
+      yield;
+    }
+    return 'none';
+  }
+  const open = [...new Set(uris)].filter(uri => !isRuledOut(candidates.unconcerned, uri));
+  const concerns = new Map<string, NearestRecall>();
+  function* check(things: readonly string[]): Coroutine<void> {
+    for (const [i, uri] of things.entries()) concerns.set(uri, yield* nearest(uri, things.length - 1 - i));
+  }
+  yield* check(open);
+  // The first things were checked before it was known what recalls lead to, and how little the others would need.
+  yield* check(open.filter(uri => concerns.get(uri) === 'unknown'));
+  for (const lot of open.filter(uri => concerns.get(uri) === 'itemsOfIt')) {
+    const [isWhole, steps] = yield* within(isEveryItemRecalled(reader, lot, candidates), remaining);
+    remaining -= steps;
+    if (isWhole) concerns.set(lot, 'allItems');
+  }
+  return uris.map(uri => concerns.get(uri) ?? 'none');
+}
+
+const hasRecalls = (reader: Reader): boolean => reader.list('supply/recalled/', null, 1).length > 0;
+
+/** All recalls that concern a thing, nearest first. */
+export function recallsOf(
+  reader: Reader,
+  { uri }: Pick<Id, 'uri'>,
+  search = findRecallCandidates(reader, [uri]),
+): Walk<RecallAnswer> {
+  function* all(): Findings<Found> {
+    if (!hasRecalls(reader)) return;
+    const candidates = yield* search;
+    let isWhole: boolean | undefined;
+    for (const found of bounded(markedFindings(reader, uri, candidates))) {
+      if (found === undefined || found === TRUNCATED || !isOfItems(found)) {
+        yield found;
+        continue;
+      }
+      isWhole ??= (yield* within(isEveryItemRecalled(reader, uri, candidates), ENTRIES_MAX))[0];
+      yield isWhole ? { ...found, concern: 'allItems' } : found;
+    }
+  }
+  return pagedWalk(all(), found => ({ ...found, event: eventOf(reader, found.event)! }));
+}
+
+/** The last recall of a thing that has ended; null if none has. */
+function* lastEnded(reader: Reader, id: string): Coroutine<{ readonly event: Hash; readonly end: RecallEnd } | null> {
+  for (const rest of keysUnder(reader, `supply/recalled/${segment(id)}/`, null, 'listBack')) {
+    yield;
+    const event = rest.split('/')[1] as Hash;
+    const end = yield* endOf(reader, id, event);
+    if (end !== null) return { event, end };
+  }
+  return null;
+}
+
+/** The recalls that would concern a thing if they had not ended, nearest first. */
+export function endedRecallsOf(reader: Reader, { uri }: Pick<Id, 'uri'>): Walk<EndedRecall> {
+  function* ended(candidates: RecallCandidates) {
+    for (const found of findings(reader, uri, candidates, { hasSkipped: false }, formerRecallersOf)) {
+      const last = found && (yield* lastEnded(reader, found.id));
+      yield found && last ? { id: found.id, concern: found.concern, ...last } : undefined;
+    }
+  }
+  function* all(): Findings<Omit<EndedRecall, 'event'> & { readonly event: Hash }> {
+    if (hasRecalls(reader)) yield* bounded(ended(yield* findRecallCandidates(reader, [uri])));
+  }
+  return pagedWalk(all(), found => ({ ...found, event: eventOf(reader, found.event)! }));
+}
