@@ -1376,7 +1376,7 @@ export interface Methods {
       /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
       consistency?: 'local' | 'current' | 'linearizable';
     },
-    readonly Address[]
+    { readonly addresses: readonly Address[]; readonly isComplete: boolean }
   >;
   /**
    * Lists what an account sent and received, newest first: its own transactions, and from those of others

@@ -127,6 +127,8 @@ export const prunedRemark = (entries: string, oldestHeight: number): string | nu
 /** A part of a live page that is replaced when it changes. A page must always have the same number of them. */
 export const live = (part: Part): Html => html`<div class="live">${part}</div>`;
 
+export const faultText = (text: string): Html => html`<strong class="fault">${text}</strong>`;
+
 export const paragraph = (text: string): Html => html`<p>${text}</p>`;
 
 /** What readers must not overlook. `rest` follows the highlighted `lead` directly. */

@@ -28,6 +28,12 @@ export const link = (to: string, shown: Html | string): Html => html`<a href="${
 export const short = (id: string, start = 8, end = 0): string =>
   id.length <= start + end + 1 ? id : `${id.slice(0, start)}…${end === 0 ? '' : id.slice(-end)}`;
 
+/** Reads an id as {@link short} writes it, or as people type that; null if the text has no ellipsis. */
+export function parseShortened(text: string): { readonly start: string; readonly end: string } | null {
+  const [, start, end] = /^(\w+) ?(?:…|\.{2,3}) ?(\w*)$/.exec(text.toLowerCase()) ?? [];
+  return start === undefined ? null : { start, end: end! };
+}
+
 const code = (id: string, shown: string): Html => html`<code title="${id}">${shown}</code>`;
 
 export const blockLink = (height: number): Html => link(blockUrl(height), String(height));

@@ -1,6 +1,8 @@
 /** Who is alive. Every page asks here, so that no two of them disagree. */
+
 import type { NodeInfo, NodeLiveness } from '../client/api.ts';
 import { type Fault, ok, type Result } from '../ledger/types/errors.ts';
+import { faultText } from './components.ts';
 import { html, type Part } from './html.ts';
 import { timeElement } from './links.ts';
 import type { Validator } from './names.ts';
@@ -38,18 +40,16 @@ export const isAlive = ({ byValidator }: Liveness, { key }: Validator): boolean 
 export const isVoting = (liveness: Liveness, validator: Validator): boolean =>
   isAlive(liveness, validator) && !liveness.info.consensus.missing.includes(validator.key);
 
-const fault = (text: string): Part => html`<strong class="fault">${text}</strong>`;
-
 export function nodeState(node: NodeLiveness | undefined): Part {
   if (node === undefined) return 'not known';
   if (node.state === 'alive') return html`<span class="good">alive</span>`;
   const seen = node.lastSeen === null ? 'never seen' : html`last seen ${timeElement(node.lastSeen)}`;
-  return [fault(node.state === 'left' ? 'stopped' : node.state), html`<div><small>${seen}</small></div>`];
+  return [faultText(node.state === 'left' ? 'stopped' : node.state), html`<div><small>${seen}</small></div>`];
 }
 
 export const validatorState = (liveness: Liveness, validator: Validator): Part =>
   isAlive(liveness, validator) && !isVoting(liveness, validator)
-    ? fault('alive, but not voting')
+    ? faultText('alive, but not voting')
     : nodeState(liveness.byValidator.get(validator.key));
 
 export const validatorName = ({ info }: Liveness, { name, key }: Validator): Part => [
@@ -61,5 +61,5 @@ export const validatorName = ({ info }: Liveness, { name, key }: Validator): Par
 export function aliveCount(liveness: Liveness, validators: readonly Validator[]): Part {
   const alive = validators.filter(validator => isAlive(liveness, validator)).length;
   const text = `${alive} of ${validators.length}`;
-  return alive < validators.length ? fault(text) : text;
+  return alive < validators.length ? faultText(text) : text;
 }

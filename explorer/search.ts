@@ -6,7 +6,7 @@ import { isAddress } from '../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../ledger/types/errors.ts';
 import { paragraph, rows } from './components.ts';
 import { html } from './html.ts';
-import { accountUrl, blockUrl, memberUrl, transactionUrl } from './links.ts';
+import { accountUrl, blockUrl, memberUrl, parseShortened, transactionUrl } from './links.ts';
 import { type ComposedHandler, firstAnswer, type Modules } from './module-pages.ts';
 import { navigationOf } from './navigation.ts';
 import { itemsOf, page, parseNumber, type RpcCall } from './page-handler.ts';
@@ -32,8 +32,27 @@ const blocks: Search = async (call, text) => {
   return block.ok ? [{ to: blockUrl(height), name: `Block ${height}`, about: null }] : [];
 };
 
-const BLOCK_SEARCH: ModuleSearch = {
-  searchers: [{ rank: 70, words: /^(block|height|)$/, exact: blocks }],
+const shortenedAccounts: Search = async (call, text, onGivenUp) => {
+  const { start = '', end = '' } = parseShortened(text) ?? {};
+  const found = /^qr1[0-9a-z]{4,61}$/.test(start) ? await call('account_find', { start }) : null;
+  if (!found?.ok) return [];
+  const { addresses, isComplete } = found.value;
+  if (!isComplete) onGivenUp('accounts');
+  return addresses
+    .filter(address => address.endsWith(end))
+    .map(address => ({
+      to: accountUrl(address),
+      name: html`<code>${address}</code>`,
+      about: 'Account',
+      isPartial: !isComplete,
+    }));
+};
+
+const OWN_SEARCH: ModuleSearch = {
+  searchers: [
+    { rank: 84, words: /^account$/, exact: shortenedAccounts },
+    { rank: 70, words: /^(block|height|)$/, exact: blocks },
+  ],
   finds: { rank: 70, text: 'a block' },
 };
 
@@ -47,7 +66,7 @@ function menuSearch(modules: Modules): ModuleSearch {
 }
 
 const searchesOf = (modules: Modules): readonly ModuleSearch[] => [
-  BLOCK_SEARCH,
+  OWN_SEARCH,
   menuSearch(modules),
   ...modules.flatMap(({ search }) => search ?? []),
 ];
@@ -161,6 +180,8 @@ async function findLastWord(run: Run, text: string): Promise<Finding | null> {
   if (before === undefined || last === undefined) return null;
   const kinds = run.kinds.filter(({ words }) => words.test(before.toLowerCase()));
   if (kinds.length > 0) return find(run, last, kinds);
+  // Lists put the name of its member before a shortened address.
+  if (parseShortened(last) !== null) return find(run, last, run.kinds);
   // If the words before it are unknown, it can be anything except a block. But `pallet 1` does not mean item 1.
   const found = await find(
     run,
@@ -196,7 +217,7 @@ function showMatches({ text, found, missed }: Matches, isAllAnswered: boolean): 
 async function addressByForm(run: Run, text: string): Promise<string | null> {
   const { call, modules } = run;
   if (/^(0x)?[0-9a-f]{64}$/i.test(text)) return addressOfHash(run, text.slice(-64).toLowerCase());
-  if (/^qr1/i.test(text)) return addressOfAccount(call, text.toLowerCase());
+  if (isAddress(text.toLowerCase())) return accountUrl(text.toLowerCase());
   if (/^(ed25519|p256|secp256k1):/.test(text)) return addressOfKey(call, text);
   return firstAnswer(modules, ({ search }) => search?.addressOfId?.(call, text));
 }
@@ -212,16 +233,6 @@ async function addressOfHash({ call, modules }: Run, id: string): Promise<string
   if (transaction.ok) return transactionUrl(id);
   if (block.ok) return blockUrl(block.value.header.height);
   return status.ok && status.value.genesisId === id ? '/' : null;
-}
-
-/** Finds an account by its address, also in the shortened form that lists use. */
-async function addressOfAccount(call: RpcCall, text: string): Promise<string | null> {
-  if (isAddress(text)) return accountUrl(text);
-  const [start, end, ...more] = text.split(/ ?(?:…|\.{2,3}) ?/);
-  if (end === undefined || more.length > 0) return null;
-  const found = /^qr1[0-9a-z]{4,61}$/.test(start!) ? await call('account_find', { start: start! }) : null;
-  const [address, ...others] = found?.ok ? found.value.filter(address => address.endsWith(end)) : [];
-  return address !== undefined && others.length === 0 ? accountUrl(address) : null;
 }
 
 /**

@@ -17,7 +17,7 @@ import { fetchTransactions } from '../latest-transactions.ts';
 import { accountUrl, amountText, memberLink, pageUrl } from '../links.ts';
 import { type ComposedHandler, fetchAdditions, firstAnswer, type Modules } from '../module-pages.ts';
 import { fetchNames, type Names } from '../names.ts';
-import { everyPage, itemsOf, page, type RpcCall } from '../page-handler.ts';
+import { itemsOf, page } from '../page-handler.ts';
 import { type Amounts, changesOf, fetchBalancesAfter } from '../running-balance.ts';
 import { capitalize, signersText } from '../text.ts';
 import { listedTransactionRow } from '../transaction-words.ts';
@@ -57,7 +57,7 @@ export const account: ComposedHandler = async (call, query, modules) => {
     html`<h1>Account${owner && html` of ${owner}`}</h1>
 <p><code>${address}</code></p>
 ${about && html`<p>${about}</p>`}
-${ownMember === null ? null : await restrictions(call, found.value, names)}
+${ownMember === null ? null : restrictions(found.value, names)}
 ${section('Balances', held)}
 ${pagination([['More tokens', next && pageUrl(url, { balances: next })]])}
 ${added.body(names, query => pageUrl(url, query))}${section('History', renderResult(history, historyPart), 'history')}
@@ -65,18 +65,9 @@ ${ownMember === null ? null : section('Signing', signingFacts(found.value, keyle
   );
 };
 
-async function hasNoRoles(call: RpcCall, member: string): Promise<boolean> {
-  for await (const listed of everyPage(cursor => call('member_list', { limit: 500, cursor }))) {
-    const found = listed.ok ? listed.value.find(({ id }) => id === member) : undefined;
-    if (found !== undefined) return found.roles.length === 0;
-  }
-  return false;
-}
-
 /** Why an account of a member cannot act, for those who are about to pay it. */
-async function restrictions(call: RpcCall, { member, roles, suspended }: AccountState, names: Names): Promise<Part> {
-  // An account has only roles that its member has too.
-  const hasLeft = roles.length === 0 && (await hasNoRoles(call, member!));
+function restrictions({ member, suspended }: AccountState, names: Names): Part {
+  const hasLeft = names.departed.has(member!);
   const unable = 'this account cannot send transactions';
   return [
     suspended ? warning('Suspended', `: ${unable}.`) : null,

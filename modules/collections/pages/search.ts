@@ -1,6 +1,7 @@
 /** Finds collections by their name, and anchors by the id of their version. */
+
 import { html } from '../../../explorer/html.ts';
-import { shortId } from '../../../explorer/links.ts';
+import { parseShortened, shortId } from '../../../explorer/links.ts';
 import { type ModuleSearch, NAMED_MAX, type Search, type SearchMatch } from '../../../explorer/searcher.ts';
 import { isCollectionName } from '../rules/collection.ts';
 import { anchorUrl, collectionUrl } from './links.ts';
@@ -27,8 +28,8 @@ const similarlyNamed: Search = async (call, text, onGivenUp) => {
 };
 
 const anchored: Search = async (call, text) => {
-  const [, version] = /^([\da-f]{8,64})(…|\.{3})?$/.exec(text.toLowerCase()) ?? [];
-  const found = version === undefined ? null : await call('collection_findAnchors', { version });
+  const version = parseShortened(text)?.start ?? text.toLowerCase();
+  const found = /^[\da-f]{8,64}$/.test(version) ? await call('collection_findAnchors', { version }) : null;
   if (!found?.ok) return [];
   return found.value.items.map(each => ({
     to: anchorUrl(each.version),

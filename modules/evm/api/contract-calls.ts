@@ -46,8 +46,7 @@ interface Position {
   readonly index: number;
 }
 
-const OLD_BLOCKS_NOTE =
-  'Blocks that the node has stored before release 0.3.0 are not indexed, and a call reads only some 50,000 of them.';
+const OLD_BLOCKS_NOTE = 'Of the blocks from before the node had its index of calls, a call reads only some 50,000.';
 
 const present = ({ transaction, receipt, height, index, time }: RecordedTransaction, contract: Hex): ContractCall => ({
   transaction: transaction.id,

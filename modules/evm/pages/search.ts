@@ -1,17 +1,14 @@
 /** Finds Ethereum's addresses and hashes. */
 import { html } from '../../../explorer/html.ts';
-import { accountUrl, transactionUrl } from '../../../explorer/links.ts';
+import { accountUrl, parseShortened, transactionUrl } from '../../../explorer/links.ts';
 import { type ModuleSearch, NAMED_MAX, type Search } from '../../../explorer/searcher.ts';
 import { keylessAccountOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import type { Hex } from '../rules/port.ts';
 import { addressUrl } from './links.ts';
 
-/** The beginning of an address, and perhaps its end, as lists and wallets show them. */
-const SHORTENED = /^(0x[\da-f]{4,39})(?:(?:…|\.{2,3})([\da-f]*))?$/;
-
 const shortenedAddresses: Search = async (call, text, onGivenUp) => {
-  const [, start, end = ''] = SHORTENED.exec(text.toLowerCase()) ?? [];
-  const found = start === undefined ? null : await call('evm_findAddresses', { start });
+  const { start, end } = parseShortened(text) ?? { start: text.toLowerCase(), end: '' };
+  const found = /^0x[\da-f]{4,39}$/.test(start) ? await call('evm_findAddresses', { start }) : null;
   if (!found?.ok) return [];
   const { addresses, isComplete } = found.value;
   if (!isComplete) onGivenUp('addresses');
@@ -27,15 +24,15 @@ const shortenedAddresses: Search = async (call, text, onGivenUp) => {
 
 /** Lists shorten the account of a contract like any other, but no member has it. */
 const shortenedAccounts: Search = async (call, text, onGivenUp) => {
-  const [, start, end] = /^(qr1\w+)(?:…|\.{3})(\w+)$/.exec(text.toLowerCase()) ?? [];
-  if (start === undefined || !keylessAccountOf(ZERO_ADDRESS).startsWith(start)) return [];
+  const { start, end } = parseShortened(text) ?? {};
+  if (start === undefined || !end || !keylessAccountOf(ZERO_ADDRESS).startsWith(start)) return [];
   const list = await call('evm_listContracts', { limit: NAMED_MAX });
   if (!list.ok) return [];
   const isPartial = list.value.next !== null;
   if (isPartial) onGivenUp('contracts');
   return list.value.items
     .map(({ address }) => keylessAccountOf(address as Hex))
-    .filter(account => account.endsWith(end!))
+    .filter(account => account.endsWith(end))
     .map(account => ({
       to: accountUrl(account),
       name: html`<code>${account}</code>`,

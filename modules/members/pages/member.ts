@@ -18,7 +18,7 @@ import { accountLink, memberUrl, pageUrl } from '../../../explorer/links.ts';
 import { fetchLiveness, type Liveness, nodeState } from '../../../explorer/liveness.ts';
 import { type ComposedHandler, fetchAdditions } from '../../../explorer/module-pages.ts';
 import { byName, fetchNames, type Names } from '../../../explorer/names.ts';
-import { page, valuesOf } from '../../../explorer/page-handler.ts';
+import { page } from '../../../explorer/page-handler.ts';
 import { signersText } from '../../../explorer/text.ts';
 import { fetchWholeList } from '../../../explorer/whole-list.ts';
 
@@ -39,10 +39,7 @@ export const member: ComposedHandler = async (call, query, modules) => {
     fetchWholeList(page => call('member_listNodes', page)),
     fetchLiveness(call),
   ]);
-  const member =
-    valuesOf([members])
-      .flat()
-      .find(listed => listed.id === id) ?? null;
+  const member = (members.ok && members.value.find(listed => listed.id === id)) || null;
   const names = await fetchNames(call, accounts.value.items);
   const name = member?.name ?? id;
   const urlWith: UrlWith = query => pageUrl(memberUrl(id), { ...added.keeps, ...query });

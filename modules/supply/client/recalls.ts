@@ -2,7 +2,6 @@
 
 import type {
   EndedRecall,
-  FoundEvent,
   MethodName,
   Methods,
   Page,
@@ -11,7 +10,7 @@ import type {
   RecallStep,
   StockLine,
 } from '../../../client/api.ts';
-import { isUnanswered } from '../../../client/rpc/node-faults.ts';
+import { joinPages } from '../../../client/reading/pages.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
 import { parseScannedId } from '../rules/epcis/barcode.ts';
@@ -27,6 +26,8 @@ export interface RecallStatus {
   readonly unconfirmed?: true;
   /** Why the answer is missing or incomplete; null if it is complete. */
   readonly incompleteReason: string | null;
+  /** Whether there are more recalls than were asked for. */
+  readonly hasMore?: true;
   /** Time of the newest block when the recalls were looked up, RFC 3339. null if the node did not answer. */
   readonly asOf: string | null;
   /** The recalls that concern the thing, the most direct ones first. */
@@ -36,15 +37,10 @@ export interface RecallStatus {
 }
 
 /** Calls an RPC method. */
-type Call = <M extends MethodName>(
+export type Call = <M extends MethodName>(
   method: M,
   params: Methods[M]['params'],
 ) => Promise<Result<Methods[M]['result'], Fault>>;
-
-const PAGE_ITEMS_MAX = 500;
-
-/** Says that there are further recalls. */
-export const MORE_RECALLS = 'there is more to look through than is shown here';
 
 /**
  * Looks up whether an item, lot or product is recalled, with up to `itemsMax` recalls. Never fails: if a call does,
@@ -57,30 +53,31 @@ export async function fetchRecallStatus(
 ): Promise<RecallStatus> {
   const newest = await call('chain_getBlock', {});
   const asOf = newest.ok ? newest.value.header.time : null;
-  const { items, incompleteReason } = await collect(page => call('supply_getRecalls', { epc, ...page }), itemsMax);
+  const found = await collect(page => call('supply_getRecalls', { epc, ...page }), itemsMax);
   // Confirmed recalls come first.
-  const decisive = items.find(({ concern }) => !UNDECIDED.includes(concern));
-  const recalled = decisive !== undefined || null;
-  if (incompleteReason !== null || items.length > 0)
-    return { recalled, ...(decisive?.unconfirmed && { unconfirmed: true }), incompleteReason, asOf, items, ended: [] };
-  if (!newest.ok) return { recalled, incompleteReason: newest.error.message, asOf, items, ended: [] };
-  const ended = await collect(page => call('supply_getEndedRecalls', { epc, ...page }), itemsMax);
-  return { recalled: false, incompleteReason: ended.incompleteReason, asOf, items, ended: ended.items };
+  const decisive = found.items.find(({ concern }) => !UNDECIDED.includes(concern));
+  const status = { recalled: decisive !== undefined || null, ...found, asOf, ended: [] };
+  if (found.incompleteReason !== null || found.items.length > 0)
+    return { ...status, ...(decisive?.unconfirmed && { unconfirmed: true }) };
+  if (!newest.ok) return { ...status, incompleteReason: newest.error.message };
+  const { items: ended, ...rest } = await collect(page => call('supply_getEndedRecalls', { epc, ...page }), itemsMax);
+  return { ...status, ...rest, recalled: false, ended };
 }
 
+/** Unlike {@link joinPages} alone, it keeps what it has read if a later page fails. */
 async function collect<T>(
   fetchPage: (page: PageRequest) => Promise<Result<Page<T>, Fault>>,
   itemsMax: number,
-): Promise<{ readonly items: readonly T[]; readonly incompleteReason: string | null }> {
-  const items: T[] = [];
-  for (let cursor: string | undefined; ; ) {
-    const page = await fetchPage({ limit: Math.min(itemsMax, PAGE_ITEMS_MAX), cursor });
-    if (!page.ok) return { items, incompleteReason: page.error.message };
-    items.push(...page.value.items);
-    if (page.value.next === null) return { items, incompleteReason: null };
-    if (itemsMax <= Math.max(items.length, PAGE_ITEMS_MAX)) return { items, incompleteReason: MORE_RECALLS };
-    cursor = page.value.next;
-  }
+): Promise<Pick<RecallStatus, 'incompleteReason' | 'hasMore'> & { readonly items: readonly T[] }> {
+  let items: readonly T[] = [];
+  const joined = await joinPages(async request => {
+    const page = await fetchPage(request);
+    if (page.ok) items = request.cursor === undefined ? page.value.items : [...items, ...page.value.items];
+    return page;
+  }, itemsMax);
+  if (!joined.ok) return { items, incompleteReason: joined.error.message };
+  if (joined.value.next === null) return { items, incompleteReason: null };
+  return { items, incompleteReason: 'there is more to look through than is shown here', hasMore: true };
 }
 
 /** The words for a thing that is not recalled. */
@@ -89,34 +86,12 @@ export const clearedText = ({ ended, incompleteReason }: RecallStatus): string =
 
 export const endText = ({ end }: EndedRecall): string => (end.how === 'ended' ? 'ended' : 'was declared an error');
 
-/** With these, all that follows from a thing is affected too. What was in a bad pallet may have been bad for a day. */
-const PASSED_ON: readonly Recall['concern'][] = ['itself', 'itsLot', 'itsClass', 'madeFrom'];
-
-/** Whether what `supply_recall` lists as bad for this thing is recalled. Otherwise that list is hypothetical. */
-export const isPassedOn = ({ items }: Pick<RecallStatus, 'items'>): boolean =>
-  items.some(({ concern, unconfirmed }) => !unconfirmed && PASSED_ON.includes(concern));
-
 /**
  * Whether further recalls would not change the answer. Recalls of single items come after all others that concern their
  * lot.
  */
 export const isConclusive = ({ recalled, items }: Pick<RecallStatus, 'recalled' | 'items'>): boolean =>
   recalled !== null || items.some(({ concern }) => concern === 'itemsOfIt');
-
-/**
- * The event with this hash, which has the documents that a recall refers to, such as a test result. Undefined if the
- * node no longer has it; null if it has not answered.
- */
-export async function fetchRecallEvent(call: Call, hash: string | undefined): Promise<FoundEvent | undefined | null> {
-  if (hash === undefined) return undefined;
-  const answer = await call('supply_findEvents', { event: hash, limit: 1 });
-  if (!answer.ok) return isUnanswered(answer.error) ? null : undefined;
-  return answer.value.items[0];
-}
-
-/** The hash of the event that recalls the thing itself, if one does. */
-export const ownRecallOf = ({ items }: RecallStatus): string | undefined =>
-  items.find(({ concern }) => concern === 'itself')?.event.hash;
 
 /** Describes how a recall concerns the queried thing. */
 const RECALL_WORDS: Readonly<Record<Exclude<Recall['concern'], 'perhaps'>, string>> = {
@@ -137,7 +112,7 @@ export const concernText = (concern: keyof typeof RECALL_WORDS, id: string): str
     ? 'Some of its lots or items are affected by a recall'
     : RECALL_WORDS[concern];
 
-function isProduct(text: string): boolean {
+export function isProduct(text: string): boolean {
   const id = parseScannedId(text);
   return id.ok && id.value.level === 'class';
 }

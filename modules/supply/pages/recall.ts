@@ -18,6 +18,7 @@ import { fetchNames, type Names } from '../../../explorer/names.ts';
 import { type PageHandler, page, type RpcCall, withinRateLimit } from '../../../explorer/page-handler.ts';
 import { notFound, redirect } from '../../../explorer/searcher.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { fetchStanding, type Standing } from '../client/recall-standing.ts';
 import {
   createRecallSum,
   groupByHolder,
@@ -31,7 +32,7 @@ import { documentText, itemLabelOf, quantityText } from './parts/labels.ts';
 import { itemLink, itemUrl, orderLink, recallUrl, thingLink } from './parts/links.ts';
 import { nameBefore } from './parts/master-names.ts';
 import { recallGraph } from './parts/recall-graph.ts';
-import { fetchStanding, type Standing, startsIn, subjectIn } from './parts/recall-subject.ts';
+import { startsIn, subjectIn } from './parts/recall-subject.ts';
 import { recallWords } from './parts/recalls.ts';
 import { BY_UNCONFIRMED, UNCONFIRMED, unconfirmedMark } from './parts/unconfirmed.ts';
 import { whereWords } from './parts/whereabouts.ts';
@@ -86,7 +87,7 @@ ${pagination([
   ['Download as a spreadsheet', pageUrl('/recall/sheet', address)],
 ])}
 ${overview && graphPart(first.value, overview, names)}
-${overview && summaryPart(overview.sum, names)}
+${overview && summaryPart(overview.sum, names, pageUrl('/recall/sheet', address))}
 ${groupByHolder(items.flatMap(foundIn)).map(
   group => html`<section><h2>${whereWords(names, group[0]!.where)}</h2>
 ${rows(group.map(foundRow))}</section>
@@ -116,7 +117,7 @@ async function overviewOf(
   isDue: () => boolean,
 ): Promise<Overview> {
   // Before the sum, which may use up the rate limit.
-  const standing = await fetchStanding(call, id, subject.event);
+  const standing = await fetchStanding(call, id, subject.event, PAGE_SIZE);
   const sum = createRecallSum();
   let [starts, things, unconfirmed] = [0, 0, 0];
   let cursor: string | null = null;
@@ -138,7 +139,7 @@ async function overviewOf(
 
 /** The words before and after the name of the thing. They must not claim a recall that nobody has recorded. */
 function headingWords(overview: Overview | null): readonly [before: string, after: string] {
-  if (overview === null) return ['Goods affected by a recall of ', ''];
+  if (overview === null || overview.isHypothetical === null) return ['Goods affected by a recall of ', ''];
   if (overview.isHypothetical) return ['What a recall of ', ' would affect'];
   const isRecalled = overview.recalls.items.some(({ concern, unconfirmed }) => concern === 'itself' && !unconfirmed);
   return [isRecalled ? 'Recall of ' : 'Goods affected through ', ''];
@@ -187,7 +188,7 @@ const graphPart = ({ items, next }: Steps, { isHypothetical }: Overview, names: 
   section(
     'Where it went',
     [
-      recallGraph(items, names, !isHypothetical),
+      recallGraph(items, names, isHypothetical === false),
       next === null ? null : warning('Incomplete graph', `: it has only the first ${items.length} things.`),
     ],
     'graph',
@@ -198,7 +199,7 @@ const totalsText = (those: readonly Total[]): string =>
 
 const TO_INSPECT = 'Also to be checked: things that these were packed in or with, or that may have been made from them';
 
-const summaryPart = ({ lots, holders, toInspect }: RecallSummary, names: Names): Html =>
+const summaryPart = ({ lots, holders, toInspect }: RecallSummary, names: Names, sheetUrl: string): Html =>
   html`${section(
     'Lots to name in the notice',
     table<RecalledLot>(
@@ -219,7 +220,7 @@ ${section(
       what: html`${whereWords(names, where)}: ${totalsText(totals)}${unconfirmedMark({ unconfirmed })}`,
       about: [
         ...lots.slice(0, PAGE_SIZE).map(lot => [nameBefore(lot), itemLabelOf(lot).name]),
-        lots.length > PAGE_SIZE ? `and ${lots.length - PAGE_SIZE} more` : null,
+        lots.length > PAGE_SIZE ? link(sheetUrl, `and ${lots.length - PAGE_SIZE} more`) : null,
       ],
     })),
   ),

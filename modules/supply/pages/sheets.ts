@@ -1,13 +1,14 @@
 /** Lists as spreadsheets, to sort and filter them, or to hand them to an authority. */
 
 import type { FoundEvent, NamedThing, RecallStep, Stock, SupplyEvent, Whereabouts } from '../../../client/api.ts';
-import { prunedRemark } from '../../../explorer/components.ts';
+import { PAGE_SIZE, prunedRemark } from '../../../explorer/components.ts';
 import { utcText } from '../../../explorer/links.ts';
 import { fetchNames, type Names } from '../../../explorer/names.ts';
 import { everyPage, fileName, type PageHandler } from '../../../explorer/page-handler.ts';
 import { notFound, redirect } from '../../../explorer/searcher.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { termText } from '../client/event-additions.ts';
+import { fetchStanding } from '../client/recall-standing.ts';
 import { isAffected, isToInspect } from '../client/recall-summary.ts';
 import { type ListedConcern, recallReasonText, recallText } from '../client/recalls.ts';
 import { canonicalUri, lotNumberOf } from '../rules/epcis/epc-id.ts';
@@ -19,7 +20,7 @@ import { type Conditions, conditionsOf, type EventSummary, eventTitle } from './
 import { type HistoryEntry, historyOf } from './parts/history.ts';
 import { cbvText, documentText, itemLabelOf, itemLabelText, quantityText, unitText } from './parts/labels.ts';
 import { eventsUrl, type Thing } from './parts/links.ts';
-import { fetchStanding, subjectIn } from './parts/recall-subject.ts';
+import { subjectIn } from './parts/recall-subject.ts';
 import { fetchConcerns } from './parts/recalls.ts';
 import { type NameOf, type SheetColumn, spreadsheet } from './parts/spreadsheet.ts';
 import { placeText } from './parts/whereabouts.ts';
@@ -125,25 +126,24 @@ export const recallSheet: PageHandler = async (call, query) => {
     first = page.value;
   }
   const { id } = first[0]!;
-  const { recalls, isHypothetical } = await fetchStanding(call, id, subject.event);
-  // Without the answer, a real recall would be called hypothetical.
-  if (isHypothetical && recalls.items.length === 0 && recalls.recalled === null)
+  const { recalls, isHypothetical } = await fetchStanding(call, id, subject.event, PAGE_SIZE);
+  if (isHypothetical === null)
     return err({
       code: 'BUSY',
       message: `it is not known whether it is recalled: ${recalls.incompleteReason}`,
       hint: 'try again',
     });
-  async function checked(steps: readonly RecallStep[]): Promise<Result<readonly CheckedStep[], Fault>> {
+  const checked = async (steps: readonly RecallStep[]): Promise<readonly CheckedStep[]> => {
     const concerns = await fetchConcerns(
       call,
       steps.filter(step => !isCertain(step, isHypothetical)),
       () => false,
     );
-    return ok(steps.map(step => ({ ...step, concern: concerns.get(step.id) })));
-  }
+    return steps.map(step => ({ ...step, concern: concerns.get(step.id) }));
+  };
   async function* checkedPages(): AsyncGenerator<Result<readonly CheckedStep[], Fault>, void> {
-    yield await checked(first);
-    for await (const page of pages) yield page.ok ? await checked(page.value) : page;
+    yield ok(await checked(first));
+    for await (const page of pages) yield page.ok ? ok(await checked(page.value)) : page;
   }
   return spreadsheet(call, {
     name: fileName(

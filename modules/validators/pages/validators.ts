@@ -1,6 +1,7 @@
 /** The page of validators: who is alive, and who takes part in deciding blocks. */
+
 import type { ValidatorVotes } from '../../../client/api.ts';
-import { facts, live, pagination, renderResult, section, table } from '../../../explorer/components.ts';
+import { facts, faultText, live, pagination, renderResult, section, table } from '../../../explorer/components.ts';
 import { html, type Part } from '../../../explorer/html.ts';
 import { blockLink, memberLink } from '../../../explorer/links.ts';
 import { aliveCount, fetchLiveness, isAlive, validatorName, validatorState } from '../../../explorer/liveness.ts';
@@ -10,12 +11,10 @@ import { fetchWholeList } from '../../../explorer/whole-list.ts';
 import { CERTIFICATE_RULES } from '../../../ledger/types/certificate.ts';
 import { activityCharts } from './activity.ts';
 
-const fault = (text: string): Part => html`<strong class="fault">${text}</strong>`;
-
 function missedWords(votes: ValidatorVotes | undefined): Part {
   if (votes === undefined) return null;
   const text = `${votes.missed} of ${votes.missed + votes.signed}`;
-  return votes.signed === 0 && votes.missed > 0 ? fault(text) : text;
+  return votes.signed === 0 && votes.missed > 0 ? faultText(text) : text;
 }
 
 const MISSED_NOTE = html`<p class="note">A block is decided as soon as a quorum has voted. A vote that reaches this \
@@ -60,7 +59,7 @@ export const validators: PageHandler = async call => {
   const figures = facts(
     [
       ['Alive', aliveCount(liveness, items)],
-      ['Their voting power', alivePower < (quorum ?? 0) ? fault(powerText) : powerText],
+      ['Their voting power', alivePower < (quorum ?? 0) ? faultText(powerText) : powerText],
       ['Needed for a block', quorum ?? null],
     ],
     'figures',

@@ -159,16 +159,18 @@ function findAccounts(state: ModulePorts['state']): Method {
       `It reads up to ${FOUND_MAX} accounts and as many balances.`,
     example: { start: 'qr1qyqp548' },
     params: { start: text('the first 7 or more characters of an address', /^qr1[0-9a-z]{4,61}$/) },
-    result: v.array(addressText),
+    result: v.object({ addresses: v.array(addressText), isComplete: v.boolean() }),
     async handler({ start }, context) {
       const found = new Set<string>();
+      let isComplete = true;
       for (const prefix of [ACCOUNT_PREFIX, 'tokens/held/']) {
         const addressOf = (rest: string): string => start + rest.split('/')[0];
         const page = await entriesPage(state, prefix + start, { limit: FOUND_MAX }, context, () => addressOf);
         if (!page.ok) return page;
         for (const address of page.value.items) found.add(address);
+        isComplete &&= page.value.next === null;
       }
-      return ok([...found]);
+      return ok({ addresses: [...found], isComplete });
     },
   });
 }

@@ -10,10 +10,10 @@ import type { Methods } from '../../../../client/api.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { valueIfAny } from '../../../../client/rpc/node-faults.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
+import { fetchStanding } from '../../client/recall-standing.ts';
 import { summarizeRecall } from '../../client/recall-summary.ts';
-import { fetchRecallEvent, fetchRecallStatus, isPassedOn, ownRecallOf } from '../../client/recalls.ts';
+import { fetchRecallStatus, isProduct } from '../../client/recalls.ts';
 import { itemsText } from '../../client/units.ts';
-import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { parseEventHash } from '../../rules/epcis/event-hash.ts';
 import { items } from '../../rules/items/item.ts';
 import {
@@ -122,23 +122,29 @@ const namesOf = (things: readonly { readonly id: string }[], { rpc, output }: Pi
 async function recall(epc: string, csv: boolean, { rpc, output }: Context): Promise<void> {
   const event = parseEventHash(epc) ?? undefined;
   const item = event ? null : valueIfAny(await rpc.call('supply_getItem', { epc }));
-  const recalls = event ? null : await fetchRecallStatus(rpc.call, epc);
-  const recorded = await fetchRecallEvent(rpc.call, recalls ? ownRecallOf(recalls) : event);
-  const documents = recorded === null ? null : (recorded?.orders ?? []);
-  // Last, as it may use up the rate limit.
+  const ofThing = event ? null : await fetchStanding(rpc.call, epc, undefined);
+  // After the other calls, as it may use up the rate limit.
   const steps = unwrap(await everyItem(rpc, 'supply_recall', event ? { event } : { epc }));
+  if (steps.length === 0)
+    throw new FaultError({
+      code: 'NOT_FOUND',
+      message: 'this event recalls nothing, or its recall has ended',
+      hint: 'ask for the item or lot',
+    });
+  const { recalls, recorded, isHypothetical } = ofThing ?? (await fetchStanding(rpc.call, steps[0]!.id, event));
+  const documents = recorded === null ? null : (recorded?.orders ?? []);
   const summary = summarizeRecall(steps);
   const names = await namesOf(steps, { rpc, output });
-  output.answer({ recalls, documents, summary, steps }, () => {
+  output.answer({ recalls, documents, hypothetical: isHypothetical, summary, steps }, () => {
     if (csv) return csvOf(recallRows(steps, names));
     const starts = steps.filter(({ reason }) => reason === 'bad').length;
-    const status = recalls ? recallLines(recalls, epc) : `Things that this event recalls: ${starts}`;
+    const status = event ? `Things that this event recalls: ${starts}` : recallLines(recalls, epc);
     const why = (documents ?? []).map(({ id }) => `\nwhy: ${printable(id)}`).join('');
     return [status + why, recallSummary(summary, names), recallTree(steps, names)].join('\n\n');
   });
   if (documents === null) output.warn('warning: no node has told which documents this recall refers to: try again');
-  if (recalls && !isPassedOn(recalls)) output.note('note: this is hypothetical: it lists what a recall would affect');
-  if (recalls && recorded && recorded.thingsCount > 1)
+  if (isHypothetical) output.note('note: this is hypothetical: it lists what a recall would affect');
+  if (!event && recorded && recorded.thingsCount > 1)
     output.warn(`warning: the same event recalls further things: run quorate supply recall ${recorded.hash}`);
   if (item?.type === 'item' && item.lot !== null)
     output.note(
@@ -222,14 +228,12 @@ async function item(epc: string, { rpc, output }: Context): Promise<void> {
   const state = await rpc.call('supply_getItem', { epc, includeItems: true });
   const events = unwrap(await everyItem(rpc, 'supply_getEvents', { epc, includeContainers: true }));
   if (!state.ok && state.error.code !== 'NOT_FOUND') throw new FaultError(state.error);
-  const id = parseScannedId(epc);
-  const isProduct = id.ok && id.value.level === 'class';
   // There can be events of a thing that was never commissioned, and a product may have only those of its lots.
-  if (isProduct) unwrap(await rpc.call('supply_listOfProduct', { epc, limit: 1 }));
+  if (isProduct(epc)) unwrap(await rpc.call('supply_listOfProduct', { epc, limit: 1 }));
   else if (!state.ok && events.length === 0) throw new FaultError(state.error);
   const known = state.ok ? state.value : null;
   const recalls = await fetchRecallStatus(rpc.call, epc);
-  const stateless = isProduct
+  const stateless = isProduct(epc)
     ? 'is a product: quorate supply recall lists its lots and items'
     : 'was never commissioned';
   const remarks = output.json ? new Map() : await fetchRemarks(rpc, events);

@@ -22,7 +22,6 @@ import {
   endText,
   isConclusive,
   type ListedConcern,
-  MORE_RECALLS,
   PERHAPS_WORDS,
   type RecallStatus,
   recallText,
@@ -34,7 +33,7 @@ import { unconfirmedMark } from './unconfirmed.ts';
 export function recallWords(status: RecallStatus, thing: string, names: Names): Part {
   const { recalled, incompleteReason, asOf, items, ended } = status;
   const list = link(pageUrl('/recalls', { id: thing, ended: recalled === false ? 'true' : null }), 'all its recalls');
-  const rest = incompleteReason === MORE_RECALLS ? html`: see ${list}` : null;
+  const rest = status.hasMore ? html`: see ${list}` : null;
   return [
     items.map(recall => recallLine(recall, thing, names)),
     recalled === false

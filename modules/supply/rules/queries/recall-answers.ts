@@ -179,13 +179,14 @@ function* lastEnded(reader: Reader, id: string): Coroutine<{ readonly event: Has
 
 /** The recalls that would concern a thing if they had not ended, nearest first. */
 export function endedRecallsOf(reader: Reader, { uri }: Pick<Id, 'uri'>): Walk<EndedRecall> {
-  function* ended(candidates: RecallCandidates) {
+  type Ended = Omit<EndedRecall, 'event'> & { readonly event: Hash };
+  function* ended(candidates: RecallCandidates): Generator<Ended | undefined, void> {
     for (const found of findings(reader, uri, candidates, { hasSkipped: false }, formerRecallersOf)) {
       const last = found && (yield* lastEnded(reader, found.id));
       yield found && last ? { id: found.id, concern: found.concern, ...last } : undefined;
     }
   }
-  function* all(): Findings<Omit<EndedRecall, 'event'> & { readonly event: Hash }> {
+  function* all(): Findings<Ended> {
     if (hasRecalls(reader)) yield* bounded(ended(yield* findRecallCandidates(reader, [uri])));
   }
   return pagedWalk(all(), found => ({ ...found, event: eventOf(reader, found.event)! }));

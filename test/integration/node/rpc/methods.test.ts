@@ -469,7 +469,10 @@ describe('state', () => {
 
 describe('accounts', () => {
   test('account_find lists each address with a beginning once', async () => {
-    expect(await rpc.call('account_find', [addressOf('alice').slice(0, 12)])).toEqual([addressOf('alice')]);
+    expect(await rpc.call('account_find', [addressOf('alice').slice(0, 12)])).toEqual({
+      addresses: [addressOf('alice')],
+      isComplete: true,
+    });
   });
 
   test.each([false, true])('account_get returns pages of balances (many tokens: %s)', async manyTokens => {

@@ -22,7 +22,9 @@ test('the page of an item shows whether it is recalled, or that this is not know
   const answering =
     (answer: Result<unknown, Fault>): RpcCall =>
     async (method, params) =>
-      method === 'supply_getRecalls' ? (answer as never) : call(method, params);
+      method === 'supply_getRecalls'
+        ? (('cursor' in params ? ok({ items: [], next: params.cursor }) : answer) as never)
+        : call(method, params);
   const shown = async (answer: Result<unknown, Fault>) => {
     const text = await visit(answering(answer), '/item', { id: SERIAL(3) });
     return [...text.matchAll(/<p class="state"><strong(?: class="(fault)")?>(.*?)<\/strong>/g)].map(
