@@ -32,7 +32,7 @@ import {
   type RpcCall,
 } from '../../../explorer/page-handler.ts';
 import { isProvable, proofFile, proofName, proofPart } from '../../../explorer/proof.ts';
-import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { fetchRecallStatus, needsNumber, type RecallStatus } from '../client/recalls.ts';
 import { parseScannedId } from '../rules/epcis/barcode.ts';
@@ -102,17 +102,21 @@ export const item: PageHandler = async (call, query) => {
   const id = parsed.ok ? parsed.value.uri : epc;
   // Before the traces, which may use up the rate limit.
   const recalls = await fetchRecallStatus(call, epc, PAGE_SIZE);
+  // A product lists its lots instead.
+  const trace = (direction: 'upstream' | 'downstream'): Promise<ItemView['upstream']> | ItemView['upstream'] =>
+    isClass(id) ? ok({ items: [], next: null }) : call('supply_trace', { epc, direction, limit: STEPS });
   const [described, things, alerts, contents, upstream, downstream] = await Promise.all([
     call('supply_getMasterData', { ids: [id] }),
     isClass(id) ? fetchProductThings(call, id, query.things) : null,
     fetchAlertRecords(call, known?.alerts ?? []),
     call('supply_listItems', { container: epc, includeRecalls: true, cursor: query.contents }),
-    call('supply_trace', { epc, direction: 'upstream', limit: STEPS }),
-    call('supply_trace', { epc, direction: 'downstream', limit: STEPS }),
+    trace('upstream'),
+    trace('downstream'),
   ]);
   const masterData = described.ok ? described.value[0] : undefined;
   // A product has neither state nor events of its own, but it leads to its lots.
-  if (!state.ok && events.value.items.length === 0 && !downstream.ok) return unrecordedPage(call, id, masterData);
+  if (!state.ok && events.value.items.length === 0 && !(things ?? downstream).ok)
+    return unrecordedPage(call, id, masterData);
   const status = await call('chain_getStatus', {});
   const steps = [upstream, downstream].flatMap(itemsOf);
   const names = await fetchNames(call, []);
@@ -121,7 +125,7 @@ export const item: PageHandler = async (call, query) => {
   const [issuers, { sent }, concerns, masterNames] = await Promise.all([
     fetchIssuers(call, names),
     fetchSent(call, events.value.items, () => performance.now() > endsAt),
-    steps.length > 2 && things === null ? fetchConcerns(call, steps) : new Map(),
+    steps.length > 2 ? fetchConcerns(call, steps) : new Map(),
     fetchPageNames(
       call,
       steps.map(({ id }) => id),

@@ -68,7 +68,8 @@ const PART_LENGTH_MIN = 3;
 
 /** Lots whose number contains the text, which may come from a damaged label. */
 const similarLots: Search = async (call, part, onGivenUp) => {
-  if (part.length < PART_LENGTH_MIN || part.length > 20) return [];
+  if (part.length < PART_LENGTH_MIN) return ignoringCase(lots)(call, part, onGivenUp);
+  if (part.length > 20) return [];
   const { items, next } = await scan(page => call('supply_findLots', { number: part, ...page }));
   if (next !== null) onGivenUp('lots');
   const about = next === null ? null : ' there are more lots like this: enter more of the number';
