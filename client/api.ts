@@ -798,6 +798,8 @@ export interface NamedThing {
   /** null for items, and where the event does not state one. */
   readonly quantity: string | null;
   readonly unit: string | null;
+  /** With `allThings`: the lot of an item. */
+  readonly lot?: string | null;
 }
 
 /** An event with the fields that people look for. */
@@ -806,6 +808,11 @@ export interface FoundEvent extends SupplyEventRecord {
   readonly bizLocation: string | null;
   /** The conditions that the event begins and ends. A recall can be among them. */
   readonly persistentDisposition: { readonly set: readonly string[]; readonly unset: readonly string[] };
+  /**
+   * If it is a recall: for how many of its things that is in force and has ended, and the time of the last
+   * end.
+   */
+  readonly recall: { readonly inForce: number; readonly ended: number; readonly endedAt: string | null } | null;
   /** Business transactions of any type: purchase orders, invoices, despatch advices. */
   readonly orders: readonly { readonly type: string | null; readonly id: string }[];
   /** From whom and where the things came, as far as the event says so. */
@@ -1796,7 +1803,10 @@ export interface Methods {
       bizLocation?: string;
       /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
       consistency?: 'local' | 'current' | 'linearizable';
-      /** For an item or lot in `epc`: all its history, as `supply_getEvents` has it with containers. */
+      /**
+       * For an item or lot in `epc`: all its history, as `supply_getEvents` has it with containers, and that of
+       * a lot’s items.
+       */
       includeContainers?: boolean;
       /** The hash of an event, its URI, or the `eventID` that it was captured with. */
       event?: string;

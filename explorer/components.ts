@@ -168,12 +168,16 @@ export function listSection<L extends { readonly next: string | null }>(
 /** Entries that are shown at first of a list that a sender can make as long as it likes. */
 export const ENTRIES_MAX = 50;
 
-/** Shows the first {@link ENTRIES_MAX} entries, and the others on request. */
-export const folded = <T>(items: readonly T[], show: (some: readonly T[]) => Part): Part => [
-  show(items.slice(0, ENTRIES_MAX)),
-  items.length <= ENTRIES_MAX
+/** Shows the first `count` entries, and the others on request. */
+export const folded = <T>(
+  items: readonly T[],
+  show: (some: readonly T[]) => Part,
+  count: number = ENTRIES_MAX,
+): Part => [
+  show(items.slice(0, count)),
+  items.length <= count
     ? null
-    : html`<details><summary>and ${items.length - ENTRIES_MAX} more</summary>${show(items.slice(ENTRIES_MAX))}</details>`,
+    : html`<details><summary>and ${items.length - count} more</summary>${show(items.slice(count))}</details>`,
 ];
 
 /** A {@link folded} list. Null if it has no entries. */

@@ -30,7 +30,7 @@ export const short = (id: string, start = 8, end = 0): string =>
 
 /** Reads an id as {@link short} writes it, or as people type that; null if the text has no ellipsis. */
 export function parseShortened(text: string): { readonly start: string; readonly end: string } | null {
-  const [, start, end] = /^(\w+) ?(?:…|\.{2,3}) ?(\w*)$/.exec(text.toLowerCase()) ?? [];
+  const [, start, end] = /^([\w:]+) ?(?:…|\.{2,3}) ?(\w*)$/.exec(text.toLowerCase()) ?? [];
   return start === undefined ? null : { start, end: end! };
 }
 

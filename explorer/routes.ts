@@ -5,6 +5,7 @@ import { MODULE_PAGES } from '../modules/pages.ts';
 import { faultHint } from './components.ts';
 import { html } from './html.ts';
 import { type PageLayout, renderDocument } from './layout.ts';
+import { pageUrl } from './links.ts';
 import type { ComposedHandler, Modules } from './module-pages.ts';
 import { navigationOf } from './navigation.ts';
 import { type HtmlPage, type PageHandler, page } from './page-handler.ts';
@@ -15,6 +16,7 @@ import { front, type Readiness } from './pages/front.ts';
 import { proof, transaction } from './pages/transaction.ts';
 import { verify } from './pages/verify.ts';
 import { search, searchExamples } from './search.ts';
+import { redirect } from './searcher.ts';
 import { capitalize } from './text.ts';
 import { warnIfIncomplete } from './unanswered-calls.ts';
 
@@ -24,9 +26,15 @@ const orSearch =
   async (call, query, modules) => {
     const answer = await handle(call, query, modules);
     const q = query[/:(\w+)$/.exec(path)?.[1] ?? 'id'];
-    const isNoId = !answer.ok && (answer.error.code === 'INVALID_PARAMS' || answer.error.code === 'BAD_ID');
-    // With further parameters, one of those may be wrong.
-    return isNoId && q && Object.keys(query).length === 1 ? search(call, { q }, modules) : answer;
+    // With further parameters, one of those may be invalid.
+    const isNoId =
+      !answer.ok &&
+      (answer.error.code === 'BAD_ID' || (answer.error.code === 'INVALID_PARAMS' && Object.keys(query).length === 1));
+    if (!isNoId || !q) return answer;
+    const found = await search(call, { q }, modules);
+    const id =
+      found.ok && found.value.type === 'redirect' ? new URLSearchParams(found.value.to.split('?')[1]).get('id') : null;
+    return id === null || path.includes(':') || id === q ? found : redirect(pageUrl(path, { ...query, id }));
   };
 
 const completed =

@@ -206,7 +206,7 @@ function showMatches({ text, found, missed }: Matches, isAllAnswered: boolean): 
   );
   return page(
     text,
-    html`<h1>Results for “${text}”</h1>\n${missed ? paragraph(`Nothing matches “${missed}”.`) : null}${list}`,
+    html`<h1>Results for “${text}”</h1>\n${missed ? paragraph(`Nothing is called “${missed}”. These match its last word.`) : null}${list}`,
   );
 }
 
@@ -244,9 +244,12 @@ async function addressOfKey(call: RpcCall, key: string): Promise<string | null> 
     call('validator_list', { limit: 500 }),
     call('member_listNodes', { limit: 500 }),
   ]);
-  const owner = itemsOf(validators).find(node => node.key === key) ?? itemsOf(nodes).find(node => node.nodeKey === key);
+  const shortened = parseShortened(key);
+  const isKey = (each: string): boolean =>
+    shortened ? each.startsWith(shortened.start) && each.endsWith(shortened.end) : each === key;
+  const owner = itemsOf(validators).find(node => isKey(node.key)) ?? itemsOf(nodes).find(node => isKey(node.nodeKey));
   if (owner) return memberUrl(owner.member);
-  const [account, ...others] = (await fetchAccounts(call)).filter(({ keys }) => keys.includes(key));
+  const [account, ...others] = (await fetchAccounts(call)).filter(({ keys }) => keys.some(isKey));
   if (account === undefined) return null;
   return others.length === 0 ? accountUrl(account.address) : `${memberUrl(account.member!)}#accounts`;
 }

@@ -22,7 +22,7 @@ export function checkDemoDirectory(home: string): void {
   const entries = entriesOf(home);
   if (entries === null || entries.length === 0) return;
   if (!isMarked(home)) throw notOurs(home, 'the demo did not make it');
-  const known = [GIT_IGNORE, MARKER_FILE, PROOF_FILE, 'genesis.json', 'wallets', ...NODES];
+  const known = [GIT_IGNORE, MARKER_FILE, PROOF_FILE, 'genesis.json', 'wallets', 'pending', ...NODES];
   const foreign = entries.find(entry => !known.includes(entry));
   if (foreign !== undefined) throw notOurs(home, `the demo did not make ${foreign} in it`);
   const wallet = entriesOf(join(home, 'wallets'))?.find(entry => !WALLETS.includes(entry));

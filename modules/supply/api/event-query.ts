@@ -7,8 +7,11 @@ import { findMember } from '../../../node/rpc/accounts.ts';
 import { parsePeriod } from '../../../node/rpc/history.ts';
 import { CANONICAL_DOMAIN, type Id } from '../rules/epcis/epc-id.ts';
 import { hashUri } from '../rules/epcis/event-hash.ts';
+import { descriptionsInForce } from '../rules/master-data/lookup.ts';
 import { findMentions, hashIn, heightsOf, resolveEvent } from '../rules/queries/events.ts';
-import { idsOf, type Reader } from '../rules/queries/reader.ts';
+import { isRecorded } from '../rules/queries/item.ts';
+import type { Reader } from '../rules/queries/reader.ts';
+import { itemsOfLots } from '../rules/queries/recall-reach.ts';
 import { eventRecords } from '../rules/record.ts';
 import { withDescendants } from './epcis/master-data-filters.ts';
 import {
@@ -58,7 +61,7 @@ export function* toEventQuery(
     if (!alternatives.ok) return alternatives;
     terms.push(alternatives.value);
   }
-  if (thing?.ok && idsOf(reader, 'history', thing.value.uri).next().done) return err(unrecorded(thing.value));
+  if (thing?.ok && !isRecorded(reader, thing.value)) return err(unrecorded(thing.value));
   const named = yield* namedEvents(reader, history, event);
   if (!named.ok) return named;
   const hashes = named.value;
@@ -85,7 +88,9 @@ const PARTY = `${CANONICAL_DOMAIN}417/`;
 
 /** No event happens at a party, but at its places. The index cannot look those up by their prefix. */
 function placeTerms(reader: Reader, text: string): Result<EventQuery['terms'][number], Fault> {
-  const place = parsePlace(text, 'place');
+  // A party includes the location with the same digits.
+  const isParty = /^\d{13}$/.test(text) && descriptionsInForce(reader, PARTY + text).length > 0;
+  const place = parsePlace(isParty ? PARTY + text : text, 'place');
   if (!place.ok) return place;
   const within = withDescendants(reader, [place.value], 'place');
   if (!within.ok) return within;
@@ -97,8 +102,13 @@ function placeTerms(reader: Reader, text: string): Result<EventQuery['terms'][nu
   return ok([...terms, new RegExp(`^place ${places}|^(?:source|destination)_\\S+ (?:${places}|${domain}417/${gln})`)]);
 }
 
-/** Events in the history of one thing. Each page of the search finds them again. */
-const HISTORY_MAX = 50_000;
+/** Entries in the histories of a thing and its items. Each page of the search reads them again. */
+const MENTIONS_MAX = 200_000;
+
+function* withItems(reader: Reader, uri: string): Generator<string, void> {
+  yield uri;
+  yield* itemsOfLots(reader, [uri]);
+}
 
 /** The events that a search is limited to; null if it is not. */
 function* namedEvents(
@@ -108,13 +118,18 @@ function* namedEvents(
 ): Coroutine<Result<ReadonlySet<Hash> | null, Fault>> {
   const named = event === undefined ? null : new Set(resolveEvent(reader, event));
   if (history === null) return ok(named);
-  const mentions = yield* findMentions(reader, history, null, HISTORY_MAX + 1, true);
-  if (mentions.length > HISTORY_MAX)
-    return err(
-      fault('RESPONSE_TOO_LARGE', `${history.uri} has too many events to search them with those of its containers`, {
-        hint: 'read its history instead',
-      }),
-    );
-  const hashes = mentions.map(({ name }) => hashIn(name));
-  return ok(new Set(hashes.filter(hash => named?.has(hash) ?? true)));
+  const hashes = new Set<Hash>();
+  let read = 0;
+  for (const uri of withItems(reader, history.uri)) {
+    const mentions = yield* findMentions(reader, { uri }, null, MENTIONS_MAX + 1 - read, true);
+    for (const { name } of mentions) hashes.add(hashIn(name));
+    read += mentions.length;
+    if (read > MENTIONS_MAX)
+      return err(
+        fault('RESPONSE_TOO_LARGE', `${history.uri} has too many events to search them with its items and containers`, {
+          hint: 'read its history instead',
+        }),
+      );
+  }
+  return ok(new Set(hashes.values().filter(hash => named?.has(hash) ?? true)));
 }

@@ -1,6 +1,8 @@
 import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { createPageLimiter } from '../../../node/json.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
+import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
+import { createPageLimiter, formatTimestamp } from '../../../node/json.ts';
 import { consistencyParam } from '../../../node/read-index/consistency.ts';
 import { memberIdText } from '../../../node/rpc/accounts.ts';
 import { type Method, method } from '../../../node/rpc/method.ts';
@@ -13,10 +15,12 @@ import {
   heightNumber,
   named,
   note,
+  nullable,
   oneOf,
   showing,
   text,
   textLike,
+  timeText,
   type ValueOf,
 } from '../../../node/rpc/schemas.ts';
 import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
@@ -25,8 +29,11 @@ import { formatDecimal } from '../rules/epcis/decimal.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Party, Quantity, RecordedContent } from '../rules/epcis/event.ts';
 import { EVENT_TYPES } from '../rules/epcis/fields.ts';
+import { recalled } from '../rules/epcis/vocabulary.ts';
+import { itemLot } from '../rules/items/item.ts';
 import { eventOf } from '../rules/queries/events.ts';
 import type { Reader } from '../rules/queries/reader.ts';
+import { countRecalled } from '../rules/queries/recallers.ts';
 import { toEventQuery } from './event-query.ts';
 import { type FoundEvent, SEARCH_COST, searchCursor, searchEvents } from './event-search.ts';
 import { epcText, eventRecordObject, idOrNull, idText, textOrNull } from './schemas.ts';
@@ -56,6 +63,7 @@ const thingObject = named(
     ),
     quantity: note('null for items, and where the event does not state one.', textOrNull),
     unit: textOrNull,
+    lot: v.optional(note('With `allThings`: the lot of an item.', idOrNull)),
   }),
 );
 
@@ -68,6 +76,10 @@ const foundObject = named(
     persistentDisposition: note(
       'The conditions that the event begins and ends. A recall can be among them.',
       v.object({ set: v.array(v.string()), unset: v.array(v.string()) }),
+    ),
+    recall: note(
+      'If it is a recall: for how many of its things that is in force and has ended, and the time of the last end.',
+      showing(null, nullable(v.object({ inForce: countNumber, ended: countNumber, endedAt: nullable(timeText) }))),
     ),
     orders: note(
       'Business transactions of any type: purchase orders, invoices, despatch advices.',
@@ -107,6 +119,13 @@ function thingsOf(
   };
 }
 
+function recallIn(reader: Reader, hash: Hash, content: RecordedContent): ValueOf<typeof foundObject>['recall'] {
+  if (![content.disposition, ...content.persistentDisposition.set].includes(recalled)) return null;
+  const things = thingsOf(content, Number.MAX_SAFE_INTEGER).things.map(({ id }) => id);
+  const count = runToCompletion(countRecalled(reader, hash, things));
+  return count && { ...count, endedAt: count.endedAt === null ? null : formatTimestamp(count.endedAt) };
+}
+
 const presentParty = ({ type, id }: Party) => ({ type, id: id.uri });
 
 const withRole = (role: Role, items: readonly Id[], amounts: readonly Quantity[] = []) => [
@@ -120,7 +139,8 @@ const withRole = (role: Role, items: readonly Id[], amounts: readonly Quantity[]
 ];
 
 export function findEvents(chain: ChainReader, reader: Reader): Method {
-  const present = ({ hash, content }: FoundEvent, thingsMax: number): ValueOf<typeof foundObject> => {
+  const present = ({ hash, content }: FoundEvent, allThings = false): ValueOf<typeof foundObject> => {
+    const { things, thingsCount } = thingsOf(content, allThings ? Number.MAX_SAFE_INTEGER : THINGS_SHOWN);
     const { container: _, ...event } = presentEvent(eventOf(reader, hash)!);
     return {
       ...event,
@@ -130,7 +150,9 @@ export function findEvents(chain: ChainReader, reader: Reader): Method {
       sources: content.sources.map(presentParty),
       destinations: content.destinations.map(presentParty),
       persistentDisposition: content.persistentDisposition,
-      ...thingsOf(content, thingsMax),
+      recall: recallIn(reader, hash, content),
+      things: allThings ? things.map(thing => ({ ...thing, lot: itemLot(reader, thing.id) })) : things,
+      thingsCount,
     };
   };
   return method({
@@ -178,7 +200,7 @@ export function findEvents(chain: ChainReader, reader: Reader): Method {
       consistency: consistencyParam,
       includeContainers: v.optional(
         note(
-          'For an item or lot in `epc`: all its history, as `supply_getEvents` has it with containers.',
+          'For an item or lot in `epc`: all its history, as `supply_getEvents` has it with containers, and that of a lot’s items.',
           v.boolean(),
         ),
       ),
@@ -195,7 +217,7 @@ export function findEvents(chain: ChainReader, reader: Reader): Method {
       );
       const eventQuery = prepared.ok ? prepared.value : prepared;
       if (!eventQuery.ok) return eventQuery;
-      const show = (event: FoundEvent) => present(event, allThings ? Number.MAX_SAFE_INTEGER : THINGS_SHOWN);
+      const show = (event: FoundEvent) => present(event, allThings);
       const page = await searchEvents(chain, eventQuery.value, limit, cursor, show, context, createPageLimiter());
       if (!page.ok) return page;
       const { items, next } = page.value;

@@ -34,7 +34,10 @@ export const stateless = (id: Id): Fault =>
     ? fault('NOT_FOUND', `${id.uri} is a class of products: only its lots and items have records`, {
         hint: 'ask for one of its lots or items: supply_recall, or quorate supply recall, lists them',
       })
-    : unrecorded(id);
+    : {
+        ...unrecorded(id),
+        hint: 'compare it with the label. It may be recalled with its lot or product: ask for those',
+      };
 
 /**
  * Parses an id, and returns NOT_FOUND if nothing is recorded about it. Without this check, a mistyped id would get an

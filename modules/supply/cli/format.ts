@@ -25,6 +25,7 @@ import {
   needsNumber,
   PERHAPS_WORDS,
   type RecallStatus,
+  recallEndText,
   recallReasonText,
   recallText,
 } from '../client/recalls.ts';
@@ -108,7 +109,7 @@ export function foundEventRow(event: FoundEvent, names = NO_NAMES): string[] {
   const more = thingsCount - shown.length;
   return [
     eventTime,
-    marked(event, [step, ...conditionsOf(event)].join(', ')),
+    marked(event, [step, ...conditionsOf(event), recallEndText(event) ?? []].flat().join(', ')),
     [...(shown.length > 0 ? shown : ['nothing named']), ...(more > 0 ? [`and ${more} more`] : [])].join(' '),
     namedId(names, bizLocation ?? readPoint ?? ''),
     member,

@@ -13,14 +13,19 @@ export interface Standing {
   readonly isHypothetical: boolean | null;
 }
 
-/** With these, all that follows from a thing is affected too. What was in a bad pallet may have been bad for a day. */
-const PASSED_ON: readonly Recall['concern'][] = ['itself', 'itsLot', 'itsClass', 'madeFrom'];
+/** With these, all that follows from a thing is affected too. */
+const PASSED_ON: readonly Recall['concern'][] = ['itself', 'itsLot', 'itsClass', 'madeFrom', 'allItems'];
 
 async function fetchEvent(call: Call, hash: string | undefined): Promise<Standing['recorded']> {
   if (hash === undefined) return undefined;
   const answer = await call('supply_findEvents', { event: hash, limit: 1 });
   if (!answer.ok) return isUnanswered(answer.error) ? null : undefined;
   return answer.value.items[0];
+}
+
+async function wasAlwaysEmpty(call: Call, epc: string): Promise<boolean> {
+  const trace = await call('supply_trace', { epc, direction: 'upstream', limit: 500 });
+  return trace.ok && trace.value.next === null && trace.value.items.every(({ relation }) => relation !== 'inside');
 }
 
 /** `id` is the first thing of the list, and `event` the hash of the event whose list it is, if any. */
@@ -36,6 +41,9 @@ export async function fetchStanding(
   if (recalled === null && items.length === 0) return { recalls, recorded, isHypothetical: null };
   // Another event may have recalled the first thing, but not the others.
   const isFlagged = event !== undefined && recorded?.unconfirmed === true;
-  const isPassedOn = items.some(({ concern, unconfirmed }) => !unconfirmed && PASSED_ON.includes(concern));
+  const concerns = items.filter(({ unconfirmed }) => !unconfirmed).map(({ concern }) => concern);
+  // A crate that was in a bad pallet has held other goods at other times.
+  const isPassedOn =
+    concerns.some(each => PASSED_ON.includes(each)) || (concerns.includes('wasIn') && (await wasAlwaysEmpty(call, id)));
   return { recalls, recorded, isHypothetical: isFlagged || !isPassedOn };
 }

@@ -2,6 +2,7 @@
 
 import type {
   EndedRecall,
+  FoundEvent,
   MethodName,
   Methods,
   Page,
@@ -83,6 +84,13 @@ async function collect<T>(
 /** The words for a thing that is not recalled. */
 export const clearedText = ({ ended, incompleteReason }: RecallStatus): string =>
   ended.length === 0 && incompleteReason === null ? 'No recall is recorded' : 'No recall is in force';
+
+/** Says that the recall in an event has ended, also for some of its things; null if it has not. */
+export function recallEndText({ recall, voidedBy }: FoundEvent): string | null {
+  if (!recall?.endedAt || voidedBy !== null) return null;
+  const which = recall.inForce === 0 ? '' : ` for ${recall.ended} of its ${recall.ended + recall.inForce} things`;
+  return `the recall has ended${which}: ${recall.endedAt.slice(0, 16).replace('T', ' ')} UTC`;
+}
 
 export const endText = ({ end }: EndedRecall): string => (end.how === 'ended' ? 'ended' : 'was declared an error');
 

@@ -34,7 +34,7 @@ const FIELDS = {
   epc: {
     searchers: [numbered, lots, items, names],
     byForm(text) {
-      const epc = /^\d+ \S+$/.test(text) ? null : epcOf(text);
+      const epc = /^\d{8,14} /.test(text) ? null : epcOf(text);
       return epc === null ? null : { epc };
     },
     meaningOf: ({ id, lot }) => (id && !isPlace(id) ? { epc: id } : lot ? { lot } : null),
@@ -89,6 +89,9 @@ export async function readFilter(
       const isSure = meanings.size === 1 && (!options[0]!.match.isPartial || options[0]!.meaning[field] === text);
       if (!isSure) return ok({ filter, choice: { field, text, options } });
       ({ meaning } = options[0]!);
+      // Only the id of a lot leads to the events of its items.
+      const { id } = parametersOf(options[0]!.match);
+      if (field === 'lot' && options.length === 1 && id && filter.epc === undefined) meaning = { epc: id };
     }
     filter = { ...(field in meaning ? filter : others), ...meaning };
   }

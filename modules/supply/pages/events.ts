@@ -19,12 +19,14 @@ import { itemsOf, type PageHandler, page, type RpcCall } from '../../../explorer
 import { isProvable } from '../../../explorer/proof.ts';
 import { capitalize } from '../../../explorer/text.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
+import { fetchRecallStatus, recallEndText } from '../client/recalls.ts';
 import { BIZ_STEP, DISPOSITION, type Vocabulary } from '../rules/epcis/vocabulary.ts';
 import { type Choice, readFilter } from './event-filter.ts';
 import { circumstances, conditionsOf, placeWords } from './parts/event.ts';
 import { fetchIssuers, type Issuers } from './parts/issuers.ts';
 import { cbvText, cbvWord, documentText } from './parts/labels.ts';
 import { type EventFilter, eventsUrl, itemLink, orderLink, recallUrl, thingLink } from './parts/links.ts';
+import { recallWords } from './parts/recalls.ts';
 import { eventRow } from './parts/rows.ts';
 
 type Found = Methods['supply_findEvents']['result'];
@@ -45,8 +47,8 @@ export function findEvents(
   });
 }
 
-const ENDED_RECALLS =
-  'Recalls that have ended are listed, too: the page of the item or lot says whether it is still recalled.';
+const ONLY_BY_NUMBER =
+  'These events name the lot number. Choose one lot as the item to get those of its items and containers too.';
 
 export const events: PageHandler = async (call, query) => {
   const read = await readFilter(call, query);
@@ -56,6 +58,8 @@ export const events: PageHandler = async (call, query) => {
   if (choice !== null)
     return page('Events', html`<h1>Events</h1>\n${choicePart(choice, filter)}\n${form(filter, names)}`);
   const found = await findEvents(call, filter, { limit: PAGE_SIZE, cursor: query.cursor });
+  // The events that recall its lot or its ingredients do not name the thing.
+  const recalls = filter.epc !== undefined && found.ok ? await fetchRecallStatus(call, filter.epc, PAGE_SIZE) : null;
   const isFound = itemsOf(found).length > 0;
   const isPlaced = filter.place !== undefined || itemsOf(found).some(event => placesOf(event).length > 0);
   const issuers = isPlaced ? await fetchIssuers(call, names) : new Map();
@@ -68,7 +72,8 @@ export const events: PageHandler = async (call, query) => {
   return page(
     'Events',
     html`<h1>${filterWords(filter, names, issuers)}</h1>
-${filter.disposition === 'recalled' ? paragraph(ENDED_RECALLS) : null}
+${live(recalls && recallWords(recalls, filter.epc!, names))}
+${filter.lot === undefined ? null : paragraph(ONLY_BY_NUMBER)}
 <div class="more"><details${isFound ? null : html` open`}><summary>Filter</summary>${form(filter, names)}</details>
 <a href="${pageUrl('/events/sheet', filter)}">Download as a spreadsheet</a></div>
 ${live(renderResult(found, list))}`,
@@ -151,12 +156,13 @@ function foundRow(event: FoundEvent, names: Names, issuers: Issuers, hasProofs: 
   const { about, ...row } = eventRow({ ...event, container: null }, names, hasProofs, [
     named === undefined ? null : html` of ${thingLink(named)}`,
     used === undefined ? null : html` from ${thingLink(used)}`,
-    more > 0 ? ` and ${more} more` : null,
+    more > 0 ? (used && named ? `, with ${more} more things` : ` and ${more} more`) : null,
   ]);
   return {
     ...row,
     about: [
-      isRecall ? link(recallUrl(event.hash), 'affected goods') : null,
+      isRecall && event.recall?.inForce !== 0 ? link(recallUrl(event.hash), 'affected goods') : null,
+      recallEndText(event),
       ...circumstances(
         issuers,
         { places: placesOf(event), documents: orders.map(({ type, id }) => ({ kind: documentText(type), id })) },

@@ -23,16 +23,9 @@ import {
 import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
 import { link, pageUrl, timeElement } from '../../../explorer/links.ts';
 import { fetchNames, type Names } from '../../../explorer/names.ts';
-import {
-  type HtmlPage,
-  itemsOf,
-  type PageAnswer,
-  type PageHandler,
-  page,
-  type RpcCall,
-} from '../../../explorer/page-handler.ts';
+import { itemsOf, type PageAnswer, type PageHandler, page } from '../../../explorer/page-handler.ts';
 import { isProvable, proofFile, proofName, proofPart } from '../../../explorer/proof.ts';
-import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { fetchRecallStatus, needsNumber, type RecallStatus } from '../client/recalls.ts';
 import { parseScannedId } from '../rules/epcis/barcode.ts';
@@ -53,6 +46,7 @@ import { type Concerns, fetchConcerns, recallWords } from './parts/recalls.ts';
 import { eventRow, stockRow } from './parts/rows.ts';
 import { traceGraph } from './parts/trace-graph.ts';
 import { type Share, sharesOf, whereWords } from './parts/whereabouts.ts';
+import { unrecordedPage } from './unrecorded.ts';
 
 interface ItemView {
   /** The canonical id. */
@@ -80,6 +74,7 @@ interface ItemView {
   readonly issuers: Issuers;
 }
 
+const RECALLS_MAX = 500;
 /** Things shown on each side of the graph. */
 const STEPS = 40;
 /** How long the page waits for a busy node to tell where its events happened. */
@@ -101,7 +96,7 @@ export const item: PageHandler = async (call, query) => {
   const parsed = parseScannedId(epc);
   const id = parsed.ok ? parsed.value.uri : epc;
   // Before the traces, which may use up the rate limit.
-  const recalls = await fetchRecallStatus(call, epc, PAGE_SIZE);
+  const recalls = await fetchRecallStatus(call, epc, RECALLS_MAX);
   // A product lists its lots instead.
   const trace = (direction: 'upstream' | 'downstream'): Promise<ItemView['upstream']> | ItemView['upstream'] =>
     isClass(id) ? ok({ items: [], next: null }) : call('supply_trace', { epc, direction, limit: STEPS });
@@ -116,7 +111,7 @@ export const item: PageHandler = async (call, query) => {
   const masterData = described.ok ? described.value[0] : undefined;
   // A product has neither state nor events of its own, but it leads to its lots.
   if (!state.ok && events.value.items.length === 0 && !(things ?? downstream).ok)
-    return unrecordedPage(call, id, masterData);
+    return unrecordedPage(call, parsed.ok ? parsed.value : { uri: id, lot: null }, masterData);
   const status = await call('chain_getStatus', {});
   const steps = [upstream, downstream].flatMap(itemsOf);
   const names = await fetchNames(call, []);
@@ -151,26 +146,6 @@ export const item: PageHandler = async (call, query) => {
   });
 };
 
-/** No event names the thing. That clears it of no recall: its lot or its product may have one. */
-async function unrecordedPage(
-  call: RpcCall,
-  id: string,
-  masterData: MasterData | undefined,
-): Promise<Result<HtmlPage, Fault>> {
-  const description = descriptionsPart(masterData, await fetchNames(call, []));
-  const product = classUriOf(id);
-  const hint =
-    product === id ? 'compare it with the label' : `compare it with the label, or search for ${itemLabelText(product)}`;
-  if (description === null) return err({ code: 'NOT_FOUND', message: `nothing is recorded of ${id}`, hint });
-  return page(
-    itemLabelText(id),
-    html`<h1>${itemLabelHtml(id)}</h1>
-<p><code>${id}</code></p>
-<p class="state">No event names it, so it is not known where it is, or whether it is recalled.</p>
-${description}`,
-  );
-}
-
 /** A proof of where an item is. */
 export const itemProof: PageHandler = async (call, { id = '' }) => {
   const state = await call('supply_getItem', { epc: id });
@@ -189,8 +164,7 @@ function itemPage(view: ItemView): PageAnswer {
     withName(view.masterNames, id, itemLabelText(id)),
     html`<h1>${itemLabelHtml(id)}</h1>
 <p><code>${id}</code></p>
-${recallWords(recalls, id, names)}
-${needsNumber(recalls, id) ? numberForm(id) : null}
+${recallWords(recalls, id, names, needsNumber(recalls, id) ? numberForm(id) : null)}
 ${alertsPart(alerts, names)}
 ${state === null ? null : state.type === 'item' ? itemState(state, names) : lotState(state, names)}
 ${descriptionsPart(view.masterData, names)}
@@ -203,12 +177,15 @@ ${listSection('Contents', 'contents', contents, urlWith, ({ items }) => rows(ite
 ${provenance(view)}
 ${readingsPart(view)}
 ${
-  events.items.length === 0
+  events.items.length === 0 && state?.type !== 'lot'
     ? null
     : section(
         'History',
         [
           rows(events.items.map(event => historyRow(event, view))),
+          state?.type === 'lot' && state.items?.length
+            ? paragraph('The search and the spreadsheet also have the events of its items.')
+            : null,
           more('events', events.next, urlWith),
           pagination([
             ['Search its events', eventsUrl({ epc: id })],

@@ -17,6 +17,7 @@ import { link, pageUrl } from '../../../explorer/links.ts';
 import { fetchNames, type Names } from '../../../explorer/names.ts';
 import { type PageHandler, page, type RpcCall, withinRateLimit } from '../../../explorer/page-handler.ts';
 import { notFound, redirect } from '../../../explorer/searcher.ts';
+import { capitalize } from '../../../explorer/text.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { fetchStanding, type Standing } from '../client/recall-standing.ts';
 import {
@@ -27,11 +28,11 @@ import {
   type RecallSummary,
   type Total,
 } from '../client/recall-summary.ts';
-import { recallReasonText } from '../client/recalls.ts';
+import { recallEndText, recallReasonText } from '../client/recalls.ts';
 import { documentText, itemLabelOf, quantityText } from './parts/labels.ts';
 import { itemLink, itemUrl, orderLink, recallUrl, thingLink } from './parts/links.ts';
 import { nameBefore } from './parts/master-names.ts';
-import { recallGraph } from './parts/recall-graph.ts';
+import { recallGraph, type StartMark } from './parts/recall-graph.ts';
 import { startsIn, subjectIn } from './parts/recall-subject.ts';
 import { recallWords } from './parts/recalls.ts';
 import { BY_UNCONFIRMED, UNCONFIRMED, unconfirmedMark } from './parts/unconfirmed.ts';
@@ -141,8 +142,14 @@ async function overviewOf(
 function headingWords(overview: Overview | null): readonly [before: string, after: string] {
   if (overview === null || overview.isHypothetical === null) return ['Goods affected by a recall of ', ''];
   if (overview.isHypothetical) return ['What a recall of ', ' would affect'];
-  const isRecalled = overview.recalls.items.some(({ concern, unconfirmed }) => concern === 'itself' && !unconfirmed);
-  return [isRecalled ? 'Recall of ' : 'Goods affected through ', ''];
+  return [startMarkOf(overview) === 'Recalled' ? 'Recall of ' : 'Goods affected through ', ''];
+}
+
+function startMarkOf({ isHypothetical, recalls }: Overview): StartMark {
+  if (isHypothetical !== false) return 'Starting point';
+  return recalls.items.some(({ concern, unconfirmed }) => concern === 'itself' && !unconfirmed)
+    ? 'Recalled'
+    : 'Affected';
 }
 
 const startsPart = (shown: readonly RecallStep[], { starts }: Overview): Part => [
@@ -157,12 +164,14 @@ function statusPart(id: string, overview: Overview, names: Names, isOfThing: boo
   const { recalls, recorded, sum, countedThings, unconfirmed } = overview;
   const documents = (recorded?.orders ?? []).map(order => html`${documentText(order.type)} ${orderLink(order.id)}`);
   const own = { ...recalls, items: recalls.items.filter(({ event }) => event.hash === recorded?.hash) };
+  const ended = recorded && recallEndText(recorded);
   const further =
     isOfThing && recorded && recorded.thingsCount > 1
       ? warning('The same event names further things', html`: ${link(recallUrl(recorded.hash), 'all affected goods')}`)
       : null;
   return html`${recallWords(isOfThing || own.items.length === 0 ? recalls : own, id, names)}
 ${further}
+${!isOfThing && ended ? html`<p>${capitalize(ended)}. Those are not listed.</p>` : null}
 ${documents.length === 0 ? null : html`<div class="note">Reason: ${folded(documents, some => joined(some))}</div>`}
 ${unconfirmed === 0 ? null : html`<p class="note">This includes what only ${UNCONFIRMED} events lead to (${unconfirmed}).</p>`}
 ${gapsOf(sum, countedThings).map(gap => warning('Incomplete summary', html`: ${gap}.`))}`;
@@ -184,11 +193,11 @@ function gapsOf({ lots, holders, incompleteLots }: RecallSummary, countedThings:
   ].filter(gap => gap !== null);
 }
 
-const graphPart = ({ items, next }: Steps, { isHypothetical }: Overview, names: Names): Html =>
+const graphPart = ({ items, next }: Steps, overview: Overview, names: Names): Html =>
   section(
     'Where it went',
     [
-      recallGraph(items, names, isHypothetical === false),
+      recallGraph(items, names, startMarkOf(overview)),
       next === null ? null : warning('Incomplete graph', `: it has only the first ${items.length} things.`),
     ],
     'graph',

@@ -2,7 +2,7 @@
 
 import type { Page, PageRequest } from '../../../client/api.ts';
 import type { Part } from '../../../explorer/html.ts';
-import { encode, memberUrl } from '../../../explorer/links.ts';
+import { encode, memberUrl, pageUrl } from '../../../explorer/links.ts';
 import type { ComposedHandler } from '../../../explorer/module-pages.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import { itemsOf, type RpcCall } from '../../../explorer/page-handler.ts';
@@ -27,7 +27,7 @@ import { nameSearch } from './name-search.ts';
 import { fetchIssuers, issuerOf } from './parts/issuers.ts';
 import { cbvText, documentText, GS1_KEYS, isPlace, itemLabelHtml, parseLabel } from './parts/labels.ts';
 import { type EventFilter, eventsUrl, itemUrl } from './parts/links.ts';
-import { recallMark } from './parts/recalls.ts';
+import { fetchConcerns, recallMark } from './parts/recalls.ts';
 
 /** `isAll`: whether all products were searched for the number. */
 const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
@@ -40,25 +40,46 @@ const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
   isPartial: !isAll,
 });
 
+/** Nobody must overlook the one recalled lot among those with the same date for a number. */
+async function numberMatches(call: RpcCall, ids: readonly string[], isAll: boolean): Promise<readonly SearchMatch[]> {
+  const distinct = [...new Set(ids)];
+  const concerns =
+    distinct.length > 1
+      ? await fetchConcerns(
+          call,
+          distinct.map(id => ({ id })),
+        )
+      : new Map();
+  return distinct.sort((a, b) => Number(concerns.has(b)) - Number(concerns.has(a))).map(id => numberMatch(id, isAll));
+}
+
+/** Also those that differ in capitals or punctuation: the one that is spelt as typed may not be the one that is meant. */
 const lots: Search = async (call, number, onGivenUp) => {
-  const { items, next } = await scan(page => call('supply_findLots', { number, exact: true, ...page }));
-  if (next !== null) onGivenUp('products');
-  const found = items.map(id => numberMatch(id, next === null));
-  return found.length > 0 ? found : eventsOn(call, { lot: number }, `Lot ${number}`);
+  const exact = await scan(page => call('supply_findLots', { number, exact: true, ...page }), SAME_NUMBER_MAX);
+  if (exact.next !== null) onGivenUp('products');
+  if (exact.items.length === 0) return eventsOn(call, { lot: number }, `Lot ${number}`);
+  const alike = await scan(page => call('supply_findLots', { number, ...page }), SAME_NUMBER_MAX);
+  const same = alike.items.filter(id => plainNumber(lotNumberOf(id) ?? '') === plainNumber(number));
+  return numberMatches(call, [...exact.items, ...same], exact.next === null && alike.next === null);
 };
 
-const MATCHES_SHOWN = 25;
+const SAME_NUMBER_MAX = 500;
 /** Without this limit, every mistyped text would make the node read all that it has. */
 const PAGES_SCANNED_MAX = 5;
 
-/** The first page with a match, or else the last one that was read: a page can be empty although a later one is not. */
-async function scan(fetchPage: (page: PageRequest) => Promise<Result<Page<string>, Fault>>): Promise<Page<string>> {
+/** Reads pages until it has `limit` matches: a page can be empty although a later one is not. */
+async function scan(
+  fetchPage: (page: PageRequest) => Promise<Result<Page<string>, Fault>>,
+  limit: number,
+): Promise<Page<string>> {
+  const items: string[] = [];
   let cursor: string | undefined;
   for (let pages = 1; ; pages++) {
-    const page = await fetchPage({ limit: MATCHES_SHOWN, cursor });
-    if (!page.ok) return { items: [], next: cursor ?? null };
-    const { items, next } = page.value;
-    if (items.length > 0 || next === null || pages === PAGES_SCANNED_MAX) return page.value;
+    const page = await fetchPage({ limit: limit - items.length, cursor });
+    if (!page.ok) return { items, next: cursor ?? null };
+    const { next } = page.value;
+    items.push(...page.value.items);
+    if (items.length >= limit || next === null || pages === PAGES_SCANNED_MAX) return { items, next };
     cursor = next;
   }
 }
@@ -70,7 +91,7 @@ const PART_LENGTH_MIN = 3;
 const similarLots: Search = async (call, part, onGivenUp) => {
   if (part.length < PART_LENGTH_MIN) return ignoringCase(lots)(call, part, onGivenUp);
   if (part.length > 20) return [];
-  const { items, next } = await scan(page => call('supply_findLots', { number: part, ...page }));
+  const { items, next } = await scan(page => call('supply_findLots', { number: part, ...page }), SAME_NUMBER_MAX);
   if (next !== null) onGivenUp('lots');
   const about = next === null ? null : ' there are more lots like this: enter more of the number';
   return items.map(id => ({
@@ -83,13 +104,22 @@ const similarLots: Search = async (call, part, onGivenUp) => {
 
 const items: Search = async (call, number, onGivenUp) => {
   if (!/^[!-~]{1,20}$/.test(number)) return [];
-  const { items, next } = await scan(page => call('supply_findItems', { number, ...page }));
-  if (next !== null) onGivenUp('products');
-  return items.map(id => numberMatch(id, next === null));
+  const spellings = new Set([number, number.toUpperCase(), number.toLowerCase()]);
+  const found = await Promise.all(
+    [...spellings].map(number => scan(page => call('supply_findItems', { number, ...page }), SAME_NUMBER_MAX)),
+  );
+  const isAll = found.every(({ next }) => next === null);
+  if (!isAll) onGivenUp('products');
+  return numberMatches(
+    call,
+    found.flatMap(page => page.items),
+    isAll,
+  );
 };
 
 /** A GTIN, and then a serial or lot number. */
-const GTIN_AND_NUMBER = /^(?:GTIN )?(\d{8}|\d{12,14})[ ,;/]+(?:(?:lot|serial|item) )?(\S{1,20})$/i;
+const GTIN_AND_NUMBER =
+  /^(?:GTIN )?(\d{8}|\d{12,14})[ ,;/]+(?:\((?:10|21)\) ?|(?:lot|batch|serial|item|s\/?n)[ :.#]+)?([^(]{1,20})$/i;
 
 const numbered: Search = async (call, text, onGivenUp) => {
   const [, gtin, number] = GTIN_AND_NUMBER.exec(text) ?? [];
@@ -171,8 +201,13 @@ async function explainMiss(call: RpcCall, text: string, givenUp: readonly string
   const id = epc === null ? null : parseId(epc);
   if (id?.ok && id.value.ai !== null) {
     const owner = isPlace(epc!) ? issuerOf(await fetchIssuers(call, await fetchNames(call, [])), epc!) : null;
-    // The page of the thing then says that nothing is recorded about it.
-    return redirect(owner === null ? itemUrl(epc!) : memberUrl(owner.id));
+    if (owner !== null) return redirect(memberUrl(owner.id));
+    const number = lotNumberOf(id.value.uri);
+    const [alike, ...more] =
+      number === null ? [] : await numbered(call, `${id.value.uri.split('/')[4]} ${number}`, () => {});
+    if (alike !== undefined && !alike.isPartial && more.length === 0) return redirect(alike.to);
+    // The page of the thing then says that nothing is recorded about it, and what is known of the lot on its label.
+    return redirect(pageUrl('/item', { id: id.value.lot === null ? id.value.uri : epc }));
   }
   if (id?.ok === false && id.error.code === 'BAD_CHECK_DIGIT')
     return notFound(`one of the digits of ${text} is wrong`, 'compare them with the label');

@@ -10,7 +10,7 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import { termText } from '../client/event-additions.ts';
 import { fetchStanding } from '../client/recall-standing.ts';
 import { isAffected, isToInspect } from '../client/recall-summary.ts';
-import { type ListedConcern, recallReasonText, recallText } from '../client/recalls.ts';
+import { type ListedConcern, recallEndText, recallReasonText, recallText } from '../client/recalls.ts';
 import { canonicalUri, lotNumberOf } from '../rules/epcis/epc-id.ts';
 import { lastPart } from '../rules/queries/search-terms.ts';
 import { segment } from '../rules/state-keys.ts';
@@ -182,8 +182,20 @@ function eventRows(event: FoundEvent): readonly EventRow[] {
     sources: event.sources.map(party => party.id),
     destinations: event.destinations.map(party => party.id),
   };
-  const row = { event, circumstances, conditions: conditionsOf(event), lot: null, remark: remarkOn(event) };
-  const rows = things.map(thing => ({ ...row, id: thing.id, role: ROLES[thing.role], amount: amountOf(thing) }));
+  const row = {
+    event,
+    circumstances,
+    conditions: conditionsOf(event),
+    lot: null,
+    remark: remarkOn(event) ?? recallEndText(event),
+  };
+  const rows = things.map(thing => ({
+    ...row,
+    id: thing.id,
+    lot: thing.lot ?? null,
+    role: ROLES[thing.role],
+    amount: amountOf(thing),
+  }));
   return rows.length > 0 ? rows : [{ ...row, id: null, amount: null, role: null }];
 }
 
@@ -242,6 +254,9 @@ export const eventsSheet: PageHandler = async (call, query) => {
   if (!read.ok) return read;
   const { filter, choice } = read.value;
   if (choice !== null) return redirect(eventsUrl(filter));
+  // A list of recalls that lacks those of the ingredients would read as an all-clear.
+  const isOfRecalls = filter.epc !== undefined && filter.disposition === 'recalled';
+  const [concern] = isOfRecalls ? (await fetchConcerns(call, [{ id: filter.epc! }], () => false)).values() : [];
   let oldestHeight = 1;
   return spreadsheet(call, {
     name: 'events',
@@ -253,7 +268,11 @@ export const eventsSheet: PageHandler = async (call, query) => {
     }),
     rowsOf: eventRows,
     idsOf: idsInEvent,
-    missing: () => prunedRemark('events', oldestHeight),
+    missing: () =>
+      present([
+        prunedRemark('events', oldestHeight),
+        concern && `${recallText(concern, filter.epc!)}: see its page.`,
+      ]).join(' '),
   });
 };
 

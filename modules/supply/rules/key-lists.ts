@@ -19,9 +19,10 @@ const PAGES_MAX = 32;
 
 const FAMILIES = ['lot', 'lots', 'making', 'input', 'stay', 'guest', 'recalled', 'recallEnded', 'attestation'];
 /** The keys of the state that lists can have begin with one of these. */
-export const LISTED_PREFIXES: readonly string[] = [...FAMILIES, 'moved'].map(family => `supply/${family}/`);
+export const LISTED_PREFIXES: readonly string[] = [...FAMILIES, 'moved', 'balance'].map(family => `supply/${family}/`);
 
 const OF_THING = new RegExp(`^supply/((${FAMILIES.join('|')})/([^/]+))/(.*)$`, 's');
+const OF_AMOUNT = /^supply\/(?:balance|moved)\/([^/]+)\//;
 const MOVED_INSIDE = /^supply\/moved\/([^/]+)\/inside\/([^/]+)\/([^/]+)$/;
 
 interface Page {
@@ -35,12 +36,22 @@ const page = struct<Page>({ number: uint(PAGES_MAX), rests: list(text(STATE_KEY_
 export const lastPages = entry(page, (name: string) => `supply/list/${name}`);
 export const fullPages = entry(page, (name: string, number: number) => `supply/listPage/${name}/${number}`);
 
+/** Begins the name of a list that has a single empty entry, once there have been amounts of a lot. */
+const AMOUNTS = 'amounts/';
+
+export const hadAmounts = (state: StateReader, lot: string): boolean =>
+  lastPages.get(state, AMOUNTS + segment(lot)) !== null;
+
 /** The lists that have a key of the state, each with the part of the key that its name does not tell. */
 function listsOf(key: string): readonly (readonly [name: string, rest: string])[] {
   const [, name, family, id, rest] = OF_THING.exec(key) ?? [];
   if (name === undefined) {
     const [, lot, container, event] = MOVED_INSIDE.exec(key) ?? [];
-    return lot === undefined ? [] : [[`movedInto/${container}`, `${lot}/${event}`]];
+    const [, counted] = OF_AMOUNT.exec(key) ?? [];
+    return [
+      ...(lot === undefined ? [] : [[`movedInto/${container}`, `${lot}/${event}`] as const]),
+      ...(counted === undefined ? [] : [[AMOUNTS + counted, ''] as const]),
+    ];
   }
   const kind = family === 'recalled' ? segment(classUriOf(uriOfSegment(id!))) : id;
   const ofClass = kind === id ? [] : [[`recalledOf/${kind}`, `${id}/${rest}`] as const];
@@ -53,14 +64,14 @@ export function restsByList(keys: Iterable<string>): ReadonlyMap<string, readonl
   for (const key of keys)
     for (const [name, rest] of listsOf(key)) {
       if (!found.has(name)) found.set(name, []);
-      found.get(name)!.push(rest);
+      if (!name.startsWith(AMOUNTS) || found.get(name)!.length === 0) found.get(name)!.push(rest);
     }
   return found;
 }
 
 export function appendToList(state: ModuleState, name: string, added: readonly string[]): void {
   const last = lastPages.get(state, name) ?? { number: 0, rests: [] };
-  if (last.number === PAGES_MAX || added.length === 0) return;
+  if (last.number === PAGES_MAX || added.length === 0 || (name.startsWith(AMOUNTS) && last.rests.length > 0)) return;
   const pages = [[...last.rests]];
   let length = last.rests.reduce((sum, rest) => sum + rest.length, 0);
   for (const rest of added) {

@@ -46,7 +46,7 @@ describe('the directory of the demo', () => {
   const marked = (name: string, ...more: readonly string[]): string => {
     const home = join(root, name);
     mkdirSync(join(home, 'wallets'), { recursive: true });
-    mkdirSync(join(home, 'node0'));
+    for (const folder of ['node0', 'pending']) mkdirSync(join(home, folder));
     for (const file of ['genesis.json', 'wallets/alice.json', ...more]) writeFileSync(join(home, file), '{}');
     writeMarker(home);
     return home;

@@ -296,7 +296,7 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
   [
     'supply.capture',
     captured(inspect(1, [SERIAL(1)], { persistentDisposition: { set: 'conformant', unset: ['recalled'] } })),
-    /^Inspecting of Item 1 GTIN \d+, conformant, no longer recalled$/,
+    /^Inspecting of Item 1 GTIN \d+, conformant, no longer recalled by this member$/,
   ],
   ['supply.capture', captured(utf8('{"type":')), /^Record of an event$/],
   [

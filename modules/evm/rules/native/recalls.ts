@@ -1,14 +1,22 @@
 /** Answers `isRecalled` with the search of `supply_getRecalls`, so that contracts and people are told the same. */
+
 import { entry } from '../../../../ledger/modules/entry.ts';
 import { genesisRules } from '../../../../ledger/modules/validators/rules.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
-import { KEYS_LISTED, readList } from '../../../supply/rules/key-lists.ts';
+import { hadAmounts, KEYS_LISTED, readList } from '../../../supply/rules/key-lists.ts';
 import type { Reader, Row } from '../../../supply/rules/queries/reader.ts';
 import type { RecallCandidates } from '../../../supply/rules/queries/recall-candidates.ts';
-import { findings, UNDECIDED } from '../../../supply/rules/queries/recall-lookup.ts';
+import {
+  type Concern,
+  type ConfirmedOnly,
+  type FoundRecall,
+  findings,
+  UNDECIDED,
+} from '../../../supply/rules/queries/recall-lookup.ts';
+import { isEveryItemRecalled } from '../../../supply/rules/queries/recalled-lot.ts';
 import type { World } from '../port.ts';
 import { Reverted } from './abi.ts';
 
@@ -97,11 +105,22 @@ export function readerOfLists(state: StateReader, spend: World['spend']): Reader
 /** Counts only the recalls of `member`, unless that is null. Throws {@link Reverted} if it cannot tell. */
 export function isRecalled(reader: Reader, spend: World['spend'], uri: string, member: string | null): boolean {
   let steps = 0;
-  function* concerns(confirmedOnly: { hasSkipped: boolean } | null) {
+  function step(): void {
+    if (++steps > STEPS_MAX) throw new Reverted('TOO_MUCH_HISTORY');
+    spend(STEP_WEIGHT);
+  }
+  const counts = ({ members }: FoundRecall): boolean => members.some(each => member === null || each === member);
+  function* concerns(confirmedOnly: ConfirmedOnly | null): Generator<Concern, void> {
     for (const found of findings(reader, uri, NO_SHORTCUTS, confirmedOnly)) {
-      if (++steps > STEPS_MAX) throw new Reverted('TOO_MUCH_HISTORY');
-      spend(STEP_WEIGHT);
-      if (found?.members.some(each => member === null || each === member)) yield found.concern;
+      step();
+      if (found !== undefined && counts(found)) yield found.concern;
+    }
+  }
+  function isWholeLot(): boolean {
+    if (hadAmounts(reader, uri)) return false;
+    for (const check = isEveryItemRecalled(reader, uri, NO_SHORTCUTS, counts); ; step()) {
+      const { done, value } = check.next();
+      if (done) return value;
     }
   }
   const confirmedOnly = { hasSkipped: false };
@@ -110,6 +129,7 @@ export function isRecalled(reader: Reader, spend: World['spend'], uri: string, m
     if (!UNDECIDED.includes(concern)) return true;
     isUncertain = true;
   }
+  if (isUncertain && isWholeLot()) return true;
   // Any member can flag an event about the goods of another, and a contract could not see the mark.
   if (isUncertain || (confirmedOnly.hasSkipped && !concerns(null).next().done)) throw new Reverted('RECALL_UNCERTAIN');
   return false;

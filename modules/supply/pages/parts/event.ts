@@ -204,7 +204,9 @@ export const withDispositions = (title: Part, { dispositions, ended }: Condition
       [...new Set(dispositions.map(cbvWord))].filter(word => !USUAL_DISPOSITIONS.has(word)),
       dispositionText,
     ),
-    ...firstOf(ended, disposition => `no longer ${cbvText(disposition)}`),
+    ...firstOf(ended, disposition =>
+      cbvWord(disposition) === 'recalled' ? 'no longer recalled by this member' : `no longer ${cbvText(disposition)}`,
+    ),
   ]);
 
 export type Conditions = Pick<EventSummary, 'dispositions' | 'ended'>;

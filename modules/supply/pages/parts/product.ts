@@ -51,5 +51,5 @@ export const productRow = ({ id, state }: ProductThing, names: Names): Row => ({
 /** Asks for the number that tells whether somebody's own goods are affected. */
 export const numberForm = (product: string): Html =>
   html`<form class="filters" action="/search"><input type="hidden" name="of" value="${itemLabelText(product)}">
-<label>Enter the lot or serial number on yours<input name="q" maxlength="20" required></label>
+<label>Enter the lot or serial number on yours<input name="q" maxlength="200" required></label>
 <button>Check</button></form>`;

@@ -61,9 +61,12 @@ const REASONS: Readonly<Record<RecallStep['reason'], string | null>> = {
   perhapsMadeFrom: 'may be made from it',
 };
 
-function markOf(step: RecallStep, isRecalled: boolean): string {
-  if (step.reason === 'bad') return isRecalled ? 'Recalled' : 'Starting point';
-  if (isAffected(step)) return isRecalled ? 'Affected' : 'Would be affected';
+/** What the graph says of the things that it begins with. */
+export type StartMark = 'Recalled' | 'Affected' | 'Starting point';
+
+function markOf(step: RecallStep, start: StartMark): string {
+  if (step.reason === 'bad') return start;
+  if (isAffected(step)) return start !== 'Starting point' ? 'Affected' : 'Would be affected';
   return isToInspect(step) ? 'To be checked' : 'Not affected';
 }
 
@@ -104,8 +107,8 @@ function holdersPart(steps: readonly RecallStep[], names: Names): Part {
   ];
 }
 
-/** `steps` begins with the bad things. `isRecalled`: whether a recall concerns them, or the reader only asks what if. */
-export function recallGraph(steps: readonly RecallStep[], names: Names, isRecalled: boolean): Part {
+/** `steps` begins with the bad things. */
+export function recallGraph(steps: readonly RecallStep[], names: Names, start: StartMark): Part {
   if (steps.length === 0) return null;
   const after = Map.groupBy(steps, step => step.reachedFrom);
   const roots = [...Map.groupBy(after.get(null) ?? [], boxKey).values()].map(group => branchOf(group, after, 1));
@@ -113,7 +116,7 @@ export function recallGraph(steps: readonly RecallStep[], names: Names, isRecall
     const step = steps[0]!;
     const reason = step.void ? 'by an event that was declared an error' : REASONS[step.reason];
     const style = `box${isAffected(step) ? ' affected' : ''}${step.unconfirmed ? ' unconfirmed' : ''}`;
-    return html`<li><div class="${style}"><strong>${markOf(step, isRecalled)}</strong>\
+    return html`<li><div class="${style}"><strong>${markOf(step, start)}</strong>\
 ${thingsPart(steps)}${reason && html`<small>${reason}</small>`}${step.unconfirmed ? html`<small>${BY_UNCONFIRMED}</small>` : null}\
 ${holdersPart(steps, names)}\
 ${isCut ? html`<p>${link(pageUrl('/recall', { id: step.id }), 'What follows from it')}</p>` : null}</div>\

@@ -1,7 +1,7 @@
 /** Shows whether a thing was recalled. */
 
 import type { EndedRecall, Methods, Page, Recall, StockLine } from '../../../../client/api.ts';
-import { warning } from '../../../../explorer/components.ts';
+import { folded, warning } from '../../../../explorer/components.ts';
 import {
   fillPlaceholders,
   type Html,
@@ -29,17 +29,24 @@ import {
 import { itemLink, recallUrl } from './links.ts';
 import { unconfirmedMark } from './unconfirmed.ts';
 
-/** Says whether a thing or items of it are recalled, that no recall is in force, or that this is not known. */
-export function recallWords(status: RecallStatus, thing: string, names: Names): Part {
+/** Recalls that a page begins with. More would push all else off the screen of a phone. */
+const LINES_SHOWN = 3;
+
+/**
+ * Says whether a thing or items of it are recalled, that no recall is in force, or that this is not known. `advice`
+ * follows the recalls.
+ */
+export function recallWords(status: RecallStatus, thing: string, names: Names, advice: Part = null): Part {
   const { recalled, incompleteReason, asOf, items, ended } = status;
   const list = link(pageUrl('/recalls', { id: thing, ended: recalled === false ? 'true' : null }), 'all its recalls');
   const rest = status.hasMore ? html`: see ${list}` : null;
   return [
-    items.map(recall => recallLine(recall, thing, names)),
+    folded(items, some => some.map(recall => recallLine(recall, thing, names)), LINES_SHOWN),
+    advice,
     recalled === false
       ? html`<p class="state"><strong>${clearedText(status)}</strong> as of ${timeElement(asOf!)}.</p>\n`
       : null,
-    ended.map(recall => endedLine(recall, names)),
+    folded(ended, some => some.map(recall => endedLine(recall, names)), LINES_SHOWN),
     incompleteReason === null
       ? null
       : isConclusive(status)

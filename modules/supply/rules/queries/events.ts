@@ -63,7 +63,7 @@ export const hashIn = (name: string): Hash => name.split('/')[1] as Hash;
 /** Finds up to `countMax` events of {@link eventsOf} that follow the one named `cursor`. */
 export function* findMentions(
   reader: Reader,
-  id: Id,
+  id: Pick<Id, 'uri'>,
   cursor: string | null,
   countMax: number,
   containers: boolean,

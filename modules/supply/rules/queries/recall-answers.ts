@@ -3,15 +3,14 @@
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import type { Id } from '../epcis/epc-id.ts';
-import { lots } from '../items/item.ts';
 import { segment } from '../state-keys.ts';
 import { type EventAnswer, eventOf } from './events.ts';
 import { isListed, keysUnder, type Reader } from './reader.ts';
 import { findRecallCandidates, isRuledOut, type RecallCandidates } from './recall-candidates.ts';
 import { type Concern, type FoundRecall, findings, UNDECIDED } from './recall-lookup.ts';
+import { isEveryItemRecalled } from './recalled-lot.ts';
 import { endOf, formerRecallersOf, type RecallEnd } from './recallers.ts';
-import { type Findings, lotEdges, pagedWalk, TRUNCATED, type Walk } from './trace.ts';
-import { stockOf } from './whereabouts.ts';
+import { type Findings, pagedWalk, TRUNCATED, type Walk } from './trace.ts';
 
 interface Found extends FoundRecall {
   /** Whether the recall, or every way from it to the thing, has a flagged event. */
@@ -64,35 +63,9 @@ function* bounded<T>(found: Generator<T | undefined, void>): Findings<T> {
   }
 }
 
-/** Events that made one item. Of an item with more, nothing is concluded about others. */
-const MAKINGS_MAX = 4;
-
-/** Whether a lot consists only of items, and confirmed events lead from a recall to each of them. */
-function* isEveryItemRecalled(reader: Reader, lot: string, candidates: RecallCandidates): Coroutine<boolean> {
-  // Only its maker knows all items of a lot.
-  if (lots.get(reader, lot)?.origin !== 'commissioned' || !isListed(reader, 'lot', lot)) return false;
-  if (stockOf(reader, lot).stock.length > 0) return false;
-  // Items that the same events have made share their ingredients.
-  const badMakings = new Set<string>();
-  function* isRecalled(id: string): Coroutine<boolean> {
-    const makings = [...keysUnder(reader, `supply/making/${segment(id)}/`).take(MAKINGS_MAX)];
-    if (badMakings.has(makings.join())) return true;
-    for (const found of findings(reader, id, candidates, { hasSkipped: false })) {
-      yield;
-      if (found === undefined || UNDECIDED.includes(found.concern)) continue;
-      if (found.concern === 'madeFrom' && makings.length > 0 && makings.length < MAKINGS_MAX)
-        badMakings.add(makings.join());
-      return true;
-    }
-    return false;
-  }
-  for (const trust of ['verified', 'unverified'] as const)
-    for (const edge of lotEdges(reader, lot, 'downstream', trust)) {
-      if (edge === undefined) continue;
-      yield;
-      if (!edge.unconfirmed && !(yield* isRecalled(edge.id))) return false;
-    }
-  return true;
+function* isWholeLotRecalled(reader: Reader, lot: string, candidates: RecallCandidates): Coroutine<boolean> {
+  const hasAmounts = ['balance', 'moved'].some(family => isListed(reader, family, lot));
+  return !hasAmounts && (yield* isEveryItemRecalled(reader, lot, candidates));
 }
 
 /** Runs a check for up to `stepsMax` steps. It counts as false if it needs more. */
@@ -135,7 +108,7 @@ export function* nearestRecalls(reader: Reader, uris: readonly string[]): Corout
   // The first things were checked before it was known what recalls lead to, and how little the others would need.
   yield* check(open.filter(uri => concerns.get(uri) === 'unknown'));
   for (const lot of open.filter(uri => concerns.get(uri) === 'itemsOfIt')) {
-    const [isWhole, steps] = yield* within(isEveryItemRecalled(reader, lot, candidates), remaining);
+    const [isWhole, steps] = yield* within(isWholeLotRecalled(reader, lot, candidates), remaining);
     remaining -= steps;
     if (isWhole) concerns.set(lot, 'allItems');
   }
@@ -159,7 +132,7 @@ export function recallsOf(
         yield found;
         continue;
       }
-      isWhole ??= (yield* within(isEveryItemRecalled(reader, uri, candidates), ENTRIES_MAX))[0];
+      isWhole ??= (yield* within(isWholeLotRecalled(reader, uri, candidates), ENTRIES_MAX))[0];
       yield isWhole ? { ...found, concern: 'allItems' } : found;
     }
   }

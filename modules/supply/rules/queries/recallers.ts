@@ -1,6 +1,8 @@
 /** Who states that a thing is recalled, and who has taken that back. */
+
 import type { Hash, MemberId, Millis, TransactionId } from '../../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
+import { recalls } from '../custody/recalls.ts';
 import { isVoidedByRecorder } from '../error-declarations.ts';
 import { declarationRecords, eventRecords } from '../record.ts';
 import { segment } from '../state-keys.ts';
@@ -66,6 +68,27 @@ export function* endOf(reader: Reader, id: string, event: Hash): Coroutine<Recal
   if (end === null) return null;
   const { eventTime: time, transaction } = eventRecords.get(reader, end)!;
   return { how: 'ended', member, time, transaction };
+}
+
+export interface RecallCount {
+  readonly inForce: number;
+  readonly ended: number;
+  /** The time of the last end; null if there is none. */
+  readonly endedAt: Millis | null;
+}
+
+/** For how many of these things the recall in an event stands. Null if it has recalled none of them. */
+export function* countRecalled(reader: Reader, event: Hash, things: readonly string[]): Coroutine<RecallCount | null> {
+  const { eventTime } = eventRecords.get(reader, event)!;
+  let [inForce, ended] = [0, 0];
+  let endedAt: Millis | null = null;
+  for (const id of new Set(things)) {
+    if (recalls.get(reader, id, eventTime, event) === null) continue;
+    const end = (yield* recallersOf(reader, id, event)).length > 0 ? null : yield* endOf(reader, id, event);
+    if (end === null) inForce += 1;
+    else [ended, endedAt] = [ended + 1, Math.max(endedAt ?? end.time, end.time)];
+  }
+  return inForce + ended === 0 ? null : { inForce, ended, endedAt };
 }
 
 /** The things that an event has recalled, and that it still recalls. The state lists recalls only by thing. */

@@ -12,10 +12,11 @@ import { INDEXED_KEYS_MAX, indexSupply } from '../../../../modules/evm/rules/ind
 import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
 import { capture, captureOrFlag } from '../../../../modules/supply/rules/capture.ts';
 import { readId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { LISTED_PREFIXES } from '../../../../modules/supply/rules/key-lists.ts';
+import { hadAmounts, LISTED_PREFIXES } from '../../../../modules/supply/rules/key-lists.ts';
 import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
 import { type RecallAnswer, recallsOf } from '../../../../modules/supply/rules/queries/recall-answers.ts';
 import { listedKeys } from '../../../../modules/supply/rules/queries/uncounted.ts';
+import { segment } from '../../../../modules/supply/rules/state-keys.ts';
 import { sized } from '../../../support/long.ts';
 import { alice, bob, CHAIN_ID, clerk, op, type TestAccount } from '../../../unit/ledger/fixtures.ts';
 import { attach, commission, declared, inspect, pack, transform, unpack } from '../../supply/rules/event-builders.ts';
@@ -141,6 +142,19 @@ describe('cheese of recalled milk', () => {
   });
 });
 
+it.each([6, 7])('takes a lot for recalled once all its items are, unless it has amounts, after version %i', first => {
+  const { record, ask, upgrade, index } = start(first);
+  const bottle = (serial: number) => `urn:epc:id:sgtin:4012345.022222.${serial}`;
+  record(alice, commission(1, [1, 2].map(bottle), { ilmd: { 'cbvmda:lotNumber': 'A' } }));
+  record(alice, commission(1, [bottle(3)], { ilmd: { 'cbvmda:lotNumber': 'B' }, quantityList: lots(LOT('B')) }));
+  upgrade(7);
+  index();
+  record(alice, inspect(2, [1, 3].map(bottle), RECALLED));
+  expect(ask(LOT('A'))).toBe('RECALL_UNCERTAIN');
+  record(bob, inspect(3, [bottle(2)], RECALLED));
+  expect([ask(LOT('A')), ask(LOT('A'), 'org0'), ask(LOT('B'))]).toEqual([true, 'RECALL_UNCERTAIN', 'RECALL_UNCERTAIN']);
+});
+
 it('follows lists of several pages, and reverts for one that is too long', () => {
   const { ledger, record, ask } = start(7);
   const items = Array.from({ length: 900 }, (_, serial) => SERIAL(serial));
@@ -220,14 +234,25 @@ describe('on random histories', () => {
   );
 
   const isCertain = ({ concern, unconfirmed }: RecallAnswer): boolean =>
-    !unconfirmed && !['perhaps', 'itemsOfIt', 'allItems'].includes(concern);
+    !unconfirmed && concern !== 'perhaps' && concern !== 'itemsOfIt';
+
+  const keyOf = (id: string): string => segment(readId(id, 'id').uri);
+  const isOfLot = (index: Reader, item: string, lot: string): boolean =>
+    index.list(`supply/lot/${keyOf(lot)}/${keyOf(item)}`, null, 1).length > 0;
 
   /** null if `supply item` leaves it open, or marks it as unconfirmed. */
   function expectedOf(index: Reader, id: string, member?: string): boolean | null {
     const { items, next } = runToCompletion(recallsOf(index, readId(id, 'id')).page(null, 100))!;
     expect(next).toBeNull();
     const found = items.filter(({ members }) => member === undefined || members.some(each => each === member));
-    return found.length > 0 && (found.some(isCertain) || null);
+    const certain = found.filter(isCertain);
+    if (certain.length === 0) return found.length > 0 && null;
+    if (certain.some(({ concern }) => concern !== 'allItems')) return true;
+    // A contract also counts amounts that were declared an error.
+    if (hadAmounts(index, readId(id, 'id').uri)) return null;
+    // The query does not say whether one member alone has recalled all items of a lot.
+    if (member === undefined) return true;
+    return BOTTLES.filter(item => isOfLot(index, item, id)).every(item => expectedOf(index, item, member)) || null;
   }
 
   it.each([5, 6, 7])('contracts agree with the query on a ledger that began with version %i', first => {
@@ -255,7 +280,7 @@ describe('on random histories', () => {
           const expected = expectedOf(reader, id, member);
           const answer = ask(id, member);
           seen.add(answer);
-          // It cannot list the lots of a product, nor the amounts of a lot.
+          // It cannot list the lots of a product.
           if (expected === false && id === PRODUCT) expect(answer).toBe('RECALL_UNCERTAIN');
           else if (expected === false && hasDoubt) expect([false, 'RECALL_UNCERTAIN'], id).toContain(answer);
           else expect(answer, id).toBe(expected ?? 'RECALL_UNCERTAIN');

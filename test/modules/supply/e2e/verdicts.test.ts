@@ -209,8 +209,7 @@ describe('on random histories', () => {
           shown.push(['product', verdictIn(inProduct), holdersIn(inProduct)], ['search', verdictIn(inSearch), holders]);
         }
         expect(shown, id).toEqual(shown.map(([where]) => [where, verdict, holders]));
-        // A contract cannot see whether a lot has amounts besides its items.
-        const certain = isWholeLot ? undefined : { recalled: true, none: false }[verdict];
+        const certain = { recalled: true, none: false }[verdict];
         expect(await ledger('isRecalled', id), id).toBe(certain ?? 'RECALL_UNCERTAIN');
         if (state.type === 'item' && state.where.status === 'held')
           expect(await ledger('holderOf', id), id).toBe(state.where.member);
@@ -253,7 +252,10 @@ describe('a recall of thirty lots in one event', () => {
       false,
     );
     const file = join(network.scratch, 'names.csv');
-    writeFileSync(file, `id,name\n${pallet},Pallet 10\n${DOCK},North dock\n${productOf(lots[0]!)},Milk\n`);
+    writeFileSync(
+      file,
+      `id,name\n${pallet},Pallet 10\n${DOCK},North dock\n${MAKER},Maker\n${productOf(lots[0]!)},Milk\n`,
+    );
     expect((await as('supply', 'describe', file)).code).toBe(0);
   });
 
@@ -271,11 +273,11 @@ describe('a recall of thirty lots in one event', () => {
 
   it('is whole on the page of the product, or behind its link, and in the spreadsheet of events', async () => {
     expect(await textOf('/search', { q: 'milk' })).toMatch(
-      /Some of its lots or items.*see all its recalls.*Enter the lot or serial/,
+      /Some of its lots or items.*and 27 more.*Enter the lot or serial/,
     );
     expect((await textOf('/recalls', { id: productOf(lots[0]!) })).match(/Lot M-1\d\d/g)).toHaveLength(30);
     expect((await ask('supply', 'item', productOf(lots[0]!), '--json')).json().recalls.items).toHaveLength(30);
-    const rows = await sheetOf('/events/sheet', { disposition: 'recalled', epc: 'milk' });
+    const rows = (await sheetOf('/events/sheet', { disposition: 'recalled', epc: 'milk' })).slice(0, -1);
     expect(rows.map(row => `${row.Lot} ${row.Disposition}`)).toEqual(lots.map((_, i) => `M-${i + 101} recalled`));
     expect((await ask('supply', 'events', '--of', lots[0]!)).stdout).toContain('inspecting, recalled');
   });
@@ -318,8 +320,38 @@ describe('a recall of thirty lots in one event', () => {
     expect(await htmlOf('/events', { epc: q })).toContain(`/events/sheet?epc=${encodeURIComponent(id)}"`);
   });
 
+  it('is not hidden by the label of an unknown item, a filter, or a lot that is spelt otherwise', async () => {
+    expect(await textOf('/search', { q: '(01)04012345000771(10)M-101(21)77' })).toMatch(
+      /No event names it.*The lot on its label.*Recalled/,
+    );
+    expect(await textOf('/events', { epc: '3104', disposition: 'recalled' })).toContain('Made from what was recalled');
+    expect(JSON.stringify(await sheetOf('/events/sheet', { epc: '3104', disposition: 'recalled' }))).toContain(
+      'Made from what',
+    );
+    expect(await record(0, commission(1, [], { quantityList: [amount(lotOf(79, 'M102'), 1)] }))).toBe(true);
+    expect(await textOf('/search', { q: 'M102' })).toMatch(/Lot M-102 .*Recalled.*Lot M102 /);
+    for (const q of ['(10)M-101', 'm 101'])
+      expect(await textOf('/search', { of: 'GTIN 04012345000771', q })).toMatch(/Lot M-101 .*Recalled by/);
+    expect(await textOf('/trace', { id: '3104', direction: 'upstream' })).toContain('went into');
+  });
+
+  it('makes a lot of affected items real, with their events', async () => {
+    const [jar, jars] = [itemOf(80, 'j1'), lotOf(80, 'JARS')];
+    const filling = transform(2, [], [jar], {
+      inputQuantityList: [amount(lotOf(81, 'BAD'), 1)],
+      ilmd: { 'cbvmda:lotNumber': 'JARS' },
+    });
+    const harvest = commission(1, [], { quantityList: [amount(lotOf(81, 'BAD'), 1)] });
+    expect(await record(0, harvest, filling, sell(3, [jar]), stating(4, [lotOf(81, 'BAD')], RECALLED))).toBe(true);
+    expect((await sheetOf('/recall/sheet', { id: jars })).map(row => row.Affected)).toEqual(['yes', 'yes']);
+    expect((await sheetOf('/events/sheet', { lot: 'jars' }))[0]).toMatchObject({
+      Event: 'Retail selling',
+      Lot: 'JARS',
+    });
+  });
+
   it('began at a place that is found by its name, and by its company', async () => {
-    for (const place of ['north dock', MAKER])
+    for (const place of ['north dock', MAKER, MAKER.slice(-13)])
       expect(await textOf('/events', { place, lot: 'good' })).toContain('Commissioning of');
     expect(await textOf('/events', { place: SHOP, epc: '3104' })).toMatch(/Shipping of Pallet 10/);
   });
@@ -351,6 +383,8 @@ describe('a recall of thirty lots in one event', () => {
         /^No recall is in force.*M-130 by org0 ended: 2026-01-01T12/s,
       );
     }
-    expect((await get('/recall', { event: hashOf(recall) })).status).toBe(404);
+    const listed = await textOf('/events', { disposition: 'recalled', epc: 'milk' });
+    expect(listed).toContain('the recall has ended: 2026-01-01 12:00 UTC');
+    expect(listed).not.toContain('affected goods');
   });
 });

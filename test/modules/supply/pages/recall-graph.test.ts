@@ -17,7 +17,7 @@ const step = (id: string, reachedFrom: string | null, member: string | null = nu
   where: member === null ? null : { status: 'held', member, to: null, container: null },
 });
 const boxesOf = (steps: readonly RecallStep[]) =>
-  textOf(html`${recallGraph(steps, names, true)}`).split(/(?=Affected)/);
+  textOf(html`${recallGraph(steps, names, 'Recalled')}`).split(/(?=Affected)/);
 const serial = (i: number) => `https://id.gs1.org/01/04012345111118/21/${i}`;
 
 test('items of one product share a box if they have the same holder, and only then', () => {

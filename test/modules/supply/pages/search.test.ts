@@ -65,7 +65,8 @@ test.each([
       hint: expect.stringContaining('scan the barcode'),
     },
   });
-  expect(pages).toBe(5);
+  // A product's lots and serials are looked up in two spellings.
+  expect(pages).toBe(things === 'products' ? 10 : 5);
 });
 
 test('finds a thing by its id, even if an order has the same name', async () => {
