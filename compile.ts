@@ -7,7 +7,6 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bundle, replaceDirectory } from './bundle.ts';
 import { billOfMaterials, librariesIn, licensesOf } from './notices.ts';
-import { writeReleasedPaths } from './released/paths.ts';
 
 const ROOT = import.meta.dirname;
 const TSC = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
@@ -32,7 +31,6 @@ function compileLibrary(target: string): void {
     // client/testing.ts starts the launcher by its relative path.
     mkdirSync(join(draft, 'cli'));
     writeFileSync(join(draft, 'cli', 'quorate.js'), "import '../../cli/quorate.js';\n");
-    writeReleasedPaths(join(draft, 'released', 'paths'), draft, ['.js', '.d.ts']);
     replaceDirectory(target, draft);
   } finally {
     rmSync(draft, { recursive: true, force: true });

@@ -35,7 +35,7 @@ const imports = new Map(product.map(path => [path, readImports(path)]));
 const importsOf = (path: string) => imports.get(path) ?? [];
 
 const isOwn = (specifier: string) =>
-  /^(consensus|ledger|modules|gateways|node|client|cli|test|explorer|released)\//.test(specifier);
+  /^(consensus|ledger|modules|gateways|node|client|cli|test|explorer)\//.test(specifier);
 const isBuiltin = (specifier: string) => specifier.startsWith('node:') || builtinModules.includes(specifier);
 
 /** The pure rules, and the parts of the library that applications import. */

@@ -16,7 +16,7 @@ export type VerifiedTransaction = VerifiedProof & { readonly claim: { readonly t
  *
  * Returns a fault for anything else: the code of the proof error if the proof is invalid, PROOF_OF_OTHER if it is about
  * something else, and TRANSACTION_REFUSED if the transaction is final but had no effect. For proofs of refused
- * transactions, use `verifyProof` of `quorate/ledger/proof`.
+ * transactions, use `verifyProof`.
  */
 export function verifyTransactionProof(
   bundle: string,

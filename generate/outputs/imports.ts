@@ -15,7 +15,6 @@ export async function files(): Promise<GeneratedFiles> {
     'docs/reference/imports.md': page('Imports', 'the `exports` of package.json', [
       'The entries of the client library, and the values that each exports. Their type declarations describe them.',
       table(['entry', 'exports'], await Promise.all(rows)),
-      'The deep paths of release 0.1.0, below `quorate/client/` and `quorate/ledger/`, keep working. None is added.',
     ]),
   };
 }

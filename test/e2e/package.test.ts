@@ -219,10 +219,8 @@ describe('the command line', () => {
 
 describe('the client library', () => {
   const derive = `
-    const { walletFromMnemonic } = await import('quorate/client/wallet/wallet');
-    const { rpcClient, submitUntilFinal } = await import('quorate');
-    const { verifyProof } = await import('quorate/ledger/proof');
-    const { transfer } = await import('quorate/ledger/modules/tokens/transfer');
+    const { rpcClient, submitUntilFinal, verifyProof, walletFromMnemonic } = await import('quorate');
+    const { transfer } = await import('quorate/tokens');
     const wallet = await walletFromMnemonic(${JSON.stringify(WORDS)});
     process.stdout.write(JSON.stringify({
       address: wallet.value.address,
@@ -251,7 +249,7 @@ describe('the client library', () => {
 
   it('has types that TypeScript checks', () => {
     const code = `import { rpcClient } from 'quorate';
-      import { transfer } from 'quorate/ledger/modules/tokens/transfer';
+      import { transfer } from 'quorate/tokens';
       export const kind: string = transfer.kind;
       // @ts-expect-error: there is no such method
       await rpcClient({ urls: [] }).call('nothing', {});`;
@@ -265,16 +263,14 @@ describe('the client library', () => {
   });
 
   it('starts a network for the tests of an application', () => {
-    const code = `import { startTestNetwork } from 'quorate/client/testing';
+    const code = `import { startTestNetwork } from 'quorate/testing';
       const network = await startTestNetwork();
       process.stdout.write((await network.createAccount(1n)).address);
       await network.stopNodes();`;
     expect(run(code)).toMatch(/^qr1/);
   });
 
-  it('exports no file but the documented entries and the released paths', () => {
+  it('exports no file but the documented entries', () => {
     expect(() => run(`await import('quorate/node/node')`)).toThrow(/ERR_PACKAGE_PATH_NOT_EXPORTED/);
-    expect(existsSync(join(installed, 'lib/ledger/crypto/sodium.js'))).toBe(true);
-    expect(() => run(`await import('quorate/ledger/crypto/sodium')`)).toThrow(/ERR_MODULE_NOT_FOUND/);
   });
 });
