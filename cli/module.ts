@@ -7,7 +7,7 @@ import type { Command, Option, OptionValues } from 'commander';
 import type { ReceiptEvent } from '../client/api.ts';
 import type { Rpc } from '../client/rpc/rpc.ts';
 import { moduleNameOf } from '../client/text/meanings.ts';
-import type { Entry } from '../ledger/modules/entry.ts';
+import type { Entry } from '../ledger/module/entry.ts';
 import type { VerifiedProof } from '../ledger/proof/verdict.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Millis, TransactionId } from '../ledger/types/ids.ts';

@@ -3,8 +3,8 @@
 import type { MemberState, Methods } from '../client/api.ts';
 import { decodeEntry } from '../client/reading/state-reader.ts';
 import { parsePublicKey, publicKeyText } from '../ledger/crypto/keys.ts';
-import { hasLeft } from '../ledger/modules/members/member.ts';
-import { stakingParams } from '../ledger/modules/staking/params.ts';
+import { hasLeft } from '../ledger/system/members/member.ts';
+import { stakingParams } from '../ledger/system/staking/params.ts';
 import { isPublicKey } from '../ledger/types/ids.ts';
 import { itemsOf, type RpcCall, valuesOf } from './page-handler.ts';
 import { fetchWholeList } from './whole-list.ts';

@@ -2,7 +2,7 @@
 import type { AccountHistory, HistoryItem } from '../client/api.ts';
 import { balanceDirection } from '../client/reading/balance-change.ts';
 import { decodeEntry } from '../client/reading/state-reader.ts';
-import { holdings } from '../ledger/modules/tokens/token.ts';
+import { holdings } from '../ledger/system/tokens/token.ts';
 import type { Address } from '../ledger/types/address.ts';
 import type { RpcCall } from './page-handler.ts';
 

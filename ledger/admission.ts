@@ -6,11 +6,11 @@
 
 import type { BlockState } from './block-state.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
-import { hasThresholdKeys } from './modules/members/account.ts';
-import type { Envelope, Limits, OperationDefinition, Sender } from './modules/operation.ts';
+import type { Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
 import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
 import { cachedSenderState, type SenderCache, type SenderState } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
+import { hasThresholdKeys } from './system/members/account.ts';
 import { decodeInPlace } from './types/codec.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { ChainId, Millis, TransactionId } from './types/ids.ts';

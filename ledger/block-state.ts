@@ -1,10 +1,10 @@
 import { historyLeaf } from './crypto/ids.ts';
 import { appendLeaf, type Frontier } from './crypto/merkle.ts';
 import type { DedupWindow } from './dedup-window.ts';
-import { activeSet, toValidatorSet } from './modules/validators/active-set.ts';
 import type { SenderCache } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
 import type { Tree } from './state/tree.ts';
+import { activeSet, toValidatorSet } from './system/validators/active-set.ts';
 import type { IdentifiedHeader } from './types/header.ts';
 import type { BlockId } from './types/ids.ts';
 import type { ValidatorSet } from './types/validator.ts';

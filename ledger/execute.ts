@@ -16,12 +16,12 @@ import {
 import type { BlockState } from './block-state.ts';
 import { extendDedupWindow } from './dedup-window.ts';
 import { clipConcerns, createEventCollector } from './event-collector.ts';
-import { type Context, type Outcome, refuse, type Sender, TRANSACTION_WEIGHT_LIMITED } from './modules/operation.ts';
-import { checkRulesKnown } from './modules/validators/rules.ts';
+import { type Context, type Outcome, refuse, type Sender, TRANSACTION_WEIGHT_LIMITED } from './module/operation.ts';
 import { storeOfflineId } from './offline-transactions.ts';
 import { changesSenderRecord, senderCacheAfter } from './sender-cache.ts';
 import { AccessLimitError, type Meter, type Work } from './state/meter.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
+import { checkRulesKnown } from './system/validators/rules.ts';
 import type { Address } from './types/address.ts';
 import { assert } from './types/assert.ts';
 import type { Bytes } from './types/bytes.ts';

@@ -4,8 +4,8 @@
  * only once. The number for each account is bounded.
  */
 
-import { entry } from './modules/entry.ts';
-import type { ModuleState } from './modules/operation.ts';
+import { entry } from './module/entry.ts';
+import type { ModuleState } from './module/operation.ts';
 import type { StateReader } from './state/overlay.ts';
 import type { Address } from './types/address.ts';
 import { assert } from './types/assert.ts';

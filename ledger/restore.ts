@@ -3,9 +3,9 @@ import { appendHistory, type BlockState, validatorsOf } from './block-state.ts';
 import { blockId, validatorSetHash } from './crypto/ids.ts';
 import { type Frontier, frontierRoot } from './crypto/merkle.ts';
 import type { DedupWindow } from './dedup-window.ts';
-import { checkRulesKnown, rulesVersionOf } from './modules/validators/rules.ts';
 import { createSenderCache } from './sender-cache.ts';
 import { type Tree, treeRoot } from './state/tree.ts';
+import { checkRulesKnown, rulesVersionOf } from './system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from './types/errors.ts';
 import type { Header } from './types/header.ts';
 

@@ -3,12 +3,13 @@
  * records rarely change. The cache is passed on from block to block, on all branches, until a block changes a member or
  * a node. Accounts that a block has changed are left out of it.
  */
-import { ACCOUNT_PREFIX, type Account, accounts, senderOf } from './modules/members/account.ts';
-import { MEMBER_PREFIX } from './modules/members/member.ts';
-import { NODE_PREFIX, nodes } from './modules/members/network-node.ts';
-import type { Sender } from './modules/operation.ts';
+
+import type { Sender } from './module/operation.ts';
 import { hasOfflineList, senderOfOfflineList } from './offline-transactions.ts';
 import type { StateReader } from './state/overlay.ts';
+import { ACCOUNT_PREFIX, type Account, accounts, senderOf } from './system/members/account.ts';
+import { MEMBER_PREFIX } from './system/members/member.ts';
+import { NODE_PREFIX, nodes } from './system/members/network-node.ts';
 import type { Address } from './types/address.ts';
 import type { MemberId, PublicKey } from './types/ids.ts';
 import { BoundedMap } from './types/support/bounded-map.ts';

@@ -1,16 +1,16 @@
 /** The list of the modules' rules, and look-ups in what they declare. */
 
-import { members } from '../ledger/modules/members/module.ts';
 import {
   COMMON_REFUSALS,
   type LedgerModule,
   operationsByKind,
   type RefusalDefinition,
-} from '../ledger/modules/module.ts';
-import type { OperationDefinition } from '../ledger/modules/operation.ts';
-import { staking } from '../ledger/modules/staking/module.ts';
-import { tokens } from '../ledger/modules/tokens/module.ts';
-import { validators } from '../ledger/modules/validators/module.ts';
+} from '../ledger/module/module.ts';
+import type { OperationDefinition } from '../ledger/module/operation.ts';
+import { members } from '../ledger/system/members/module.ts';
+import { staking } from '../ledger/system/staking/module.ts';
+import { tokens } from '../ledger/system/tokens/module.ts';
+import { validators } from '../ledger/system/validators/module.ts';
 import { collections } from './collections/rules/module.ts';
 import { commit } from './commit/rules/module.ts';
 import { coordination } from './coordination/rules/module.ts';

@@ -4,7 +4,7 @@ import { randomBytes } from '../../client/wallet/entropy.ts';
 import { generateMnemonic } from '../../client/wallet/mnemonic.ts';
 import { type Wallet, walletFromMnemonic } from '../../client/wallet/wallet.ts';
 import { ENGINE_PARAMS_DEFAULT, type Genesis, LIMITS_DEFAULT } from '../../ledger/genesis/genesis.ts';
-import { ROLES } from '../../ledger/modules/operation.ts';
+import { ROLES } from '../../ledger/module/operation.ts';
 import { toHex } from '../../ledger/types/bytes.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { ENGINE_NAMES, ownParamsOf } from '../../node/engines.ts';

@@ -3,7 +3,7 @@
  * tokens.
  */
 import type { Wallet } from '../../client/wallet/wallet.ts';
-import { ROLES } from '../../ledger/modules/operation.ts';
+import { ROLES } from '../../ledger/module/operation.ts';
 import { type MemberPlan, type NetworkPlan, withToken } from '../network/plan.ts';
 
 /** The first four run node0 … node3; the carrier uses the node of the first. */

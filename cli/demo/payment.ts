@@ -5,7 +5,7 @@ import { formatAmount } from '../../client/text/amount.ts';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../client/transactions/transaction-file.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { BlockId, TransactionId } from '../../ledger/types/ids.ts';
 import { readGenesis } from '../ledger/chain-info.ts';

@@ -2,12 +2,12 @@
 import { InvalidArgumentError } from 'commander';
 import { toTimestamp } from '../../client/text/timestamp.ts';
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';
-import { isPrefix } from '../../ledger/modules/members/prefixes.ts';
-import { isName, NAME_BYTES_MAX } from '../../ledger/modules/names.ts';
-import { ROLES } from '../../ledger/modules/operation.ts';
-import type { RoleSet } from '../../ledger/modules/roles.ts';
-import { REASON_BYTES_MAX } from '../../ledger/modules/tokens/force-transfer.ts';
-import { isTokenId } from '../../ledger/modules/tokens/token.ts';
+import { ROLES } from '../../ledger/module/operation.ts';
+import { isPrefix } from '../../ledger/system/members/prefixes.ts';
+import { isName, NAME_BYTES_MAX } from '../../ledger/system/names.ts';
+import type { RoleSet } from '../../ledger/system/roles.ts';
+import { REASON_BYTES_MAX } from '../../ledger/system/tokens/force-transfer.ts';
+import { isTokenId } from '../../ledger/system/tokens/token.ts';
 import { type Address, isAddress } from '../../ledger/types/address.ts';
 import { compareText, utf8 } from '../../ledger/types/bytes.ts';
 import {

@@ -8,7 +8,7 @@ import { parseAmount } from '../../client/text/amount.ts';
 import { validUntilOf } from '../../client/transactions/transaction.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
 import { addressOf, type Genesis } from '../../ledger/genesis/genesis.ts';
-import type { Limits } from '../../ledger/modules/operation.ts';
+import type { Limits } from '../../ledger/module/operation.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { ChainId, MemberId, Millis } from '../../ledger/types/ids.ts';

@@ -12,7 +12,7 @@ import {
   LIMITS_DEFAULT,
   type OwnParams,
 } from '../../ledger/genesis/genesis.ts';
-import type { Limits, Role } from '../../ledger/modules/operation.ts';
+import type { Limits, Role } from '../../ledger/module/operation.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';

@@ -3,7 +3,7 @@
 import { fetchEntry } from '../../client/reading/state-reader.ts';
 import { type Rpc, readingLocally } from '../../client/rpc/rpc.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
-import { stakingParams } from '../../ledger/modules/staking/params.ts';
+import { stakingParams } from '../../ledger/system/staking/params.ts';
 
 /** The unit in which amounts of a token are shown. */
 export interface Unit {

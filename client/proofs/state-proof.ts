@@ -1,10 +1,10 @@
 /** Verifies proofs of the present state, such as of what an address holds. */
 
-import { type Holding, holdingOf, holdings } from '../../ledger/modules/tokens/token.ts';
 import type { ProofOptions } from '../../ledger/proof/proof.ts';
 import type { TrustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
+import { type Holding, holdingOf, holdings } from '../../ledger/system/tokens/token.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { ageFault, verifyBundle } from './proof.ts';

@@ -1,6 +1,6 @@
 /** Reads entries of the ledger's state from a node. */
 
-import type { Entry } from '../../ledger/modules/entry.ts';
+import type { Entry } from '../../ledger/module/entry.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { unwrap } from '../../ledger/types/errors.ts';

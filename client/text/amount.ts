@@ -2,7 +2,7 @@
  * Converts between amounts as people write them (`12.50`) and base units, in which the ledger counts. The arithmetic is
  * exact: no floating point.
  */
-import { AMOUNT_MAX } from '../../ledger/modules/tokens/token.ts';
+import { AMOUNT_MAX } from '../../ledger/system/tokens/token.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 
 const AMOUNT = /^(0|[1-9]\d{0,38})(?:\.(\d{1,18}))?$/;

@@ -2,7 +2,7 @@
  * Tells which fields are times or amounts, from what the modules declare. It goes by the name of a field within its
  * module, because what a node returns need not have the shape of any codec.
  */
-import type { LedgerModule } from '../../ledger/modules/module.ts';
+import type { LedgerModule } from '../../ledger/module/module.ts';
 import { type Meaning, type Shape, shapeOf } from '../../ledger/types/shape.ts';
 import { MODULE_CLIENTS } from '../../modules/client.ts';
 import { MODULES } from '../../modules/rules.ts';

@@ -2,7 +2,7 @@
 import { publicKeyOf, sign } from '#crypto';
 import { identify, transactionId, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import type { OperationDefinition } from '../../ledger/modules/operation.ts';
+import type { OperationDefinition } from '../../ledger/module/operation.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { InvariantError } from '../../ledger/types/assert.ts';
 import { compareText } from '../../ledger/types/bytes.ts';

@@ -1,7 +1,7 @@
 /** Consents to move an account to another member, as base64 text that people can pass on. */
 import { publicKeyOf, sign } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import { type Consent, consent, consentPayload, type Move } from '../../ledger/modules/members/consent.ts';
+import { type Consent, consent, consentPayload, type Move } from '../../ledger/system/members/consent.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import { fromBase64, toBase64 } from '../transactions/transaction-file.ts';

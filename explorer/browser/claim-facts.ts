@@ -1,7 +1,7 @@
 /** Shows the content of a proof. All of it is read from the proof, and none is asked of a node. */
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
-import { type Token, tokens } from '../../ledger/modules/tokens/token.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
+import { type Token, tokens } from '../../ledger/system/tokens/token.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Codec, decode } from '../../ledger/types/codec.ts';
 import { shapeOf } from '../../ledger/types/shape.ts';

@@ -1,6 +1,6 @@
 /** The reference of each module, and the sentences for refusals that the client library carries. */
-import { COMMON_REFUSALS, type LedgerModule } from '../../ledger/modules/module.ts';
-import type { OperationDefinition } from '../../ledger/modules/operation.ts';
+import { COMMON_REFUSALS, type LedgerModule } from '../../ledger/module/module.ts';
+import type { OperationDefinition } from '../../ledger/module/operation.ts';
 import { type Meaning, type Shape, shapeOf } from '../../ledger/types/shape.ts';
 import { MODULES } from '../../modules/rules.ts';
 import type { GeneratedFiles } from '../main.ts';

@@ -1,7 +1,7 @@
-import { hasAdministratorRoles, hasVoterRoles } from '../modules/roles.ts';
-import { AMOUNT_MAX } from '../modules/tokens/token.ts';
-import { checkRulesKnown } from '../modules/validators/rules.ts';
 import { RULES_VERSION_MAX } from '../rules-version.ts';
+import { hasAdministratorRoles, hasVoterRoles } from '../system/roles.ts';
+import { AMOUNT_MAX } from '../system/tokens/token.ts';
+import { checkRulesKnown } from '../system/validators/rules.ts';
 import type { Address } from '../types/address.ts';
 import { compareText } from '../types/bytes.ts';
 import { quorumForEngine } from '../types/certificate.ts';

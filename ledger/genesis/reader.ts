@@ -3,9 +3,9 @@
  * write instead. Functions throw a {@link FaultError}, which `parseGenesis` catches.
  */
 import { parsePublicKey, publicKeyText } from '../crypto/keys.ts';
-import { isName, NAME_BYTES_MAX } from '../modules/names.ts';
-import { ROLES } from '../modules/operation.ts';
-import type { RoleSet } from '../modules/roles.ts';
+import { ROLES } from '../module/operation.ts';
+import { isName, NAME_BYTES_MAX } from '../system/names.ts';
+import type { RoleSet } from '../system/roles.ts';
 import { type Address, isAddress } from '../types/address.ts';
 import { compareText, utf8 } from '../types/bytes.ts';
 import { FaultError } from '../types/errors.ts';

@@ -1,5 +1,5 @@
 import { publicKeyText } from '../crypto/keys.ts';
-import { BONDS_MAX } from '../modules/staking/stake.ts';
+import { BONDS_MAX } from '../system/staking/stake.ts';
 import type { PublicKey } from '../types/ids.ts';
 import type { Genesis, GenesisStaking } from './genesis.ts';
 import { fault } from './reader.ts';

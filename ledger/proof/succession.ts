@@ -6,7 +6,7 @@ import { verifyEach } from '#crypto';
 import type { Crypto } from '../crypto/port.ts';
 import { hasValidSignatures } from '../crypto/signatures.ts';
 import type { ExecutionResult } from '../execute.ts';
-import { succeed } from '../modules/validators/succeed.ts';
+import { succeed } from '../system/validators/succeed.ts';
 import { identifyBlock } from '../transactions-root.ts';
 import { block, type IdentifiedBlock } from '../types/block.ts';
 import { type Certificate, type CertificateRule, isUnsigned } from '../types/certificate.ts';

@@ -1,6 +1,6 @@
 import { genesisBlock } from '../genesis/block.ts';
 import { type Genesis, genesisId } from '../genesis/genesis.ts';
-import { toValidatorSet } from '../modules/validators/active-set.ts';
+import { toValidatorSet } from '../system/validators/active-set.ts';
 import type { Header } from '../types/header.ts';
 import type { ChainId, Hash } from '../types/ids.ts';
 import type { SuccessionSummary } from '../types/succession.ts';

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
-import { MEMBER_PREFIX, members } from '../../ledger/modules/members/member.ts';
-import { NODE_ROLES, nodes } from '../../ledger/modules/members/network-node.ts';
+import { MEMBER_PREFIX, members } from '../../ledger/system/members/member.ts';
+import { NODE_ROLES, nodes } from '../../ledger/system/members/network-node.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import { isMemberId, isPublicKey } from '../../ledger/types/ids.ts';

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
-import { rewardPool, stakingParams } from '../../ledger/modules/staking/params.ts';
+import { rewardPool, stakingParams } from '../../ledger/system/staking/params.ts';
 import {
   accruedBond,
   bonded,
@@ -9,7 +9,7 @@ import {
   STATUSES,
   type Stake,
   stakes,
-} from '../../ledger/modules/staking/stake.ts';
+} from '../../ledger/system/staking/stake.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import { isPublicKey, type PublicKey } from '../../ledger/types/ids.ts';

@@ -5,9 +5,9 @@
 
 import { publicKeyOf } from '#crypto';
 import type { BlockState } from '../../ledger/block-state.ts';
-import { nodes } from '../../ledger/modules/members/network-node.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
+import { nodes } from '../../ledger/system/members/network-node.ts';
 import { block as blockCodec } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';

@@ -2,7 +2,7 @@
 
 import type { Config } from '../../consensus/core.ts';
 import type { BlockState } from '../../ledger/block-state.ts';
-import { activeSet, type RegisteredValidator } from '../../ledger/modules/validators/active-set.ts';
+import { activeSet, type RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
 import { describeValidators } from '../monitoring/readiness.ts';

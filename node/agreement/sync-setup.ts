@@ -1,8 +1,8 @@
 /** Connects block sync, snapshot sync and the feed to the node, with what they learn about the chains of peers. */
 
 import { isValidator } from '../../consensus/state.ts';
-import { nodes } from '../../ledger/modules/members/network-node.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
+import { nodes } from '../../ledger/system/members/network-node.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Height, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import { createFeed, type Feed } from '../feed/feed.ts';

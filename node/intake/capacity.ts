@@ -4,7 +4,7 @@
  */
 import type { AdmissionContext } from '../../ledger/admission.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
-import type { Sender } from '../../ledger/modules/operation.ts';
+import type { Sender } from '../../ledger/module/operation.ts';
 import { cachedSenderState } from '../../ledger/sender-cache.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';

@@ -7,7 +7,7 @@
 import { type AdmissionContext, checkAgainstState, checkForm, refreshContext } from '../../ledger/admission.ts';
 import { identify, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
-import type { Sender } from '../../ledger/modules/operation.ts';
+import type { Sender } from '../../ledger/module/operation.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type DecodeError, decode } from '../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';

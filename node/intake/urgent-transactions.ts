@@ -2,13 +2,14 @@
  * Recognises the transactions that end an attack. Nodes limit the load of each member as a whole, so one stolen key
  * could otherwise lock out the account that would suspend it (docs/decisions/fairness.md).
  */
-import { removeNode } from '../../ledger/modules/members/remove-node.ts';
-import { updateAccount } from '../../ledger/modules/members/update-account.ts';
-import { updateMember } from '../../ledger/modules/members/update-member.ts';
-import type { Role, Sender } from '../../ledger/modules/operation.ts';
-import { propose } from '../../ledger/modules/validators/propose.ts';
-import { proposeReplacement } from '../../ledger/modules/validators/propose-replacement.ts';
-import { vote } from '../../ledger/modules/validators/vote.ts';
+
+import type { Role, Sender } from '../../ledger/module/operation.ts';
+import { removeNode } from '../../ledger/system/members/remove-node.ts';
+import { updateAccount } from '../../ledger/system/members/update-account.ts';
+import { updateMember } from '../../ledger/system/members/update-member.ts';
+import { propose } from '../../ledger/system/validators/propose.ts';
+import { proposeReplacement } from '../../ledger/system/validators/propose-replacement.ts';
+import { vote } from '../../ledger/system/validators/vote.ts';
 import type { TransactionBody } from '../../ledger/types/transaction.ts';
 
 const URGENT_KINDS: Partial<Record<Role, readonly string[]>> = {

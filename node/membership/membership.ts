@@ -1,7 +1,7 @@
 /** Hosts `swim.ts` in a node: with its links, its key, its ledger and real time. */
 import { publicKeyOf, sign, verify } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import type { NetworkNode } from '../../ledger/modules/members/network-node.ts';
+import type { NetworkNode } from '../../ledger/system/members/network-node.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';
 import type { ChainId, Height, Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
-import { NODE_ROLES } from '../../ledger/modules/members/network-node.ts';
+import { NODE_ROLES } from '../../ledger/system/members/network-node.ts';
 import { compareText } from '../../ledger/types/bytes.ts';
 import { ok } from '../../ledger/types/errors.ts';
 import { formatTimestamp } from '../json.ts';

@@ -1,6 +1,6 @@
 /** The nodes that the ledger lists. The state tree cannot be searched by prefix, so they are kept in memory. */
 import type { Chain } from '../../ledger/chain.ts';
-import { type NetworkNode, NODE_PREFIX, nodes } from '../../ledger/modules/members/network-node.ts';
+import { type NetworkNode, NODE_PREFIX, nodes } from '../../ledger/system/members/network-node.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import type { ListState } from '../storage/state-lister.ts';
 

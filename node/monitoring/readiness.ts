@@ -2,7 +2,7 @@
 import type { Status } from '../../consensus/core.ts';
 import { powerOf } from '../../consensus/quorum.ts';
 import { STARTING } from '../../consensus/state-machine.ts';
-import type { RegisteredValidator } from '../../ledger/modules/validators/active-set.ts';
+import type { RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';

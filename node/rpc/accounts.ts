@@ -1,10 +1,10 @@
 /** Members and accounts, which the methods of several modules take or return. */
 import * as v from 'valibot';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
-import { accounts, senderOf } from '../../ledger/modules/members/account.ts';
-import { moveCountOf } from '../../ledger/modules/members/consent.ts';
-import { memberExists } from '../../ledger/modules/members/member.ts';
-import { ROLES } from '../../ledger/modules/operation.ts';
+import { ROLES } from '../../ledger/module/operation.ts';
+import { accounts, senderOf } from '../../ledger/system/members/account.ts';
+import { moveCountOf } from '../../ledger/system/members/consent.ts';
+import { memberExists } from '../../ledger/system/members/member.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { isMemberId, type MemberId } from '../../ledger/types/ids.ts';

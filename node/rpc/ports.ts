@@ -5,7 +5,7 @@
 
 import type { Evidence, Status } from '../../consensus/core.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
-import type { Limits, ModuleState } from '../../ledger/modules/operation.ts';
+import type { Limits, ModuleState } from '../../ledger/module/operation.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';

@@ -7,12 +7,6 @@ import { historyLeaf } from '../../ledger/crypto/ids.ts';
 import { completeNodes, inclusionOf } from '../../ledger/crypto/merkle.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import {
-  formerSetHeight,
-  SET_HISTORY_PREFIX,
-  setHistory,
-  toValidatorSet,
-} from '../../ledger/modules/validators/active-set.ts';
-import {
   blockTrees,
   buildStateProof,
   buildTransactionProof,
@@ -28,6 +22,12 @@ import {
   WORK_HEADERS_MAX,
 } from '../../ledger/proof/bundle.ts';
 import { findSkippingPath, type SetHistory } from '../../ledger/proof/skipping-path.ts';
+import {
+  formerSetHeight,
+  SET_HISTORY_PREFIX,
+  setHistory,
+  toValidatorSet,
+} from '../../ledger/system/validators/active-set.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type CertificateRule, isUnsigned } from '../../ledger/types/certificate.ts';

@@ -10,9 +10,9 @@ import { EMPTY_FRONTIER, type Frontier, frontierRoot } from '../../ledger/crypto
 import { type BlockTransactionIds, createDedupWindow } from '../../ledger/dedup-window.ts';
 import { genesisBlock } from '../../ledger/genesis/block.ts';
 import { type Genesis, rulesOf } from '../../ledger/genesis/genesis.ts';
-import { activeSet } from '../../ledger/modules/validators/active-set.ts';
 import { successionBlock, unsignedCertificate } from '../../ledger/proof/succession.ts';
 import { resumeState, windowStart } from '../../ledger/restore.ts';
+import { activeSet } from '../../ledger/system/validators/active-set.ts';
 import type { Certificate, CertificateRule } from '../../ledger/types/certificate.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Header, IdentifiedHeader } from '../../ledger/types/header.ts';

@@ -1,6 +1,6 @@
 /** Generates a state of token balances, and updates to it. */
 import { below, rng } from '../../consensus/rng.ts';
-import { holdings } from '../../ledger/modules/tokens/token.ts';
+import { holdings } from '../../ledger/system/tokens/token.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { canonicalText } from '../../ledger/types/support/interned.ts';

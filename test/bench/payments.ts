@@ -1,7 +1,7 @@
 /** Who pays what to whom in a load of transfers. */
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { below, rng } from '../../consensus/rng.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { type Sender, TOKEN } from '../support/funded-network.ts';
 

@@ -2,7 +2,7 @@
  * A dishonest member or strangers flood a validator that a quorum needs, whose client measures how long transfers take.
  */
 
-import { MEMBER_NODES_MAX } from '../../ledger/modules/members/network-node.ts';
+import { MEMBER_NODES_MAX } from '../../ledger/system/members/network-node.ts';
 import { startBenchNetwork } from './bench-network.ts';
 import { catchUp } from './catch-up.ts';
 import { measureDisturbed, worstOf } from './disturbed-latency.ts';

@@ -8,7 +8,7 @@ import {
   signTransaction,
   validUntilOf,
 } from '../../client/transactions/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { type Sender, TOKEN } from '../support/funded-network.ts';

@@ -12,7 +12,7 @@ import { randomBytes } from '../../client/wallet/entropy.ts';
 import { sourceOf } from '../../ledger/build.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import type { Block } from '../../ledger/types/block.ts';
 import { toHex } from '../../ledger/types/bytes.ts';
 import type { Header } from '../../ledger/types/header.ts';

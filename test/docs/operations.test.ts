@@ -6,7 +6,7 @@ import { operationOf, signTransaction } from '../../client/transactions/transact
 import { transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { toHex, utf8 } from '../../ledger/types/bytes.ts';
 import { type Codec, decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import type { ChainId, TransactionId } from '../../ledger/types/ids.ts';

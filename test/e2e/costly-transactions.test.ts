@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { startTestNetwork } from '../../client/testing.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { sendOperations } from '../../modules/kv/client/send.ts';
 import { capture } from '../../modules/supply/rules/capture.ts';
 import { declared, inspect, receive, transform } from '../modules/supply/rules/event-builders.ts';

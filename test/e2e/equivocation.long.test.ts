@@ -7,7 +7,7 @@ import { createTransactionBody, operationOf, signTransaction } from '../../clien
 import type { Message } from '../../consensus/bft/messages.ts';
 import { pos } from '../../consensus/pos/core.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
-import { slash } from '../../ledger/modules/staking/slash.ts';
+import { slash } from '../../ledger/system/staking/slash.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import { equivocationIn } from '../../modules/staking/cli/stakes.ts';

@@ -5,7 +5,7 @@ import { it, type TestContext } from 'vitest';
 import { stopNode } from '../../cli/network/process.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { HEIGHT_POLL_MS } from '../../node/sync/height-polling.ts';
 import { allMetrics } from '../bench/node-metrics.ts';

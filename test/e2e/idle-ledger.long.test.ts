@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { TOKEN } from '../support/funded-network.ts';
 import { kill, start, startTestNetwork, waitPastHeight } from './network.ts';

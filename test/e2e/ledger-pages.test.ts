@@ -13,13 +13,13 @@ import {
   VALID_MS,
 } from '../../client/transactions/transaction.ts';
 import { toBase64 } from '../../client/transactions/transaction-file.ts';
-import { addMember } from '../../ledger/modules/members/add-member.ts';
-import { addNode } from '../../ledger/modules/members/add-node.ts';
-import { removeNode } from '../../ledger/modules/members/remove-node.ts';
-import { updateMember } from '../../ledger/modules/members/update-member.ts';
-import { slash } from '../../ledger/modules/staking/slash.ts';
-import { holdings } from '../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { addMember } from '../../ledger/system/members/add-member.ts';
+import { addNode } from '../../ledger/system/members/add-node.ts';
+import { removeNode } from '../../ledger/system/members/remove-node.ts';
+import { updateMember } from '../../ledger/system/members/update-member.ts';
+import { slash } from '../../ledger/system/staking/slash.ts';
+import { holdings } from '../../ledger/system/tokens/token.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';

@@ -8,7 +8,7 @@ import type { FinalReceipt } from '../../client/api.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';

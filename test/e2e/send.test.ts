@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { followAccount } from '../../client/reading/account-stream.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { sendOperations } from '../../modules/kv/client/send.ts';
 import { type Sender, TOKEN } from '../support/funded-network.ts';

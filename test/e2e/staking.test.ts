@@ -9,11 +9,11 @@ import {
 import { fromBase64 } from '../../client/transactions/transaction-file.ts';
 import { leaderOf } from '../../consensus/pos/leader.ts';
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';
-import { bond } from '../../ledger/modules/staking/bond.ts';
-import { slash } from '../../ledger/modules/staking/slash.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
+import { bond } from '../../ledger/system/staking/bond.ts';
+import { slash } from '../../ledger/system/staking/slash.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';

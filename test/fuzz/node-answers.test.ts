@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import { below, type Rng, rng } from '../../consensus/rng.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { nextPayment, settleDeal } from '../../modules/deals/client/deal.ts';
 import { dealStatus, dealStatusText, fetchDealView } from '../../modules/deals/client/status.ts';

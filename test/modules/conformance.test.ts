@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { BlockExecution } from '../../ledger/execute.ts';
-import { COMMON_REFUSALS, type LedgerModule } from '../../ledger/modules/module.ts';
+import { COMMON_REFUSALS, type LedgerModule } from '../../ledger/module/module.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { equalBytes, toHex } from '../../ledger/types/bytes.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';

@@ -5,7 +5,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'lets an administrator decide who represents a member that has a validator',
-    file: 'ledger/modules/members/permissions.ts',
+    file: 'ledger/system/members/permissions.ts',
     find: 'return !hasValidator(state, member)',
     replace: "return sender.roles.includes('administer') || !hasValidator(state, member)",
     killedBy: ledger(
@@ -16,7 +16,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'lets an administrator replace the accounts of a member just before it gets a validator',
-    file: 'ledger/modules/members/permissions.ts',
+    file: 'ledger/system/members/permissions.ts',
     find: 'changedAt.set(state, height, member);',
     replace: '',
     killedBy: ledger(
@@ -27,7 +27,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'lets an administrator appoint others without a vote',
-    file: 'ledger/modules/members/permissions.ts',
+    file: 'ledger/system/members/permissions.ts',
     find: "after.includes('administer') && !before.includes('administer')",
     replace: 'false',
     killedBy: ledger('modules/members', 'updateAccount to an administrator: VOTE_NEEDED'),
@@ -35,7 +35,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'accepts a consent to a move to another member',
-    file: 'ledger/modules/members/consent.ts',
+    file: 'ledger/system/members/consent.ts',
     find: 'to: memberId, moves: uint(),',
     replace: 'moves: uint(),',
     killedBy: ledger('modules/members', 'by a manager, with a consent to another member: NO_CONSENT'),
@@ -43,7 +43,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'adds validators whose members cannot vote, until no quorum can be reached',
-    file: 'ledger/modules/validators/change.ts',
+    file: 'ledger/system/validators/change.ts',
     find: 'if (!canVote(state, change.member))',
     replace: 'if (!canVote(state, change.member) && set.length === 0)',
     killedBy: ledger(

@@ -1,7 +1,7 @@
 /** Mutants of proof of stake beyond what it shares with PBFT: leader selection, bonds, slashing and rewards. */
 import { ledger, type Mutant, unit } from './mutant.ts';
 
-const STAKING = 'ledger/modules/staking';
+const STAKING = 'ledger/system/staking';
 
 export const POS_MUTANTS: readonly Mutant[] = [
   {
@@ -113,7 +113,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
   {
     engine: 'pos',
     name: 'lets a validator keep its power after it was voted out',
-    file: 'ledger/modules/validators/tally.ts',
+    file: 'ledger/system/validators/tally.ts',
     find: "'leftOut', time)",
     replace: "'open', time)",
     killedBy: ledger(
@@ -124,7 +124,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'counts the vote of a member that has no validator any more',
-    file: 'ledger/modules/validators/tally.ts',
+    file: 'ledger/system/validators/tally.ts',
     find: 'voted.filter(member => hasValidator(state, member))',
     replace: 'voted.filter(member => hasValidator(state, member) || true)',
     killedBy: ledger('modules/validators', 'does not count members that have lost their validators since they voted'),
@@ -132,7 +132,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'removes the node of a validator that is still in the set',
-    file: 'ledger/modules/members/remove-node.ts',
+    file: 'ledger/system/members/remove-node.ts',
     find: 'if (validatorNodes < validators.length)',
     replace: 'if (validatorNodes < 0)',
     killedBy: ledger(

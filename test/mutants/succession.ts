@@ -16,7 +16,7 @@ export const SUCCESSION_MUTANTS: readonly Mutant[] = [
   {
     engine: 'all',
     name: 'allows a succession in an ordinary block',
-    file: 'ledger/modules/validators/succeed.ts',
+    file: 'ledger/system/validators/succeed.ts',
     find: 'if (!isSuccessorSet(successors, keep))',
     replace: 'if (successors.length > 0 && !isSuccessorSet(successors, keep))',
     killedBy: ledger('proof/succession', 'is invalid if genesis.json does not name it'),

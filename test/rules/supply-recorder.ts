@@ -1,6 +1,6 @@
 /** Repeats on a real chain what the tests of supply events do on their minimal ledger, to record it. */
 
-import type { Role } from '../../ledger/modules/operation.ts';
+import type { Role } from '../../ledger/module/operation.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 import { TRANSACTION_BYTES_MAX } from '../../ledger/types/transaction.ts';

@@ -16,17 +16,17 @@
  * only. A client that cannot trust its node has to ask for proofs.
  */
 import { below, type Rng, rng } from '../../consensus/rng.ts';
-import { addPrefix } from '../../ledger/modules/members/add-prefix.ts';
-import { members } from '../../ledger/modules/members/member.ts';
-import { prefixOwner } from '../../ledger/modules/members/prefixes.ts';
-import { removePrefix } from '../../ledger/modules/members/remove-prefix.ts';
-import { updateMember } from '../../ledger/modules/members/update-member.ts';
-import { ROLES } from '../../ledger/modules/operation.ts';
-import { create } from '../../ledger/modules/tokens/create.ts';
-import { mint } from '../../ledger/modules/tokens/mint.ts';
-import { balanceOf } from '../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { ROLES } from '../../ledger/module/operation.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
+import { addPrefix } from '../../ledger/system/members/add-prefix.ts';
+import { members } from '../../ledger/system/members/member.ts';
+import { prefixOwner } from '../../ledger/system/members/prefixes.ts';
+import { removePrefix } from '../../ledger/system/members/remove-prefix.ts';
+import { updateMember } from '../../ledger/system/members/update-member.ts';
+import { create } from '../../ledger/system/tokens/create.ts';
+import { mint } from '../../ledger/system/tokens/mint.ts';
+import { balanceOf } from '../../ledger/system/tokens/token.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { fromUtf8 } from '../../ledger/types/bytes.ts';
 import type { Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';

@@ -1,7 +1,7 @@
 /** Failures of real crash-tolerant systems, reproduced as scripts. Titles name the system and the issue. */
 import { describe, expect, it } from 'vitest';
-import { propose } from '../../ledger/modules/validators/propose.ts';
-import { vote } from '../../ledger/modules/validators/vote.ts';
+import { propose } from '../../ledger/system/validators/propose.ts';
+import { vote } from '../../ledger/system/validators/vote.ts';
 import { certifyingEngines } from './engine-profiles.ts';
 import { operationOf, operatorOf } from './ledger-model.ts';
 import { crash, type Replica, start, tip } from './replica.ts';

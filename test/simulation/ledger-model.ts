@@ -5,11 +5,11 @@
 
 import { identify, scratchSigningBytes } from '../../ledger/crypto/ids.ts';
 import { addressOf, type Genesis, LIMITS_DEFAULT } from '../../ledger/genesis/genesis.ts';
-import { type OperationDefinition, ROLES } from '../../ledger/modules/operation.ts';
-import { holdingOf, tokens } from '../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../ledger/modules/tokens/transfer.ts';
+import { type OperationDefinition, ROLES } from '../../ledger/module/operation.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
+import { holdingOf, tokens } from '../../ledger/system/tokens/token.ts';
+import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { compareText } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';

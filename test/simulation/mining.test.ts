@@ -1,6 +1,6 @@
 /** A proof-of-work network that is partitioned for less time than the finality depth tolerates, and then healed. */
 import { describe, expect, it } from 'vitest';
-import { tokens } from '../../ledger/modules/tokens/token.ts';
+import { tokens } from '../../ledger/system/tokens/token.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { profileOf } from './engine-profiles.ts';
 import { findDifference, TOKEN, transferOf } from './ledger-model.ts';

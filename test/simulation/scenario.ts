@@ -3,9 +3,9 @@
  * operators.
  */
 import { expect } from 'vitest';
-import type { FirstChange } from '../../ledger/modules/validators/change.ts';
-import { propose } from '../../ledger/modules/validators/propose.ts';
-import { vote } from '../../ledger/modules/validators/vote.ts';
+import type { FirstChange } from '../../ledger/system/validators/change.ts';
+import { propose } from '../../ledger/system/validators/propose.ts';
+import { vote } from '../../ledger/system/validators/vote.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { operationOf, transactionOf } from './ledger-model.ts';

@@ -1,9 +1,9 @@
 /** Validators leave and join while the network has the faults of a campaign. */
 import { describe, expect, it } from 'vitest';
 import { below, rng } from '../../consensus/rng.ts';
-import type { FirstChange } from '../../ledger/modules/validators/change.ts';
-import { propose } from '../../ledger/modules/validators/propose.ts';
-import { vote } from '../../ledger/modules/validators/vote.ts';
+import type { FirstChange } from '../../ledger/system/validators/change.ts';
+import { propose } from '../../ledger/system/validators/propose.ts';
+import { vote } from '../../ledger/system/validators/vote.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
 import { operationOf, operatorOf } from './ledger-model.ts';
 import { tip } from './replica.ts';

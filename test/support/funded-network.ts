@@ -4,7 +4,7 @@ import { type CreatedNetwork, createNetwork } from '../../cli/network/create.ts'
 import { type AccountPlan, type NetworkPlan, plannedAddress } from '../../cli/network/plan.ts';
 import { randomBytes } from '../../client/wallet/entropy.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import { ROLES } from '../../ledger/modules/operation.ts';
+import { ROLES } from '../../ledger/module/operation.ts';
 import type { Address } from '../../ledger/types/address.ts';
 
 export const TOKEN = 'QRT';

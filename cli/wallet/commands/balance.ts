@@ -3,7 +3,7 @@ import type { Balance } from '../../../client/api.ts';
 import { readAccount } from '../../../client/reading/account-stream.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
-import { holdings } from '../../../ledger/modules/tokens/token.ts';
+import { holdings } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { contextOf } from '../../context.ts';

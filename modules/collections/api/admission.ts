@@ -1,6 +1,6 @@
 /** Who may read and write a collection on this node. No setting changes that. */
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import { accounts, senderOf } from '../../../ledger/modules/members/account.ts';
+import { accounts, senderOf } from '../../../ledger/system/members/account.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';

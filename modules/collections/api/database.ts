@@ -1,6 +1,6 @@
 /** A replica's store in LevelDB. After a failed write it is opened again, so a full disk does not stop the node. */
 
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';

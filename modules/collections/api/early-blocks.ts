@@ -3,8 +3,10 @@
  * collection derives that from the blocks, with the functions of the rules. This file follows their events.
  */
 import { addressOf, type Genesis } from '../../../ledger/genesis/genesis.ts';
-import { type Entry, entry } from '../../../ledger/modules/entry.ts';
-import { accounts } from '../../../ledger/modules/members/account.ts';
+import { type Entry, entry } from '../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { accounts } from '../../../ledger/system/members/account.ts';
 import {
   type Change,
   CONFIRMATIONS_KEPT,
@@ -14,12 +16,10 @@ import {
   noteMember,
   noteNode,
   unconfirmed,
-} from '../../../ledger/modules/members/confirmation.ts';
-import { moveCountOf } from '../../../ledger/modules/members/consent.ts';
-import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
-import type { RoleSet } from '../../../ledger/modules/roles.ts';
-import type { StateReader } from '../../../ledger/state/overlay.ts';
+} from '../../../ledger/system/members/confirmation.ts';
+import { moveCountOf } from '../../../ledger/system/members/consent.ts';
+import { updateAccount } from '../../../ledger/system/members/update-account.ts';
+import type { RoleSet } from '../../../ledger/system/roles.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { bool, list, struct } from '../../../ledger/types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../../ledger/types/ids.ts';

@@ -1,7 +1,7 @@
 /** Runs replication in a node: performs its effects, answers peers, and keeps gossiping and erasing. */
 import { randomInt } from 'node:crypto';
-import { accounts, formerKeys } from '../../../ledger/modules/members/account.ts';
-import { nodes } from '../../../ledger/modules/members/network-node.ts';
+import { accounts, formerKeys } from '../../../ledger/system/members/account.ts';
+import { nodes } from '../../../ledger/system/members/network-node.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';

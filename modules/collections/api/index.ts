@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import { unconfirmed } from '../../../ledger/modules/members/confirmation.ts';
+import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';

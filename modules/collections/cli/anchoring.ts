@@ -10,7 +10,7 @@ import { resolveAddress } from '../../../cli/wallet/store.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';

@@ -1,5 +1,5 @@
 /** Erases what a purge or a time to live demands. Each step is durable, so a crash only delays it. */
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { commit, list, type Replica, shred, type Task } from './replica.ts';

@@ -3,7 +3,7 @@
  * ids below it. A leaf has these ids in order, and any other node the hashes of its 16 children. An empty one is absent.
  */
 import { sha256 } from '#crypto';
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { type Bytes, compareText, EMPTY, equalBytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
 import { HASH_LENGTH, type Hash } from '../../../ledger/types/ids.ts';

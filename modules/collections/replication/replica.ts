@@ -2,7 +2,7 @@
  * What replication needs of its host. Its procedures are pure generators: they yield effects, and are resumed with the
  * results. A node performs those with LevelDB and libp2p, the simulator with maps. README.md has the protocol.
  */
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';

@@ -1,6 +1,6 @@
 /** Adds versions to a replica's store and removes them. The result does not depend on the order in which they come. */
-import { changeCount } from '../../../ledger/modules/entry.ts';
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import { changeCount } from '../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';

@@ -1,7 +1,7 @@
 /** The entries of a replica's store. The first letter of a key is its table; `n` is the hash tree, `r` is the host's. */
 
 import { sha256Hex } from '#crypto';
-import { entry } from '../../../ledger/modules/entry.ts';
+import { entry } from '../../../ledger/module/entry.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { bool, list, struct, uint } from '../../../ledger/types/codec.ts';

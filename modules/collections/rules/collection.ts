@@ -1,5 +1,5 @@
 /** What the ledger knows of a collection: who is in it. Its keys and values are beside the ledger. */
-import { entry } from '../../../ledger/modules/entry.ts';
+import { entry } from '../../../ledger/module/entry.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { ascending, bool, type Codec, struct, text, uint } from '../../../ledger/types/codec.ts';

@@ -1,6 +1,6 @@
-import { CONFIRMATIONS_KEPT, founding, unconfirmed } from '../../../ledger/modules/members/confirmation.ts';
-import { members as memberRecords } from '../../../ledger/modules/members/member.ts';
-import { type Context, done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { type Context, done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { CONFIRMATIONS_KEPT, founding, unconfirmed } from '../../../ledger/system/members/confirmation.ts';
+import { members as memberRecords } from '../../../ledger/system/members/member.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { bool, struct } from '../../../ledger/types/codec.ts';
 import { type MemberId, memberId } from '../../../ledger/types/ids.ts';

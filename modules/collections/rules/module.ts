@@ -1,4 +1,4 @@
-import { ledgerModule } from '../../../ledger/modules/module.ts';
+import { ledgerModule } from '../../../ledger/module/module.ts';
 import { anchor } from './anchor.ts';
 import { anchors, consents, createdCounts, formerMembers, memberships, collections as records } from './collection.ts';
 import { consent, create } from './membership.ts';

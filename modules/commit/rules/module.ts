@@ -1,4 +1,4 @@
-import { ledgerModule } from '../../../ledger/modules/module.ts';
+import { ledgerModule } from '../../../ledger/module/module.ts';
 import { expire } from './expire.ts';
 import { commitIndex, records } from './record.ts';
 import { report } from './report.ts';

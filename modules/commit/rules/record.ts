@@ -1,6 +1,6 @@
 /** What the ledger keeps of a distributed transaction. */
-import { entry } from '../../../ledger/modules/entry.ts';
-import { type Context, type Outcome, refuse } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import { type Context, type Outcome, refuse } from '../../../ledger/module/operation.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { bool, list, oneOf, option, struct, uint } from '../../../ledger/types/codec.ts';
 import { type Hash, hash, type Millis, type TransactionId } from '../../../ledger/types/ids.ts';

@@ -1,4 +1,4 @@
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { struct } from '../../../ledger/types/codec.ts';
 import { COMMIT_SINCE, decision, openRecord, storeTally, TERMS_REFUSALS } from './record.ts';
 import { termsCodec } from './terms.ts';

@@ -1,6 +1,6 @@
 /** What the participants of a distributed transaction agree on before any of them begins. */
 import { sha256Hex } from '#crypto';
-import { positiveAmount, tokenId } from '../../../ledger/modules/tokens/token.ts';
+import { positiveAmount, tokenId } from '../../../ledger/system/tokens/token.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { encode, hex, list, oneOf, struct, text } from '../../../ledger/types/codec.ts';
 import { tagPrefix } from '../../../ledger/types/domain-tags.ts';

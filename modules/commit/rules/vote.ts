@@ -1,5 +1,5 @@
-import { type Context, done, type Outcome, operation, refuse } from '../../../ledger/modules/operation.ts';
-import { PARTY_REFUSALS } from '../../../ledger/modules/tokens/permissions.ts';
+import { type Context, done, type Outcome, operation, refuse } from '../../../ledger/module/operation.ts';
+import { PARTY_REFUSALS } from '../../../ledger/system/tokens/permissions.ts';
 import { bool, struct } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { checkPayments, putInEscrow } from '../../deals/rules/deal.ts';

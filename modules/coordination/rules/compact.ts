@@ -1,4 +1,4 @@
-import { weightSoFar } from '../../../ledger/modules/operation.ts';
+import { weightSoFar } from '../../../ledger/module/operation.ts';
 import { option, uint } from '../../../ledger/types/codec.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
 import { STEP_WEIGHT_MAX } from './leases.ts';

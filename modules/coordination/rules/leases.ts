@@ -2,7 +2,7 @@
  * Leases, which are also the sessions of ZooKeeper. Keep-alives end at the lease's keeper, which ends the lease when
  * they stop. The keeper renews all its leases with one request, and if it stops doing that, anyone can end them.
  */
-import { weightSoFar } from '../../../ledger/modules/operation.ts';
+import { weightSoFar } from '../../../ledger/module/operation.ts';
 import { option } from '../../../ledger/types/codec.ts';
 import { keeperId, type Lease, type LeaseId, leaseId, leaseTerms } from './records.ts';
 import { leaseProblem, request } from './request.ts';

@@ -2,7 +2,7 @@
  * Locks, as in Chubby (Burrows 2006). A key with a lease holds the lock of its own name. It also queues for the lock of
  * its folder, whose name ends in `/`, as the recipes of etcd and ZooKeeper do.
  */
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, equalBytes, fromHex } from '../../../ledger/types/bytes.ts';
 import { struct, uint } from '../../../ledger/types/codec.ts';
 import { OrderedSet } from './ordered-set.ts';

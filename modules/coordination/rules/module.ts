@@ -1,4 +1,4 @@
-import { ledgerModule } from '../../../ledger/modules/module.ts';
+import { ledgerModule } from '../../../ledger/module/module.ts';
 import { compact } from './compact.ts';
 import { adopt, expire, grant, renew, revoke } from './leases.ts';
 import { check } from './locks.ts';

@@ -1,5 +1,5 @@
-import { memberExists } from '../../../ledger/modules/members/member.ts';
-import { type Context, done, operation, type Refusal, refuse } from '../../../ledger/modules/operation.ts';
+import { type Context, done, operation, type Refusal, refuse } from '../../../ledger/module/operation.ts';
+import { memberExists } from '../../../ledger/system/members/member.ts';
 import { oneOf, struct } from '../../../ledger/types/codec.ts';
 import { type Access, accessFields, createdCounts, heads, namespaceName, namespaces, PROTOCOLS } from './state.ts';
 import { commit, draftOf } from './store.ts';

@@ -3,8 +3,8 @@
  * are split, and deleted when empty, but never merged.
  */
 
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { type Bytes, compareBytes, equalBytes } from '../../../ledger/types/bytes.ts';
 import { bytes, list, struct, uint } from '../../../ledger/types/codec.ts';
 import { lowerBound } from '../../../ledger/types/support/lower-bound.ts';

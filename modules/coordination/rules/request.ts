@@ -2,7 +2,7 @@
  * A request is an operation that a gateway sends for one of its clients. Requests share transactions, so one that
  * cannot be done is not refused: it is declined, with an event, and changes nothing.
  */
-import { done, type OperationDefinition, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, type OperationDefinition, operation, refuse } from '../../../ledger/module/operation.ts';
 import { type Codec, struct } from '../../../ledger/types/codec.ts';
 import { type KeeperId, type KeyChange, keyOf, type LeaseId } from './records.ts';
 import { leases, mayWrite, namespaceName, namespaces, type Protocol, type Scope } from './state.ts';

@@ -1,6 +1,6 @@
 /** The entries of the state. */
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { Context } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { Context } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { type Bytes, compareText } from '../../../ledger/types/bytes.ts';
 import { ascending, type Codec, oneOf, option, struct, text, uint } from '../../../ledger/types/codec.ts';

@@ -1,5 +1,5 @@
 /** Reads and changes a namespace in the state. Each change also goes into its log, which gateways follow. */
-import { weigh } from '../../../ledger/modules/operation.ts';
+import { weigh } from '../../../ledger/module/operation.ts';
 import { compareBytes } from '../../../ledger/types/bytes.ts';
 import { Draft, type KeyView } from './draft.ts';
 import { joinLocks, leaveLocks } from './locks.ts';

@@ -1,5 +1,5 @@
 /** The conditional transactions of etcd. Reads are left out: a gateway answers them. */
-import { weigh } from '../../../ledger/modules/operation.ts';
+import { weigh } from '../../../ledger/module/operation.ts';
 import { type Bytes, compareBytes, compareText } from '../../../ledger/types/bytes.ts';
 import { bool, list, oneOf, option, struct, type TypeOf, uint, union } from '../../../ledger/types/codec.ts';
 import { type Draft, type KeyRange, type KeyView, recordsIn } from './draft.ts';

@@ -12,7 +12,7 @@ import { isTransient } from '../../../client/rpc/node-faults.ts';
 import type { CallOptions, Rpc } from '../../../client/rpc/rpc.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
-import { tokens } from '../../../ledger/modules/tokens/token.ts';
+import { tokens } from '../../../ledger/system/tokens/token.ts';
 import { err, type Fault, FaultError, ok, unwrap } from '../../../ledger/types/errors.ts';
 import { type ChainId, isChainId, type TransactionId } from '../../../ledger/types/ids.ts';
 import { type DealView, dealStatus, dealStatusText, fetchDealView } from '../client/status.ts';

@@ -1,4 +1,4 @@
-import { type Context, done, type Outcome, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { type Context, done, type Outcome, operation, refuse } from '../../../ledger/module/operation.ts';
 import { struct } from '../../../ledger/types/codec.ts';
 import { hash, type TransactionId } from '../../../ledger/types/ids.ts';
 import { checkPayments, deals, decideDeal, endDeal, escrowsOf, partiesOf, SETTLING_MS } from './deal.ts';

@@ -1,5 +1,5 @@
 import { blockId } from '../../../ledger/crypto/ids.ts';
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { setChanges } from '../../../ledger/proof/bundle.ts';
 import { isValidPath } from '../../../ledger/proof/certificate-chain.ts';
 import { CERTIFICATE_RULES } from '../../../ledger/types/certificate.ts';

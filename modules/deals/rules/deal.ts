@@ -5,17 +5,17 @@
  * is set aside in escrow on its own ledger.
  */
 
-import { changeCount, entry } from '../../../ledger/modules/entry.ts';
-import { type Context, done, type ModuleState, type Outcome, refuse } from '../../../ledger/modules/operation.ts';
-import { checkParties } from '../../../ledger/modules/tokens/permissions.ts';
+import { changeCount, entry } from '../../../ledger/module/entry.ts';
+import { type Context, done, type ModuleState, type Outcome, refuse } from '../../../ledger/module/operation.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { checkParties } from '../../../ledger/system/tokens/permissions.ts';
 import {
   holdingOf,
   moveFromBalance,
   positiveAmount,
   releaseEscrow,
   tokenId,
-} from '../../../ledger/modules/tokens/token.ts';
-import type { StateReader } from '../../../ledger/state/overlay.ts';
+} from '../../../ledger/system/tokens/token.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { bool, list, mapped, oneOf, struct, uint } from '../../../ledger/types/codec.ts';
 import {

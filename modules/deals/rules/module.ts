@@ -1,4 +1,4 @@
-import { ledgerModule } from '../../../ledger/modules/module.ts';
+import { ledgerModule } from '../../../ledger/module/module.ts';
 import { callOff } from './call-off.ts';
 import { checkpoint } from './checkpoint.ts';
 import { dealIndex, deals as dealsEntries, endedDeals, escrowCounts, escrows, openDealCounts } from './deal.ts';

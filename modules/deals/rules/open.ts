@@ -1,5 +1,5 @@
-import { changeCount } from '../../../ledger/modules/entry.ts';
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { changeCount } from '../../../ledger/module/entry.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { decode, struct } from '../../../ledger/types/codec.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import {

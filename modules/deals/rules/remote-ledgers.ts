@@ -1,14 +1,14 @@
 /** Other ledgers whose proofs this ledger accepts, as configured by its administrators, and what these proofs show. */
 import { blockId } from '../../../ledger/crypto/ids.ts';
 import { genesis, genesisId } from '../../../ledger/genesis/genesis.ts';
-import { entry } from '../../../ledger/modules/entry.ts';
-import { type Context, type Outcome, refuse } from '../../../ledger/modules/operation.ts';
-import { toValidatorSet } from '../../../ledger/modules/validators/active-set.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import { type Context, type Outcome, refuse } from '../../../ledger/module/operation.ts';
 import { bundle, type SetChange } from '../../../ledger/proof/bundle.ts';
 import { verifyProof } from '../../../ledger/proof/proof.ts';
 import type { TrustedGenesis } from '../../../ledger/proof/trusted-genesis.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { toValidatorSet } from '../../../ledger/system/validators/active-set.ts';
 import { type Bytes, compareText } from '../../../ledger/types/bytes.ts';
 import { CERTIFICATE_RULES, isUnsigned } from '../../../ledger/types/certificate.ts';
 import { ascending, bool, bytes, type Codec, decode, option, struct, text } from '../../../ledger/types/codec.ts';

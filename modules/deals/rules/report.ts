@@ -1,4 +1,4 @@
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { struct, uint } from '../../../ledger/types/codec.ts';
 import { hash } from '../../../ledger/types/ids.ts';
 import { deals, decideDeal, escrowCodec, escrows, markSetAside, PAYMENTS_MAX } from './deal.ts';

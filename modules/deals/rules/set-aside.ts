@@ -1,6 +1,6 @@
-import { changeCount } from '../../../ledger/modules/entry.ts';
-import { type Context, done, type Outcome, operation, refuse } from '../../../ledger/modules/operation.ts';
-import { PARTY_REFUSALS } from '../../../ledger/modules/tokens/permissions.ts';
+import { changeCount } from '../../../ledger/module/entry.ts';
+import { type Context, done, type Outcome, operation, refuse } from '../../../ledger/module/operation.ts';
+import { PARTY_REFUSALS } from '../../../ledger/system/tokens/permissions.ts';
 import { option, struct, type TypeOf, uint, union } from '../../../ledger/types/codec.ts';
 import { type ChainId, hash, type TransactionId } from '../../../ledger/types/ids.ts';
 import {

@@ -1,4 +1,4 @@
-import { done, operation, refuse, weigh } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse, weigh } from '../../../ledger/module/operation.ts';
 import { option, struct } from '../../../ledger/types/codec.ts';
 import { chainId } from '../../../ledger/types/ids.ts';
 import { escrowCounts } from './deal.ts';

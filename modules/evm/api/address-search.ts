@@ -1,6 +1,6 @@
 /** Finds addresses by their beginning, as lists show no more of them. */
 import * as v from 'valibot';
-import { holdingIndex } from '../../../ledger/modules/tokens/token.ts';
+import { holdingIndex } from '../../../ledger/system/tokens/token.ts';
 import { ADDRESS_LENGTH, type Address } from '../../../ledger/types/address.ts';
 import { ok } from '../../../ledger/types/errors.ts';
 import { type Method, method } from '../../../node/rpc/method.ts';

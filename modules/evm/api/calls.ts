@@ -1,8 +1,8 @@
 /** Runs contracts for clients, without recording anything. */
 
 import * as v from 'valibot';
-import { rulesVersionOf } from '../../../ledger/modules/validators/rules.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';

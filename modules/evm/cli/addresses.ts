@@ -4,7 +4,7 @@ import { usageError } from '../../../cli/fault.ts';
 import type { SigningContext } from '../../../cli/ledger/send.ts';
 import { readAccountNames } from '../../../cli/wallet/store.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import { isTokenId } from '../../../ledger/modules/tokens/token.ts';
+import { isTokenId } from '../../../ledger/system/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';

@@ -1,6 +1,6 @@
 /** How the names of the ledger appear to contracts: accounts, tokens and the network. */
 import { sha256Hex } from '#crypto';
-import { isTokenId } from '../../../ledger/modules/tokens/token.ts';
+import { isTokenId } from '../../../ledger/system/tokens/token.ts';
 import {
   ACCOUNT_KIND,
   ADDRESS_VERSION,

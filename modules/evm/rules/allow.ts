@@ -1,7 +1,7 @@
-import { accounts, putAccount } from '../../../ledger/modules/members/account.ts';
-import { members, missingRoles } from '../../../ledger/modules/members/member.ts';
-import { mayManage } from '../../../ledger/modules/members/permissions.ts';
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { accounts, putAccount } from '../../../ledger/system/members/account.ts';
+import { members, missingRoles } from '../../../ledger/system/members/member.ts';
+import { mayManage } from '../../../ledger/system/members/permissions.ts';
 import { bool, struct } from '../../../ledger/types/codec.ts';
 import { memberId, type PublicKey } from '../../../ledger/types/ids.ts';
 import { evmAddress } from './addresses.ts';

@@ -1,4 +1,4 @@
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { bytes, option, struct } from '../../../ledger/types/codec.ts';
 import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { evmAddress, evmAddressOf } from './addresses.ts';

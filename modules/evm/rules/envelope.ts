@@ -2,7 +2,7 @@
 import { machine } from '#evm';
 import { envelopeStepMs } from '../../../ledger/admission.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
-import type { Limits } from '../../../ledger/modules/operation.ts';
+import type { Limits } from '../../../ledger/module/operation.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';

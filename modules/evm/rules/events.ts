@@ -1,5 +1,5 @@
 /** What a run leaves in a receipt, and how to read it back. */
-import type { Context } from '../../../ledger/modules/operation.ts';
+import type { Context } from '../../../ledger/module/operation.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { hexOf } from './addresses.ts';
 import type { Execution } from './execute.ts';

@@ -1,6 +1,6 @@
 /** Runs a message on the ledger's state. Transactions do it, and so does a node for `eth_call`. */
 import { machine } from '#evm';
-import { weigh } from '../../../ledger/modules/operation.ts';
+import { weigh } from '../../../ledger/module/operation.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';

@@ -1,4 +1,4 @@
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { STATE_KEY_BYTES_MAX } from '../../../ledger/state/overlay.ts';
 import { bool, list, struct, text } from '../../../ledger/types/codec.ts';
 import { appendToList, KEYS_LISTED, readList, restsByList } from '../../supply/rules/key-lists.ts';

@@ -1,6 +1,7 @@
 /** An address is only the end of an account's hash, so the ledger has to be told which account it stands for. */
-import { accounts } from '../../../ledger/modules/members/account.ts';
-import { done, type ModuleState, operation, refuse } from '../../../ledger/modules/operation.ts';
+
+import { done, type ModuleState, operation, refuse } from '../../../ledger/module/operation.ts';
+import { accounts } from '../../../ledger/system/members/account.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { struct } from '../../../ledger/types/codec.ts';
 import { evmAddressOf, keylessAccountOf } from './addresses.ts';

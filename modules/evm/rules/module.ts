@@ -1,4 +1,4 @@
-import { ledgerModule } from '../../../ledger/modules/module.ts';
+import { ledgerModule } from '../../../ledger/module/module.ts';
 import { allow, revoke } from './allow.ts';
 import { call } from './call.ts';
 import { indexSupply } from './index-supply.ts';

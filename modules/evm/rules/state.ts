@@ -1,6 +1,6 @@
-import { entry } from '../../../ledger/modules/entry.ts';
-import { accounts } from '../../../ledger/modules/members/account.ts';
+import { entry } from '../../../ledger/module/entry.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { accounts } from '../../../ledger/system/members/account.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { bigUint, bool, bytes, option, struct } from '../../../ledger/types/codec.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';

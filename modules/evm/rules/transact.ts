@@ -1,7 +1,7 @@
 /** An Ethereum transaction reaches the ledger in an envelope: a transaction with this operation, and no signature. */
 
 import { machine } from '#evm';
-import { done, type Envelope, operation, refuse, weigh } from '../../../ledger/modules/operation.ts';
+import { done, type Envelope, operation, refuse, weigh } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { bytes, struct } from '../../../ledger/types/codec.ts';

@@ -1,7 +1,7 @@
 /** The ledger's state as the machine sees it, with a limit on the work that is done with it. */
 
-import { tokens } from '../../../ledger/modules/tokens/token.ts';
 import type { Overlay, StateReader } from '../../../ledger/state/overlay.ts';
+import { tokens } from '../../../ledger/system/tokens/token.ts';
 import { LEDGER_ADDRESS, tokenAt } from './addresses.ts';
 import type { NativeContext } from './native/abi.ts';
 import { callLedger } from './native/ledger.ts';

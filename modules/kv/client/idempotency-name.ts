@@ -3,7 +3,7 @@
  * spaces. The form of a name must never change: what was done under it would be done again.
  */
 import { sha256 } from '#crypto';
-import { isName } from '../../../ledger/modules/names.ts';
+import { isName } from '../../../ledger/system/names.ts';
 import { toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { isKey } from '../rules/key-value.ts';
 

@@ -1,4 +1,4 @@
-import { done, operation } from '../../../ledger/modules/operation.ts';
+import { done, operation } from '../../../ledger/module/operation.ts';
 import { struct } from '../../../ledger/types/codec.ts';
 import { condition, conditionRefusal, key, valueAt } from './key-value.ts';
 

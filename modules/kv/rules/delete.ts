@@ -1,4 +1,4 @@
-import { done, operation, refuse } from '../../../ledger/modules/operation.ts';
+import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { option, struct } from '../../../ledger/types/codec.ts';
 import { authorityRefusal, condition, conditionRefusal, isLive, key, keyValues, nextRevision } from './key-value.ts';
 

@@ -4,10 +4,10 @@
  * Revisions work as in etcd.
  */
 
-import { entry } from '../../../ledger/modules/entry.ts';
-import { memberExists } from '../../../ledger/modules/members/member.ts';
-import { type Context, type ModuleState, type Refusal, refuse } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import { type Context, type ModuleState, type Refusal, refuse } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { memberExists } from '../../../ledger/system/members/member.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { bytes, option, struct, uint, uninternedText, union } from '../../../ledger/types/codec.ts';

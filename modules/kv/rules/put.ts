@@ -1,4 +1,4 @@
-import { done, operation } from '../../../ledger/modules/operation.ts';
+import { done, operation } from '../../../ledger/module/operation.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { option, struct } from '../../../ledger/types/codec.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';

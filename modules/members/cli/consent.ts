@@ -13,7 +13,7 @@ import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/p
 import { openWallet, readWallets } from '../../../cli/wallet/store.ts';
 import { consentText, parseConsent, signConsent } from '../../../client/wallet/consent.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import type { Consent } from '../../../ledger/modules/members/consent.ts';
+import type { Consent } from '../../../ledger/system/members/consent.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';

@@ -3,7 +3,7 @@ import { contextOf } from '../../../cli/context.ts';
 import { parseMemberId } from '../../../cli/input/parse.ts';
 import { printable, table } from '../../../cli/output/layout.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
-import { hasLeft } from '../../../ledger/modules/members/member.ts';
+import { hasLeft } from '../../../ledger/system/members/member.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { registerMemberChanges } from './changes.ts';
 

@@ -1,7 +1,7 @@
 import { type ModuleCli, matching } from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
-import { accounts } from '../../../ledger/modules/members/account.ts';
-import { members } from '../../../ledger/modules/members/member.ts';
+import { accounts } from '../../../ledger/system/members/account.ts';
+import { members } from '../../../ledger/system/members/member.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { isMemberId } from '../../../ledger/types/ids.ts';
 import { registerWalletConsent } from './consent.ts';

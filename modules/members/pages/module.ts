@@ -6,7 +6,7 @@ import { fetchNames, type Names, validatorKey } from '../../../explorer/names.ts
 import { itemsOf } from '../../../explorer/page-handler.ts';
 import { NAMED_MAX, nameSearcher } from '../../../explorer/searcher.ts';
 import { signersText } from '../../../explorer/text.ts';
-import { hasLeft } from '../../../ledger/modules/members/member.ts';
+import { hasLeft } from '../../../ledger/system/members/member.ts';
 import { member } from './member.ts';
 import { members } from './members.ts';
 

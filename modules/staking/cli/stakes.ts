@@ -9,14 +9,14 @@ import { fetchEntry } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import { type Equivocation, EVIDENCE_TAGS, type EvidencePhase } from '../../../ledger/modules/staking/evidence.ts';
+import { type Equivocation, EVIDENCE_TAGS, type EvidencePhase } from '../../../ledger/system/staking/evidence.ts';
 import {
   rewardPool,
   type StakingParams,
   type StakingTerms,
   stakingParams,
-} from '../../../ledger/modules/staking/params.ts';
-import { type Bond, bonded, type Stake, stakes } from '../../../ledger/modules/staking/stake.ts';
+} from '../../../ledger/system/staking/params.ts';
+import { type Bond, bonded, type Stake, stakes } from '../../../ledger/system/staking/stake.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';

@@ -1,7 +1,7 @@
 /** What applications import as `quorate/staking`. */
-export { bond } from '../../../ledger/modules/staking/bond.ts';
-export { claim } from '../../../ledger/modules/staking/claim.ts';
-export { declare } from '../../../ledger/modules/staking/declare.ts';
-export { slash } from '../../../ledger/modules/staking/slash.ts';
-export { unbond } from '../../../ledger/modules/staking/unbond.ts';
-export { withdraw } from '../../../ledger/modules/staking/withdraw.ts';
+export { bond } from '../../../ledger/system/staking/bond.ts';
+export { claim } from '../../../ledger/system/staking/claim.ts';
+export { declare } from '../../../ledger/system/staking/declare.ts';
+export { slash } from '../../../ledger/system/staking/slash.ts';
+export { unbond } from '../../../ledger/system/staking/unbond.ts';
+export { withdraw } from '../../../ledger/system/staking/withdraw.ts';

@@ -1,4 +1,4 @@
-import { prefixOf } from '../../../ledger/modules/members/prefixes.ts';
+import { prefixOf } from '../../../ledger/system/members/prefixes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';

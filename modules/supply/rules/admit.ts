@@ -1,4 +1,4 @@
-import { entry } from '../../../ledger/modules/entry.ts';
+import { entry } from '../../../ledger/module/entry.ts';
 import {
   type Context,
   done,
@@ -7,7 +7,7 @@ import {
   type Refusal,
   refuse,
   weigh,
-} from '../../../ledger/modules/operation.ts';
+} from '../../../ledger/module/operation.ts';
 import { list, option, struct, text } from '../../../ledger/types/codec.ts';
 import type { Result } from '../../../ledger/types/errors.ts';
 import { hash, type MemberId, type Millis, type TransactionId, timestamp } from '../../../ledger/types/ids.ts';

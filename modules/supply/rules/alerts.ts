@@ -1,7 +1,7 @@
 /** The most recent alerts of each item, lot or class, kept in the state so that they can be queried. */
 
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { list, struct, text } from '../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, type Millis, memberId, timestamp } from '../../../ledger/types/ids.ts';
 import { segment } from './state-keys.ts';

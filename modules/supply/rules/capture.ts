@@ -6,7 +6,7 @@ import {
   type Refusal,
   refuse,
   weigh,
-} from '../../../ledger/modules/operation.ts';
+} from '../../../ledger/module/operation.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { bytes, list, struct, type TypeOf, text, union } from '../../../ledger/types/codec.ts';

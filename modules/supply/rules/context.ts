@@ -1,4 +1,4 @@
-import type { Context, ModuleState, Role } from '../../../ledger/modules/operation.ts';
+import type { Context, ModuleState, Role } from '../../../ledger/module/operation.ts';
 import type { Hash, Height, MemberId, Millis } from '../../../ledger/types/ids.ts';
 import { storeAlert } from './alerts.ts';
 import { createJournal, type Journal } from './journal.ts';

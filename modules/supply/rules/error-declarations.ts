@@ -3,8 +3,8 @@
  * It is refused while later records depend on them.
  */
 
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { Context, ModuleState, Refusal } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { Context, ModuleState, Refusal } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';

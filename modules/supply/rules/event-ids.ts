@@ -3,8 +3,8 @@
  * that is edited and sent again would count twice.
  */
 import { sha256Hex } from '#crypto';
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { Context, Refusal } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { Context, Refusal } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Hash, hash, type MemberId } from '../../../ledger/types/ids.ts';

@@ -4,8 +4,8 @@
  * that changed them last.
  */
 
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { ModuleState } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { type Bytes, compareText, equalOptionalBytes } from '../../../ledger/types/bytes.ts';
 import { bytes, type Codec, list, option, struct, text } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';

@@ -2,8 +2,8 @@
  * Lets rules list the keys that lead from a thing to its recalls. The state can only be read by key, so the keys of
  * each thing are also kept in a list of pages. A list only grows: readers skip the keys that were deleted.
  */
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { ModuleState, OperationDefinition } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { ModuleState, OperationDefinition } from '../../../ledger/module/operation.ts';
 import { Overlay, STATE_KEY_BYTES_MAX, type StateReader } from '../../../ledger/state/overlay.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { list, struct, text, uint } from '../../../ledger/types/codec.ts';

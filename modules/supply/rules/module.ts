@@ -1,4 +1,4 @@
-import { ledgerModule } from '../../../ledger/modules/module.ts';
+import { ledgerModule } from '../../../ledger/module/module.ts';
 import { admit, admitMore, retract } from './admit.ts';
 import { capture, captureOrFlag } from './capture.ts';
 import { keepingLists } from './key-lists.ts';

@@ -3,8 +3,8 @@
  * whether it was declared an error.
  */
 import { sha256Hex } from '#crypto';
-import { entry } from '../../../ledger/modules/entry.ts';
-import type { Context, ModuleState } from '../../../ledger/modules/operation.ts';
+import { entry } from '../../../ledger/module/entry.ts';
+import type { Context, ModuleState } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { bool, list, oneOf, option, struct, text } from '../../../ledger/types/codec.ts';

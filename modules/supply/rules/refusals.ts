@@ -1,5 +1,5 @@
-import type { LedgerModule } from '../../../ledger/modules/module.ts';
-import { type Refusal, refuse } from '../../../ledger/modules/operation.ts';
+import type { LedgerModule } from '../../../ledger/module/module.ts';
+import { type Refusal, refuse } from '../../../ledger/module/operation.ts';
 
 /**
  * Every code with which this module refuses an operation, and what it means. The codes are part of the protocol: codes

@@ -1,6 +1,6 @@
 /** The state of this module. ../spec/state.md explains the placeholders. */
 
-import type { LedgerModule } from '../../../ledger/modules/module.ts';
+import type { LedgerModule } from '../../../ledger/module/module.ts';
 import { admissions } from './admit.ts';
 import { alerts } from './alerts.ts';
 import { conflicts, conflictsByParty } from './conflicts/conflict.ts';

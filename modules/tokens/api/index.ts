@@ -1,6 +1,6 @@
 import * as v from 'valibot';
-import { rewardPool, stakingParams } from '../../../ledger/modules/staking/params.ts';
-import { holdingOf, isTokenId, TOKEN_TERMS, tokens } from '../../../ledger/modules/tokens/token.ts';
+import { rewardPool, stakingParams } from '../../../ledger/system/staking/params.ts';
+import { holdingOf, isTokenId, TOKEN_TERMS, tokens } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import { fault } from '../../../node/errors.ts';

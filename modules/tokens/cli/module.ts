@@ -1,6 +1,6 @@
 import { type ModuleCli, matching } from '../../../cli/module.ts';
 import type { ReceiptEvent } from '../../../client/api.ts';
-import { holdings, isTokenId, tokens } from '../../../ledger/modules/tokens/token.ts';
+import { holdings, isTokenId, tokens } from '../../../ledger/system/tokens/token.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { registerWalletSend } from './send.ts';
 import { registerToken } from './token.ts';

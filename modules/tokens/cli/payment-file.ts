@@ -10,7 +10,7 @@ import { printable } from '../../../cli/output/layout.ts';
 import { resolveAddress } from '../../../cli/wallet/store.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, ok, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';

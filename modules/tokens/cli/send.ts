@@ -6,7 +6,7 @@ import { type SendOptions, send, withSendOptions } from '../../../cli/ledger/sen
 import { paragraph } from '../../../cli/output/help.ts';
 import { resolveAddress } from '../../../cli/wallet/store.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import { payBatch } from './batch-payment.ts';
 import { requireActivePayee } from './payees.ts';
 

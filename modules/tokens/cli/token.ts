@@ -11,14 +11,14 @@ import { everyItem } from '../../../client/reading/pages.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import { burn } from '../../../ledger/modules/tokens/burn.ts';
-import { create } from '../../../ledger/modules/tokens/create.ts';
-import { createWithTerms } from '../../../ledger/modules/tokens/create-with-terms.ts';
-import { forceTransfer } from '../../../ledger/modules/tokens/force-transfer.ts';
-import { freeze } from '../../../ledger/modules/tokens/freeze.ts';
-import { mint } from '../../../ledger/modules/tokens/mint.ts';
-import { setAdmins } from '../../../ledger/modules/tokens/set-admins.ts';
-import { setMembers } from '../../../ledger/modules/tokens/set-members.ts';
+import { burn } from '../../../ledger/system/tokens/burn.ts';
+import { create } from '../../../ledger/system/tokens/create.ts';
+import { createWithTerms } from '../../../ledger/system/tokens/create-with-terms.ts';
+import { forceTransfer } from '../../../ledger/system/tokens/force-transfer.ts';
+import { freeze } from '../../../ledger/system/tokens/freeze.ts';
+import { mint } from '../../../ledger/system/tokens/mint.ts';
+import { setAdmins } from '../../../ledger/system/tokens/set-admins.ts';
+import { setMembers } from '../../../ledger/system/tokens/set-members.ts';
 import {
   DECIMALS_MAX,
   TOKEN_ADMINS_MAX,
@@ -26,8 +26,8 @@ import {
   TOKEN_TERMS,
   type TokenTerm,
   tokens,
-} from '../../../ledger/modules/tokens/token.ts';
-import { unfreeze } from '../../../ledger/modules/tokens/unfreeze.ts';
+} from '../../../ledger/system/tokens/token.ts';
+import { unfreeze } from '../../../ledger/system/tokens/unfreeze.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';

@@ -1,11 +1,11 @@
 /** What applications import as `quorate/tokens`. */
-export { burn } from '../../../ledger/modules/tokens/burn.ts';
-export { create } from '../../../ledger/modules/tokens/create.ts';
-export { createWithTerms } from '../../../ledger/modules/tokens/create-with-terms.ts';
-export { forceTransfer } from '../../../ledger/modules/tokens/force-transfer.ts';
-export { freeze } from '../../../ledger/modules/tokens/freeze.ts';
-export { mint } from '../../../ledger/modules/tokens/mint.ts';
-export { setAdmins } from '../../../ledger/modules/tokens/set-admins.ts';
-export { setMembers } from '../../../ledger/modules/tokens/set-members.ts';
-export { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-export { unfreeze } from '../../../ledger/modules/tokens/unfreeze.ts';
+export { burn } from '../../../ledger/system/tokens/burn.ts';
+export { create } from '../../../ledger/system/tokens/create.ts';
+export { createWithTerms } from '../../../ledger/system/tokens/create-with-terms.ts';
+export { forceTransfer } from '../../../ledger/system/tokens/force-transfer.ts';
+export { freeze } from '../../../ledger/system/tokens/freeze.ts';
+export { mint } from '../../../ledger/system/tokens/mint.ts';
+export { setAdmins } from '../../../ledger/system/tokens/set-admins.ts';
+export { setMembers } from '../../../ledger/system/tokens/set-members.ts';
+export { transfer } from '../../../ledger/system/tokens/transfer.ts';
+export { unfreeze } from '../../../ledger/system/tokens/unfreeze.ts';

@@ -1,11 +1,11 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import type { RegisteredValidator } from '../../../ledger/modules/validators/active-set.ts';
-import type { Change } from '../../../ledger/modules/validators/change.ts';
-import { change } from '../../../ledger/modules/validators/change.ts';
-import { findOpenProposal } from '../../../ledger/modules/validators/proposal.ts';
-import { tallyOf } from '../../../ledger/modules/validators/tally.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
+import type { RegisteredValidator } from '../../../ledger/system/validators/active-set.ts';
+import type { Change } from '../../../ledger/system/validators/change.ts';
+import { change } from '../../../ledger/system/validators/change.ts';
+import { findOpenProposal } from '../../../ledger/system/validators/proposal.ts';
+import { tallyOf } from '../../../ledger/system/validators/tally.ts';
 import { quorumForEngine } from '../../../ledger/types/certificate.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';

@@ -4,7 +4,7 @@ import {
   type RegisteredValidator,
   SET_HISTORY_PREFIX,
   setHistory,
-} from '../../../ledger/modules/validators/active-set.ts';
+} from '../../../ledger/system/validators/active-set.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { StateReader, StateVersion } from '../../../node/rpc/ports.ts';
 

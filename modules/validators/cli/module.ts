@@ -2,9 +2,9 @@ import type { Fields, ModuleCli } from '../../../cli/module.ts';
 import { fieldsOf, NOT_ASKED, NOT_KNOWN } from '../../../cli/output/display-values.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
-import { propose } from '../../../ledger/modules/validators/propose.ts';
-import { vote } from '../../../ledger/modules/validators/vote.ts';
-import { withdraw } from '../../../ledger/modules/validators/withdraw.ts';
+import { propose } from '../../../ledger/system/validators/propose.ts';
+import { vote } from '../../../ledger/system/validators/vote.ts';
+import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import { registerValidators } from './validators.ts';
 

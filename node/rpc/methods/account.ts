@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import { outcomeOf } from '../../../client/transactions/outcome.ts';
-import { ACCOUNT_PREFIX } from '../../../ledger/modules/members/account.ts';
-import { hasAny, holdingOf, tokens } from '../../../ledger/modules/tokens/token.ts';
+import { ACCOUNT_PREFIX } from '../../../ledger/system/members/account.ts';
+import { hasAny, holdingOf, tokens } from '../../../ledger/system/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';

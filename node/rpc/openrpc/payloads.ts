@@ -1,6 +1,6 @@
 /** Schemas for the JSON of operations, as `presentValue` writes their payloads. */
 import * as v from 'valibot';
-import type { LedgerModule } from '../../../ledger/modules/module.ts';
+import type { LedgerModule } from '../../../ledger/module/module.ts';
 import { type Shape, shapeOf } from '../../../ledger/types/shape.ts';
 import { addressText, amountText, base64Text, integer, keyText, named, nullable, text, timeText } from '../schemas.ts';
 

@@ -12,7 +12,7 @@ import { type Rpc, rpcClient } from '../../../client/rpc/rpc.ts';
 import { waitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { onceKey, onceValue } from '../../../modules/kv/client/idempotency.ts';

@@ -13,8 +13,8 @@ import {
 } from '../../../client/transactions/transaction.ts';
 import { fromBase64, toBase64, transactionFile } from '../../../client/transactions/transaction-file.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
-import { tokens } from '../../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { tokens } from '../../../ledger/system/tokens/token.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';

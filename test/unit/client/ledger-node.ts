@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import { genesis, genesisId } from '../../../ledger/genesis/genesis.ts';
-import { rulesVersionOf } from '../../../ledger/modules/validators/rules.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';

@@ -4,7 +4,7 @@ import type { Receipt, TransactionJson } from '../../../client/api.ts';
 import { refusalText } from '../../../client/transactions/refusals.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import { operationWords, transactionWords } from '../../../explorer/transaction-words.ts';
-import { COMMON_REFUSALS } from '../../../ledger/modules/module.ts';
+import { COMMON_REFUSALS } from '../../../ledger/module/module.ts';
 import { type Codec, decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import { MODULE_CLIS } from '../../../modules/cli.ts';
 import { once } from '../../../modules/kv/client/idempotency.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { checkForm } from '../../../ledger/admission.ts';
-import { burn } from '../../../ledger/modules/tokens/burn.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { burn } from '../../../ledger/system/tokens/burn.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import { bob, clerk, createTestLedger, op, transaction } from './fixtures.ts';
 
 const { rules } = createTestLedger();

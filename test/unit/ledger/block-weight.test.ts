@@ -2,12 +2,12 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { sourceOf } from '../../../ledger/build.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
-import { moveAccount } from '../../../ledger/modules/members/move-account.ts';
-import { type Context, done, refuse, weigh } from '../../../ledger/modules/operation.ts';
-import { AMOUNT_MAX, holdings } from '../../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { type Context, done, refuse, weigh } from '../../../ledger/module/operation.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { emptyTree, treeFrom } from '../../../ledger/state/tree.ts';
+import { moveAccount } from '../../../ledger/system/members/move-account.ts';
+import { AMOUNT_MAX, holdings } from '../../../ledger/system/tokens/token.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { bytes, uint } from '../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';

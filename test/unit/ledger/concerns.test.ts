@@ -5,13 +5,13 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { addPrefix } from '../../../ledger/modules/members/add-prefix.ts';
-import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
-import { updateMember } from '../../../ledger/modules/members/update-member.ts';
-import { bond } from '../../../ledger/modules/staking/bond.ts';
-import { burn } from '../../../ledger/modules/tokens/burn.ts';
-import { propose } from '../../../ledger/modules/validators/propose.ts';
-import { vote } from '../../../ledger/modules/validators/vote.ts';
+import { addPrefix } from '../../../ledger/system/members/add-prefix.ts';
+import { updateAccount } from '../../../ledger/system/members/update-account.ts';
+import { updateMember } from '../../../ledger/system/members/update-member.ts';
+import { bond } from '../../../ledger/system/staking/bond.ts';
+import { burn } from '../../../ledger/system/tokens/burn.ts';
+import { propose } from '../../../ledger/system/validators/propose.ts';
+import { vote } from '../../../ledger/system/validators/vote.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
@@ -39,7 +39,7 @@ import {
   type TestLedger,
   transaction,
 } from './fixtures.ts';
-import { declaring, stakingLedger, validator } from './modules/staking-fixtures.ts';
+import { declaring, stakingLedger, validator } from './system/staking-fixtures.ts';
 
 /** A JSON-LD context that defines `count` terms. */
 const terms = (count: number) => [

@@ -1,11 +1,11 @@
 import { describe, expect, it, vi } from 'vitest';
 import { clipConcerns, createEventCollector } from '../../../ledger/event-collector.ts';
 import { executeBlock } from '../../../ledger/execute.ts';
-import { rotateKeys } from '../../../ledger/modules/members/rotate-keys.ts';
-import { updateAccount } from '../../../ledger/modules/members/update-account.ts';
-import { done } from '../../../ledger/modules/operation.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
+import { done } from '../../../ledger/module/operation.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
+import { rotateKeys } from '../../../ledger/system/members/rotate-keys.ts';
+import { updateAccount } from '../../../ledger/system/members/update-account.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import { decode, encode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../../../ledger/types/ids.ts';

@@ -5,7 +5,7 @@ import { genesis as codec, genesisId, OWN_PARAMS_MAX } from '../../../ledger/gen
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../ledger/types/codec.ts';
 import { type GenesisJson, genesisJson, readGenesis } from './fixtures.ts';
-import { withStaking } from './modules/staking-fixtures.ts';
+import { withStaking } from './system/staking-fixtures.ts';
 
 const own = { workBits: 12, depth: 6 };
 const withOwn = (given: object) => (json: GenesisJson) => {

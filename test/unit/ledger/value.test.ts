@@ -9,27 +9,27 @@ import type { BlockState } from '../../../ledger/block-state.ts';
 import { blockId, historyLeaf } from '../../../ledger/crypto/ids.ts';
 import { appendLeaf, completeNodes, EMPTY_FRONTIER, frontierRoot, inclusionOf } from '../../../ledger/crypto/merkle.ts';
 import { genesisBlock } from '../../../ledger/genesis/block.ts';
-import { moveCountOf } from '../../../ledger/modules/members/consent.ts';
-import { moveAccount } from '../../../ledger/modules/members/move-account.ts';
-import { bond } from '../../../ledger/modules/staking/bond.ts';
-import { claim } from '../../../ledger/modules/staking/claim.ts';
-import { rewardPool } from '../../../ledger/modules/staking/params.ts';
-import { slash } from '../../../ledger/modules/staking/slash.ts';
-import { atStake, bonded, ownBonders, stakes } from '../../../ledger/modules/staking/stake.ts';
-import { unbond } from '../../../ledger/modules/staking/unbond.ts';
-import { withdraw } from '../../../ledger/modules/staking/withdraw.ts';
-import { burn } from '../../../ledger/modules/tokens/burn.ts';
-import { createWithTerms } from '../../../ledger/modules/tokens/create-with-terms.ts';
-import { forceTransfer } from '../../../ledger/modules/tokens/force-transfer.ts';
-import { freeze } from '../../../ledger/modules/tokens/freeze.ts';
-import { mint } from '../../../ledger/modules/tokens/mint.ts';
-import { type Holding, holdingOf, tokens } from '../../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../../ledger/modules/tokens/transfer.ts';
-import { unfreeze } from '../../../ledger/modules/tokens/unfreeze.ts';
-import { propose } from '../../../ledger/modules/validators/propose.ts';
-import { vote } from '../../../ledger/modules/validators/vote.ts';
 import { buildStateProof } from '../../../ledger/proof/build.ts';
 import { emptyTree, treeRoot, update } from '../../../ledger/state/tree.ts';
+import { moveCountOf } from '../../../ledger/system/members/consent.ts';
+import { moveAccount } from '../../../ledger/system/members/move-account.ts';
+import { bond } from '../../../ledger/system/staking/bond.ts';
+import { claim } from '../../../ledger/system/staking/claim.ts';
+import { rewardPool } from '../../../ledger/system/staking/params.ts';
+import { slash } from '../../../ledger/system/staking/slash.ts';
+import { atStake, bonded, ownBonders, stakes } from '../../../ledger/system/staking/stake.ts';
+import { unbond } from '../../../ledger/system/staking/unbond.ts';
+import { withdraw } from '../../../ledger/system/staking/withdraw.ts';
+import { burn } from '../../../ledger/system/tokens/burn.ts';
+import { createWithTerms } from '../../../ledger/system/tokens/create-with-terms.ts';
+import { forceTransfer } from '../../../ledger/system/tokens/force-transfer.ts';
+import { freeze } from '../../../ledger/system/tokens/freeze.ts';
+import { mint } from '../../../ledger/system/tokens/mint.ts';
+import { type Holding, holdingOf, tokens } from '../../../ledger/system/tokens/token.ts';
+import { transfer } from '../../../ledger/system/tokens/transfer.ts';
+import { unfreeze } from '../../../ledger/system/tokens/unfreeze.ts';
+import { propose } from '../../../ledger/system/validators/propose.ts';
+import { vote } from '../../../ledger/system/validators/vote.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../ledger/types/certificate.ts';
 import { encode } from '../../../ledger/types/codec.ts';
@@ -67,6 +67,8 @@ import {
   type TestAccount,
   transaction,
 } from './fixtures.ts';
+import { certify, setOf } from './proof/proof-chain.ts';
+import { genesisOf, provingLedger, remoteGenesisOf } from './proving-ledger.ts';
 import {
   blockOf,
   bondJson,
@@ -76,9 +78,7 @@ import {
   statement,
   UNBONDING_MS,
   validator,
-} from './modules/staking-fixtures.ts';
-import { certify, setOf } from './proof/proof-chain.ts';
-import { genesisOf, provingLedger, remoteGenesisOf } from './proving-ledger.ts';
+} from './system/staking-fixtures.ts';
 
 const PEOPLE = [alice, bob, clerk, manager, board];
 const TOKENS = ['QRT', 'CHF', 'BOND'];

@@ -1,5 +1,5 @@
 /** As much of Solidity's ABI as the native contracts need. */
-import type { Context } from '../../../../ledger/modules/operation.ts';
+import type { Context } from '../../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, EMPTY, fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Reader } from '../../../supply/rules/queries/reader.ts';
 import { bytesOf, hexOf } from '../addresses.ts';

@@ -1,8 +1,8 @@
 /** Answers `isRecalled` with the search of `supply_getRecalls`, so that contracts and people are told the same. */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { genesisRules } from '../../../../ledger/modules/validators/rules.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
+import { genesisRules } from '../../../../ledger/system/validators/rules.ts';
 import { compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';

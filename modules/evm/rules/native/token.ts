@@ -1,11 +1,11 @@
 /** Each token of the ledger as an ERC-20. Its balances are the ledger's, and its transfers follow the ledger's rule. */
 
 import { sha256Hex } from '#crypto';
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { accounts } from '../../../../ledger/modules/members/account.ts';
-import type { Context } from '../../../../ledger/modules/operation.ts';
-import { AMOUNT_MAX, balanceOf, holdingOf, tokens } from '../../../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { Context } from '../../../../ledger/module/operation.ts';
+import { accounts } from '../../../../ledger/system/members/account.ts';
+import { AMOUNT_MAX, balanceOf, holdingOf, tokens } from '../../../../ledger/system/tokens/token.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { bigUint, struct } from '../../../../ledger/types/codec.ts';

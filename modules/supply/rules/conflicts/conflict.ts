@@ -2,7 +2,7 @@
  * Flagged events: those that the custody rules refuse, recorded as claims of their senders. Such an event has a record
  * like any other, so that queries find it. The rules must treat it as if it had none.
  */
-import { entry } from '../../../../ledger/modules/entry.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { bool, list, struct, text } from '../../../../ledger/types/codec.ts';
 import {

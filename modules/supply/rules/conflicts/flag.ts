@@ -1,5 +1,5 @@
 /** Records an event as the claim of its sender, and ends such claims. Nothing here changes custody or a quantity. */
-import type { Context, ModuleState, Refusal } from '../../../../ledger/modules/operation.ts';
+import type { Context, ModuleState, Refusal } from '../../../../ledger/module/operation.ts';
 import { isHash, type MemberId } from '../../../../ledger/types/ids.ts';
 import { digitsOf } from '../epcis/epc-id.ts';
 import type { EpcisEvent } from '../epcis/event.ts';

@@ -2,7 +2,7 @@
  * The links by which traces and recalls follow a flagged event. Each has the hash of the event in its key, and no rule
  * reads it.
  */
-import type { ModuleState } from '../../../../ledger/modules/operation.ts';
+import type { ModuleState } from '../../../../ledger/module/operation.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { dispositionSubjects, recallStatementIn, recalls } from '../custody/recalls.ts';
 import type { EpcisEvent } from '../epcis/event.ts';

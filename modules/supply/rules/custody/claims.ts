@@ -9,9 +9,9 @@
  * A claim can be used once. Otherwise its owner could take back what it has sold.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { mayIssue } from '../../../../ledger/modules/members/prefixes.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
+import { mayIssue } from '../../../../ledger/system/members/prefixes.ts';
 import { option, struct } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, memberId } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';

@@ -3,7 +3,7 @@
  * container moves with its contents. Other observations change nothing.
  */
 
-import type { Outcome, Refusal } from '../../../../ledger/modules/operation.ts';
+import type { Outcome, Refusal } from '../../../../ledger/module/operation.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';
 import { addDecimals, covers, type Decimal, isZero, lesserOf, subtractDecimals, ZERO } from '../epcis/decimal.ts';

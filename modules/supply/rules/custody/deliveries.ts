@@ -4,7 +4,7 @@
  * so a member cannot take a delivery back by declaring its receipt an error.
  */
 import { sha256Hex } from '#crypto';
-import { entry } from '../../../../ledger/modules/entry.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { list, struct } from '../../../../ledger/types/codec.ts';

@@ -3,8 +3,8 @@
  * receives or sells such a thing gets an alert, but its event is recorded.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { type Context, type ModuleState, TRANSACTION_WEIGHT_LIMITED } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import { type Context, type ModuleState, TRANSACTION_WEIGHT_LIMITED } from '../../../../ledger/module/operation.ts';
 import { bool, list, oneOf, option, struct } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, type Millis, memberId, timestamp } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';

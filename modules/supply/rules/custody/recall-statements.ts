@@ -1,6 +1,6 @@
 /** The recalls of a thing under one key, for rules that ask about it: they cannot list the index of recalls. */
-import { entry } from '../../../../ledger/modules/entry.ts';
-import type { ModuleState } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { bool, list, struct } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, type Millis, memberId, timestamp } from '../../../../ledger/types/ids.ts';

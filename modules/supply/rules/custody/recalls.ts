@@ -3,8 +3,8 @@
  * it has unset it or declared its event an error, or an administrator has declared the event an error.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import type { Context } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { Context } from '../../../../ledger/module/operation.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import type { Hash, MemberId, Millis } from '../../../../ledger/types/ids.ts';
 import type { EpcisEvent } from '../epcis/event.ts';

@@ -2,7 +2,7 @@
  * Sales to consumers. A sale by the custodian takes the item out of the network. A sale by another member, or of an
  * item that was sold before, is recorded without effect and raises an alert: one of the two items may be a copy.
  */
-import type { Refusal } from '../../../../ledger/modules/operation.ts';
+import type { Refusal } from '../../../../ledger/module/operation.ts';
 import type { SupplyContext } from '../context.ts';
 import type { Id } from '../epcis/epc-id.ts';
 import type { EpcisEvent } from '../epcis/event.ts';

@@ -2,7 +2,7 @@
  * Commissioning of instances that may be known already, or whose prefix no member has registered. Such events also
  * state their lot.
  */
-import type { Refusal } from '../../../../ledger/modules/operation.ts';
+import type { Refusal } from '../../../../ledger/module/operation.ts';
 import type { SupplyContext } from '../context.ts';
 import { admitters, claim, hasClaimed } from '../custody/claims.ts';
 import type { Id } from '../epcis/epc-id.ts';

@@ -1,8 +1,8 @@
 /** Aggregation and association: putting things into a parent and taking them out of it. */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { mayIssue } from '../../../../ledger/modules/members/prefixes.ts';
-import type { Outcome, Refusal } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { Outcome, Refusal } from '../../../../ledger/module/operation.ts';
+import { mayIssue } from '../../../../ledger/system/members/prefixes.ts';
 import { assert } from '../../../../ledger/types/assert.ts';
 import { bool, option, struct } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type Millis, timestamp } from '../../../../ledger/types/ids.ts';

@@ -3,8 +3,8 @@
  * read state entries by key only, not by prefix. Inserting, removing and finding the first member take constant time.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import type { ModuleState } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { assert } from '../../../../ledger/types/assert.ts';
 import { option, struct, text, uint } from '../../../../ledger/types/codec.ts';

@@ -1,5 +1,5 @@
-import { entry } from '../../../../ledger/modules/entry.ts';
-import type { ModuleState, Refusal } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { ModuleState, Refusal } from '../../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { assert } from '../../../../ledger/types/assert.ts';
 import { bool, type Codec, list, oneOf, option, struct, text } from '../../../../ledger/types/codec.ts';

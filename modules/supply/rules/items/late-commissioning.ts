@@ -1,7 +1,7 @@
 /** An ObjectEvent ADD commissions nothing under a prefix that no member has. Captured again later, it does. */
 
-import { mayIssue } from '../../../../ledger/modules/members/prefixes.ts';
-import type { Context } from '../../../../ledger/modules/operation.ts';
+import type { Context } from '../../../../ledger/module/operation.ts';
+import { mayIssue } from '../../../../ledger/system/members/prefixes.ts';
 import { admitters, hasClaimed } from '../custody/claims.ts';
 import type { Id } from '../epcis/epc-id.ts';
 import type { EpcisEvent, Quantity } from '../epcis/event.ts';

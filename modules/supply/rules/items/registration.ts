@@ -1,8 +1,8 @@
 /** How ids are commissioned, and how unknown ids are registered when an event first names them. */
 
-import { mayIssue, prefixOwner } from '../../../../ledger/modules/members/prefixes.ts';
-import type { Outcome, Refusal } from '../../../../ledger/modules/operation.ts';
+import type { Outcome, Refusal } from '../../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
+import { mayIssue, prefixOwner } from '../../../../ledger/system/members/prefixes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';
 import { type Id, lotOf } from '../epcis/epc-id.ts';

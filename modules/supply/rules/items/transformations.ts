@@ -3,9 +3,9 @@
  * input.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { mayIssue } from '../../../../ledger/modules/members/prefixes.ts';
-import type { Context, Refusal } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { Context, Refusal } from '../../../../ledger/module/operation.ts';
+import { mayIssue } from '../../../../ledger/system/members/prefixes.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';

@@ -3,7 +3,7 @@
  * beyond them counts as another delivery that is still in transit.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
 import { type Codec, struct } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';

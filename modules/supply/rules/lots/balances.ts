@@ -5,10 +5,10 @@
  * without a lot and quantities without an amount are not counted.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { mayIssue } from '../../../../ledger/modules/members/prefixes.ts';
-import type { ModuleState, Refusal } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { ModuleState, Refusal } from '../../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
+import { mayIssue } from '../../../../ledger/system/members/prefixes.ts';
 import { compareText } from '../../../../ledger/types/bytes.ts';
 import { bool, type Codec, list, struct } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, type Millis, memberId, timestamp } from '../../../../ledger/types/ids.ts';

@@ -4,8 +4,8 @@
  * that part of everything ever brought in. Otherwise 100 kg that are shipped back and forth would become a ton.
  */
 
-import { entry } from '../../../../ledger/modules/entry.ts';
-import type { ModuleState } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import type { ModuleState } from '../../../../ledger/module/operation.ts';
 import { struct } from '../../../../ledger/types/codec.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';

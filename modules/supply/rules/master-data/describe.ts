@@ -2,8 +2,8 @@
  * Master data: names and other attributes of products, places and parties. Each member has its own description of an
  * id. Which of them counts is decided when it is read, because the owner of a prefix can change.
  */
-import { entry } from '../../../../ledger/modules/entry.ts';
-import { done, type Outcome, operation, refuse, weigh } from '../../../../ledger/modules/operation.ts';
+import { entry } from '../../../../ledger/module/entry.ts';
+import { done, type Outcome, operation, refuse, weigh } from '../../../../ledger/module/operation.ts';
 import { compareText, equalBytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { bool, type Codec, encode, list, struct, text } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, type Millis, timestamp } from '../../../../ledger/types/ids.ts';

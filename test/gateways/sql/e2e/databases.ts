@@ -10,7 +10,7 @@ import type { Target } from '../../../../gateways/sql/database.ts';
 import { postgresAt } from '../../../../gateways/sql/postgres.ts';
 import { exactColumns, sqliteAt } from '../../../../gateways/sql/sqlite.ts';
 import type { Row, Table } from '../../../../gateways/sql/table.ts';
-import { holdings } from '../../../../ledger/modules/tokens/token.ts';
+import { holdings } from '../../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { TABLES } from '../../../../modules/tables.ts';

@@ -4,7 +4,7 @@ import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../../../client/transactions/transaction-file.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../../../../ledger/types/ids.ts';
 import { open } from '../../../../modules/deals/rules/open.ts';

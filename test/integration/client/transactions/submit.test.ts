@@ -8,7 +8,7 @@ import { submitMany } from '../../../../client/transactions/submit-many.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../../../client/transactions/transaction-file.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { ok } from '../../../../ledger/types/errors.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';

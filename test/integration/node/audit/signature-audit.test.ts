@@ -3,7 +3,7 @@ import { verifyEach } from '#crypto';
 import { signTransaction } from '../../../../client/transactions/transaction.ts';
 import { identify } from '../../../../ledger/crypto/ids.ts';
 import { hasValidSignatures } from '../../../../ledger/crypto/signatures.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { AUDIT_BATCH_SIGNATURES, createSignatureAudit } from '../../../../node/audit/signature-audit.ts';
 import { startVerificationPool, type VerificationPool } from '../../../../node/signatures/verification-pool.ts';
 import { TOKEN } from '../../../support/funded-network.ts';

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Header } from '../../../../ledger/types/header.ts';
 import { DOUBLING, meetsTarget, targetOf } from '../../../../ledger/types/work/hardness.ts';
 import { headerFault } from '../../../../ledger/types/work/header-rule.ts';

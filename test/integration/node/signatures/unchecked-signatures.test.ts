@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { sign } from '#crypto';
 import { createNetwork } from '../../../../cli/network/create.ts';
-import { ROLES } from '../../../../ledger/modules/operation.ts';
+import { ROLES } from '../../../../ledger/module/operation.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { type Home, loadHome } from '../../../../node/home/home.ts';
 import { createVerifier, type Priority } from '../../../../node/signatures/verifier.ts';

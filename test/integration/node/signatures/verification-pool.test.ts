@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it, test, vi } from 'vitest';
 import { sign, verify, verifyEach } from '#crypto';
 import { identify, transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import type { FaultError } from '../../../../ledger/types/errors.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';

@@ -7,7 +7,7 @@ import { stopNode } from '../../../../cli/network/process.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { toBase64 } from '../../../../client/transactions/transaction-file.ts';
 import { parsePublicKey } from '../../../../ledger/crypto/keys.ts';
-import { rotateKeys } from '../../../../ledger/modules/members/rotate-keys.ts';
+import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { type CollectionClient, consent } from '../../../../modules/collections/client/index.ts';

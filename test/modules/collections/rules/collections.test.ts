@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { formerKeys } from '../../../../ledger/modules/members/account.ts';
-import { addMember } from '../../../../ledger/modules/members/add-member.ts';
-import { rotateKeys } from '../../../../ledger/modules/members/rotate-keys.ts';
-import { balanceOf } from '../../../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { formerKeys } from '../../../../ledger/system/members/account.ts';
+import { addMember } from '../../../../ledger/system/members/add-member.ts';
+import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
+import { balanceOf } from '../../../../ledger/system/tokens/token.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { anchor } from '../../../../modules/collections/rules/anchor.ts';

@@ -1,16 +1,16 @@
 /** The rules keep who is confirmed from version 7 on, and a node derives the same from the blocks of version 6. */
 import { describe, expect, it } from 'vitest';
 import { parseGenesis } from '../../../../ledger/genesis/file.ts';
-import { addAccount } from '../../../../ledger/modules/members/add-account.ts';
-import { addMember } from '../../../../ledger/modules/members/add-member.ts';
-import { addNode } from '../../../../ledger/modules/members/add-node.ts';
-import { unconfirmed } from '../../../../ledger/modules/members/confirmation.ts';
-import { moveAccount } from '../../../../ledger/modules/members/move-account.ts';
-import { removeNode } from '../../../../ledger/modules/members/remove-node.ts';
-import { rotateKeys } from '../../../../ledger/modules/members/rotate-keys.ts';
-import { updateAccount } from '../../../../ledger/modules/members/update-account.ts';
-import type { RoleSet } from '../../../../ledger/modules/roles.ts';
 import { Overlay } from '../../../../ledger/state/overlay.ts';
+import { addAccount } from '../../../../ledger/system/members/add-account.ts';
+import { addMember } from '../../../../ledger/system/members/add-member.ts';
+import { addNode } from '../../../../ledger/system/members/add-node.ts';
+import { unconfirmed } from '../../../../ledger/system/members/confirmation.ts';
+import { moveAccount } from '../../../../ledger/system/members/move-account.ts';
+import { removeNode } from '../../../../ledger/system/members/remove-node.ts';
+import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
+import { updateAccount } from '../../../../ledger/system/members/update-account.ts';
+import type { RoleSet } from '../../../../ledger/system/roles.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';

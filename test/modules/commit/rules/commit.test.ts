@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createWithTerms } from '../../../../ledger/modules/tokens/create-with-terms.ts';
-import { freeze } from '../../../../ledger/modules/tokens/freeze.ts';
-import { holdingOf } from '../../../../ledger/modules/tokens/token.ts';
+import { createWithTerms } from '../../../../ledger/system/tokens/create-with-terms.ts';
+import { freeze } from '../../../../ledger/system/tokens/freeze.ts';
+import { holdingOf } from '../../../../ledger/system/tokens/token.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';

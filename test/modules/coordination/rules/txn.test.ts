@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Context } from '../../../../ledger/modules/operation.ts';
+import type { Context } from '../../../../ledger/module/operation.ts';
 import { Overlay } from '../../../../ledger/state/overlay.ts';
 import { EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';

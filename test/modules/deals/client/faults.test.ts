@@ -2,8 +2,8 @@
 import { afterEach, assert, beforeEach, expect, it, vi } from 'vitest';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { below, rng } from '../../../../consensus/rng.ts';
-import { freeze } from '../../../../ledger/modules/tokens/freeze.ts';
 import { bundle } from '../../../../ledger/proof/bundle.ts';
+import { freeze } from '../../../../ledger/system/tokens/freeze.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import type { BlockId } from '../../../../ledger/types/ids.ts';
 import type { SuccessionSummary } from '../../../../ledger/types/succession.ts';

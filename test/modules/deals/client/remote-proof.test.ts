@@ -1,7 +1,7 @@
 /** Deals between ledgers that have replaced so many validators that their proofs do not fit into an operation. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { propose } from '../../../../ledger/modules/validators/propose.ts';
 import { bundle } from '../../../../ledger/proof/bundle.ts';
+import { propose } from '../../../../ledger/system/validators/propose.ts';
 import { decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { nextPayment, settleDeal } from '../../../../modules/deals/client/deal.ts';

@@ -11,7 +11,7 @@ import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../../client/transactions/transaction.ts';
 import { publicKeyOf } from '../../../../ledger/crypto/native.ts';
-import { proposeReplacement } from '../../../../ledger/modules/validators/propose-replacement.ts';
+import { proposeReplacement } from '../../../../ledger/system/validators/propose-replacement.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { stateProof } from '../../../../modules/deals/client/terms.ts';
 import { REMOTE_PROOF_BYTES_MAX } from '../../../../modules/deals/rules/remote-ledgers.ts';

@@ -4,8 +4,8 @@
  */
 import { expect, it } from 'vitest';
 import { below, rng } from '../../../../consensus/rng.ts';
-import { freeze } from '../../../../ledger/modules/tokens/freeze.ts';
-import { unfreeze } from '../../../../ledger/modules/tokens/unfreeze.ts';
+import { freeze } from '../../../../ledger/system/tokens/freeze.ts';
+import { unfreeze } from '../../../../ledger/system/tokens/unfreeze.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';

@@ -1,6 +1,6 @@
 import { encodeErrorResult, getContractAddress } from 'viem';
 import { describe, expect, it } from 'vitest';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { evmAddressOf } from '../../../../modules/evm/rules/addresses.ts';
 import { alice, board, bob, clerk, manager, op } from '../../../unit/ledger/fixtures.ts';
 import { artifactOf } from '../contracts.ts';

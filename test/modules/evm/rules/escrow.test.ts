@@ -1,7 +1,7 @@
 import { type Abi, encodeDeployData, erc20Abi } from 'viem';
 import { expect, it } from 'vitest';
-import { balanceOf } from '../../../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { balanceOf } from '../../../../ledger/system/tokens/token.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
 import { bytesOf, evmAddressOf, keylessAccountOf, tokenAddressOf } from '../../../../modules/evm/rules/addresses.ts';

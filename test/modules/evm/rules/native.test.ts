@@ -1,10 +1,10 @@
 import { type Abi, erc20Abi, toFunctionSelector } from 'viem';
 import { describe, expect, it } from 'vitest';
-import { rotateKeys } from '../../../../ledger/modules/members/rotate-keys.ts';
-import { updateAccount } from '../../../../ledger/modules/members/update-account.ts';
-import { freeze } from '../../../../ledger/modules/tokens/freeze.ts';
-import { balanceOf } from '../../../../ledger/modules/tokens/token.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
+import { updateAccount } from '../../../../ledger/system/members/update-account.ts';
+import { freeze } from '../../../../ledger/system/tokens/freeze.ts';
+import { balanceOf } from '../../../../ledger/system/tokens/token.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { type Address, addressBytes, addressText } from '../../../../ledger/types/address.ts';
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
 import {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Filter } from '../../../../client/api.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';

@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import type { KvOperation } from '../../../linearizability/kv-model.ts';
 import { encodeOperation } from '../../../linearizability/kv-operations.ts';

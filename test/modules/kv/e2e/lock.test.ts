@@ -7,7 +7,7 @@ import { RETRY_TIMEOUT_MS, rpcClient } from '../../../../client/rpc/rpc.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../../client/transactions/transaction.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { acquireLock, type LockOptions, tryAcquireLock } from '../../../../modules/kv/client/lock.ts';
 import { ticketPrefix } from '../../../../modules/kv/client/lock-place.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { check } from '../../../../modules/kv/rules/check.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { registerPrefix, unregisterPrefix } from '../../../../ledger/modules/members/prefixes.ts';
-import type { Role } from '../../../../ledger/modules/operation.ts';
+import type { Role } from '../../../../ledger/module/operation.ts';
+import { registerPrefix, unregisterPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { balances } from '../../../../modules/supply/rules/lots/balances.ts';

@@ -1,7 +1,6 @@
 /** A minimal ledger in memory for recording supply events, with the members and prefixes that a test defines. */
 
 import { sha256Hex } from '#crypto';
-import { registerPrefix } from '../../../../ledger/modules/members/prefixes.ts';
 import {
   type Context,
   done,
@@ -9,7 +8,8 @@ import {
   type OperationDefinition,
   type Outcome,
   type Role,
-} from '../../../../ledger/modules/operation.ts';
+} from '../../../../ledger/module/operation.ts';
+import { registerPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId, MemberId, TransactionId } from '../../../../ledger/types/ids.ts';

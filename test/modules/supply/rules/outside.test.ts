@@ -1,6 +1,6 @@
 /** Goods under an unregistered prefix. Nobody can vouch for their holder, and several members may claim them. */
 import { describe, expect, it } from 'vitest';
-import { registerPrefix } from '../../../../ledger/modules/members/prefixes.ts';
+import { registerPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';

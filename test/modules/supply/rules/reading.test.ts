@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { registerPrefix } from '../../../../ledger/modules/members/prefixes.ts';
+import { registerPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { readRecorded } from '../../../../modules/supply/rules/epcis/event.ts';
 import { commission, declared, inspect, observePacked, ship, transform } from './event-builders.ts';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { putActiveSet } from '../../../../ledger/modules/validators/active-set.ts';
+import { putActiveSet } from '../../../../ledger/system/validators/active-set.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { formerValidators } from '../../../../modules/validators/api/sets.ts';
 import { validators } from '../../../unit/node/rpc/ledger.ts';

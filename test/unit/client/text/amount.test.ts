@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatAmount, parseAmount } from '../../../../client/text/amount.ts';
-import { AMOUNT_MAX } from '../../../../ledger/modules/tokens/token.ts';
+import { AMOUNT_MAX } from '../../../../ledger/system/tokens/token.ts';
 
 describe('an amount', () => {
   it.each([

@@ -14,8 +14,8 @@ import { signMessage, verifyMessage } from '../../../../client/wallet/message.ts
 import { transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
-import { updateAccount } from '../../../../ledger/modules/members/update-account.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { updateAccount } from '../../../../ledger/system/members/update-account.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import { once, onceValue } from '../../../../modules/kv/client/idempotency.ts';

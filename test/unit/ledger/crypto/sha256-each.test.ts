@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { identify, identifyAll } from '../../../../ledger/crypto/ids.ts';
 import * as native from '../../../../ledger/crypto/native.ts';
 import * as portable from '../../../../ledger/crypto/portable.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { type Bytes, concatBytes, toHex } from '../../../../ledger/types/bytes.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import { alice, board, bob, op, transaction } from '../fixtures.ts';

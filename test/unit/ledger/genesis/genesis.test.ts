@@ -12,11 +12,11 @@ import {
   genesisId,
   LIMITS_DEFAULT,
 } from '../../../../ledger/genesis/genesis.ts';
-import { administratorCount, members } from '../../../../ledger/modules/members/member.ts';
-import { nodes } from '../../../../ledger/modules/members/network-node.ts';
-import { prefixOwner } from '../../../../ledger/modules/members/prefixes.ts';
-import { balanceOf, tokens } from '../../../../ledger/modules/tokens/token.ts';
 import { treeRoot } from '../../../../ledger/state/tree.ts';
+import { administratorCount, members } from '../../../../ledger/system/members/member.ts';
+import { nodes } from '../../../../ledger/system/members/network-node.ts';
+import { prefixOwner } from '../../../../ledger/system/members/prefixes.ts';
+import { balanceOf, tokens } from '../../../../ledger/system/tokens/token.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import { parseUtcTime } from '../../../../ledger/types/timestamp.ts';

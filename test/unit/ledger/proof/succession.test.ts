@@ -9,10 +9,10 @@ import { createChain } from '../../../../ledger/chain.ts';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { type Genesis, genesisId, rulesOf } from '../../../../ledger/genesis/genesis.ts';
-import { EARNED_UNIT } from '../../../../ledger/modules/staking/stake.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
-import { succeed } from '../../../../ledger/modules/validators/succeed.ts';
 import { successionBlock, unsignedCertificate, verifyFinality } from '../../../../ledger/proof/succession.ts';
+import { EARNED_UNIT } from '../../../../ledger/system/staking/stake.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
+import { succeed } from '../../../../ledger/system/validators/succeed.ts';
 import { block as blockCodec, type IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { compareText, toHex } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';
@@ -38,7 +38,7 @@ import {
   transaction,
   verdict,
 } from '../fixtures.ts';
-import { stakeOf, stakingLedger } from '../modules/staking-fixtures.ts';
+import { stakeOf, stakingLedger } from '../system/staking-fixtures.ts';
 
 const TIME = GENESIS_TIME + 60_000;
 const ALICE: SecretKey = { type: 'ed25519', secret: new Uint8Array(32).fill(1).fill(0, 0, 1) };

@@ -1,7 +1,7 @@
 /** Tests the requests for parts of a proposed block against the real server, with honest and dishonest peers. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { decode, decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../../../ledger/types/compact-block.ts';

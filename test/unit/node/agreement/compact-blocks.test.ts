@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { blockId, identify } from '../../../../ledger/crypto/ids.ts';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { rootOfLeaves } from '../../../../ledger/transactions-root.ts';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { concatBytes, EMPTY } from '../../../../ledger/types/bytes.ts';

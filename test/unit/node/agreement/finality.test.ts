@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { unsignedCertificate } from '../../../../ledger/proof/succession.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT, type Certificate } from '../../../../ledger/types/certificate.ts';
 import type { BlockId } from '../../../../ledger/types/ids.ts';

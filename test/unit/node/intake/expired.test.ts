@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';

@@ -14,7 +14,7 @@ import { identify, transactionSigningBytes } from '../../../../ledger/crypto/ids
 import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis/genesis.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../../ledger/mempool/limits.ts';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { type Bytes, EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';

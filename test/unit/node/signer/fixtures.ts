@@ -5,7 +5,7 @@ import { publicKeyOf } from '#crypto';
 import { createNetwork } from '../../../../cli/network/create.ts';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
-import { ROLES } from '../../../../ledger/modules/operation.ts';
+import { ROLES } from '../../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
 import { votePayload } from '../../../../ledger/types/certificate.ts';
 import type { BlockId, ChainId } from '../../../../ledger/types/ids.ts';

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { sourceOf } from '../../../../ledger/build.ts';
 import type { Chain } from '../../../../ledger/chain.ts';
 import { genesisId } from '../../../../ledger/genesis/genesis.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
 import { progressLog, resumeChain } from '../../../../node/state/resume.ts';

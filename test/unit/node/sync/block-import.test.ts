@@ -3,8 +3,8 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
-import { transfer } from '../../../../ledger/modules/tokens/transfer.ts';
 import { unsignedCertificate } from '../../../../ledger/proof/succession.ts';
+import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../../ledger/types/certificate.ts';

@@ -14,7 +14,7 @@ import { publicKeyText } from '../../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../../ledger/crypto/port.ts';
 import { genesisBlock } from '../../../../../ledger/genesis/block.ts';
 import { type Genesis, rulesOf } from '../../../../../ledger/genesis/genesis.ts';
-import { stakes } from '../../../../../ledger/modules/staking/stake.ts';
+import { stakes } from '../../../../../ledger/system/staking/stake.ts';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT, votePayload } from '../../../../../ledger/types/certificate.ts';
 import { unwrap } from '../../../../../ledger/types/errors.ts';

@@ -21,7 +21,7 @@ import { startGateway } from '../../../../../gateways/epcis/gateway.ts';
 import { createPages } from '../../../../../gateways/epcis/http/pages.ts';
 import type { CaptureJob } from '../../../../../gateways/epcis/job-records.ts';
 import { thingStates } from '../../../../../gateways/epcis/thing-states.ts';
-import { ROLES } from '../../../../../ledger/modules/operation.ts';
+import { ROLES } from '../../../../../ledger/module/operation.ts';
 import { type Bytes, fromUtf8, toHex, utf8 } from '../../../../../ledger/types/bytes.ts';
 import { err, FaultError, unwrap } from '../../../../../ledger/types/errors.ts';
 import { type CaptureResult, captureDocuments } from '../../../../../modules/supply/cli/capture/capture.ts';

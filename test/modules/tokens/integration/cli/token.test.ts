@@ -6,7 +6,7 @@ import { parseKey } from '../../../../../cli/input/parse.ts';
 import { createNetwork } from '../../../../../cli/network/create.ts';
 import { stopNode } from '../../../../../cli/network/process.ts';
 import { networkUp } from '../../../../../cli/network/up.ts';
-import { ROLES } from '../../../../../ledger/modules/operation.ts';
+import { ROLES } from '../../../../../ledger/module/operation.ts';
 import { countRequests } from '../../../../integration/cli/requests.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { runCli } from '../../../../unit/cli/run.ts';

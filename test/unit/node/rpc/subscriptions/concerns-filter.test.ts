@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { registerPrefix } from '../../../../../ledger/modules/members/prefixes.ts';
+import { registerPrefix } from '../../../../../ledger/system/members/prefixes.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../../ledger/types/errors.ts';
 import { supplySubjects } from '../../../../../modules/supply/api/subjects.ts';

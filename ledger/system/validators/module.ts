@@ -1,0 +1,104 @@
+import { ledgerModule } from '../../module/module.ts';
+import { activeSet, setHistory } from './active-set.ts';
+import { changedAt, openProposals, proposals } from './proposal.ts';
+import { propose } from './propose.ts';
+import { proposeReplacement } from './propose-replacement.ts';
+import { adopted, genesisRules } from './rules.ts';
+import { succeed } from './succeed.ts';
+import { vote } from './vote.ts';
+import { withdraw } from './withdraw.ts';
+
+/** Votes of the current validators on the validator set and on who administers the network. */
+export const validators = ledgerModule({
+  name: 'validators',
+  uses: ['members', 'staking'],
+  operations: [propose, proposeReplacement, vote, withdraw, succeed],
+  state: {
+    'validators/set': {
+      entry: activeSet,
+      text: 'The validators by key, and the height of the block that last changed them.',
+    },
+    'validators/since/<height>': { entry: setHistory, text: 'Every validator set that ever existed, kept for proofs.' },
+    'validators/proposal/<transaction id>': { entry: proposals, text: 'A proposal, with the members in favour.' },
+    'validators/open/<member>': { entry: openProposals, text: 'The ids of the proposals of a member.' },
+    'validators/changed/<target>': {
+      entry: changedAt,
+      text:
+        "The height at which a vote last changed the target: a validator's `<public key>`, whether the account at " +
+        'an `<address>` administers the network, or the rules to a `<version>`. For a `<member>`, the height at ' +
+        'which an account of another member last changed who represents it.',
+    },
+    'validators/genesisRules': {
+      entry: genesisRules,
+      text: 'The version of the rules that genesis names, if that is 7 or later. Only genesis writes it.',
+    },
+    'validators/rules': {
+      entry: adopted,
+      text: 'The version of the rules. Absent for version 1. Genesis writes it, too.',
+    },
+  },
+  events: {
+    'validators.changed': { proposal: 'hash', change: 'text', concerns: 'text' },
+    'validators.leftOut': { validator: 'publicKey', name: 'text' },
+    'validators.proposed': { proposal: 'hash', change: 'text', concerns: 'text' },
+    'validators.voted': { proposal: 'hash', member: 'member', inFavour: 'number', needed: 'number' },
+    'validators.voteWithdrawn': { proposal: 'hash', member: 'member' },
+    'validators.withdrawn': { proposal: 'hash', member: 'member' },
+  },
+  refusals: {
+    UNKNOWN_PROPOSAL: {
+      text: 'the proposal was already decided, had expired, or what it concerns was changed since',
+      concerns: 'the id of the proposal',
+    },
+    ALREADY_PROPOSED: { text: 'the member has already proposed the same', concerns: 'the id of the open proposal' },
+    NOTHING_TO_CHANGE: {
+      text: 'there was nothing to change',
+      concerns: "the validator's key, or the address of the account",
+    },
+    NOT_NEXT_VERSION: {
+      text: "the ledger's rules change one version at a time, and never back",
+      concerns: 'the next version of the rules',
+    },
+    ALREADY_VOTED: { text: 'the member had already voted', concerns: "the sender's member" },
+    NOT_VOTED: { text: 'the member has not voted for the proposal', concerns: "the sender's member" },
+    ALREADY_CHANGED: { text: 'the validators had already changed in this block', concerns: 'the height of this block' },
+    NO_VOTING_POWER: { text: 'the member has no validator, and so no vote', concerns: "the sender's member" },
+    TOO_MANY_PROPOSALS: {
+      text: 'the member has the maximum number of open proposals',
+      concerns: "the sender's member",
+    },
+    MOVES_TOO_MUCH_POWER: {
+      text: 'a third of the voting power or more would change at once',
+      concerns: 'the power that comes or goes; with staking the power that the validator would have',
+    },
+    TOO_MUCH_POWER: {
+      text: 'the total voting power would exceed the maximum',
+      concerns: 'the total power that would result',
+    },
+    UNKNOWN_VALIDATOR: {
+      text: 'there is no such validator',
+      concerns: "the validator's key; the first if there are several",
+    },
+    VALIDATOR_EXISTS: { text: 'it is already a validator', concerns: "the validator's key" },
+    NO_SUCCESSION: {
+      text: 'the members have not agreed to leave the network to these validators',
+      concerns: 'the height of this block',
+    },
+    QUORUM_LEFT: {
+      text: 'the remaining validators have a quorum, and can vote the others out',
+      concerns: 'how many validators stay',
+    },
+    LAST_VALIDATOR: { text: 'the network would have no validator left', concerns: "the validator's key" },
+    TOO_MANY_VALIDATORS: { text: 'the network has the maximum number of validators', concerns: 'the maximum number' },
+    NO_OWN_BOND: {
+      text: "an account of the validator's own member has to stake on it first",
+      concerns: "the validator's key",
+    },
+    VALIDATOR_CLOSED: {
+      text:
+        'the validator was slashed, voted out, left out or given up, and can get no more voting power: it can be ' +
+        'declared again with a new key',
+      concerns: "the validator's key",
+    },
+  },
+});

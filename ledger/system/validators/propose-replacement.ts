@@ -1,0 +1,21 @@
+import { operation, refuse } from '../../module/operation.ts';
+import { struct } from '../../types/codec.ts';
+import { activeSet, findValidator } from './active-set.ts';
+import { replacementFields } from './change.ts';
+import { PROPOSAL_REFUSALS, proposeChange } from './propose.ts';
+
+/**
+ * Proposes that a validator of the sender's member gets another key, and votes for it. Only that member can propose
+ * this, so that nobody else can pass their own key off as its new one.
+ */
+export const proposeReplacement = operation({
+  kind: 'validators.proposeReplacement',
+  since: 2,
+  schema: struct(replacementFields),
+  refusals: ['NOT_YOUR_VALIDATOR', ...PROPOSAL_REFUSALS],
+  apply(context, { key, newKey }) {
+    const validator = findValidator(activeSet.get(context.state)!.validators, key);
+    if (validator !== null && validator.member !== context.sender.member) return refuse('NOT_YOUR_VALIDATOR', key);
+    return proposeChange(context, { type: 'replace', key, newKey });
+  },
+});
