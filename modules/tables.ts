@@ -1,7 +1,7 @@
 /** The tables of the export to SQL. */
 
+import type { Table } from '../client/module-tables.ts';
 import { ledgerTables } from '../gateways/sql/ledger-tables.ts';
-import type { Table } from '../gateways/sql/table.ts';
 import { evmTables } from './evm/tables.ts';
 import { kvTables } from './kv/tables.ts';
 import { membersTables } from './members/tables.ts';

@@ -1,12 +1,12 @@
 /** The rows of consecutive blocks, which are written in one database transaction together with the cursors. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Recorded, Table } from '../../client/module-tables.ts';
 import type { FullBlock } from '../../client/reading/block-stream.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type Cursor, type Cursors, readCursors, writeCursors } from './cursors.ts';
 import { type Database, UNAVAILABLE } from './database.ts';
 import { PendingRows } from './pending-rows.ts';
-import type { Recorded, Table } from './table.ts';
 
 /** Bounds the memory, but for one block. Larger batches are hardly faster. */
 const BYTES_MAX = 4 * 1024 * 1024;

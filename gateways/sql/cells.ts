@@ -1,6 +1,7 @@
 /** Converts rows to values that both databases accept, whatever members have put into the ledger, and back. */
+
+import type { ColumnType, Row, Table } from '../../client/module-tables.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import type { ColumnType, Row, Table } from './table.ts';
 
 export type Cell = string | number | Bytes | null;
 /** In the order of the table's columns, or of its key. */

@@ -1,7 +1,8 @@
 /** Each table has a cursor: the last block that it contains. It changes in the same transaction as the rows. */
+
+import { type Row, type Table, table } from '../../client/module-tables.ts';
 import { cellsOf } from './cells.ts';
 import type { Database } from './database.ts';
-import { type Row, type Table, table } from './table.ts';
 
 const columns = {
   table_name: ['text', ''],

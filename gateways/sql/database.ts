@@ -1,7 +1,8 @@
 /** What the export needs from a database. Only names from declarations become SQL; values are always bound. */
+
+import type { ColumnType, Row, Table } from '../../client/module-tables.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Cells } from './cells.ts';
-import type { ColumnType, Row, Table } from './table.ts';
 
 export interface Target {
   /** For people: it has no password. */

@@ -1,4 +1,6 @@
 /** Copies final blocks into a database. After any outage it begins again at the cursors that the database has. */
+
+import type { Table } from '../../client/module-tables.ts';
 import { blocksFrom } from '../../client/reading/block-stream.ts';
 import { otherNetworkFault } from '../../client/rpc/node-faults.ts';
 import { type CallOptions, RETRY_TIMEOUT_MS, type Rpc } from '../../client/rpc/rpc.ts';
@@ -11,7 +13,6 @@ import { Batch } from './batch.ts';
 import { heightOf } from './cursors.ts';
 import { type Database, type Target, UNAVAILABLE } from './database.ts';
 import { migrate } from './migrate.ts';
-import type { Table } from './table.ts';
 
 export interface Progress {
   /** The last block that all tables contain. */

@@ -1,4 +1,4 @@
-import { PLACE, type Table, table } from './table.ts';
+import { PLACE, type Table, table } from '../../client/module-tables.ts';
 
 const blocks = table({
   name: 'blocks',

@@ -1,8 +1,9 @@
 /** Brings the tables of a database to the declared versions. None is dropped, so users' views and grants stay. */
+
+import type { Table } from '../../client/module-tables.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type Cursor, type Cursors, cursorTable, readCursors, writeCursors } from './cursors.ts';
 import { type Database, nameList, quoted } from './database.ts';
-import type { Table } from './table.ts';
 
 export interface Migration {
   readonly tables: readonly Table[];

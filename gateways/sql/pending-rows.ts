@@ -1,7 +1,8 @@
 /** Collects what blocks do to one table, until it is written. A row that changes often is written once. */
+
+import type { Row, Rows, Table } from '../../client/module-tables.ts';
 import { type Cells, cellsOf } from './cells.ts';
 import type { Database } from './database.ts';
-import type { Row, Rows, Table } from './table.ts';
 
 type Step = (before: Row | null) => Row | null;
 

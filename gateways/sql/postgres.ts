@@ -1,5 +1,7 @@
 /** The export's adapter for PostgreSQL. A statement carries many rows, as one array for each column. */
 import pg from 'pg';
+import { createPool } from '../../cli/postgres/pool.ts';
+import type { ColumnType, Table } from '../../client/module-tables.ts';
 import type { FaultError } from '../../ledger/types/errors.ts';
 import { type Cells, rowOf } from './cells.ts';
 import {
@@ -13,8 +15,6 @@ import {
   type Target,
   unavailable,
 } from './database.ts';
-import { createPool } from './postgres-pool.ts';
-import type { ColumnType, Table } from './table.ts';
 
 const TYPES: Readonly<Record<ColumnType, string>> = {
   integer: 'bigint',

@@ -3,8 +3,8 @@
  * sum, and its exact text. A STRICT table cannot have a column that takes both integers and larger numbers.
  */
 import type { DatabaseSync } from 'node:sqlite';
+import type { Table } from '../../client/module-tables.ts';
 import { nameList, quoted } from './database.ts';
-import type { Table } from './table.ts';
 
 export const exactName = (column: string): string => `${column}_exact`;
 

@@ -2,6 +2,7 @@
 
 import { DatabaseSync } from 'node:sqlite';
 import { checkPlace } from '../../cli/output/protected-files.ts';
+import type { ColumnType, Table } from '../../client/module-tables.ts';
 import { type Cell, rowOf } from './cells.ts';
 import {
   CHANGED_TABLE_HINT,
@@ -14,7 +15,6 @@ import {
   unavailable,
 } from './database.ts';
 import { convertNumbers, exactName, numberColumns } from './sqlite-numbers.ts';
-import type { ColumnType, Table } from './table.ts';
 
 const TYPES: Readonly<Record<ColumnType, string>> = {
   integer: 'INTEGER',

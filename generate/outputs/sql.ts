@@ -1,6 +1,7 @@
 /** The reference of the tables that the export writes. */
+
+import type { Table } from '../../client/module-tables.ts';
 import { cursorTable } from '../../gateways/sql/cursors.ts';
-import type { Table } from '../../gateways/sql/table.ts';
 import { TABLES } from '../../modules/tables.ts';
 import type { GeneratedFiles } from '../main.ts';
 import { code, page, table } from '../markdown.ts';

@@ -1,4 +1,4 @@
-import { PLACE, type Table, table } from '../../gateways/sql/table.ts';
+import { PLACE, type Table, table } from '../../client/module-tables.ts';
 import { runIn } from './rules/events.ts';
 
 const logs = table({

@@ -1,7 +1,7 @@
+import { PLACE, type Table, table } from '../../client/module-tables.ts';
 import { decodePrintable } from '../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { decodeResponseBase64 } from '../../client/transactions/transaction-file.ts';
-import { PLACE, type Table, table } from '../../gateways/sql/table.ts';
 import { changesOf } from './rules/changes.ts';
 
 const values = table({

@@ -1,4 +1,4 @@
-import { type Table, table } from '../../gateways/sql/table.ts';
+import { type Table, table } from '../../client/module-tables.ts';
 import { addressOf } from '../../ledger/genesis/genesis.ts';
 
 const accounts = table({

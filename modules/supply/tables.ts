@@ -1,7 +1,7 @@
+import { PLACE, type Recorded, type Table, table } from '../../client/module-tables.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../client/transactions/transaction-file.ts';
-import { PLACE, type Recorded, type Table, table } from '../../gateways/sql/table.ts';
 import { type Bytes, EMPTY, fromUtf8 } from '../../ledger/types/bytes.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { isAdmission } from './rules/admit.ts';

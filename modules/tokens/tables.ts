@@ -1,9 +1,9 @@
 /** Transfers and balances follow the `holdingChanges` of all modules, so they include deals, staking and contracts. */
 import type { HoldingPart } from '../../client/module.ts';
+import { PLACE, type Row, type Rows, type Table, table } from '../../client/module-tables.ts';
 import { holdingChangesOf } from '../../client/reading/balance-change.ts';
 import { allocationsOf, type Transfer, tokenOfEvent, transferIn } from '../../client/reading/transfers.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
-import { PLACE, type Row, type Rows, type Table, table } from '../../gateways/sql/table.ts';
 
 const tokens = table({
   name: 'tokens',

@@ -29,10 +29,16 @@ test.each([
   ['collections', ['modules/collections', ...DEMO]],
   [
     'coordination',
-    ['modules/coordination', 'gateways/command.ts', 'gateways/namespace', 'gateways/etcd', 'gateways/zookeeper'],
+    [
+      'modules/coordination',
+      'modules/coordination/gateway/command.ts',
+      'modules/coordination/gateway/namespace',
+      'modules/coordination/gateway/etcd',
+      'modules/coordination/gateway/zookeeper',
+    ],
   ],
   ['evm', EVM],
-  ['supply', ['modules/supply', 'gateways/epcis', ...EVM]],
+  ['supply', ['modules/supply', 'modules/supply/gateway', ...EVM]],
   ['commit', ['modules/commit']],
   ['deals', ['modules/deals', 'modules/commit']],
   ['kv', ['modules/kv']],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { table } from '../../../client/module-tables.ts';
 import { cellsOf } from '../../../gateways/sql/cells.ts';
-import { table } from '../../../gateways/sql/table.ts';
 
 const notes = table({
   name: 'notes',

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import type { Row, Table } from '../../../../client/module-tables.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { decodeEntry } from '../../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
@@ -9,7 +10,6 @@ import { rowOf } from '../../../../gateways/sql/cells.ts';
 import type { Target } from '../../../../gateways/sql/database.ts';
 import { postgresAt } from '../../../../gateways/sql/postgres.ts';
 import { exactColumns, sqliteAt } from '../../../../gateways/sql/sqlite.ts';
-import type { Row, Table } from '../../../../gateways/sql/table.ts';
 import { holdings } from '../../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';

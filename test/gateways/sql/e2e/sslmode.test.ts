@@ -3,7 +3,7 @@ import { chmodSync, chownSync, copyFileSync, mkdirSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { createPool } from '../../../../gateways/sql/postgres-pool.ts';
+import { createPool } from '../../../../cli/postgres/pool.ts';
 import { createCertificate } from '../../../support/certificates.ts';
 import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';

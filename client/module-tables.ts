@@ -1,0 +1,79 @@
+/** How a module declares a table of the export. modules/tables.ts lists these declarations. */
+
+import type { Genesis } from '../ledger/genesis/genesis.ts';
+import type { Bytes } from '../ledger/types/bytes.ts';
+import type { Receipt, RecordedTransaction } from './api.ts';
+import type { FullBlock } from './reading/block-stream.ts';
+
+interface Values {
+  readonly integer: number;
+  /** In base units. */
+  readonly amount: bigint;
+  /** Digits, with a point if it has a fraction. */
+  readonly decimal: string;
+  readonly boolean: boolean;
+  readonly text: string;
+  readonly bytes: Bytes;
+  /** RFC 3339 in UTC, with milliseconds. */
+  readonly time: string;
+  readonly json: object;
+  /** Valid JSON whose spelling is kept. */
+  readonly 'json text': string;
+}
+
+export type ColumnType = keyof Values;
+export type Column = readonly [type: ColumnType, text: string, nullable?: 'or null'];
+export type Columns = Readonly<Record<string, Column>>;
+
+export type Row<C extends Columns = Columns> = {
+  readonly [Name in keyof C]: Values[C[Name][0]] | (C[Name] extends readonly [unknown, unknown] ? never : null);
+};
+
+/** What a block does to a table. Changes see all rows that were inserted. */
+export interface Rows<C extends Columns = Columns> {
+  /** Adds a row with a new key. This is the fastest. */
+  insert(row: Row<C>): void;
+  /** Adds a row, or replaces the one with its key. */
+  put(row: Row<C>): void;
+  /** `key` has the values of the key's columns. For `before` and the result, null means that there is no row. */
+  change(key: readonly (string | number)[], next: (before: Row<C> | null) => Row<C> | null): void;
+}
+
+/** A final transaction, with its place. If it was refused, its receipt has no events. */
+export interface Recorded {
+  readonly height: number;
+  readonly time: string;
+  readonly index: number;
+  readonly transaction: RecordedTransaction;
+  readonly receipt: Receipt;
+}
+
+/** Its rows must follow from the genesis and the blocks alone, so that every export of a ledger has the same. */
+export interface Table<C extends Columns = Columns> {
+  readonly name: string;
+  /**
+   * Raise it with any change of columns, indexes or rows: databases then fill the table again. Users' queries rely on
+   * the key and on the names and types of columns, so only add columns.
+   */
+  readonly version: number;
+  readonly text: string;
+  readonly columns: C;
+  readonly key: readonly string[];
+  /** Columns with an index. PostgreSQL refuses values of more than 2,700 bytes in these and in the key. */
+  readonly indexed?: readonly string[];
+  /** Called before block 0. */
+  atGenesis?(rows: Rows<C>, genesis: Genesis): void;
+  onBlock?(rows: Rows<C>, block: FullBlock): void;
+  onTransaction?(rows: Rows<C>, recorded: Recorded, genesis: Genesis): void;
+}
+
+/** Lets the compiler check rows against the columns. */
+export const table = <const C extends Columns>(
+  declared: Table<C> & { readonly key: readonly (keyof C)[]; readonly indexed?: readonly (keyof C)[] },
+): Table => declared as Table;
+
+/** The columns that say where a row comes from. */
+export const PLACE = {
+  height: ['integer', 'Of the block.'],
+  transaction_index: ['integer', 'The place of the transaction in its block, from 0.'],
+} as const;

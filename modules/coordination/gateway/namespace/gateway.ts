@@ -1,0 +1,107 @@
+/** Runs a gateway until it is told to stop. */
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import type { Context } from '../../../../cli/context.ts';
+import { faultLine } from '../../../../cli/fault.ts';
+import { createWarningLimit } from '../../../../cli/output/warnings.ts';
+import { TERMINATION_SIGNALS } from '../../../../cli/termination-signals.ts';
+import type { PassphraseOptions } from '../../../../cli/wallet/passphrase.ts';
+import { openWallet } from '../../../../cli/wallet/store.ts';
+import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { Wallet } from '../../../../client/wallet/wallet.ts';
+import type { Fault } from '../../../../ledger/types/errors.ts';
+import { type AccessOptions, accessOf, accessText } from '../../cli/access.ts';
+import type { Protocol } from '../../rules/state.ts';
+import { compactRegularly } from './compaction.ts';
+import { Keeper } from './keeper.ts';
+import { type ListenOptions, listen } from './listener.ts';
+import { type Namespace, openNamespace } from './namespace.ts';
+
+const STOPPED = 'stopped';
+
+export interface GatewayOptions extends ListenOptions, PassphraseOptions, AccessOptions {
+  readonly wallet: string;
+  readonly namespace: string;
+  readonly lockDelay?: number;
+  readonly keepRevisions: number;
+  /** Of etcd. */
+  readonly advertiseClientUrl?: string;
+  /** Of ZooKeeper. */
+  readonly allowPublicAcls?: true;
+}
+
+export interface Backend {
+  readonly namespace: Namespace;
+  readonly keeper: Keeper;
+  readonly wallet: Wallet;
+  readonly options: GatewayOptions;
+  /** The one that it listens on, also if the option is 0. */
+  readonly port: number;
+  readonly isSecure: boolean;
+  readonly hostNames: readonly string[];
+  /** Writes a warning to the log. */
+  onFault(fault: Fault): void;
+  /** Reports an exception that has ended a request or a connection. */
+  onError(error: unknown): void;
+}
+
+/** Returns what takes over each new connection. */
+export type Serve = (backend: Backend) => Promise<(socket: Socket) => void>;
+
+export async function runGateway(
+  protocol: Protocol,
+  serve: Serve,
+  options: GatewayOptions,
+  context: Context,
+): Promise<void> {
+  const { home, output, urls } = context;
+  const { namespace: name, lockDelay = 0, hostNames = [] } = options;
+  const isDue = createWarningLimit();
+  function onFault(fault: Fault): void {
+    if (isDue(fault.code)) output.warn(faultLine(fault).replace(/^error/, 'warning'));
+  }
+  const [listener, stop] = [await listen(options, onFault), new AbortController()];
+  try {
+    const wallet = await openWallet(home, options.wallet, options);
+    let showProgress: ((done: number) => void) | undefined;
+    const onProgress = (done: number, total: number): void => {
+      showProgress ??= output.progress(`Loading ${name}`, total);
+      showProgress(done);
+    };
+    const onRecovery = (): void => output.warn('the gateway is up to date again');
+    const [rpc, wanted] = [rpcClient({ urls }), accessOf(options)];
+    const namespace = await openNamespace({
+      rpc,
+      wallet,
+      name,
+      protocol,
+      access: wanted,
+      stop,
+      onFault,
+      onProgress,
+      onRecovery,
+    });
+    const { writers } = namespace.access;
+    if (options.writers !== undefined && accessText(wanted) !== accessText(namespace.access))
+      output.warn(`warning: ${name} exists with other writers; change them with quorate coordination set-access`);
+    compactRegularly(namespace, options.keepRevisions);
+    const isSecure = options.certFile !== undefined;
+    const onError = (error: unknown): void =>
+      onFault({ code: 'INTERNAL_ERROR', message: String((error as Error).stack ?? error), hint: 'report it' });
+    const { address } = listener;
+    const port = Number(address.split(':').at(-1));
+    const keeper = new Keeper(namespace, lockDelay);
+    listener.serve(await serve({ namespace, keeper, wallet, options, port, onFault, isSecure, hostNames, onError }));
+    output.answerLine(
+      { protocol, address, namespace: name, writers },
+      () =>
+        `${protocol} clients are served at ${address}${isSecure ? ' with TLS' : ''}, until Ctrl-C\n${name}: ${accessText(namespace.access)}`,
+    );
+    for (const signal of TERMINATION_SIGNALS) process.once(signal, () => stop.abort(STOPPED));
+    await once(stop.signal, 'abort');
+    if (stop.signal.reason !== STOPPED) throw stop.signal.reason;
+  } finally {
+    stop.abort(STOPPED);
+    listener.close();
+  }
+}

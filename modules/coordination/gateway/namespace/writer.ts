@@ -1,0 +1,184 @@
+/** Puts concurrent requests into shared transactions: a group commit. */
+import type { ChainStatus, FinalReceipt } from '../../../../client/api.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
+import { refusalFault } from '../../../../client/transactions/refusals.ts';
+import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
+import { createTransactionBody, signTransaction } from '../../../../client/transactions/transaction.ts';
+import type { Wallet } from '../../../../client/wallet/wallet.ts';
+import { type Fault, FaultError } from '../../../../ledger/types/errors.ts';
+import type { Operation } from '../../../../ledger/types/transaction.ts';
+import type { Revision } from '../../rules/records.ts';
+import type { Decline, DeclineCode } from '../../rules/request.ts';
+import { REQUEST_TIMEOUT_MS, timedOut, tooLarge, tooMany } from './faults.ts';
+import type { Follower } from './follower.ts';
+
+const IN_FLIGHT_MAX = 4;
+const WAITING_MAX = 20_000;
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+/** What a transaction has besides its operations, and an operation besides its payload. */
+const ENVELOPE_BYTES = 384;
+const OPERATION_BYTES = 32;
+const VALID_MS = 20_000;
+/** Longer than it is valid, so that nothing overtakes a transaction whose outcome is unknown. */
+const GIVE_UP_MS = 60_000;
+const OF_SIZE: readonly string[] = ['TOO_MUCH_WORK', 'TOO_MANY_CHANGES', 'RECEIPT_TOO_LARGE'];
+
+export interface Outcome {
+  /** The revisions before and after the request. The replica has reached both. */
+  readonly before: Revision;
+  readonly revision: Revision;
+  readonly decline: Required<Decline> | null;
+}
+
+export interface SendOptions {
+  /** Requests with the same one take effect in order. If one is lost, so are those that wait behind it. */
+  readonly order?: string | undefined;
+  /** Goes ahead of the others, and has no order. */
+  readonly isUrgent?: true;
+}
+
+interface Waiting extends SendOptions, PromiseWithResolvers<Outcome> {
+  readonly operation: Operation;
+  readonly since: number;
+  /** It was too much work together with others. */
+  isAlone: boolean;
+}
+
+const sizeOf = ({ payload }: Operation): number => payload.length + OPERATION_BYTES;
+
+export interface WriterPorts {
+  readonly rpc: Rpc;
+  readonly wallet: Pick<Wallet, 'address' | 'key'>;
+  readonly status: Pick<ChainStatus, 'chainId' | 'limits'>;
+  readonly follower: Pick<Follower, 'now' | 'reach'>;
+  readonly stopped: AbortSignal;
+  onFault(fault: Fault): void;
+}
+
+export class Writer {
+  readonly #ports: WriterPorts;
+  readonly #inFlight = new Set<readonly Waiting[]>();
+  #queue: Waiting[] = [];
+  #queuedBytes = 0;
+  #isScheduled = false;
+
+  constructor(ports: WriterPorts) {
+    this.#ports = ports;
+    const timer = setInterval(() => this.#timeOut(), 500);
+    ports.stopped.addEventListener('abort', () => clearInterval(timer));
+  }
+
+  /** Rejects with one of the faults of faults.ts, or with that of the node. */
+  async send(operation: Operation, { order, isUrgent }: SendOptions = {}): Promise<Outcome> {
+    if (ENVELOPE_BYTES + sizeOf(operation) > this.#ports.status.limits.transactionBytesMax) throw tooLarge();
+    if (!isUrgent && (this.#queue.length >= WAITING_MAX || this.#queuedBytes > WAITING_BYTES_MAX)) throw tooMany();
+    const { promise, resolve, reject } = Promise.withResolvers<Outcome>();
+    const waiting = {
+      promise,
+      resolve,
+      reject,
+      operation,
+      order,
+      ...(isUrgent && { isUrgent }),
+      since: performance.now(),
+      isAlone: false,
+    };
+    this.#queue[isUrgent ? 'unshift' : 'push'](waiting);
+    this.#queuedBytes += sizeOf(operation);
+    this.#schedule();
+    return promise;
+  }
+
+  #setQueue(queue: Waiting[]): void {
+    this.#queue = queue;
+    this.#queuedBytes = queue.reduce((sum, { operation }) => sum + sizeOf(operation), 0);
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      for (let batch = this.#take(); batch.length > 0; batch = this.#take()) void this.#submit(batch);
+    });
+  }
+
+  /** While a transaction is on its way, requests gather for the next, until that is full. */
+  #take(): readonly Waiting[] {
+    const { operationsMax, transactionBytesMax } = this.#ports.status.limits;
+    const isPressing = this.#inFlight.size === 0 || this.#queue[0]?.isUrgent;
+    const mayBeFull = this.#queue.length >= operationsMax || this.#queuedBytes >= transactionBytesMax;
+    if (this.#inFlight.size >= IN_FLIGHT_MAX || !(isPressing || mayBeFull)) return [];
+    const blocked = new Set([...this.#inFlight].flat().map(({ order }) => order));
+    const batch = new Set<Waiting>();
+    let bytes = ENVELOPE_BYTES;
+    for (const next of this.#queue) {
+      if (next.order !== undefined && blocked.has(next.order)) continue;
+      bytes += sizeOf(next.operation);
+      if (bytes > transactionBytesMax || (next.isAlone && batch.size > 0)) break;
+      if (batch.add(next).size === operationsMax || next.isAlone) break;
+    }
+    this.#setQueue(this.#queue.filter(each => !batch.has(each)));
+    return [...batch];
+  }
+
+  async #submit(batch: readonly Waiting[]): Promise<void> {
+    const { rpc, wallet, status, follower, stopped: signal } = this.#ports;
+    this.#inFlight.add(batch);
+    const operations = batch.map(({ operation }) => operation);
+    const draft = {
+      chainId: status.chainId,
+      sender: wallet.address,
+      validUntil: follower.now() + VALID_MS,
+      operations,
+    };
+    const signed = signTransaction(createTransactionBody(draft), [wallet.key]);
+    const sent = await submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal }).catch(error =>
+      signal.aborted ? null : Promise.reject(error),
+    );
+    if (sent === null) return;
+    this.#inFlight.delete(batch);
+    if (!sent.ok) {
+      this.#ports.onFault(sent.error);
+      this.#lose(batch, new FaultError(sent.error));
+    } else if (sent.value.succeeded) this.#answer(batch, sent.value);
+    else this.#sendAgain(batch, sent.value, refusalFault(sent.value, operations, wallet.address));
+    this.#schedule();
+  }
+
+  #answer(batch: readonly Waiting[], { events }: FinalReceipt): void {
+    const outcomes = events.filter(({ kind }) => kind === 'coordination.applied' || kind === 'coordination.declined');
+    this.#ports.follower.reach(Number(outcomes.at(-1)!.attributes.position)).then(
+      () => {
+        for (const [at, { resolve }] of batch.entries()) {
+          const { revision, before = revision, reason, step } = outcomes[at]!.attributes;
+          const decline = reason === undefined ? null : { code: reason as DeclineCode, step: Number(step) };
+          resolve({ before: Number(before), revision: Number(revision), decline });
+        }
+      },
+      error => this.#lose(batch, error),
+    );
+  }
+
+  /** One request has had the whole transaction refused. */
+  #sendAgain(batch: readonly Waiting[], { operation, code }: FinalReceipt, fault: Fault): void {
+    const refused = batch[operation]!;
+    refused.isAlone = OF_SIZE.includes(code) && batch.length > 1;
+    if (!refused.isAlone) refused.reject(OF_SIZE.includes(code) ? tooLarge() : new FaultError(fault));
+    this.#setQueue([...batch.filter(each => each !== refused || each.isAlone), ...this.#queue]);
+  }
+
+  #lose(lost: readonly Waiting[], error: unknown): void {
+    const orders = new Set(lost.map(({ order }) => order));
+    const all = new Set([...lost, ...this.#queue.filter(({ order }) => order !== undefined && orders.has(order))]);
+    for (const { reject } of all) reject(error);
+    this.#setQueue(this.#queue.filter(each => !all.has(each)));
+  }
+
+  #timeOut(): void {
+    const limit = performance.now() - REQUEST_TIMEOUT_MS;
+    const late = this.#queue.filter(({ since }) => since < limit);
+    if (late.length > 0) this.#lose(late, timedOut());
+    for (const { since, reject } of [...this.#inFlight].flat()) if (since < limit) reject(timedOut());
+  }
+}

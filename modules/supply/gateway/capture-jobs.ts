@@ -1,0 +1,233 @@
+/**
+ * The queue of documents to be captured, as capture jobs of EPCIS 2.0. Documents are captured in the order in which
+ * they came, because events can depend on those of an earlier document; those that wait are captured together. While no
+ * node can accept a document, it stays at the head of the queue. Documents that were left when the queue was stopped
+ * come first.
+ */
+import { faultOf, isSystemError } from '../../../cli/fault.ts';
+import { pause } from '../../../client/rpc/timer.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
+import { type CaptureResult, TOGETHER_BYTES_MAX, TOGETHER_MAX } from '../cli/capture/capture.ts';
+import type { SplitDocument } from '../rules/epcis/document.ts';
+import type { AcceptedDocument, AcceptedDocuments, ErrorBehaviour } from './accepted-documents.ts';
+import { expandedBytes } from './document-limits.ts';
+import {
+  type CaptureJob,
+  createJobRecords,
+  type JobRecords,
+  NOT_IN_TIME,
+  type OnResult,
+  type Queued,
+} from './job-records.ts';
+import { createRetries } from './retries.ts';
+
+/** Thrown by `capture` for a single document, to end its job. After any other fault it is tried again. */
+export class DocumentRefused extends FaultError {}
+
+export interface JobPorts {
+  readonly documents: AcceptedDocuments;
+  /** Reads an accepted document. A fault ends its job, but an error of the operating system does not. */
+  parse(document: Bytes): Promise<SplitDocument>;
+  /**
+   * Captures documents in this order, and returns a result for each. May be called several times for the same one, and
+   * must not record its events twice. With `rollback` there is one document.
+   */
+  capture(
+    documents: readonly SplitDocument[],
+    signal: AbortSignal,
+    behaviour: ErrorBehaviour,
+  ): Promise<readonly CaptureResult[]>;
+  /** Returns what is recorded about each thing, as a text that changes with it. */
+  statesOf(things: readonly string[]): Promise<readonly string[]>;
+  readonly onResult: OnResult;
+  /** Called before a retry: the document could not be read, no node accepted it, or not all was recorded in time. */
+  onDelay(reason: Fault): void;
+  readonly delayMs?: number;
+}
+
+export interface CaptureJobs {
+  /**
+   * Reserves space for a document while it is being received; `release` gives it back. Returns false if there is no
+   * space.
+   */
+  reserve(bytes: number): boolean;
+  release(bytes: number): void;
+  /**
+   * Adds a received document to the queue, and returns once it is on the disk. Reserve space for the document until
+   * then. `notices` is what was left out of it before.
+   */
+  add(document: Bytes, notices?: readonly string[], behaviour?: ErrorBehaviour): Promise<CaptureJob>;
+  get(captureID: string): CaptureJob | null;
+  /** Returns the jobs, the last one first. */
+  list(): readonly CaptureJob[];
+  readonly ended: JobRecords['ended'];
+  /** Stops capturing. Returns how many documents are left for the next time. */
+  stop(): Promise<number>;
+}
+
+/** Of the queue on the disk, where each document stays until it is captured. */
+const QUEUE_BYTES_MAX = 256 * 1024 * 1024;
+/**
+ * Those of two hours from a sender of a million a day, while no node answers. Each takes 1 KB of memory, and 50 µs when
+ * the gateway starts.
+ */
+const QUEUE_MAX = 100_000;
+const DELAY_MS = 5_000;
+/** With these, nodes accept nothing from the account until somebody corrects that or the wallet. */
+const ACCOUNT_REFUSED: ReadonlySet<string | null> = new Set(['UNKNOWN_SENDER', 'WRONG_KEYS', 'NOT_AUTHORISED']);
+/** Whether a transaction that failed with this code says nothing against its document. */
+export const mayPass = (code: string | null): boolean => NOT_IN_TIME.has(code) || ACCOUNT_REFUSED.has(code);
+
+export function createCaptureJobs(ports: JobPorts): CaptureJobs {
+  const { documents, parse, capture, statesOf, onResult, onDelay, delayMs = DELAY_MS } = ports;
+  const jobs = createJobRecords(onResult);
+  const queue: Queued[] = [];
+  /** How many documents are captured together. Fewer after an attempt that did not capture all. */
+  let countMax = TOGETHER_MAX;
+  const stopped = new AbortController();
+  const { signal } = stopped;
+  const retries = createRetries({ jobs, statesOf, enqueue, delayMs, signal });
+  /** Both include documents that are still being received. */
+  let [documentsHeld, bytesHeld] = [0, 0];
+  let capturing = Promise.resolve();
+
+  function hold(bytes: number): void {
+    documentsHeld += 1;
+    bytesHeld += bytes;
+  }
+
+  function release(bytes: number): void {
+    documentsHeld -= 1;
+    bytesHeld -= bytes;
+  }
+
+  async function captureWaiting(): Promise<void> {
+    let isLate = false;
+    while (queue.length > 0 && !signal.aborted) {
+      isLate = await captureNext(isLate);
+      // It rejects when the queue is stopped.
+      if (isLate) await pause(delayMs, signal).catch(() => {});
+    }
+  }
+
+  /** Returns whether no node accepts the document that is now the first, or not all of it was recorded in time. */
+  async function captureNext(wasLate: boolean): Promise<boolean> {
+    let read: readonly SplitDocument[] = [];
+    let results: readonly CaptureResult[];
+    try {
+      // Ask for a node first: reading a long document takes seconds, in which no request is answered.
+      if (wasLate) await statesOf([]);
+      const first = queue.slice(0, countMax);
+      const alone = first.findIndex(({ document }) => document.behaviour === 'rollback');
+      read = await readFirst(alone < 0 ? first : first.slice(0, alone || 1), parse, fail);
+      if (read.length === 0) return false;
+      results = await capture(read, signal, first[0]!.document.behaviour);
+    } catch (error) {
+      if (signal.aborted) return true;
+      const isTemporary = !(error instanceof DocumentRefused) && (error instanceof FaultError || isSystemError(error));
+      if (isTemporary) onDelay(faultOf(error));
+      else if (read.length === 1) fail(error);
+      else countMax = 1;
+      return isTemporary;
+    }
+    countMax = results.length < read.length ? results.length : Math.min(2 * countMax, TOGETHER_MAX);
+    for (const [i, result] of results.entries()) queue[i] = withEvents(queue[i]!, result);
+    for (const result of results) {
+      const { events } = queue[0]!;
+      const delay = delayOf({ ...result, events });
+      if (delay !== null) {
+        onDelay(delay);
+        return true;
+      }
+      retries.settle(takeFirst(), { ...result, events });
+    }
+    return false;
+  }
+
+  function fail(error: unknown): void {
+    const queued = takeFirst();
+    const { message, hint } = faultOf(error);
+    const exception = error instanceof DocumentRefused ? 'Validation' : 'Implementation';
+    const errors = [{ type: `epcisException:${exception}Exception`, title: message, detail: hint }];
+    jobs.end({ ...queued, job: { ...queued.job, success: false, errors } }, null);
+  }
+
+  function takeFirst(): Queued {
+    const queued = queue.shift()!;
+    release(queued.document.length);
+    return queued;
+  }
+
+  function enqueue(queued: Queued): void {
+    hold(queued.document.length);
+    if (queue.push(queued) === 1) capturing = capturing.then(captureWaiting);
+  }
+
+  function accept(document: AcceptedDocument, notices: readonly string[]): CaptureJob {
+    const job = jobs.begin(document);
+    enqueue({ job, document, notices, events: [], states: null });
+    return job;
+  }
+
+  for (const document of documents.left) accept(document, []);
+  return {
+    reserve(bytes) {
+      if (bytesHeld + bytes > QUEUE_BYTES_MAX || documentsHeld >= QUEUE_MAX) return false;
+      hold(bytes);
+      return true;
+    },
+    release,
+    add: async (document, notices = [], behaviour) => accept(await documents.add(document, behaviour), notices),
+    get: jobs.get,
+    list: jobs.list,
+    ended: jobs.ended,
+    async stop() {
+      stopped.abort();
+      await capturing;
+      await jobs.removed();
+      return documentsHeld + retries.count();
+    },
+  };
+}
+
+/** Reads as many documents as are captured together. Calls `fail` if the first one is invalid or withdrawn. */
+async function readFirst(
+  queue: readonly Queued[],
+  parse: JobPorts['parse'],
+  fail: (error: unknown) => void,
+): Promise<readonly SplitDocument[]> {
+  const read: SplitDocument[] = [];
+  let bytes = 0;
+  for (const { document } of queue) {
+    // A short document can have long events.
+    if (read.length > 0) bytes += Math.max(queue[read.length - 1]!.document.length, expandedBytes(read.at(-1)!));
+    if (read.length > 0 && bytes + document.length > TOGETHER_BYTES_MAX) break;
+    try {
+      read.push(await parse(document.read()));
+    } catch (error) {
+      if (read.length > 0) break;
+      if (isSystemError(error)) throw error;
+      fail(error);
+      break;
+    }
+  }
+  return read;
+}
+
+/** Keeps the alerts of earlier attempts: only the one that recorded an event tells what looked wrong about it. */
+const withEvents = (queued: Queued, { events }: CaptureResult): Queued => ({
+  ...queued,
+  events: events.map((event, i) => ({ ...event, alerts: [...(queued.events[i]?.alerts ?? []), ...event.alerts] })),
+});
+
+/** Returns why a document has to be captured again; null if all its events are decided. */
+function delayOf({ events, firstUnrecorded }: CaptureResult): Fault | null {
+  // If all events are in blocks, an outcome is only unknown for want of an answer.
+  const undecided =
+    firstUnrecorded.length > 0 ? firstUnrecorded : events.filter(({ outcome }) => outcome === 'unknown');
+  const late = undecided.find(({ code }) => mayPass(code));
+  if (late === undefined) return null;
+  const hint = ACCOUNT_REFUSED.has(late.code) ? late.hint : 'it will be sent again';
+  return { code: late.code!, message: late.concerns ?? '', hint: hint ?? '' };
+}

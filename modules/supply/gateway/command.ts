@@ -1,0 +1,86 @@
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { type Context, contextOf } from '../../../cli/context.ts';
+import { faultLine, faultOf, usageError } from '../../../cli/fault.ts';
+import { integer } from '../../../cli/input/parse.ts';
+import type { ModuleCli } from '../../../cli/module.ts';
+import type { Output } from '../../../cli/output/output.ts';
+import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
+import { openWallet } from '../../../cli/wallet/store.ts';
+import { needsCredentials, unencryptedFault } from '../../../node/auth/exposure.ts';
+import { isLoopback, loadConfig } from '../../../node/home/config.ts';
+import { onConflictOption } from '../cli/capture/options.ts';
+import { fieldNames } from '../cli/commands/conceal.ts';
+import { createConcealer } from '../cli/disclosures.ts';
+import { contextOption, readLocalContexts } from '../cli/documents/local-contexts.ts';
+import { attributesOption } from '../cli/master-data/attributes.ts';
+import type { Access } from './gateway.ts';
+import { type AllowedHosts, parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
+
+interface GatewayOptions extends PassphraseOptions {
+  readonly wallet: string;
+  readonly port: number;
+  readonly host: string;
+  readonly authHome?: string;
+  readonly conceal?: readonly string[];
+  readonly onConflict: 'refuse' | 'flag';
+  readonly attributes?: readonly string[];
+  readonly context?: readonly string[];
+  readonly webhookHosts?: AllowedHosts;
+}
+
+export const epcisGatewayCli: ModuleCli = {
+  name: 'epcis',
+  commands: [{ after: 'supply retract', register: registerGateway }],
+};
+
+function registerGateway(supply: Command): void {
+  supply
+    .command('gateway')
+    .description('serve the REST interface of EPCIS 2.0 to other programs: capture, queries and subscriptions')
+    .requiredOption('--wallet <name>', 'an account with the role commission, which signs for any program that may call')
+    .option('--port <number>', 'the port to listen on; 0 picks a free one', integer(0, 65_535), 7500)
+    .option('--auth-home <dir>', 'admit callers as the node of this home does: by its [auth] and [tls] settings')
+    .option('--host <address>', 'the address to listen on; other machines need --auth-home', '127.0.0.1')
+    .addOption(onConflictOption())
+    .addOption(attributesOption())
+    .addOption(contextOption())
+    .option('--conceal <names>', 'own fields to conceal in everything that arrives, comma-separated', fieldNames)
+    .option(
+      '--webhook-hosts <hosts>',
+      'the only hosts to which webhooks may go, such as erp.example,10.0.0.7:9000',
+      parseAllowedHosts,
+    )
+    .option(...PASSPHRASE_OPTION)
+    .addHelpText('after', '\nExample:\n  quorate supply gateway --wallet org0 --passphrase-file org0.passphrase')
+    .action((options: GatewayOptions, command: Command) => run(options, contextOf(command)));
+}
+
+async function accessOf({ host, port, authHome }: GatewayOptions, output: Output): Promise<Access> {
+  if (isIP(host) === 0) throw usageError(`--host ${host} is no IP address`, 'write it like 127.0.0.1, 0.0.0.0 or ::1');
+  if (authHome === undefined && isLoopback(host)) return { host, hosts: [], guard: null };
+  const config = authHome === undefined ? null : loadConfig(join(authHome, 'config.toml'), process.env);
+  if (config === null || !needsCredentials(config))
+    throw usageError(
+      `whoever reaches ${host} could record events in the name of the wallet`,
+      'give --auth-home a directory in which quorate auth init has run',
+    );
+  const { openGuard } = await import('../../../node/auth/guard.ts');
+  const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
+  const guard = await openGuard(authHome!, config, { signal: new AbortController().signal, onFault });
+  const unencrypted = unencryptedFault({ ...config, rpc: { ...config.rpc, listen: { host, port } } });
+  if (unencrypted) output.warn(`warning: ${unencrypted.message}; ${unencrypted.hint}`);
+  return { host, hosts: config.rpc.hosts, guard };
+}
+
+async function run(options: GatewayOptions, context: Context): Promise<void> {
+  const { wallet: walletName, port, onConflict, attributes = [], webhookHosts: allowedHosts = [] } = options;
+  const conceal = options.conceal === undefined ? null : createConcealer(options.conceal, context.home);
+  const contexts = readLocalContexts(options.context);
+  const access = await accessOf(options, context.output);
+  const wallet = await openWallet(context.home, walletName, options);
+  // Other commands start faster without the server.
+  const { serve } = await import('./serve.ts');
+  await serve({ walletName, wallet, port, access, conceal, contexts, onConflict, attributes, allowedHosts }, context);
+}

@@ -1,0 +1,106 @@
+/** Reads events in the order in which they were recorded. Each block has a record time of its own. */
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
+import { pause } from '../../../../client/rpc/timer.ts';
+import { unwrap } from '../../../../ledger/types/errors.ts';
+import type { Height, Millis } from '../../../../ledger/types/ids.ts';
+import type { JsonObject } from '../../../../ledger/types/json.ts';
+import type { EventsPage, Repository } from './repository.ts';
+
+export interface Ledger {
+  /** The record time before which all events are final. */
+  horizon(): Promise<Millis>;
+  /** Resolves when the horizon is past `time`, or after some seconds. All callers share one request to a node. */
+  waitPast(time: Millis): Promise<void>;
+  /** The events of a query that were recorded in a period, oldest first. There is at least one batch, maybe empty. */
+  batches(query: StandingQuery, from: Millis, until: Millis, signal: AbortSignal): AsyncIterable<Batch>;
+}
+
+export interface StandingQuery {
+  /** Without those for order and count. */
+  readonly params: URLSearchParams;
+  readonly extensions: string;
+}
+
+export interface Batch extends EventsPage {
+  /** Where to go on if the next batch is not read. That may repeat events of the last block, but skips none. */
+  readonly resumeAt: Millis;
+}
+
+const LONG_POLL_MS = 10_000;
+/** Lets blocks gather: each look costs every subscription a query. */
+const LOOK_PAUSE_MS = 200;
+
+const timeText = (time: Millis): string => new Date(time).toISOString();
+
+export const recordTimeOf = (event: JsonObject): Millis => Date.parse(event.get('recordTime') as string);
+
+export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSignal): Ledger {
+  let known: { readonly height: Height; readonly horizon: Millis } = { height: -1, horizon: 0 };
+  let waiting: Promise<void> | null = null;
+
+  async function horizon(): Promise<Millis> {
+    const { header } = unwrap(await rpc.call('chain_getBlock', {}, { signal: stopped }));
+    repository.require(header.height);
+    if (header.height > known.height) known = { height: header.height, horizon: Date.parse(header.time) + 1 };
+    return known.horizon;
+  }
+
+  async function waitForBlock(): Promise<void> {
+    const block = await rpc.call(
+      'chain_getBlock',
+      { height: known.height + 1, timeoutMs: LONG_POLL_MS },
+      { signal: stopped },
+    );
+    if (!block.ok && !['NOT_FOUND', 'PRUNED'].includes(block.error.code)) unwrap(block);
+    await pause(LOOK_PAUSE_MS, stopped);
+  }
+
+  async function* batches(
+    { params, extensions }: StandingQuery,
+    from: Millis,
+    until: Millis,
+    signal: AbortSignal,
+  ): AsyncGenerator<Batch, void> {
+    const bound = (name: string, otherwise: Millis) => (params.has(name) ? Date.parse(params.get(name)!) : otherwise);
+    const start = Math.max(from, bound('GE_recordTime', from));
+    const end = Math.min(until, bound('LT_recordTime', until));
+    const inPeriod = new URLSearchParams(params);
+    // An empty period still needs a document, and nothing was recorded in the first millisecond of 1970.
+    inPeriod.set('GE_recordTime', timeText(start < end ? start : 0));
+    inPeriod.set('LT_recordTime', timeText(start < end ? end : 1));
+    const read = (token: string | null): Promise<EventsPage> => {
+      const paged = new URLSearchParams(inPeriod);
+      if (token !== null) paged.set('nextPageToken', token);
+      return repository.events('events', paged, { extensions, signal });
+    };
+    const tokenAfter = ({ next }: EventsPage): string | null => next?.get('nextPageToken') ?? null;
+    // Nodes page from the newest event backwards. So find the pages first, and keep only their tokens.
+    const tokens: (string | null)[] = [null];
+    let page = await read(null);
+    while (page.next !== null) {
+      tokens.push(tokenAfter(page));
+      page = await read(tokenAfter(page));
+    }
+    for (let resumeAt = from, token = tokens.pop(); ; token = tokens.pop()) {
+      const events = page.events.toReversed();
+      if (events.length > 0) resumeAt = recordTimeOf(events.at(-1)!);
+      yield { ...page, events, resumeAt: tokens.length === 0 ? Math.max(from, until) : resumeAt };
+      if (tokens.length === 0) return;
+      page = await read(tokens.at(-1)!);
+      // A query that depends on the state can end its pages elsewhere by now, which would leave a gap.
+      if (tokenAfter(page) !== token) return yield* batches({ params, extensions }, resumeAt, until, signal);
+    }
+  }
+
+  return {
+    horizon,
+    batches,
+    async waitPast(time) {
+      if (known.horizon > time) return;
+      waiting ??= waitForBlock().finally(() => {
+        waiting = null;
+      });
+      await waiting;
+    },
+  };
+}

@@ -1,0 +1,121 @@
+/** Puts the parts of a gateway together, and runs it until it is stopped. */
+
+import { join } from 'node:path';
+import type { Context } from '../../../cli/context.ts';
+import { chainInfoFromNode } from '../../../cli/ledger/chain-info.ts';
+import { roundRobinClients, selectSynced } from '../../../cli/ledger/nodes.ts';
+import { TERMINATION_SIGNALS } from '../../../cli/termination-signals.ts';
+import type { Wallet } from '../../../client/wallet/wallet.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
+import { captureDocuments } from '../cli/capture/capture.ts';
+import { checkCanFlag } from '../cli/capture/options.ts';
+import type { Conceal } from '../cli/disclosures.ts';
+import type { LocalContexts } from '../cli/documents/local-contexts.ts';
+import { parseDocument } from '../client/epcis.ts';
+import { lockFolder, openAcceptedDocuments } from './accepted-documents.ts';
+import { createCaptureJobs } from './capture-jobs.ts';
+import { captureRoutes } from './capture-routes.ts';
+import { createEvent } from './create-event.ts';
+import { type Access, startGateway } from './gateway.ts';
+import { createPages } from './http/pages.ts';
+import { createGatewayLog } from './log.ts';
+import { createCatalogue } from './queries/catalogue.ts';
+import { followLedger } from './queries/follow.ts';
+import { queryRoutes } from './queries/query-routes.ts';
+import { createRepository } from './queries/repository.ts';
+import { resourceRoutes } from './queries/resource-routes.ts';
+import { captureAllOrNone } from './rollback.ts';
+import { openStore } from './store.ts';
+import type { AllowedHosts } from './subscriptions/allowed-hosts.ts';
+import { startSubscriptions } from './subscriptions/subscriptions.ts';
+import { thingStates } from './thing-states.ts';
+
+interface Settings {
+  readonly walletName: string;
+  readonly wallet: Wallet;
+  readonly port: number;
+  readonly access: Access;
+  readonly conceal: Conceal | null;
+  readonly contexts: LocalContexts;
+  readonly onConflict: 'refuse' | 'flag';
+  readonly attributes: readonly string[];
+  readonly allowedHosts: AllowedHosts;
+}
+
+export async function serve(settings: Settings, context: Context): Promise<void> {
+  const { walletName, wallet, port, access, conceal, contexts, onConflict, allowedHosts } = settings;
+  const { home, output } = context;
+  const folder = join(home, 'gateway', walletName);
+  const unlock = await lockFolder(folder);
+  const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
+  // It goes on if its log cannot be written, because the disk is full or the program that reads it has ended.
+  process.stdout.removeAllListeners('error').on('error', () => {});
+  const repository = createRepository(context.urls);
+  const store = openStore(folder);
+  const jobs = createCaptureJobs({
+    documents: openAcceptedDocuments(folder),
+    // Documents that were left may have come when nothing was to be concealed yet.
+    parse: async document => unwrap(parseDocument(conceal === null ? document : (await conceal(document)).document)),
+    async capture(accepted, signal, behaviour) {
+      const { rpc, urls } = await selectSynced(context);
+      if (onConflict === 'flag') await checkCanFlag(rpc);
+      const ports = {
+        nodes: roundRobinClients(urls),
+        chainInfo: await chainInfoFromNode(rpc),
+        wallet,
+        onConflict,
+        attributes: settings.attributes,
+        signal,
+      };
+      const results =
+        behaviour === 'rollback'
+          ? [await captureAllOrNone(accepted[0]!, ports)]
+          : await captureDocuments(accepted, ports);
+      // A sender that has seen its job end finds the events, whichever node answers.
+      for (const { events } of results) for (const { height } of events) repository.require(height ?? 0);
+      return results;
+    },
+    statesOf: async things => thingStates((await selectSynced(context)).rpc, things),
+    ...log,
+  });
+  const stopping = new AbortController();
+  const stopped = stopping.signal;
+  try {
+    const ledger = followLedger(context.rpc, repository, stopped);
+    const subscriptions = startSubscriptions({
+      webhooks: store.table('webhooks'),
+      ledger,
+      allowedHosts,
+      stopped,
+      ...log,
+    });
+    const [intake, pages, catalogue] = [
+      { jobs, conceal, contexts },
+      createPages(),
+      createCatalogue(store, ledger, stopped),
+    ];
+    const routes = [
+      ...captureRoutes(intake, pages),
+      ...resourceRoutes({ repository, catalogue, pages, createEvent: createEvent(intake, repository) }),
+      ...queryRoutes({ queries: store.table('queries'), subscriptions, repository, pages }),
+      pages.route,
+    ];
+    const gateway = await startGateway(routes, { port, access, onRefusal: log.onRefusal });
+    output.answerLine(
+      { url: `${gateway.url}/capture`, baseUrl: gateway.url },
+      () =>
+        `EPCIS documents are accepted at ${gateway.url}/capture and signed by ${walletName}, until Ctrl-C\n` +
+        `queries and subscriptions are served at ${gateway.url}`,
+    );
+    await new Promise<void>(resolve => {
+      for (const signal of TERMINATION_SIGNALS) process.once(signal, () => resolve());
+    });
+    await gateway.close();
+  } finally {
+    stopping.abort();
+    const left = await jobs.stop();
+    store.close();
+    unlock();
+    if (left > 0) output.note(`documents that are left for the next time the gateway runs: ${left}`);
+  }
+}

@@ -1,0 +1,165 @@
+/** The subscriptions of a gateway. Webhooks are stored and go on after a restart; a WebSocket ends with its connection. */
+
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { withoutPassword } from '../../../../client/rpc/node-url.ts';
+import { compareText } from '../../../../ledger/types/bytes.ts';
+import type { Millis } from '../../../../ledger/types/ids.ts';
+import type { EpcFormat } from '../http/negotiation.ts';
+import type { Channel } from '../http/websocket.ts';
+import type { Ledger } from '../queries/follow.ts';
+import type { NamedQuery } from '../queries/named-query.ts';
+import type { Table } from '../store.ts';
+import type { AllowedHosts } from './allowed-hosts.ts';
+import { badControls, type Controls, nextRun } from './controls.ts';
+import { type DeliveryPorts, deliver, type Progress, type Subscription, startOf } from './delivery.ts';
+import { checkTarget, postWebhook, type Target } from './webhook.ts';
+
+export interface Webhook extends Subscription, Target {}
+
+/** What clients see of a webhook: not its secrets. */
+export type WebhookView = ReturnType<typeof viewOf>;
+
+export interface Subscriptions {
+  /** Checks the controls, and fixes the time from which on events are delivered. */
+  prepare(query: NamedQuery, controls: Controls, epcFormat: EpcFormat): Promise<Subscription>;
+  /** Returns once the webhook is on the disk. */
+  addWebhook(subscription: Subscription, target: Target): WebhookView;
+  /** Resolves when the subscription has ended. */
+  stream(subscription: Subscription, channel: Channel): Promise<void>;
+  /** In the order of their ids. */
+  webhooksOf(query: NamedQuery): readonly WebhookView[];
+  end(subscriptionID: string): void;
+  endAllOf(query: NamedQuery): void;
+}
+
+interface SubscriptionPorts {
+  readonly webhooks: Table<Webhook>;
+  readonly ledger: Ledger;
+  readonly allowedHosts: AllowedHosts;
+  onSubscription(subscriptionID: string, error: string | null): void;
+  readonly stopped: AbortSignal;
+}
+
+interface Running {
+  readonly queryName: string;
+  readonly ended: AbortController;
+  /** Null for a WebSocket. It can be ahead of the stored one, by blocks without events for it. */
+  webhook: Webhook | null;
+  error: string | null;
+}
+
+/** Each costs a query at a node for every block. */
+const WEBHOOKS_MAX = 256;
+/** How far the stored position may lag while nothing is delivered. Otherwise each block would cost a write. */
+const UNSAVED_MS_MAX = 60_000;
+
+const timeText = (time: Millis): string => new Date(time).toISOString();
+
+const viewOf = (webhook: Webhook, error: string | null) => ({
+  subscriptionID: webhook.subscriptionID,
+  dest: withoutPassword(webhook.dest),
+  createdAt: timeText(webhook.createdAt),
+  ...(webhook.schedule === null
+    ? { stream: true }
+    : { schedule: webhook.schedule, reportIfEmpty: webhook.reportIfEmpty }),
+  ...(webhook.initialRecordTime !== null && { initialRecordTime: webhook.initialRecordTime }),
+  minRecordTime: timeText(webhook.minRecordTime),
+  ...(webhook.lastNotifiedAt !== null && { lastNotifiedAt: timeText(webhook.lastNotifiedAt) }),
+  epcFormat: webhook.epcFormat,
+  ...(error !== null && { lastError: error }),
+});
+
+export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
+  const { webhooks, ledger, allowedHosts, onSubscription, stopped } = ports;
+  const running = new Map<string, Running>();
+
+  async function serve(
+    subscription: Subscription,
+    entry: Running,
+    own: Pick<DeliveryPorts, 'send' | 'onProgress' | 'signal'>,
+  ) {
+    const { subscriptionID } = subscription;
+    running.set(subscriptionID, entry);
+    function onError(reason: string | null): void {
+      if (reason !== entry.error) onSubscription(subscriptionID, reason);
+      entry.error = reason;
+    }
+    await deliver(subscription, { ...own, ledger, onError }).finally(() => running.delete(subscriptionID));
+  }
+
+  function startWebhook(webhook: Webhook): void {
+    const entry: Running = { queryName: webhook.query.name, ended: new AbortController(), webhook, error: null };
+    const signal = AbortSignal.any([stopped, entry.ended.signal]);
+    let saved: Progress = webhook;
+    function onProgress(progress: Progress): void {
+      entry.webhook = { ...webhook, ...progress };
+      const hasDelivered = progress.lastNotifiedAt !== saved.lastNotifiedAt || progress.dueAt !== saved.dueAt;
+      if (!hasDelivered && progress.minRecordTime - saved.minRecordTime < UNSAVED_MS_MAX) return;
+      webhooks.set([webhook.subscriptionID, entry.webhook]);
+      saved = progress;
+    }
+    void serve(webhook, entry, { signal, onProgress, send: text => postWebhook(allowedHosts, webhook, text, signal) });
+  }
+
+  function end(subscriptionID: string): void {
+    webhooks.delete(subscriptionID);
+    running.get(subscriptionID)?.ended.abort();
+    running.delete(subscriptionID);
+  }
+
+  for (const [, webhook] of webhooks.list()) startWebhook(webhook);
+  return {
+    async prepare(query, controls, epcFormat) {
+      const limit = ['eventCountLimit', 'maxEventCount'].find(name => name in query.query);
+      if (limit !== undefined)
+        throw badControls(`a subscription gets all events, and cannot have ${limit}`, 'create a query without it');
+      const minRecordTime = startOf(controls) ?? (await ledger.horizon());
+      const createdAt = Date.now();
+      const dueAt = controls.schedule && nextRun(controls.schedule, createdAt);
+      return {
+        ...controls,
+        subscriptionID: randomUUID(),
+        query,
+        epcFormat,
+        createdAt,
+        minRecordTime,
+        dueAt,
+        lastNotifiedAt: null,
+      };
+    },
+    addWebhook(subscription, target) {
+      checkTarget(allowedHosts, target);
+      if (webhooks.list().length >= WEBHOOKS_MAX)
+        throw badControls(`there are ${WEBHOOKS_MAX} webhooks`, 'delete some');
+      const webhook = { ...subscription, ...target };
+      webhooks.set([webhook.subscriptionID, webhook]);
+      startWebhook(webhook);
+      return viewOf(webhook, null);
+    },
+    async stream(subscription, channel) {
+      const entry: Running = {
+        queryName: subscription.query.name,
+        ended: new AbortController(),
+        webhook: null,
+        error: null,
+      };
+      const signal = AbortSignal.any([stopped, entry.ended.signal, channel.signal]);
+      // Without waiting for the next block.
+      await Promise.race([
+        serve(subscription, entry, { signal, send: channel.send, onProgress() {} }),
+        once(signal, 'abort'),
+      ]);
+    },
+    webhooksOf: ({ name }) =>
+      [...running.values()]
+        .flatMap(({ queryName, webhook, error }) =>
+          queryName === name && webhook !== null ? viewOf(webhook, error) : [],
+        )
+        .sort((a, b) => compareText(a.subscriptionID, b.subscriptionID)),
+    end,
+    endAllOf({ name }) {
+      for (const [subscriptionID, { queryName }] of running) if (queryName === name) end(subscriptionID);
+    },
+  };
+}
