@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { librariesIn, licensesOf } from '../notices.ts';
+import { librariesIn, licensesOf } from '../scripts/notices/notices.ts';
 import { temporaryDirectory } from './support/temporary-directory.ts';
 
 function noticesOf(license: string, files: Readonly<Record<string, string>> = {}): string {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { build } from 'rolldown';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { walletFromMnemonic } from '../../client/wallet/wallet.ts';
-import { packedLibraries } from '../../compile.ts';
+import { packedLibraries } from '../../scripts/compile.ts';
 import { lostFrom, RELEASED_SURFACES } from '../compat/surface.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { runCli } from '../unit/cli/run.ts';

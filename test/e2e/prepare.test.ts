@@ -16,7 +16,7 @@ const FILES = {
     devDependencies: { rolldown: 'file:tool' },
   }),
   '.gitignore': 'node_modules\n',
-  'prepare.js': readFileSync(join(import.meta.dirname, '../../prepare.js'), 'utf8'),
+  'prepare.js': readFileSync(join(import.meta.dirname, '../../scripts/prepare.js'), 'utf8'),
   'compile.ts': "import 'rolldown'; import fs from 'node:fs'; fs.writeFileSync('compiled', '');",
   'bin.js': '#!/usr/bin/env node\n',
   'tool/package.json': '{"name":"rolldown","version":"1.0.0"}',

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { bundle } from '../../../bundle.ts';
+import { bundle } from '../../../scripts/bundle.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { PROGRAM } from '../../unit/cli/run.ts';
 

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bundle, replaceDirectory } from './bundle.ts';
-import { billOfMaterials, librariesIn, licensesOf } from './notices.ts';
+import { billOfMaterials, librariesIn, licensesOf } from './notices/notices.ts';
 
 const ROOT = import.meta.dirname;
 const TSC = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
@@ -30,7 +30,7 @@ function compileLibrary(target: string): void {
     writeFileSync(join(draft, 'package.json'), `${scope.replaceAll('.ts"', '.js"')}\n`);
     // client/testing.ts starts the launcher by its relative path.
     mkdirSync(join(draft, 'cli'));
-    writeFileSync(join(draft, 'cli', 'quorate.js'), "import '../../cli/quorate.js';\n");
+    writeFileSync(join(draft, 'cli', 'quorate.js'), "import '../../../cli/quorate.js';\n");
     replaceDirectory(target, draft);
   } finally {
     rmSync(draft, { recursive: true, force: true });

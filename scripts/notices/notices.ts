@@ -1,7 +1,7 @@
 /** Creates the licence texts and the bill of materials of the package. `notices/` has the texts that libraries lack. */
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { COMPILED_IN, type Library } from './notices/compiled-in.ts';
+import { COMPILED_IN, type Library } from './compiled-in.ts';
 
 const ROOT = import.meta.dirname;
 

@@ -5,8 +5,8 @@
 import { existsSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
-import { bundleScripts } from './explorer/scripts/bundle.ts';
-import { bundleMachine } from './modules/evm/machine/bundle.ts';
+import { bundleScripts } from '../explorer/scripts/bundle.ts';
+import { bundleMachine } from '../modules/evm/machine/bundle.ts';
 
 const ROOT = import.meta.dirname;
 
