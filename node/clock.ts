@@ -2,7 +2,7 @@ import type { Params } from '../consensus/core.ts';
 import { proposalDue } from '../consensus/timers.ts';
 import type { Header } from '../ledger/types/header.ts';
 import type { Millis } from '../ledger/types/ids.ts';
-import type { Log } from './monitoring/log.ts';
+import type { Log } from './log/log.ts';
 
 /**
  * The time that a block built now on top of the block with this `header` would have. Clients' validity times are

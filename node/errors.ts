@@ -7,9 +7,9 @@
 import { err, type Fault, FaultError, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
 import { concernsTime } from '../modules/rules.ts';
+import { isDatabaseFault } from './home/disk-faults.ts';
 import type { FinalReceipt } from './intake/finality-waiters.ts';
 import { formatTimestamp, presentFinalReceipt } from './json.ts';
-import { isDatabaseFault } from './storage/fault.ts';
 
 interface ErrorRow {
   /** JSON-RPC error number: one of the specification, −32001 … −32012 for this API, or one of Ethereum's. */

@@ -1,5 +1,5 @@
 /** Starts, restarts and stops the parts of a node, and stops them if one of them fails. */
-import type { Log } from './monitoring/log.ts';
+import type { Log } from './log/log.ts';
 
 type StopPart = () => Promise<void> | void;
 

@@ -5,10 +5,10 @@
 
 import { join } from 'node:path';
 import { type Fault, FaultError } from '../ledger/types/errors.ts';
-import { exposureFault, unencryptedFault } from './auth/exposure.ts';
-import { type Guard, openGuard } from './auth/guard.ts';
 import { unseal } from './backup/sealing.ts';
-import { watchLag } from './read-index/lag.ts';
+import { exposureFault, unencryptedFault } from './rpc/auth/exposure.ts';
+import { type Guard, openGuard } from './rpc/auth/guard.ts';
+import { watchLag } from './rpc/lag.ts';
 import '../ledger/warm-up.ts';
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -22,13 +22,11 @@ import { createMempool } from '../ledger/mempool/mempool.ts';
 import type { Hash, Millis } from '../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../ledger/types/transaction.ts';
 import { MODULE_APIS } from '../modules/api.ts';
-import { type Agreement, createAgreement } from './agreement/agreement.ts';
 import { openEvidence } from './agreement/evidence.ts';
 import type { BlockTimes } from './agreement/ports.ts';
+import { logReadiness } from './agreement/readiness.ts';
 import { createNetworkClock, createOverdueTimer, type NetworkClock, nextBlockTime } from './clock.ts';
-import { verificationWorkers } from './home/config.ts';
-import { clearFault, genesisTimeFault, type Home, loadHome, saveFault } from './home/home.ts';
-import { listenFault } from './home/listen-fault.ts';
+import { type Agreement, createAgreement } from './composition/agreement.ts';
 import {
   clientsAllowed,
   memoryFault,
@@ -37,7 +35,10 @@ import {
   sodiumFault,
   stateCacheMb,
   tlsFault,
-} from './home/preflight.ts';
+} from './composition/preflight.ts';
+import { verificationWorkers } from './home/config.ts';
+import { clearFault, genesisTimeFault, type Home, loadHome, saveFault } from './home/home.ts';
+import { listenFault } from './home/listen-fault.ts';
 import { createFinalityWaiters } from './intake/finality-waiters.ts';
 import { createIntake } from './intake/intake.ts';
 import { createPacer } from './intake/pacer.ts';
@@ -47,12 +48,11 @@ import { createThroughput } from './intake/throughput.ts';
 import { createTransactionBatches } from './intake/transaction-batches.ts';
 import { type Lifecycle, type Running, startLifecycle } from './lifecycle.ts';
 import { MIB, SNAPSHOT_AGE_MS_MAX, WAITERS_MAX } from './limits.ts';
+import { createLog, type Log, type LogLevel } from './log/log.ts';
+import { createLogThrottle } from './log/log-throttle.ts';
 import { watchDisk } from './monitoring/disk-watch.ts';
-import { createLog, type Log, type LogLevel } from './monitoring/log.ts';
-import { createLogThrottle } from './monitoring/log-throttle.ts';
 import { createMetrics, type Metrics } from './monitoring/metrics.ts';
 import { startMetricsServer } from './monitoring/metrics-server.ts';
-import { logReadiness } from './monitoring/readiness.ts';
 import { createRequestFaults } from './monitoring/request-faults.ts';
 import {
   blockTimeRange,
@@ -69,8 +69,8 @@ import { type MethodPorts, methods } from './rpc/methods/methods.ts';
 import { indexesOf } from './rpc/module-api.ts';
 import type { ChainReader, ServerReporter } from './rpc/ports.ts';
 import { prover } from './rpc/prover.ts';
+import { answerForService, type Service, startService } from './rpc/services.ts';
 import { createScheduler, type Scheduler } from './scheduling/scheduler.ts';
-import { answerForService, type Service, startService } from './services.ts';
 import { canTrustMembers, verifyPooled } from './signatures/client-signatures.ts';
 import { startVerificationPool } from './signatures/verification-pool.ts';
 import { createVerifier, type Verifier } from './signatures/verifier.ts';

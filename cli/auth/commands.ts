@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { bareToken } from '../../client/rpc/node-url.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { SCOPES, type Scope } from '../../node/auth/scopes.ts';
 import { prepareChange } from '../../node/home/change-config.ts';
 import { loadConfig } from '../../node/home/config.ts';
 import { createKey } from '../../node/home/keys.ts';
 import { replaceFile } from '../../node/home/replace-file.ts';
+import { SCOPES, type Scope } from '../../node/rpc/auth/scopes.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { parseDisplayName, parseDuration } from '../input/parse.ts';
@@ -19,7 +19,7 @@ import { table } from '../output/layout.ts';
 import { quoted } from '../output/shell.ts';
 
 /** Loaded only by these commands, so that the others start without the library for tokens. */
-const localTokens = () => import('../../node/auth/local-tokens.ts');
+const localTokens = () => import('../../node/rpc/auth/local-tokens.ts');
 
 interface TokenOptions {
   readonly scope: readonly Scope[];
@@ -137,7 +137,7 @@ async function revoke(given: string, { home, output }: Context): Promise<void> {
   const { isOwnToken, issuedDirectory, namesLocalIssuer, revokedDirectory, tokenId } = await localTokens();
   const isToken = /^eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*$/.test(given);
   const id = isToken ? tokenId(given) : given.toLowerCase();
-  const { relatedHomes } = await import('../../node/auth/related-homes.ts');
+  const { relatedHomes } = await import('../../node/rpc/auth/related-homes.ts');
   const related = relatedHomes(home);
   const homes = related.filter(path => existsSync(configPath(path)));
   const elsewhere = related.filter(path => !homes.includes(path));

@@ -1,9 +1,9 @@
 /** How commands prove to nodes who calls: with a token, and with a client certificate. */
 import { type Command, Option } from 'commander';
 import { bareToken } from '../../client/rpc/node-url.ts';
-import { readNamedFile } from '../../node/auth/files.ts';
-import type { TlsFiles } from '../../node/auth/tls.ts';
-import { watch } from '../../node/auth/watch.ts';
+import { readNamedFile } from '../../node/rpc/auth/files.ts';
+import type { TlsFiles } from '../../node/rpc/auth/tls.ts';
+import { watch } from '../../node/rpc/auth/watch.ts';
 import { faultLine, faultOf, usageError } from '../fault.ts';
 import type { Output } from '../output/output.ts';
 
@@ -54,7 +54,7 @@ export async function readTlsFiles({ tlsCa, tlsClientCert, tlsClientKey }: Crede
 /** Makes `fetch` and `WebSocket` of this process use the files. A gateway outlives its certificate, so it follows them. */
 async function applyTls({ output, ...credentials }: Credentials & { readonly output: Output }): Promise<void> {
   if (!(credentials.tlsCa || credentials.tlsClientCert || credentials.tlsClientKey)) return;
-  const [{ checkTlsFiles }, undici] = await Promise.all([import('../../node/auth/tls.ts'), import('./undici.ts')]);
+  const [{ checkTlsFiles }, undici] = await Promise.all([import('../../node/rpc/auth/tls.ts'), import('./undici.ts')]);
   function apply(files: TlsFiles): void {
     checkTlsFiles(files, TLS_OPTIONS);
     undici.connectWith({ ...files, allowPartialTrustChain: true });

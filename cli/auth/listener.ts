@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, isIP, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
-import { certificateErrorOf, certificateFault, openTls, type Tls } from '../../node/auth/tls.ts';
-import type { Watching } from '../../node/auth/watch.ts';
 import { endpointText } from '../../node/home/config.ts';
+import { certificateErrorOf, certificateFault, openTls, type Tls } from '../../node/rpc/auth/tls.ts';
+import type { Watching } from '../../node/rpc/auth/watch.ts';
 import { faultOf, usageError } from '../fault.ts';
 import type { ListenOptions } from './listen-options.ts';
 

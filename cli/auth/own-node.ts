@@ -5,9 +5,9 @@ import type { Command } from 'commander';
 import { PLAIN_HTTP, withoutPassword } from '../../client/rpc/node-url.ts';
 import type { RpcOptions } from '../../client/rpc/rpc.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
-import { readNamedFile } from '../../node/auth/files.ts';
-import type { Scope } from '../../node/auth/scopes.ts';
 import type { Config } from '../../node/home/config.ts';
+import { readNamedFile } from '../../node/rpc/auth/files.ts';
+import type { Scope } from '../../node/rpc/auth/scopes.ts';
 import { contextOf } from '../context.ts';
 import { configOf, ownRpcUrl } from '../network/directory.ts';
 import { type Credentials, readTlsFiles } from './credentials.ts';
@@ -49,7 +49,7 @@ export async function administeredNode(command: Command): Promise<{ readonly url
 }
 
 async function ownToken(home: string, scope: Scope): Promise<string> {
-  const { loadAuthKey, signToken } = await import('../../node/auth/local-tokens.ts');
+  const { loadAuthKey, signToken } = await import('../../node/rpc/auth/local-tokens.ts');
   return signToken(loadAuthKey(home), { subject: 'operator', scopes: [scope], expiresAt: Date.now() + TOKEN_MS });
 }
 

@@ -60,8 +60,8 @@ export function registerStandby(node: Command): void {
 async function create(options: CreateOptions, { home, output }: Context): Promise<void> {
   const [{ judgementOf }, homes, { relateHomes }] = await Promise.all([
     import('../../node/signer/server.ts'),
-    import('../../node/standby/create.ts'),
-    import('../../node/auth/related-homes.ts'),
+    import('../../node/composition/standby-home.ts'),
+    import('../../node/rpc/auth/related-homes.ts'),
   ]);
   const primary = loadHome(home, process.env);
   const { validator, genesis, config } = primary;

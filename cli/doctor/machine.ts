@@ -1,5 +1,5 @@
 /** Checks whether the machine has the resources that the settings of a node require. */
-import type { Config } from '../../node/home/config.ts';
+
 import {
   type Disk,
   freeSpaceText,
@@ -12,7 +12,8 @@ import {
   sodiumFault,
   spaceFault,
   tlsFault,
-} from '../../node/home/preflight.ts';
+} from '../../node/composition/preflight.ts';
+import type { Config } from '../../node/home/config.ts';
 import { type Finding, fine, runCheck, unknown, warning } from './finding.ts';
 
 /**

@@ -19,8 +19,8 @@ import {
 } from '../../client/transactions/attempts.ts';
 import { parseTransactionFile, transactionFile } from '../../client/transactions/transaction-file.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { syncDirectory } from '../../node/home/directory.ts';
 import { replaceFile } from '../../node/home/replace-file.ts';
-import { syncDirectory } from '../../node/storage/directory.ts';
 import { tryLockFile } from '../file-lock.ts';
 import { listDirectory } from '../input/input-files.ts';
 import { hideFromGit } from '../network/directory.ts';

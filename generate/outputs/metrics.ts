@@ -1,5 +1,5 @@
+import { UNREADY_CODES } from '../../node/agreement/readiness.ts';
 import { METRICS, type MetricDefinition } from '../../node/monitoring/metric-definitions.ts';
-import { UNREADY_CODES } from '../../node/monitoring/readiness.ts';
 import type { GeneratedFiles } from '../main.ts';
 import { code, page, table } from '../markdown.ts';
 

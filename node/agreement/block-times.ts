@@ -2,7 +2,7 @@
 import type { Event } from '../../consensus/core.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId, Millis } from '../../ledger/types/ids.ts';
-import { createLogThrottle } from '../monitoring/log-throttle.ts';
+import { createLogThrottle } from '../log/log-throttle.ts';
 import { createFutureBlocks } from './future-blocks.ts';
 import type { AgreementPorts, BlockTimes } from './ports.ts';
 import { validatorNames } from './registered-validators.ts';

@@ -5,7 +5,7 @@ import type { Chain } from '../../ledger/chain.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import { VERDICT_RETRY_MS } from '../limits.ts';
-import { createLogThrottle, PEER_LINES_MAX } from '../monitoring/log-throttle.ts';
+import { createLogThrottle, PEER_LINES_MAX } from '../log/log-throttle.ts';
 import { runInSlices } from '../scheduling/scheduler.ts';
 import { canTrustMembers, verifyTransactions } from '../signatures/client-signatures.ts';
 import type { BlockTimer } from './block-times.ts';

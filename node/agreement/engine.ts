@@ -4,17 +4,17 @@ import type { Event, Records, Resume, Status } from '../../consensus/core.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { createMonotonicClock } from '../clock.ts';
-import { isQuorumAlone } from '../monitoring/readiness.ts';
 import type { Progress } from '../read-index/read-index.ts';
+import { leaseMsOf } from '../signer/lease/wire.ts';
 import { openSigner, type Signer, type SignerPorts } from '../signer/signer.ts';
 import { openStandby, type Standby } from '../standby/standby.ts';
-import { leaseMsOf } from '../standby/wire.ts';
 import { createDriver, type Driver, type HostEffect } from './driver.ts';
 import { createEnvelopes, type Envelopes } from './envelope.ts';
 import { detectForgottenVotes, type ForgottenVotes } from './forgotten-votes.ts';
 import type { HeldBlocks } from './held-blocks.ts';
 import { createOwnVotes } from './own-votes.ts';
 import type { AgreementPorts } from './ports.ts';
+import { isQuorumAlone } from './readiness.ts';
 import { configOf } from './registered-validators.ts';
 
 export interface Engine<M = unknown> {

@@ -4,9 +4,9 @@ import type { Evidence } from '../../consensus/core.ts';
 import { bytes, decode, encode, fixed, list, struct, text, uint } from '../../ledger/types/codec.ts';
 import { height, publicKey } from '../../ledger/types/ids.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
+import { diskFault } from '../home/disk-faults.ts';
 import { replaceFile } from '../home/replace-file.ts';
-import type { Log } from '../monitoring/log.ts';
-import { diskFault } from '../storage/fault.ts';
+import type { Log } from '../log/log.ts';
 
 /** Evidence of equivocation that is kept. Without it, a member can fill the memory with that of ever new validators. */
 const EVIDENCE_MAX = 1_000;

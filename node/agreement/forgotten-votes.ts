@@ -2,7 +2,7 @@ import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Height, NodeId } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
-import type { Log } from '../monitoring/log.ts';
+import type { Log } from '../log/log.ts';
 
 export interface ForgottenVotesPorts {
   /** The validator key of this node; null for an observer. */

@@ -3,8 +3,8 @@
  * each dated 1 ms after the last, so nothing on the ledger expires.
  */
 import type { Millis } from '../../ledger/types/ids.ts';
-import type { Log } from '../monitoring/log.ts';
-import { createLogThrottle } from '../monitoring/log-throttle.ts';
+import type { Log } from '../log/log.ts';
+import { createLogThrottle } from '../log/log-throttle.ts';
 
 /** Returns a function to call with the time of each final block. `now` is the network clock. */
 export function watchLedgerTime(

@@ -2,10 +2,10 @@
 import { isValidator } from '../../consensus/state.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { NodeId, PublicKey } from '../../ledger/types/ids.ts';
+import type { Peers } from '../composition/peers.ts';
 import type { Network } from '../network/network.ts';
 import type { HostEffect } from './driver.ts';
 import type { Engine } from './engine.ts';
-import type { Peers } from './network-setup.ts';
 import type { AgreementPorts } from './ports.ts';
 import { createVoteRelay } from './vote-relay.ts';
 

@@ -2,7 +2,7 @@
 import type { Records, Write } from '../../consensus/core.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId, Height, NodeId } from '../../ledger/types/ids.ts';
-import type { Votes } from '../standby/wire.ts';
+import type { Votes } from '../signer/lease/wire.ts';
 import type { Store } from '../storage/store.ts';
 
 export interface OwnVotes {

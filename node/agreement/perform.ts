@@ -7,6 +7,8 @@ import { unreachable } from '../../ledger/types/assert.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
+import type { Peers } from '../composition/peers.ts';
+import type { Syncing } from '../composition/sync.ts';
 import type { Builder } from '../proposer/builder.ts';
 import { createBlockFetcher, type PendingBlocks } from './block-fetcher.ts';
 import type { BlockTimer } from './block-times.ts';
@@ -15,9 +17,7 @@ import type { HostEffect } from './driver.ts';
 import type { Engine } from './engine.ts';
 import type { Finality } from './finality.ts';
 import { createMessageSender, nodesOf } from './message-sender.ts';
-import type { Peers } from './network-setup.ts';
 import type { AgreementPorts } from './ports.ts';
-import type { Syncing } from './sync-setup.ts';
 
 export interface PerformParts<M> {
   readonly engine: Engine<M>;

@@ -9,7 +9,7 @@ import type { NetworkClock } from '../clock.ts';
 import type { Home } from '../home/home.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
 import type { PeerIntake } from '../intake/peer-intake.ts';
-import type { Log } from '../monitoring/log.ts';
+import type { Log } from '../log/log.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { Verifier } from '../signatures/verifier.ts';
 import type { SignerPorts } from '../signer/signer.ts';

@@ -5,7 +5,7 @@ import type { BlockState } from '../../ledger/block-state.ts';
 import { activeSet, type RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
-import { describeValidators } from '../monitoring/readiness.ts';
+import { describeValidators } from './readiness.ts';
 
 const decoded = new WeakMap<ValidatorSet, readonly RegisteredValidator[]>();
 

@@ -11,7 +11,7 @@
 import { constants, existsSync } from 'node:fs';
 import { copyFile, link, mkdir, readdir, readFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isServiceDirectory } from '../storage/directory.ts';
+import { isServiceDirectory } from '../home/directory.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles, sharedTables } from '../storage/temporary-copy.ts';
 

@@ -13,7 +13,7 @@ import { pipeline } from 'node:stream/promises';
 import { publicKeyOf } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-import { syncDirectory } from '../storage/directory.ts';
+import { syncDirectory } from '../home/directory.ts';
 import { damaged, type Entry, fileEntry } from './archive.ts';
 
 const CIPHER = 'aes-256-gcm';

@@ -11,10 +11,10 @@ import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 import { checkEngine } from '../engines.ts';
-import { uncheckedFault } from '../signatures/unchecked-signatures.ts';
 import { type Config, type Environment, loadConfig } from './config.ts';
 import { loadKey } from './keys.ts';
 import { parseSignerAddress, type SignerAddress } from './settings.ts';
+import { uncheckedFault } from './unchecked-signatures.ts';
 
 export interface Home {
   readonly path: string;

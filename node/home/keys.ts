@@ -20,7 +20,7 @@ import { publicKeyOf } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { markUnused } from '../storage/unused-key.ts';
+import { markUnused } from './unused-key.ts';
 
 const PREFIX = 'ed25519:';
 const TEXT_LENGTH = PREFIX.length + 64 + 1;

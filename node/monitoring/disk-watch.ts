@@ -3,9 +3,9 @@
  * to free some.
  */
 
-import { type DiskSpace, diskSpace, spaceFault } from '../home/preflight.ts';
-import type { Log } from './log.ts';
-import { createLogThrottle } from './log-throttle.ts';
+import { type DiskSpace, diskSpace, spaceFault } from '../composition/preflight.ts';
+import type { Log } from '../log/log.ts';
+import { createLogThrottle } from '../log/log-throttle.ts';
 
 const INTERVAL_MS = 10_000;
 

@@ -6,8 +6,9 @@ import type { Chain } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import { treeSize } from '../../ledger/state/tree.ts';
 import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
-import type { Agreement } from '../agreement/agreement.ts';
+import { forkReasonOf, UNREADY_CODES, type UnreadyReason } from '../agreement/readiness.ts';
 import type { NetworkClock } from '../clock.ts';
+import type { Agreement } from '../composition/agreement.ts';
 import { BOTTLENECKS } from '../intake/bottleneck.ts';
 import { type ChainReader, CONNECTION_LIMITS, QUOTA_LIMITS } from '../rpc/ports.ts';
 import type { VerificationPool } from '../signatures/verification-pool.ts';
@@ -15,7 +16,6 @@ import type { Verifier } from '../signatures/verifier.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import type { Store } from '../storage/store.ts';
 import type { DiskWatch } from './disk-watch.ts';
-import { forkReasonOf, UNREADY_CODES, type UnreadyReason } from './readiness.ts';
 
 /** What the gauges are read from, at each scrape. */
 export interface MeasuredParts {

@@ -3,9 +3,9 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { BlockTimes } from '../agreement/ports.ts';
+import { UNREADY_CODES } from '../agreement/readiness.ts';
 import type { ConnectionLimit, QuotaLimit } from '../rpc/ports.ts';
 import { METRICS, type MeasuredParts, type MetricName, SECONDS } from './metric-definitions.ts';
-import { UNREADY_CODES } from './readiness.ts';
 
 export interface Metrics {
   /** Records a block that became final with this number of transactions. */

@@ -2,9 +2,9 @@
  * Faults of this node that have failed the request of a client or a peer. Nothing was promised, so the node goes on.
  */
 import { FaultError } from '../../ledger/types/errors.ts';
-import { isDamage } from '../storage/fault.ts';
-import type { Log } from './log.ts';
-import { createLogThrottle } from './log-throttle.ts';
+import { isDamage } from '../home/disk-faults.ts';
+import type { Log } from '../log/log.ts';
+import { createLogThrottle } from '../log/log-throttle.ts';
 
 export interface RequestFaults {
   /** `what` is the kind of request, such as a method of the API. It must not be text that the requester has chosen. */

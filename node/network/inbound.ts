@@ -2,7 +2,7 @@
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { GOSSIP_MESH } from '../limits.ts';
-import { createLogThrottle } from '../monitoring/log-throttle.ts';
+import { createLogThrottle } from '../log/log-throttle.ts';
 import type { Links } from './links.ts';
 import type { Connector } from './peers/connector.ts';
 import type { NetworkCounters, NetworkOptions } from './ports.ts';

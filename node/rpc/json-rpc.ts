@@ -10,9 +10,9 @@
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { HASHED_LENGTH_MAX } from '../../ledger/types/json.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
-import { scopeFault } from '../auth/scopes.ts';
 import { cancelled, ERRORS, errorObject, fault, publicFault, responseBacklogFull } from '../errors.ts';
 import { createGroup, createTurnBudget, type Slices } from '../scheduling/scheduler.ts';
+import { scopeFault } from './auth/scopes.ts';
 import {
   type CallContext,
   LARGE_BYTES,

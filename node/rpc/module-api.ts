@@ -4,15 +4,15 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
-import type { Lag } from '../read-index/lag.ts';
-import type { Service, ServicePorts } from '../services.ts';
 import type { StateIndex } from '../state/ordered/state-index.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
 import type { HistoryIndex } from '../storage/indexes/history-entries.ts';
 import type { StoredIndexes } from '../storage/indexes/module-indexes.ts';
 import { nonEmptyIndex } from '../storage/indexes/non-empty-blocks.ts';
+import type { Lag } from './lag.ts';
 import type { CallContext, Method } from './method.ts';
 import type { ChainReader, PoolReader, Reporter, StateReader, Submitter } from './ports.ts';
+import type { Service, ServicePorts } from './services.ts';
 import type { PayloadMention, Subjects } from './subscriptions/concerns-filter.ts';
 import type { Feed, Frame } from './subscriptions/subscriber.ts';
 import type { Topic } from './subscriptions/topics.ts';

@@ -15,10 +15,10 @@ import type { BlockId, ChainId, Hash, Height, Millis, PublicKey, TransactionId }
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import type { SuccessionSummary } from '../../ledger/types/succession.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import type { UnreadyReason } from '../agreement/readiness.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
 import type { Admission } from '../intake/outcomes.ts';
 import type { MemberRecord } from '../membership/membership.ts';
-import type { UnreadyReason } from '../monitoring/readiness.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 import type { Requester, Waiter } from '../scheduling/scheduler.ts';
 import type { Standby } from '../standby/standby.ts';

@@ -19,15 +19,15 @@ import { type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { loadGenesis } from '../home/home.ts';
 import { loadKey } from '../home/keys.ts';
 import { isLoopback, parseSignerAddress, type SignerAddress, signerAddressText } from '../home/settings.ts';
-import { createLog, type Log } from '../monitoring/log.ts';
-import { createLogThrottle } from '../monitoring/log-throttle.ts';
+import { createLog, type Log } from '../log/log.ts';
+import { createLogThrottle } from '../log/log-throttle.ts';
 import { createFrameReader } from '../network/framing.ts';
 import { startIdleTimeout } from '../network/idle-timeout.ts';
-import { createKeeper, type Keeper } from '../standby/keeper.ts';
-import { LEASE_FRAME_BYTES_MAX, leaseMsOf } from '../standby/wire.ts';
 import { NO_INDEXES } from '../storage/indexes/module-indexes.ts';
 import { openStore, type Store } from '../storage/store.ts';
 import { createGuard, emptyRecord, promisesOf } from './guard.ts';
+import { createKeeper, type Keeper } from './lease/keeper.ts';
+import { LEASE_FRAME_BYTES_MAX, leaseMsOf } from './lease/wire.ts';
 import { doneFrame, FRAME_BYTES_MAX, refusalFrame, TAKEN } from './wire.ts';
 
 export interface SignerOptions {

@@ -7,7 +7,7 @@ import { encode } from '../../ledger/types/codec.ts';
 import { type Millis, type NodeId, publicKey } from '../../ledger/types/ids.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
 import { type SignerAddress, signerAddressText } from '../home/settings.ts';
-import type { Log } from '../monitoring/log.ts';
+import type { Log } from '../log/log.ts';
 import { createFrameReader, encodeFrames } from '../network/framing.ts';
 import { bindingPayload, type Hello, validatorBinding } from '../network/hello.ts';
 import { type Ask, createSigningQueue, type Sign, type SigningQueuePorts } from './signing-queue.ts';

@@ -5,8 +5,8 @@ import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
+import { type Claim, claimAnswer, LEASE_FRAME_BYTES_MAX, leaseFrame, type Votes } from '../signer/lease/wire.ts';
 import { connectSigner, type Signer, type SignerPorts } from '../signer/signer.ts';
-import { type Claim, claimAnswer, LEASE_FRAME_BYTES_MAX, leaseFrame, type Votes } from './wire.ts';
 
 const CLAIMS_PER_LEASE = 5;
 /** Long enough for the lease of a primary that does not answer to run out. */

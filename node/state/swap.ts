@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { FaultError } from '../../ledger/types/errors.ts';
-import { diskFault } from '../storage/fault.ts';
+import { diskFault } from '../home/disk-faults.ts';
 import { openTemporaryFile } from '../storage/temporary-file.ts';
 import { createExtentAllocator } from './extents.ts';
 

@@ -29,7 +29,7 @@ import {
   skipTransaction,
   transaction,
 } from '../../ledger/types/transaction.ts';
-import { storeDamaged } from './fault.ts';
+import { storeDamaged } from '../home/disk-faults.ts';
 import { type EncodedList, type LazyList, lazyList } from './lazy-list.ts';
 import { BUCKET, forEachHashKey, heightKey, heightOf, idKey } from './level/database-keys.ts';
 import type { Level, LevelBatch } from './level/level.ts';

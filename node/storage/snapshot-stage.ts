@@ -12,9 +12,9 @@ import { type Certificate, certificate } from '../../ledger/types/certificate.ts
 import { encode } from '../../ledger/types/codec.ts';
 import { header } from '../../ledger/types/header.ts';
 import type { Hash, Height } from '../../ledger/types/ids.ts';
+import { syncDirectory } from '../home/directory.ts';
+import { isDamage, isOutOfFiles } from '../home/disk-faults.ts';
 import { encodeBlock, openBlockStore, putHeader, type StoredHeader } from './block-store.ts';
-import { syncDirectory } from './directory.ts';
-import { isDamage, isOutOfFiles } from './fault.ts';
 import { BUCKET, type Bucket, heightKey, idKey, textKey } from './level/database-keys.ts';
 import { type Level, openLevel, PAGE_ENTRIES_MAX } from './level/level.ts';
 import type { BlockRef } from './log/recovery.ts';

@@ -3,7 +3,7 @@ import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
 import { type Bytes, EMPTY, fromUtf8 } from '../../ledger/types/bytes.ts';
 import { bytes, type Codec, decode, encode, option, text } from '../../ledger/types/codec.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { storeDamaged } from './fault.ts';
+import { storeDamaged } from '../home/disk-faults.ts';
 import { BUCKET, heightKey, textKey } from './level/database-keys.ts';
 import { type Level, type LevelBatch, UNDO_BLOCKS } from './level/level.ts';
 import { scratchAllocator } from './scratch.ts';

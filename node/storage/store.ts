@@ -16,6 +16,10 @@ import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Hash, Height, Millis, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
+import { makeDirectory } from '../home/directory.ts';
+import { diskFault } from '../home/disk-faults.ts';
+import { checkDirectoryOwner } from '../home/owner.ts';
+import { readUnusedKey, type UnusedKey } from '../home/unused-key.ts';
 import {
   type BlockStore,
   openBlockStore,
@@ -23,8 +27,6 @@ import {
   type StoredHeader,
   type TransactionPosition,
 } from './block-store.ts';
-import { makeDirectory } from './directory.ts';
-import { diskFault } from './fault.ts';
 import { type AccountHistory, type GrowingAccountHistory, openAccountHistory } from './indexes/account-history.ts';
 import { type BlockHistory, openBlockHistory, putFrontier } from './indexes/block-history.ts';
 import {
@@ -62,13 +64,11 @@ import {
   SNAPSHOT_BASE,
   setUpDatabase,
 } from './metadata.ts';
-import { checkDirectoryOwner } from './owner.ts';
 import { type BlockLists, recentBlocks, recentLists } from './recent-blocks.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
 import { type ListState, stateLister } from './state-lister.ts';
 import { openStateStore, putState, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
-import { readUnusedKey, type UnusedKey } from './unused-key.ts';
 import { createWriteBehind, type UnwrittenBlock, type WriteBehind } from './write-behind.ts';
 
 /** A final block with its receipts and its changes of the state. */

@@ -16,7 +16,7 @@ import { openDatabase } from '../../modules/collections/api/database.ts';
 import { collectionClient, create } from '../../modules/collections/client/index.ts';
 import { insert } from '../../modules/collections/replication/store.ts';
 import { type Header, idOf, SALT_BYTES, signVersion } from '../../modules/collections/rules/version.ts';
-import { serviceDirectory } from '../../node/storage/directory.ts';
+import { serviceDirectory } from '../../node/home/directory.ts';
 import { newKey } from '../support/funded-network.ts';
 import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { allMetrics } from './node-metrics.ts';

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { bundle } from '../../scripts/bundle.ts';
 import { logPath, stopNode } from '../../cli/network/process.ts';
+import { bundle } from '../../scripts/bundle.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { runCommand, startUserNetwork } from './command-line.ts';
 

@@ -10,7 +10,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
   ...['raft', 'paxos'].map(engine => ({
     engine,
     name: 'starts after a view timeout although no other clock was read',
-    file: 'node/network/peers/clock-sync.ts',
+    file: 'node/membership/clock-sync.ts',
     find: 'if (offsets.length > 0) return true;',
     replace: 'if (offsets.length >= 0) return true;',
     killedBy: coldStart(engine),
@@ -18,7 +18,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
   {
     engine: 'paxos',
     name: 'goes by its own clock while it has read fewer than a quorum',
-    file: 'node/network/peers/clock-sync.ts',
+    file: 'node/membership/clock-sync.ts',
     find: 'clock.limit(Math.max(...offsets))',
     replace: 'clock.limit(systemOffset())',
     killedBy: coldStart('paxos'),
@@ -26,7 +26,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
   {
     engine: 'raft',
     name: 'lets the clock with most of the power of a bare majority set the time',
-    file: 'node/network/peers/clock-sync.ts',
+    file: 'node/membership/clock-sync.ts',
     find: "rule?.faultModel !== 'crash'",
     replace: 'true',
     killedBy: coldStart('raft'),

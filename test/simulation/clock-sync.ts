@@ -1,12 +1,12 @@
 /**
  * The clocks of a simulated node that compares them with its peers. `node/clock.ts` and
- * `node/network/peers/clock-sync.ts` are real. Questions and answers take as long as packets on their links, and may be
+ * `node/membership/clock-sync.ts` are real. Questions and answers take as long as packets on their links, and may be
  * lost like them.
  */
 import type { Chain } from '../../ledger/chain.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { createMonotonicClock, createNetworkClock } from '../../node/clock.ts';
-import { type ClockPeers, startClockSync } from '../../node/network/peers/clock-sync.ts';
+import { type ClockPeers, startClockSync } from '../../node/membership/clock-sync.ts';
 import { readClock } from './clock.ts';
 import { deliveries } from './network.ts';
 import { type Replica, type Runtime, scheduleOn, timersOf } from './replica.ts';

@@ -6,7 +6,7 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, EMPTY } from '../../ledger/types/bytes.ts';
 import type { FaultError } from '../../ledger/types/errors.ts';
 import type { PersistEffect } from '../../node/agreement/driver.ts';
-import { diskFault } from '../../node/storage/fault.ts';
+import { diskFault } from '../../node/home/disk-faults.ts';
 import { createLogReader } from '../../node/storage/log/reader.ts';
 import {
   createLogRecovery,

@@ -4,7 +4,7 @@ import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { storeDamaged } from '../../../node/storage/fault.ts';
+import { storeDamaged } from '../../../node/home/disk-faults.ts';
 import { type Level, openLevel } from '../../../node/storage/level/level.ts';
 import type { Entries } from '../replication/replica.ts';
 

@@ -2,8 +2,8 @@
 
 import * as v from 'valibot';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { consistencyParam } from '../../../node/read-index/consistency.ts';
 import { memberText } from '../../../node/rpc/accounts.ts';
+import { consistencyParam } from '../../../node/rpc/consistency.ts';
 import { readVersion } from '../../../node/rpc/history.ts';
 import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
 import { listPage, pageObject, pageParams, presentPage } from '../../../node/rpc/pagination.ts';

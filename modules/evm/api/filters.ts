@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../../ledger/types/ids.ts';
 import { fault } from '../../../node/errors.ts';
-import { consistencyParam } from '../../../node/read-index/consistency.ts';
+import { consistencyParam } from '../../../node/rpc/consistency.ts';
 import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
 import { heightNumber, note, nullable } from '../../../node/rpc/schemas.ts';
 import type { CallerId } from '../../../node/scheduling/caller.ts';

@@ -6,8 +6,8 @@ import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { fault } from '../../../node/errors.ts';
 import { formatTimestamp, toBase64 } from '../../../node/json.ts';
-import { consistencyParam } from '../../../node/read-index/consistency.ts';
 import { memberText } from '../../../node/rpc/accounts.ts';
+import { consistencyParam } from '../../../node/rpc/consistency.ts';
 import {
   HISTORY_COST,
   HISTORY_ERRORS,

@@ -3,8 +3,8 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { fault } from '../../../node/errors.ts';
 import { createPageLimiter, formatTimestamp } from '../../../node/json.ts';
-import { consistencyParam } from '../../../node/read-index/consistency.ts';
 import { findMember, memberIdText } from '../../../node/rpc/accounts.ts';
+import { consistencyParam } from '../../../node/rpc/consistency.ts';
 import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
 import { encodeCursor, type PageRequest, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
 import { oneOf, text, type ValueOf } from '../../../node/rpc/schemas.ts';

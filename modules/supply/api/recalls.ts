@@ -5,7 +5,7 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { fault } from '../../../node/errors.ts';
 import { formatTimestamp } from '../../../node/json.ts';
-import { consistencyParam } from '../../../node/read-index/consistency.ts';
+import { consistencyParam } from '../../../node/rpc/consistency.ts';
 import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
 import { PAGE_ITEMS_MAX, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
 import { note, text, type ValueOf } from '../../../node/rpc/schemas.ts';

@@ -8,8 +8,8 @@ import type { ModuleCli } from '../../../cli/module.ts';
 import type { Output } from '../../../cli/output/output.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
 import { openWallet } from '../../../cli/wallet/store.ts';
-import { needsCredentials, unencryptedFault } from '../../../node/auth/exposure.ts';
 import { isLoopback, loadConfig } from '../../../node/home/config.ts';
+import { needsCredentials, unencryptedFault } from '../../../node/rpc/auth/exposure.ts';
 import { onConflictOption } from '../cli/capture/options.ts';
 import { fieldNames } from '../cli/commands/conceal.ts';
 import { createConcealer } from '../cli/disclosures.ts';
@@ -66,7 +66,7 @@ async function accessOf({ host, port, authHome }: GatewayOptions, output: Output
       `whoever reaches ${host} could record events in the name of the wallet`,
       'give --auth-home a directory in which quorate auth init has run',
     );
-  const { openGuard } = await import('../../../node/auth/guard.ts');
+  const { openGuard } = await import('../../../node/rpc/auth/guard.ts');
   const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
   const guard = await openGuard(authHome!, config, { signal: new AbortController().signal, onFault });
   const unencrypted = unencryptedFault({ ...config, rpc: { ...config.rpc, listen: { host, port } } });

@@ -8,12 +8,12 @@ import { once } from 'node:events';
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { bearerToken, challengeOf } from '../../../node/auth/bearer.ts';
-import type { Guard } from '../../../node/auth/guard.ts';
-import { type Scope, scopeFault } from '../../../node/auth/scopes.ts';
+import { openFilesLimit } from '../../../node/composition/preflight.ts';
 import { httpStatus } from '../../../node/errors.ts';
 import { endpointText } from '../../../node/home/config.ts';
-import { openFilesLimit } from '../../../node/home/preflight.ts';
+import { bearerToken, challengeOf } from '../../../node/rpc/auth/bearer.ts';
+import type { Guard } from '../../../node/rpc/auth/guard.ts';
+import { type Scope, scopeFault } from '../../../node/rpc/auth/scopes.ts';
 import {
   checkOrigin,
   createPlainServer,

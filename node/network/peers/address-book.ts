@@ -5,8 +5,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from '../../home/replace-file.ts';
-import type { Log } from '../../monitoring/log.ts';
-import { createLogThrottle } from '../../monitoring/log-throttle.ts';
+import type { Log } from '../../log/log.ts';
+import { createLogThrottle } from '../../log/log-throttle.ts';
 
 export interface AddressBook {
   /** Multiaddrs with peer ids, one for each node. Whoever answers there still has to prove the key. */

@@ -1,7 +1,7 @@
 /** Decides whom this node is connected to: admits and dials peers, and bans those that misbehave. */
 import { publicKeyOf } from '#crypto';
 import type { Millis, PublicKey } from '../../../ledger/types/ids.ts';
-import { createLogThrottle, PEER_LINES_MAX } from '../../monitoring/log-throttle.ts';
+import { createLogThrottle, PEER_LINES_MAX } from '../../log/log-throttle.ts';
 import { addressKey, withoutKey } from '../multiaddr.ts';
 import type { NetworkOptions, Peer } from '../ports.ts';
 import { BAN_REASONS, type DisconnectReason, PERMANENT_REASONS } from '../session.ts';

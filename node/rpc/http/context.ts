@@ -2,9 +2,9 @@
 
 import type { ServerResponse } from 'node:http';
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
-import type { Scope } from '../../auth/scopes.ts';
 import type { CallerId } from '../../scheduling/caller.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
+import type { Scope } from '../auth/scopes.ts';
 import type { CallContext } from '../method.ts';
 import type { Quota } from './quota.ts';
 

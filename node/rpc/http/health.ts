@@ -1,5 +1,5 @@
 /** Health checks for load balancers, supervisors, and clients that can switch to another node. */
-import type { UnreadyReason } from '../../monitoring/readiness.ts';
+import type { UnreadyReason } from '../../agreement/readiness.ts';
 import type { ChainReader, NodeReader } from '../ports.ts';
 
 const BLOCKS_BEHIND_DEFAULT = 1;

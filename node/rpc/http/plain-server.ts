@@ -1,8 +1,8 @@
 /** The defences of the API for HTTP servers without its framework: the metrics, and the gateway of the command line. */
 
 import { createServer, type RequestListener, type Server, type ServerOptions } from 'node:http';
-import type { Tls } from '../../auth/tls.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
+import type { Tls } from '../auth/tls.ts';
 import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
 
 export { createScheduler, type Scheduler } from '../../scheduling/scheduler.ts';

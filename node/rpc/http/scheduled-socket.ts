@@ -9,9 +9,9 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { assert } from '../../../ledger/types/assert.ts';
-import { certificateErrorOf, type Tls } from '../../auth/tls.ts';
 import { callerOf } from '../../scheduling/caller.ts';
 import { endOfTurn, type Scheduler, type Slices } from '../../scheduling/scheduler.ts';
+import { certificateErrorOf, type Tls } from '../auth/tls.ts';
 
 /** Bytes that are parsed without a pause: at worst 400 requests. */
 export const PIECE_BYTES = 8 * 1024;

@@ -9,14 +9,14 @@ import type { PageHandler, PageResponse, Query } from '../../../explorer/page-ha
 import { faultPage, renderPage, routes } from '../../../explorer/routes.ts';
 import { STYLE } from '../../../explorer/style.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
-import type { Guard } from '../../auth/guard.ts';
-import { cookieToken, serveSignIn } from '../../auth/routes.ts';
 import { cancelled, fault } from '../../errors.ts';
 import { formatTimestamp } from '../../json.ts';
 import { PROTOCOL_VERSION } from '../../network/hello.ts';
-import type { Lag } from '../../read-index/lag.ts';
 import { VERSION } from '../../version.ts';
+import type { Guard } from '../auth/guard.ts';
+import { cookieToken, serveSignIn } from '../auth/routes.ts';
 import type { Dispatcher } from '../json-rpc.ts';
+import type { Lag } from '../lag.ts';
 import { type CallContext, LARGE_BYTES } from '../method.ts';
 import type { ChainReader, NodeReader } from '../ports.ts';
 import type { ContextOf } from './api-routes.ts';

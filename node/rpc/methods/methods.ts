@@ -1,9 +1,8 @@
-import type { LogLevel } from '../../monitoring/log.ts';
-import { withConsistency } from '../../read-index/consistency.ts';
-import type { Lag } from '../../read-index/lag.ts';
+import type { LogLevel } from '../../log/log.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
-import { promote } from '../../standby/method.ts';
+import { withConsistency } from '../consistency.ts';
+import type { Lag } from '../lag.ts';
 import type { Method } from '../method.ts';
 import type { ModuleApi, ModuleMethodPorts, ModulePorts } from '../module-api.ts';
 import type { NodeReader, PoolReader, Prover, Submitter } from '../ports.ts';
@@ -13,6 +12,7 @@ import { chainMethods } from './chain.ts';
 import { discover } from './discover.ts';
 import { mempoolMethods } from './mempool.ts';
 import { nodeMethods } from './node.ts';
+import { promote } from './standby.ts';
 import { stateMethods } from './state.ts';
 import { txMethods } from './tx.ts';
 

@@ -7,8 +7,7 @@ import { ok } from '../../../ledger/types/errors.ts';
 import type { PublicKey } from '../../../ledger/types/ids.ts';
 import { LOG_LEVELS } from '../../home/settings.ts';
 import { formatTimestamp, toBase64 } from '../../json.ts';
-import { getMembers } from '../../membership/method.ts';
-import type { LogLevel } from '../../monitoring/log.ts';
+import type { LogLevel } from '../../log/log.ts';
 import { PROTOCOL_VERSION } from '../../network/hello.ts';
 import { STANDBY_ROLES } from '../../standby/standby.ts';
 import { VERSION } from '../../version.ts';
@@ -29,6 +28,7 @@ import {
   timeText,
   type ValueOf,
 } from '../schemas.ts';
+import { getMembers } from './membership.ts';
 
 const consensusObject = v.object({
   height: heightNumber,

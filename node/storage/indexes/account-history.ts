@@ -7,8 +7,8 @@
  */
 import type { FaultError } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
+import { isDamage, storeDamaged } from '../../home/disk-faults.ts';
 import type { BlockStore, StoredBlock, TransactionPosition } from '../block-store.ts';
-import { isDamage, storeDamaged } from '../fault.ts';
 import { heightInKey, newestFirstKey } from '../level/database-keys.ts';
 import { type Level, type LevelBatch, PAGE_ENTRIES_MAX } from '../level/level.ts';
 import { deleteMeta, FINAL, HISTORY, putMeta, readMeta } from '../metadata.ts';

@@ -14,8 +14,8 @@ import {
 import { type Bytes, concatBytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
 import type { Header } from '../../../ledger/types/header.ts';
 import type { Hash, Height } from '../../../ledger/types/ids.ts';
+import { isDamage, storeDamaged } from '../../home/disk-faults.ts';
 import type { BlockStore } from '../block-store.ts';
-import { isDamage, storeDamaged } from '../fault.ts';
 import { BUCKET, heightKey } from '../level/database-keys.ts';
 import type { Level, LevelBatch } from '../level/level.ts';
 import { BLOCK_HISTORY, putMeta, readMeta, SAVED_SUBTREES } from '../metadata.ts';

@@ -9,8 +9,8 @@ import { crc32 } from 'node:zlib';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Codec, struct, uint } from '../../../ledger/types/codec.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
-import { makeDirectory, syncDirectory } from '../directory.ts';
-import { diskFault, storeDamaged } from '../fault.ts';
+import { makeDirectory, syncDirectory } from '../../home/directory.ts';
+import { diskFault, storeDamaged } from '../../home/disk-faults.ts';
 import { syncData, writeInBackground } from '../log/file.ts';
 
 /** A series of files whose values have the same lifetime. */

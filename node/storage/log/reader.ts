@@ -4,7 +4,7 @@
  */
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
-import { formatTooNew, logDamaged, wrongGenesis } from '../fault.ts';
+import { formatTooNew, logDamaged, wrongGenesis } from '../../home/disk-faults.ts';
 import {
   DURABLE_MARK,
   decodeSegmentHeader,

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { examineAccess } from '../../../cli/doctor/access.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { exposureFault, unencryptedFault } from '../../../node/auth/exposure.ts';
-import { namesIn, revokedDirectory } from '../../../node/auth/local-tokens.ts';
-import { inheritAccess, relateHomes } from '../../../node/auth/related-homes.ts';
 import { configText, loadConfig, parseConfig } from '../../../node/home/config.ts';
+import { exposureFault, unencryptedFault } from '../../../node/rpc/auth/exposure.ts';
+import { namesIn, revokedDirectory } from '../../../node/rpc/auth/local-tokens.ts';
+import { inheritAccess, relateHomes } from '../../../node/rpc/auth/related-homes.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { runCli } from '../../unit/cli/run.ts';
 

@@ -1,7 +1,7 @@
 /** Follows LevelDB's manifest, which lists its tables as a series of edits (db/version_edit.cc in its sources). */
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { storeDamaged } from '../../fault.ts';
+import { storeDamaged } from '../../../home/disk-faults.ts';
 import { Cursor, type Key, withoutSuffix } from './encoding.ts';
 import { readRecords } from './records.ts';
 

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { storeDamaged } from '../../fault.ts';
+import { storeDamaged } from '../../../home/disk-faults.ts';
 import { fileName } from './manifest.ts';
 import { readRecords } from './records.ts';
 

@@ -6,7 +6,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
-import { storeDamaged } from '../../fault.ts';
+import { storeDamaged } from '../../../home/disk-faults.ts';
 import { mayContain } from './bloom-filter.ts';
 import { Cursor, checksumOf, type Key, withoutSuffix } from './encoding.ts';
 

@@ -3,7 +3,7 @@ import { openSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { createLog } from '../../../../node/monitoring/log.ts';
+import { createLog } from '../../../../node/log/log.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 
@@ -66,7 +66,7 @@ describe('the log', () => {
 it('buffers lines while the disk is full, and continues without a gap when there is room', async () => {
   const path = join(temporaryDirectory(), 'log');
   const script = `
-    import { createLog } from ${JSON.stringify(join(import.meta.dirname, '../../../../node/monitoring/log.ts'))};
+    import { createLog } from ${JSON.stringify(join(import.meta.dirname, '../../../../node/log/log.ts'))};
     const log = createLog({ level: 'info' });
     let line = 0;
     setInterval(() => log.info({ line: line++ }, 'a line'), 5);`;

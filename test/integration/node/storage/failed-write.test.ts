@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { openDatabase } from '../../../../modules/collections/api/database.ts';
 import { publicFault } from '../../../../node/errors.ts';
-import { serviceDirectory } from '../../../../node/storage/directory.ts';
-import { diskFault } from '../../../../node/storage/fault.ts';
+import { serviceDirectory } from '../../../../node/home/directory.ts';
+import { diskFault } from '../../../../node/home/disk-faults.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 it('a store of collections keeps what it acknowledges after a failed write', async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { Evidence } from '../../../../consensus/core.ts';
 import { openEvidence } from '../../../../node/agreement/evidence.ts';
-import { createLog } from '../../../../node/monitoring/log.ts';
+import { createLog } from '../../../../node/log/log.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { key } from '../../ledger/fixtures.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { assert } from '../../../../ledger/types/assert.ts';
-import { createLog } from '../../../../node/monitoring/log.ts';
+import { storeDamaged } from '../../../../node/home/disk-faults.ts';
+import { createLog } from '../../../../node/log/log.ts';
 import { createRequestFaults } from '../../../../node/monitoring/request-faults.ts';
-import { storeDamaged } from '../../../../node/storage/fault.ts';
 
 test('logs each fault of a kind of request once, however often it is repeated, and counts all damage', () => {
   const lines: string[] = [];

@@ -3,7 +3,7 @@ import { expect, onTestFinished } from 'vitest';
 import type { MethodName } from '../../../../client/api.ts';
 import { isResultOf } from '../../../../client/rpc/result-check.ts';
 import { MODULE_APIS } from '../../../../modules/api.ts';
-import { NO_GUARD } from '../../../../node/auth/guard.ts';
+import { NO_GUARD } from '../../../../node/rpc/auth/guard.ts';
 import { type Server, type ServerOptions, startServer } from '../../../../node/rpc/http/server.ts';
 import type { Method } from '../../../../node/rpc/method.ts';
 import { methods } from '../../../../node/rpc/methods/methods.ts';

@@ -34,7 +34,7 @@ import { keyValues } from '../../../../modules/kv/rules/key-value.ts';
 import { fault } from '../../../../node/errors.ts';
 import { createFinalityWaiters } from '../../../../node/intake/finality-waiters.ts';
 import type { Admission } from '../../../../node/intake/outcomes.ts';
-import { watchLag } from '../../../../node/read-index/lag.ts';
+import { watchLag } from '../../../../node/rpc/lag.ts';
 import type {
   ChainReader,
   IncludedTransaction,

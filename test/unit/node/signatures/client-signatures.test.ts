@@ -34,7 +34,7 @@ import { REBROADCAST_MS, startRebroadcast } from '../../../../node/intake/rebroa
 import { transactionBatch } from '../../../../node/intake/transaction-batches.ts';
 import { toBase64 } from '../../../../node/json.ts';
 import { VERDICT_RETRY_MS } from '../../../../node/limits.ts';
-import type { Log } from '../../../../node/monitoring/log.ts';
+import type { Log } from '../../../../node/log/log.ts';
 import { createBuildBudget } from '../../../../node/proposer/build-budget.ts';
 import { createMiner } from '../../../../node/proposer/miner.ts';
 import {

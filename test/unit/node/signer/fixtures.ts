@@ -9,7 +9,7 @@ import { ROLES } from '../../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
 import { votePayload } from '../../../../ledger/types/certificate.ts';
 import type { BlockId, ChainId } from '../../../../ledger/types/ids.ts';
-import type { Log } from '../../../../node/monitoring/log.ts';
+import type { Log } from '../../../../node/log/log.ts';
 import { type RunningSigner, type SignerOptions, startSigner } from '../../../../node/signer/server.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 

@@ -5,10 +5,10 @@ import { genesisId } from '../../../../ledger/genesis/genesis.ts';
 import { err } from '../../../../ledger/types/errors.ts';
 import type { PublicKey } from '../../../../ledger/types/ids.ts';
 import type { AgreementPorts } from '../../../../node/agreement/ports.ts';
+import { SNAPSHOT_DISK_FREE_BYTES, snapshotFetcher, snapshotSync } from '../../../../node/composition/snapshots.ts';
 import type { Home } from '../../../../node/home/home.ts';
-import { createLog } from '../../../../node/monitoring/log.ts';
+import { createLog } from '../../../../node/log/log.ts';
 import type { SyncClient } from '../../../../node/sync/client.ts';
-import { SNAPSHOT_DISK_FREE_BYTES, snapshotFetcher, snapshotSync } from '../../../../node/sync/snapshots.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { createTestLedger, readGenesis } from '../../ledger/fixtures.ts';
 

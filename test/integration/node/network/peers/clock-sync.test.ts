@@ -4,7 +4,7 @@ import { engines } from '../../../../../consensus/registry.ts';
 import type { NodeId } from '../../../../../ledger/types/ids.ts';
 import { byzantineQuorum } from '../../../../../ledger/types/validator.ts';
 import { createNetworkClock } from '../../../../../node/clock.ts';
-import { type ClockPeers, clockPeersOf, startClockSync } from '../../../../../node/network/peers/clock-sync.ts';
+import { type ClockPeers, clockPeersOf, startClockSync } from '../../../../../node/membership/clock-sync.ts';
 import { answerSync } from '../../../../../node/sync/server.ts';
 import { testScheduler } from '../../../../support/scheduler.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';

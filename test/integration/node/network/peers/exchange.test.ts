@@ -7,11 +7,11 @@ import { decodeTrusted, encode, type TypeOf } from '../../../../../ledger/types/
 import { ok } from '../../../../../ledger/types/errors.ts';
 import type { PublicKey } from '../../../../../ledger/types/ids.ts';
 import type { Endpoint } from '../../../../../node/home/settings.ts';
-import { createLog } from '../../../../../node/monitoring/log.ts';
+import { createLog } from '../../../../../node/log/log.ts';
+import { createPeerExchange, type PeerExchange, peersAnswer } from '../../../../../node/membership/peer-exchange.ts';
 import { addressKey, peerAddress, tcpEndpoint } from '../../../../../node/network/multiaddr.ts';
 import type { Network } from '../../../../../node/network/network.ts';
 import { type AddressBook, openAddressBook } from '../../../../../node/network/peers/address-book.ts';
-import { createPeerExchange, type PeerExchange, peersAnswer } from '../../../../../node/network/peers/exchange.ts';
 import type { Peer } from '../../../../../node/network/ports.ts';
 import { answerSync } from '../../../../../node/sync/server.ts';
 import { testScheduler } from '../../../../support/scheduler.ts';

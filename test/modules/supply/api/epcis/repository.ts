@@ -1,8 +1,8 @@
 import fastify from 'fastify';
 import { expect, onTestFinished } from 'vitest';
 import { serveEpcis } from '../../../../../modules/supply/api/epcis/routes.ts';
-import { watchLag } from '../../../../../node/read-index/lag.ts';
 import { finalHeightHeader } from '../../../../../node/rpc/http/health.ts';
+import { watchLag } from '../../../../../node/rpc/lag.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { unlimited } from '../../../../unit/node/rpc/context.ts';
 import { storedEvents } from '../../rules/stored-events.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { publicKeyText } from '../../../../../ledger/crypto/keys.ts';
 import type { PublicKey } from '../../../../../ledger/types/ids.ts';
-import { peerGroupOf } from '../../../../../node/agreement/network-setup.ts';
+import { peerGroupOf } from '../../../../../node/composition/peers.ts';
 import { CONNECTIONS_MAX } from '../../../../../node/limits.ts';
 import { BAN_MS, createAdmission, SIMULTANEOUS_DIAL_MS } from '../../../../../node/network/peers/gate.ts';
 import type { Direction, PendingConnection } from '../../../../../node/network/transport.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Bytes, fromUtf8, utf8 } from '../../../../../ledger/types/bytes.ts';
 import type { FaultError } from '../../../../../ledger/types/errors.ts';
-import { isDamage } from '../../../../../node/storage/fault.ts';
+import { isDamage } from '../../../../../node/home/disk-faults.ts';
 import { TRUST_MS } from '../../../../../node/storage/level/integrity/table.ts';
 import { type Level, openLevel } from '../../../../../node/storage/level/level.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';

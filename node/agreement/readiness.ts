@@ -1,0 +1,227 @@
+/** Decides whether a node is ready: able to do its part in the network and to serve clients. */
+import type { Status } from '../../consensus/core.ts';
+import { powerOf } from '../../consensus/quorum.ts';
+import { STARTING } from '../../consensus/state-machine.ts';
+import type { RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
+import type { CertificateRule } from '../../ledger/types/certificate.ts';
+import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
+import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
+import type { Log } from '../log/log.ts';
+
+/** Longer than a start or a reconnect takes, so that neither is logged. */
+const INTERVAL_MS = 10_000;
+
+const NOT_VOTING =
+  'a validator that does not vote yet: it has no record of its votes, or an outdated one, ' +
+  'and waits for the other validators; ' +
+  'make sure that no other process has its key; ' +
+  'if the network stands still meanwhile, see "Lost votes" in docs/recovery.md';
+
+const CLOCK_UNCHECKED =
+  'a validator that does not vote yet: it first compares its clock with those of its peers, and continues by itself; ' +
+  'if this lasts, they take more than five seconds to answer: check their load, and the lines to them';
+
+const fetchingBlocks = (votesFrom: Height): string =>
+  'a validator that fetches blocks that it has lost: the record of its votes is intact, ' +
+  `and it votes again by itself at height ${votesFrom}; ` +
+  'in a standby pair, start the other node, which has them; ' +
+  'if no other node has these blocks, see "Lost votes" in docs/recovery.md';
+
+const NOT_VOTING_ALONE =
+  'a validator that decides alone and has no record of its votes, so that it could replace blocks that it has made: ' +
+  'connect a node that has these blocks, and wait until this node has fetched them; ' +
+  'then, or if its key never voted, start it once with --votes-lost ' +
+  '(see "Lost votes" in docs/recovery.md)';
+
+const awaitingBlocks = (validators: string): string =>
+  'a validator that does not vote yet: it waits for blocks that these validators report and do not deliver: ' +
+  `${validators}; ` +
+  'ask their operators what /health/ready says there, and see "Lost votes" in docs/recovery.md';
+
+/** Longer than view changes past several failing leaders take. */
+const OVERDUE_MS = 60_000;
+
+/**
+ * How long a quorum must be missing before the reason mentions that validators may be gone for good. Removing them
+ * earlier could split a network that is whole.
+ */
+const GONE_MS = 60 * 60 * 1_000;
+
+/** Validators named in a reason, which has to fit on one line. `quorate node status` lists them all. */
+const NAMED_MAX = 5;
+
+/** Prefix of an engine's phase when it is stuck until someone intervenes. */
+const STALLED = 'stalled: ';
+
+const DAMAGED = 'a database of this node is damaged: the log says which one, and how to replace it';
+
+/** A disk that takes so long for a write hangs. By default, the others have long gone on without this node. */
+const WRITE_WAIT_MS_MAX = 5_000;
+
+const STALLED_DISK =
+  'the disk does not finish a write, so this node neither votes nor stores blocks: check the disk that holds data/; ' +
+  'the node continues by itself when the write is done';
+
+const withoutSigner = (fault: string): string =>
+  `a validator that does not vote, because its signer does not sign: ${fault}; ` +
+  'start the signer that validator.signer names, and stop every other node that uses it: this node continues by itself';
+
+/** What each code says about the node. Codes are part of the API: monitoring relies on them. */
+export const UNREADY_CODES = {
+  STORE_DAMAGED: 'found damage in its stored blocks or state: an operator has to repair it',
+  DISK_STALLED: 'has waited five seconds for a write of its log or database, and continues when that is done',
+  NO_SIGNER: 'gets no signatures from its signer, and does not vote',
+  FORKED: 'follows another chain than the rest of the network: an operator has to act',
+  NO_PEERS: 'is connected to no other node',
+  NO_QUORUM: 'reaches fewer validators than a block needs, directly or through others',
+  CLOCK_UNCHECKED: 'has just started, and does not vote until it has compared its clock with those of its peers',
+  FETCHING_BLOCKS: 'has the record of its votes, and votes again when it has fetched the blocks that it lost',
+  AWAITING_BLOCKS: 'does not vote until it has blocks that other validators report and do not deliver',
+  NOT_VOTING: 'has no record of its votes, or an old one, and waits for the other validators',
+  VOTES_LOST: 'decides alone and has no record of its votes: an operator has to act',
+  NO_PROGRESS: 'is connected to enough validators, but a block is overdue by a minute',
+  BEHIND: 'is more blocks behind than the request allows',
+} as const;
+
+export interface UnreadyReason {
+  readonly code: keyof typeof UNREADY_CODES;
+  /** One line for people. */
+  readonly message: string;
+}
+
+/** What readiness depends on: the engine's status, and the node's view of the network. */
+export interface ReadinessInput extends Pick<Status, 'voting' | 'votesFrom' | 'awaited' | 'phase' | 'missing'> {
+  /** The node's validator key; null for an observer. */
+  readonly self: NodeId | null;
+  /** The validators that decide the next block. */
+  readonly validators: ValidatorSet;
+  /** The registered validators, with their names. */
+  registered(): readonly RegisteredValidator[];
+  /** The rule of the engine's certificates; null if blocks need no signatures. */
+  readonly rule: CertificateRule | null;
+  /** The fork that other nodes' blocks show; null if there is none. */
+  readonly forkReason: string | null;
+  /** For each connected node the validator that it runs, or null. */
+  readonly peers: readonly (NodeId | null)[];
+  /** The validators that answer, directly or through other nodes. */
+  readonly reached: ReadonlySet<NodeId>;
+  /** The validators that this node has heard of since it started. */
+  known(): ReadonlySet<NodeId>;
+  /** Time since the last block, at most since the node started. */
+  readonly idleMs: Millis;
+  /** How long a block has been overdue. */
+  readonly overdueMs: Millis;
+  /** Why the signer of this validator does not sign; null if it does, or if the node has the key. */
+  readonly signerFault: string | null;
+  /** How long this node has been waiting for its log or its database. */
+  readonly writeWaitMs: Millis;
+  /** Whether a read of stored data has failed on damage since the node started. */
+  readonly isDamaged: boolean;
+}
+
+const reason = (code: UnreadyReason['code'], message: string): UnreadyReason => ({ code, message });
+
+/** Returns why a node is not ready; empty if it is. */
+export const unreadyReasons = (input: ReadinessInput): readonly UnreadyReason[] =>
+  [
+    input.isDamaged ? reason('STORE_DAMAGED', DAMAGED) : null,
+    input.writeWaitMs < WRITE_WAIT_MS_MAX ? null : reason('DISK_STALLED', STALLED_DISK),
+    input.signerFault === null ? null : reason('NO_SIGNER', withoutSigner(input.signerFault)),
+    inactiveReason(input),
+  ].filter(found => found !== null);
+
+/** Returns why the rest of the network is on another chain than this node; null if it is not. */
+export const forkReasonOf = ({ phase, forkReason }: Pick<ReadinessInput, 'phase' | 'forkReason'>): string | null =>
+  phase.startsWith(STALLED) ? phase.slice(STALLED.length) : forkReason;
+
+/**
+ * Returns why a node does not do its part; null if it does. A validator has to vote and to reach enough
+ * others for a quorum, and blocks have to become final. Observers, validators that are not in the set yet, and miners
+ * that are not alone have to be in touch with the network.
+ */
+function inactiveReason(input: ReadinessInput): UnreadyReason | null {
+  const { self, validators, rule, peers, idleMs } = input;
+  const forkReason = forkReasonOf(input);
+  if (forkReason !== null) return reason('FORKED', forkReason);
+  const decides = self !== null && validators.some(({ key }) => key === self);
+  const connected = new Set<NodeId | null>([self, ...peers, ...input.reached]);
+  if (!decides || (rule === null && validators.length > 1)) return isolationReason(input, connected);
+  const power = powerOf(validators, key => connected.has(key));
+  const quorum = rule?.quorum(totalPower(validators)) ?? 0;
+  if (power < quorum)
+    return reason(
+      'NO_QUORUM',
+      `connected to validators of power ${power}, itself included; a block needs ${quorum}; ` +
+        `check the network and these validators: ${namesOf(input, key => !connected.has(key))}; ` +
+        'the node continues by itself when enough are back' +
+        (idleMs < GONE_MS ? '' : '; if they are gone for good, see "A lost quorum" in docs/recovery.md'),
+    );
+  if (!input.voting && input.signerFault === null) return silenceReason(self, input);
+  if (input.overdueMs < OVERDUE_MS) return null;
+  const silent = namesOf(input, key => input.missing.includes(key));
+  return reason(
+    'NO_PROGRESS',
+    'no block becomes final, though enough validators are connected' +
+      (silent === '' ? '' : `: nothing arrives from ${silent}; ask their operators what /health/ready says there`),
+  );
+}
+
+/**
+ * Returns why a node that does not vote may not hear of new blocks. It need not have heard of every validator yet, so
+ * it only counts those as lost that have fallen silent.
+ */
+function isolationReason(input: ReadinessInput, connected: ReadonlySet<NodeId | null>): UnreadyReason | null {
+  const { validators, rule, peers } = input;
+  if (peers.length === 0) return reason('NO_PEERS', 'connected to no other node; quorate doctor says why');
+  if (rule === null) return null;
+  const known = input.known();
+  const reachesAny = validators.some(({ key }) => connected.has(key));
+  const isLost = (key: NodeId): boolean => !connected.has(key) && (known.has(key) || !reachesAny);
+  if (powerOf(validators, key => !isLost(key)) >= rule.quorum(totalPower(validators))) return null;
+  return reason(
+    'NO_QUORUM',
+    `reaches fewer validators than a block needs; check the network and these validators: ${namesOf(input, isLost)}`,
+  );
+}
+
+/** Returns why a validator does not vote although it is connected to a quorum. */
+function silenceReason(self: NodeId, input: ReadinessInput): UnreadyReason {
+  const { votesFrom, awaited = [] } = input;
+  if (input.phase === STARTING.phase) return reason('CLOCK_UNCHECKED', CLOCK_UNCHECKED);
+  if (votesFrom !== undefined) return reason('FETCHING_BLOCKS', fetchingBlocks(votesFrom));
+  if (awaited.length > 0)
+    return reason('AWAITING_BLOCKS', awaitingBlocks(namesOf(input, key => awaited.includes(key))));
+  return isQuorumAlone(self, input.validators, input.rule)
+    ? reason('VOTES_LOST', NOT_VOTING_ALONE)
+    : reason('NOT_VOTING', NOT_VOTING);
+}
+
+const namesOf = ({ registered }: ReadinessInput, isNamed: (key: NodeId) => boolean): string =>
+  describeValidators(registered().filter(({ key }) => isNamed(key)));
+
+/** Whether the vote of `self` alone decides a block. */
+export const isQuorumAlone = (self: NodeId, validators: ValidatorSet, rule: CertificateRule | null): boolean =>
+  rule !== null && powerOf(validators, key => key === self) >= rule.quorum(totalPower(validators));
+
+export function describeValidators(validators: readonly RegisteredValidator[]): string {
+  const names = validators.slice(0, NAMED_MAX).map(({ name, member }) => `${name} of ${member}`);
+  const more = validators.length - names.length;
+  return names.join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+/**
+ * Logs when the node stops being ready, with the reason, and when it is ready again. Returns a function that ends this.
+ */
+export function logReadiness(reasons: () => readonly UnreadyReason[], log: Pick<Log, 'info' | 'warn'>): () => void {
+  let loggedReason = '';
+  const timer = setInterval(() => {
+    const reason = reasons()
+      .map(({ message }) => message)
+      .join('; ');
+    if (reason === loggedReason) return;
+    loggedReason = reason;
+    if (reason === '') log.info({}, 'this node can do its part again');
+    else log.warn({ reason }, 'this node cannot do its part');
+  }, INTERVAL_MS);
+  return () => clearInterval(timer);
+}

@@ -1,0 +1,269 @@
+/**
+ * Connects the consensus engine to the rest of the node: network, block and snapshot sync, ledger, store and mempool.
+ * The other files of this folder each do one part of that. This file creates the parts and wires them together.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Status } from '../../consensus/core.ts';
+import { powerOf } from '../../consensus/quorum.ts';
+import type { FinalBlock } from '../../ledger/chain.ts';
+import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { totalPower } from '../../ledger/types/validator.ts';
+import { createBlockCompletion } from '../agreement/block-completion.ts';
+import { type BlockTimer, createBlockTimer } from '../agreement/block-times.ts';
+import { createCompactBlocks } from '../agreement/compact-blocks.ts';
+import { createEngine, type Engine } from '../agreement/engine.ts';
+import { createFinality } from '../agreement/finality.ts';
+import { createHeldBlocks, type HeldBlocks } from '../agreement/held-blocks.ts';
+import { createIncoming } from '../agreement/incoming.ts';
+import { watchLedgerTime } from '../agreement/ledger-time.ts';
+import { createPerformer } from '../agreement/perform.ts';
+import type { AgreementPorts } from '../agreement/ports.ts';
+import { configOf, otherValidators } from '../agreement/registered-validators.ts';
+import { capacityOfValidators, trackAbsent } from '../agreement/validator-capacity.ts';
+import type { UplinkCapacity } from '../intake/pacer.ts';
+import { STALL_HEARTBEATS } from '../limits.ts';
+import type { Membership } from '../membership/membership.ts';
+import type { Network } from '../network/network.ts';
+import { type BuildBudget, createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
+import { type Builder, createBuilder } from '../proposer/builder.ts';
+import { createMiner, type Miner } from '../proposer/miner.ts';
+import { createPendingWork } from '../proposer/pending-work.ts';
+import type { ReadIndex } from '../read-index/read-index.ts';
+import type { Standby } from '../standby/standby.ts';
+import { executeNextSuccession } from '../state/resume.ts';
+import { type Peers, setUpPeers } from './peers.ts';
+import { setUpReadIndex } from './read-index.ts';
+import { type Syncing, setUpSync } from './sync.ts';
+
+/** Closing a connection discards what it has not sent, such as the news that this node leaves. */
+const FAREWELL_MS = 20;
+
+export interface Agreement {
+  readonly network: Network;
+  readonly membership: Pick<Membership, 'members' | 'reachedValidators' | 'knownValidators'>;
+  /** null if the engine makes no certificates. */
+  readonly readIndex: ReadIndex | null;
+  /** null unless this node is one of a standby pair. */
+  readonly standby: Standby | null;
+  /** The status of the consensus engine. A validator whose signer does not sign is not `voting`. */
+  status(): Status;
+  /** The engine's clock, which never decreases. */
+  now(): Millis;
+  /** The number of blocks that are known to be final on other nodes but are not final here. */
+  blocksBehind(): number;
+  /** The height that a connected peer has claimed last; null if the peer is not connected. */
+  heightOf(peer: PublicKey): Height | null;
+  /** How often this node has asked a peer for its height, because it may have missed blocks. */
+  polls(): number;
+  /**
+   * A description of the fork if other nodes seem to have continued on another chain; null if there is no sign of that.
+   */
+  forkReason(): string | null;
+  /** Why the signer of this validator does not sign; null if it does, or if the key is here. */
+  signerFault(): string | null;
+  /** See {@link capacityOfValidators}. */
+  capacity(): UplinkCapacity;
+  /** Starts the network, then the engine. */
+  start(): Promise<void>;
+  /**
+   * New transactions are in the pool or being verified. Completes the blocks that lacked them and informs the engine of
+   * pending work.
+   */
+  transactionsArrived(transactions: readonly IdentifiedTransaction[]): void;
+  /** May be called during {@link start}. The engine then never runs. */
+  stop(): Promise<void>;
+}
+
+/** Creates what builds this node's blocks. */
+function setUpProposer(
+  ports: AgreementPorts,
+  {
+    engine,
+    held,
+    peers,
+    sync,
+    timer,
+  }: { engine: Engine; held: HeldBlocks; peers: Peers; sync: Syncing; timer: BlockTimer },
+): { budget: BuildBudget; miner: Miner; builder: Builder } {
+  const { home, module, chain, cache, pool, verifier, log, fatal } = ports;
+  const { params } = home.genesis.consensus;
+  const { network, exchange } = peers;
+  const { signer, post, isStopped } = engine;
+  const budget = createBuildBudget({
+    viewTimeoutMs: params.viewTimeoutMs,
+    roundTripMs: () =>
+      quorumRoundTripMs(chain.head.validators, module.spec.certificate, home.validator?.self ?? null, network.peers()),
+    async measureLag() {
+      const { height } = chain.final.header;
+      const validators = network.validatorPeers();
+      await Promise.all(validators.map(exchange.queryPeer)).catch(fatal);
+      return Math.max(0, ...validators.map(({ key }) => height - (sync.networkHeight.heightOf(key) ?? height)));
+    },
+  });
+  const miner = createMiner();
+  const builder = createBuilder({
+    module,
+    params,
+    signer,
+    chain,
+    cache,
+    pool,
+    held,
+    verifier,
+    miner,
+    budget,
+    log,
+    now: ports.clock.now,
+    post,
+    executed: timer.executed,
+    isStopped,
+    fatal,
+  });
+  return { budget, miner, builder };
+}
+
+/** The parts refer to each other, so functions here use some before they are defined. None runs before the start. */
+function createParts(ports: AgreementPorts) {
+  const { home, module, store, chain, cache, pool, verifier, finalityWaiters, clock, log, fatal } = ports;
+  const { params } = home.genesis.consensus;
+  const held = createHeldBlocks();
+  const compacts = createCompactBlocks(pool, ports.intake.findUnverified, held.isWanted, chain.rules.limits);
+  for (const block of store.recovered.pending) held.keep(block);
+
+  const engine: Engine = createEngine(ports, held, {
+    observe: event => timer.observe(event),
+    perform: effect => performer.perform(effect),
+    // Peers read a hello only once. They connect again within a second.
+    bindingChanged() {
+      peers.membership.bindingChanged();
+      network.disconnectAll('REPLACED');
+    },
+    hasQuorum() {
+      const { validators } = chain.head;
+      const reached = peers.membership.reachedValidators(true);
+      const power = powerOf(validators, key => key === home.validator?.self || reached.has(key));
+      return power >= chain.rules.quorum(totalPower(validators));
+    },
+    checkQuorum: () => peers.membership.probeValidators(),
+  });
+  const { envelopes, post, now, certified } = engine;
+  const timer = createBlockTimer(ports, now);
+  const peers: Peers = setUpPeers(ports, { engine, held, incoming: () => incoming, sync: () => sync });
+  const { network, outages } = peers;
+  const finality = createFinality({
+    chain,
+    store,
+    cache,
+    pool,
+    finalityWaiters,
+    now,
+    certified,
+    applied,
+    finalised,
+    fatal,
+    succession: () => executeNextSuccession(chain, module.spec.certificate),
+  });
+  const sync = setUpSync(ports, { network, outages, finality, engine, timer });
+  const incoming = createIncoming({
+    envelopes,
+    verifier,
+    held,
+    compacts,
+    chain,
+    post,
+    claimHeight: sync.claimHeight,
+    proposed(peer, header) {
+      sync.networkHeight.noteClaim(peer, header.height - 1);
+      sync.forkDetector.observe(peer, header);
+    },
+  });
+  const rule = module.spec.certificate;
+  const readIndex = rule && setUpReadIndex(rule, { chain, engine, network, claimHeight: sync.claimHeight });
+  const { budget, miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer });
+  const complete = createBlockCompletion({ request: network.request, held, compacts, incoming, fatal });
+  const blocks = { held, compacts, complete };
+  const performer = createPerformer(ports, { engine, blocks, peers, sync, finality, builder, timer });
+  const pendingWork = createPendingWork(pool.oldestWaitingSince, since => post({ type: 'work', since }));
+  const checkLedgerTime = watchLedgerTime(params.driftMs, clock.now, log);
+
+  /** The ledger has a new head: informs the engine and releases what older heights needed. */
+  function applied(): void {
+    const { id, header } = chain.head;
+    timer.applied();
+    // Before the blocks are dropped: until the engine knows the new head, any event may make it persist that block.
+    pendingWork.report();
+    held.prune(chain.final.header.height);
+    compacts.prune(header.height);
+    post({ type: 'applied', head: id, header, config: configOf(chain.head) });
+    performer.retryOrphans();
+  }
+
+  function finalised(block: FinalBlock): void {
+    // The block may have revoked nodes. They are disconnected at once, or as soon as this ledger is up to date.
+    network.disconnectUnadmitted();
+    peers.membership.finalised(block.changes);
+    sync.feed.finalised(block.block.header.height);
+    if (clock.now() - block.block.header.time < STALL_HEARTBEATS * params.heartbeatMs) {
+      sync.client.caughtUp();
+      store.recordCatchUp().catch(fatal);
+    }
+    checkLedgerTime(block.block.header.time);
+    budget.finalised(block.block.header.height, performance.now());
+    ports.finalised(block, timer.timesOf(block.block));
+    readIndex?.finalised();
+  }
+
+  return { engine, peers, sync, incoming, miner, pendingWork, readIndex };
+}
+
+export function createAgreement(ports: AgreementPorts): Agreement {
+  const { home, module, chain, fatal } = ports;
+  const { engine, peers, sync, incoming, miner, pendingWork, readIndex } = createParts(ports);
+  const { network, membership, clockSync } = peers;
+  const { networkHeight, forkDetector } = sync;
+  const absent = trackAbsent(engine.missing, home.genesis.consensus.params.viewTimeoutMs, () => performance.now());
+
+  return {
+    network,
+    membership,
+    readIndex,
+    standby: engine.standby,
+    status: engine.status,
+    now: engine.now,
+    blocksBehind: () =>
+      Math.max(0, Math.max(networkHeight.height(), engine.status().target ?? 0) - chain.final.header.height),
+    heightOf: networkHeight.heightOf,
+    polls: sync.polls,
+    forkReason: forkDetector.reason,
+    signerFault: () => engine.signer?.fault ?? null,
+    capacity: () =>
+      capacityOfValidators(chain.head.validators, absent(), module.spec.certificate, engine.self(), network.peers()),
+    transactionsArrived(transactions) {
+      incoming.transactionsArrived(transactions);
+      pendingWork.arrived(transactions.length);
+    },
+    async start() {
+      await membership.start();
+      if (engine.isStopped()) return;
+      await network.start();
+      if (engine.isStopped()) return;
+      sync.feed.start();
+      if (otherValidators(chain.head, home.validator?.self).length === 0) engine.start();
+      else new Promise<void>(clockSync.whenChecked).then(engine.start).catch(fatal);
+    },
+    async stop() {
+      engine.stop();
+      readIndex?.stop();
+      clockSync.stop();
+      peers.exchange.stop();
+      await sync.stop();
+      await miner.stop();
+      membership.leave();
+      if (network.peers().length > 0) await sleep(FAREWELL_MS);
+      await network.stop();
+      await peers.offer?.close();
+    },
+  };
+}

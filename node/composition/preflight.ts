@@ -1,0 +1,236 @@
+/**
+ * Checks for problems that would stop a node from starting. They leave nothing behind and do not disturb a running
+ * node.
+ */
+import { once } from 'node:events';
+import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { rm, statfs } from 'node:fs/promises';
+import { createServer, type Server } from 'node:net';
+import { join } from 'node:path';
+import { getHeapStatistics } from 'node:v8';
+import { sodiumFailure } from '../../ledger/crypto/sodium.ts';
+import type { Fault } from '../../ledger/types/errors.ts';
+import type { Hash, Millis } from '../../ledger/types/ids.ts';
+import { diskFault } from '../home/disk-faults.ts';
+import { listenFault } from '../home/listen-fault.ts';
+import { userName } from '../home/owner.ts';
+import type { Config, Endpoint } from '../home/settings.ts';
+import { CONNECTIONS_MAX, CONNECTIONS_PENDING_MAX, MIB } from '../limits.ts';
+import { createLogFile } from '../storage/log/file.ts';
+import { hasLog } from '../storage/log/write-ahead-log.ts';
+
+/**
+ * Whether a data directory has any data. Rejects with WRONG_GENESIS, FORMAT_TOO_NEW, LOG_DAMAGED or LOG_READ_FAILED.
+ */
+export const hasData = async (dataDirectory: string, genesisId: Hash): Promise<boolean> =>
+  (await hasLog(join(dataDirectory, 'log'), genesisId)) || existsSync(join(dataDirectory, 'level'));
+
+/**
+ * Finds the files in a data directory that do not belong to the directory's own owner, and returns that owner's name.
+ */
+export function foreignOwnedFiles(dataDirectory: string): {
+  readonly owner: string;
+  readonly paths: readonly string[];
+} {
+  const top = statSync(dataDirectory, { throwIfNoEntry: false });
+  const paths: string[] = [];
+  const search = (directory: string): void => {
+    for (const name of readdirSync(directory)) {
+      const path = join(directory, name);
+      // A running node may delete files meanwhile.
+      const stats = lstatSync(path, { throwIfNoEntry: false });
+      if (stats && stats.uid !== top!.uid) paths.push(path);
+      else if (stats?.isDirectory()) search(path);
+    }
+  };
+  if (top?.isDirectory()) search(dataDirectory);
+  return { owner: paths.length > 0 ? userName(top!.uid) : '', paths };
+}
+
+/**
+ * Checks that a node with these settings could listen on its ports. Rejects with PORT_IN_USE, PORT_NOT_PERMITTED or
+ * ADDRESS_NOT_HERE. A running node holds the ports itself, so for it only the addresses are checked: the machine may
+ * have lost one since the start.
+ */
+export async function checkPorts({ network, rpc, metrics }: Config, isRunning: boolean): Promise<void> {
+  const servers: Server[] = [];
+  async function open(section: 'network' | 'rpc' | 'metrics', { host, port }: Endpoint): Promise<void> {
+    const server = createServer().listen(isRunning ? 0 : port, host);
+    try {
+      await once(server, 'listening');
+      servers.push(server);
+    } catch (error) {
+      throw listenFault(error, section, { host, port }) ?? error;
+    }
+  }
+  try {
+    // All ports are held open together, to find one that is configured twice.
+    await open('network', network.listen);
+    await open('rpc', rpc.listen);
+    if (metrics.enabled) await open('metrics', metrics.listen);
+  } finally {
+    await Promise.all(servers.map(server => once(server.close(), 'close')));
+  }
+}
+
+/** Files, pipes and sockets that a node opens for itself: about 35, and a few more for each verification thread. */
+const OWN_FILES = 100;
+
+/**
+ * Returns how many files and sockets a node with these settings may have open at once: its own, its peers' and its
+ * clients'.
+ */
+export const openFilesNeeded = ({ rpc }: Config): number =>
+  OWN_FILES + CONNECTIONS_MAX + CONNECTIONS_PENDING_MAX + rpc.connectionsMax;
+
+/** Clients for which a node has room however low its limit is. Most have far fewer peers than they may. */
+const CLIENTS_MIN = 10;
+
+/** Returns how many clients may connect, so that they leave the files that the store needs. */
+export function clientsAllowed(config: Config, filesAllowed: number | null): number {
+  const { connectionsMax } = config.rpc;
+  const lacking = filesAllowed === null ? 0 : openFilesNeeded(config) - filesAllowed;
+  return Math.min(connectionsMax, Math.max(CLIENTS_MIN, connectionsMax - lacking));
+}
+
+/** Returns how many files the process `pid` may have open; null where the system does not say. */
+export function openFilesLimit(pid: number): number | null {
+  try {
+    const [, limit] = /^Max open files +(\d+|unlimited) /m.exec(readFileSync(`/proc/${pid}/limits`, 'utf8')) ?? [];
+    return limit === undefined ? null : limit === 'unlimited' ? Number.POSITIVE_INFINITY : Number(limit);
+  } catch {
+    return null;
+  }
+}
+
+/** Returns a fault if the open file limit is too low for these settings. */
+export function openFilesFault(config: Config, allowed: number | null): Fault | null {
+  const needed = openFilesNeeded(config);
+  if (allowed === null || allowed >= needed) return null;
+  return {
+    code: 'TOO_FEW_FILES',
+    message:
+      `the system lets the node have ${allowed} files and sockets open, and its settings may take ${needed}: ` +
+      `at most ${clientsAllowed(config, allowed)} clients can connect`,
+    hint:
+      'raise the limit, with LimitNOFILE in the service file or with ulimit -n, or lower rpc.connectionsMax; ' +
+      'then start the node again',
+  };
+}
+
+export function tlsFault({ network }: Config): Fault | null {
+  if (!network.tls) return null;
+  return {
+    code: 'TLS_ENABLED',
+    message: 'with network.tls, whoever reaches the peer port can stall this node with costly certificates',
+    hint:
+      'let only the nodes of members through the firewall, or remove the setting: ' +
+      'connections are encrypted without it, too',
+  };
+}
+
+export function sodiumFault(): Fault | null {
+  if (sodiumFailure === null) return null;
+  return {
+    code: 'PORTABLE_CRYPTO',
+    message:
+      `libsodium does not load (${sodiumFailure}), so this node signs, verifies and encrypts in JavaScript: ` +
+      'verifying a signature takes some 20 times as long, which limits the transactions a second',
+    hint: 'for full speed, run it on Linux with glibc 2.33 or newer, or in the image of docker/Dockerfile',
+  };
+}
+
+const STATE_CACHE_MB_MAX = 1_024;
+/** The heap has to hold the cache, and about twice as much garbage before it is collected. */
+const HEAP_PER_CACHE = 3;
+
+/** The memory that V8 lets this process use for objects, in MiB. It respects the limit of a container. */
+const heapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MIB);
+
+/** Returns the size of the state cache in MiB. */
+export function stateCacheMb({ storage }: Config): number {
+  if (storage.stateCacheMb !== 'auto') return storage.stateCacheMb;
+  return Math.max(1, Math.min(STATE_CACHE_MB_MAX, Math.floor(heapMb() / HEAP_PER_CACHE)));
+}
+
+export const memoryText = (config: Config): string => `${heapMb()} MB for a cache of ${stateCacheMb(config)} MB`;
+
+/** Returns a fault if the state cache, once it is full, would not fit into the memory of this process. */
+export function memoryFault(config: Config): Fault | null {
+  const [cache, heap] = [stateCacheMb(config), heapMb()];
+  const needed = HEAP_PER_CACHE * cache;
+  if (needed <= heap) return null;
+  return {
+    code: 'MEMORY_SHORT',
+    message: `a full cache of ${cache} MB needs ${needed} MB, and Node gives this process ${heap}`,
+    hint:
+      `remove storage.stateCacheMb from the settings, or set it to ${Math.floor(heap / HEAP_PER_CACHE)}; ` +
+      `or, if the machine has that much memory, set NODE_OPTIONS=--max-old-space-size=${needed}`,
+  };
+}
+
+export interface DiskSpace {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
+
+/** The same threshold as the alert in docker/alerts.yml. */
+const FREE_SHARE_MIN = 1 / 10;
+const GIB = 1024 * MIB;
+
+/** Measures the disk that holds `directory`. Free space is what an unprivileged process may still write. */
+export async function diskSpace(directory: string): Promise<DiskSpace> {
+  const { bavail, blocks, bsize } = await statfs(directory);
+  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+}
+
+export const freeSpaceText = ({ freeBytes }: DiskSpace): string =>
+  freeBytes < GIB ? `${Math.floor(freeBytes / MIB)} MB free` : `${(freeBytes / GIB).toFixed(1)} GB free`;
+
+/**
+ * Returns a fault if the disk that holds `directory` is nearly full, so that a node with its data there may soon stop.
+ */
+export function spaceFault(directory: string, space: DiskSpace): Fault | null {
+  if (!(space.freeBytes < space.totalBytes * FREE_SHARE_MIN)) return null;
+  return {
+    code: 'DISK_NEARLY_FULL',
+    message: `${freeSpaceText(space)} at ${directory}, less than a tenth of the disk`,
+    hint: 'make room, or keep old blocks for less long with storage.retention: a node stops on a full disk',
+  };
+}
+
+export interface Disk extends DiskSpace {
+  /** Median time to write and sync one record of the log. */
+  readonly writeMs: Millis;
+}
+
+const WRITES = 15;
+const RECORD_BYTES = 2_048;
+
+/**
+ * Measures free space and write latency of the disk that holds `directory`, which must exist. Rejects with DISK_FULL or
+ * STORE_FAILED if writing fails.
+ */
+export async function measureDisk(directory: string): Promise<Disk> {
+  const path = join(directory, `.doctor-${process.pid}`);
+  try {
+    const space = await diskSpace(directory);
+    const file = await createLogFile(path);
+    const times: Millis[] = [];
+    try {
+      for (let i = 0; i < WRITES; i++) {
+        const began = performance.now();
+        await file.write([new Uint8Array(RECORD_BYTES)]);
+        await file.sync();
+        times.push(performance.now() - began);
+      }
+    } finally {
+      await file.close();
+      await rm(path);
+    }
+    const writeMs = times.sort((a, b) => a - b)[Math.floor(WRITES / 2)]!;
+    return { ...space, writeMs };
+  } catch (error) {
+    throw diskFault('STORE_FAILED', directory, error as NodeJS.ErrnoException);
+  }
+}

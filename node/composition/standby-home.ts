@@ -1,0 +1,68 @@
+/** Writes the homes that make a validator one of a standby pair. */
+
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { publicKeyOf } from '#crypto';
+import type { PublicKey } from '../../ledger/types/ids.ts';
+import { configText } from '../home/config.ts';
+import { syncDirectory } from '../home/directory.ts';
+import type { Home } from '../home/home.ts';
+import { createKey } from '../home/keys.ts';
+import { endpointText } from '../home/settings.ts';
+import { peerAddress } from '../network/multiaddr.ts';
+import { inheritAccess } from '../rpc/auth/related-homes.ts';
+import { beginRecord } from '../signer/server.ts';
+
+const UNSPECIFIED: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
+
+const validatorKeyPath = (home: string): string => join(home, 'keys', 'validator.key');
+
+/** Copies the validator's key into the home of a new signer. */
+export async function writeSignerHome(directory: string, primary: Home, validator: PublicKey): Promise<void> {
+  const keys = join(directory, 'keys');
+  mkdirSync(keys, { mode: 0o700 });
+  writeFileSync(validatorKeyPath(directory), readFileSync(validatorKeyPath(primary.path)), {
+    mode: 0o600,
+    flush: true,
+  });
+  copyFileSync(join(primary.path, 'genesis.json'), join(directory, 'genesis.json'));
+  await beginRecord(directory, primary.genesis, validator);
+  await syncDirectory(keys);
+  await syncDirectory(directory);
+}
+
+/** Deletes the key of the primary, once the signer's home with its copy is durable under its final name. */
+export async function removeMovedKey(primaryHome: string, signerHome: string): Promise<void> {
+  for (const directory of [signerHome, dirname(signerHome)]) await syncDirectory(directory);
+  rmSync(validatorKeyPath(primaryHome));
+}
+
+export interface StandbyHome {
+  /** The setting `validator.signer`. */
+  readonly signer: string;
+  readonly ports: { readonly peer: number; readonly rpc: number; readonly metrics: number };
+}
+
+/** The standby dials the primary and its peers, and admits the same callers. Returns its node key. */
+export function writeStandbyHome(directory: string, primary: Home, { signer, ports }: StandbyHome): PublicKey {
+  const { listen, announce, peers, tls, dissemination } = primary.config.network;
+  const { rpc, metrics, collections } = primary.config;
+  const { host, port } = announce ?? listen;
+  const config = configText({
+    network: {
+      listen: endpointText({ host: listen.host, port: ports.peer }),
+      peers: [...peers, peerAddress(publicKeyOf(primary.nodeKey), UNSPECIFIED[host] ?? host, port)],
+      tls,
+      dissemination,
+    },
+    // Whether it is open on purpose has to be said for each node.
+    rpc: { ...rpc, listen: `127.0.0.1:${ports.rpc}`, open: false, plainHttp: false },
+    ...inheritAccess(primary.path, primary.config, directory),
+    metrics: { enabled: metrics.enabled, listen: `127.0.0.1:${ports.metrics}` },
+    collections,
+    validator: { signer, standby: true },
+  });
+  writeFileSync(join(directory, 'config.toml'), config);
+  copyFileSync(join(primary.path, 'genesis.json'), join(directory, 'genesis.json'));
+  return publicKeyOf(createKey(join(directory, 'keys', 'node.key')));
+}

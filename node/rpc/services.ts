@@ -1,0 +1,73 @@
+/** The services of modules: what runs beside the ledger, with a database of its own and requests to its peers. */
+import { join } from 'node:path';
+import { type Bytes, concatBytes, equalBytes } from '../../ledger/types/bytes.ts';
+import { encode, text } from '../../ledger/types/codec.ts';
+import type { Result } from '../../ledger/types/errors.ts';
+import type { PublicKey } from '../../ledger/types/ids.ts';
+import { serviceDirectory } from '../home/directory.ts';
+import type { Home } from '../home/home.ts';
+import type { Network } from '../network/network.ts';
+import type { RequestFailure } from '../network/requests.ts';
+import type { Scheduler } from '../scheduling/scheduler.ts';
+import type { ChainReader, Reporter, StateReader } from './ports.ts';
+
+export interface Service {
+  /** Yields the frames of the answer to a request of the same service on another node. Must not throw. */
+  answer(question: Bytes, from: PublicKey): AsyncIterable<Bytes>;
+  stop(): Promise<void>;
+}
+
+interface SharedPorts extends Pick<Reporter, 'recordError'> {
+  readonly chain: ChainReader;
+  readonly state: StateReader;
+  readonly scheduler: Scheduler;
+  readonly nodeKey: PublicKey;
+  readonly config: Home['config'];
+  readonly genesis: Home['genesis'];
+}
+
+export interface ServicePorts extends SharedPorts {
+  /** For a LevelDB database, which backups include. Snapshots and recovery leave it alone. */
+  readonly directory: string;
+  peers(): readonly PublicKey[];
+  request(
+    node: PublicKey,
+    question: Bytes,
+    signal: AbortSignal,
+    bytesMax: number,
+  ): AsyncIterable<Result<Bytes, RequestFailure>>;
+}
+
+/** No question of block sync begins with this byte. Earlier releases answer it with nothing. */
+const MARK = 0x40;
+
+const prefixOf = (name: string): Bytes => concatBytes(Uint8Array.of(MARK), encode(text(32), name));
+
+export function startService(
+  name: string,
+  start: (ports: ServicePorts) => Service,
+  { network, dataDirectory, ...shared }: SharedPorts & { readonly network: Network; readonly dataDirectory: string },
+): Service {
+  return start({
+    ...shared,
+    directory: join(dataDirectory, serviceDirectory(name)),
+    peers: () => network.peers().map(({ key }) => key),
+    request: (node, question, signal, bytesMax) =>
+      network.request(node, concatBytes(prefixOf(name), question), signal, undefined, bytesMax),
+  });
+}
+
+/** Returns null if the question is for no service. */
+export function answerForService(
+  services: ReadonlyMap<string, Service>,
+  question: Bytes,
+  from: PublicKey,
+): AsyncIterable<Bytes> | null {
+  if (question[0] !== MARK) return null;
+  for (const [name, service] of services) {
+    const prefix = prefixOf(name);
+    if (equalBytes(question.subarray(0, prefix.length), prefix))
+      return service.answer(question.subarray(prefix.length), from);
+  }
+  return null;
+}
