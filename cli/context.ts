@@ -7,7 +7,7 @@ import { withoutPassword, withToken } from '../client/rpc/node-url.ts';
 import { type Credentials, checkedToken } from './auth/credentials.ts';
 import { type IdempotencyKeys, NO_IDEMPOTENCY_KEYS } from './ledger/idempotency.ts';
 import { type Nodes, nodesAt } from './ledger/nodes.ts';
-import type { Fields, ModuleCli } from './module.ts';
+import type { Fields, ModuleCli } from './module-cli.ts';
 import type { Output } from './output/output.ts';
 
 export const RPC_URL_DEFAULT = 'http://127.0.0.1:7401';

@@ -23,7 +23,7 @@ import { registerVerify } from './commands/verify.ts';
 import { HOME_DEFAULT, RPC_URL_DEFAULT } from './context.ts';
 import { answerLost, exitCodeOf, faultLine, faultOf, usageError } from './fault.ts';
 import { seenHeightFiles, seenHeightsDirectory } from './ledger/seen-heights.ts';
-import type { CommandPlace } from './module.ts';
+import type { CommandPlace } from './module-cli.ts';
 import { HELP } from './output/help.ts';
 import { outputTo } from './output/output.ts';
 import { registerWallet } from './wallet/commands/wallet.ts';

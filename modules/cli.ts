@@ -1,6 +1,6 @@
 /** The modules and gateways of the command line. One that places its commands after another's comes later. */
 
-import type { ModuleCli } from '../cli/module.ts';
+import type { ModuleCli } from '../cli/module-cli.ts';
 import { exportCli } from '../gateways/sql/command.ts';
 import { collectionsCli } from './collections/cli/module.ts';
 import { commitCli } from './commit/cli/module.ts';

@@ -23,7 +23,7 @@ import { selectSynced, unlessDown } from '../ledger/nodes.ts';
 import { writeProof } from '../ledger/proof.ts';
 import { timeoutOption, writeSigned } from '../ledger/send.ts';
 import { depthText, inclusionListener, printReceipt, submit } from '../ledger/submit.ts';
-import { type ModuleCli, moduleOf } from '../module.ts';
+import { type ModuleCli, moduleOf } from '../module-cli.ts';
 import { displayOf, fieldsOf, toDisplayValue } from '../output/display-values.ts';
 import { indentedText } from '../output/indented-text.ts';
 import { printable } from '../output/layout.ts';

@@ -11,7 +11,7 @@ import { contextOf, modulesOf } from '../context.ts';
 import { integer, parseDuration, parseHash } from '../input/parse.ts';
 import { memberAtGenesis, readGenesis } from '../ledger/chain-info.ts';
 import { verifyProofFile } from '../ledger/proof.ts';
-import type { Fields, ModuleCli } from '../module.ts';
+import type { Fields, ModuleCli } from '../module-cli.ts';
 import { fieldsOf, toDisplayValue } from '../output/display-values.ts';
 import { paragraph } from '../output/help.ts';
 import { indentedText } from '../output/indented-text.ts';

@@ -12,7 +12,7 @@ import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 import type { Context } from '../context.ts';
 import { readAtMost } from '../input/input-files.ts';
-import type { ModuleCli } from '../module.ts';
+import type { ModuleCli } from '../module-cli.ts';
 import type { Output } from '../output/output.ts';
 import { writeOutputFile } from '../output/output-file.ts';
 import { keyPattern } from '../output/state-entry.ts';

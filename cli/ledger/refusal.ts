@@ -10,7 +10,7 @@ import type { Address } from '../../ledger/types/address.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import type { Operation, Transaction } from '../../ledger/types/transaction.ts';
 import type { Context } from '../context.ts';
-import { type ModuleCli, moduleOf } from '../module.ts';
+import { type ModuleCli, moduleOf } from '../module-cli.ts';
 import { displayOf, fieldsOf, toDisplayValue } from '../output/display-values.ts';
 import { accountOfKeys } from '../wallet/rotated-key.ts';
 import { readWallets } from '../wallet/store.ts';

@@ -15,7 +15,7 @@ import type { Meaning } from '../../ledger/types/shape.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { concernsTime, findOperation, findRefusal } from '../../modules/rules.ts';
 import type { Context } from '../context.ts';
-import { type Fields, type ModuleCli, moduleOf } from '../module.ts';
+import { type Fields, type ModuleCli, moduleOf } from '../module-cli.ts';
 import { type UnitOf, unitsOfNode } from './units.ts';
 
 /** What is needed to show values. */

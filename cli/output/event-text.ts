@@ -1,6 +1,6 @@
 /** Describes ledger events from the point of view of an account. */
 import type { ReceiptEvent } from '../../client/api.ts';
-import { type ModuleCli, moduleOf } from '../module.ts';
+import { type ModuleCli, moduleOf } from '../module-cli.ts';
 import { pairsText } from './layout.ts';
 
 /**

@@ -6,7 +6,7 @@ import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import { InvariantError } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import type { Fields, ModuleCli, ProvableEntry } from '../module.ts';
+import type { Fields, ModuleCli, ProvableEntry } from '../module-cli.ts';
 import { toJsonValue } from './display-values.ts';
 
 /** The form of the keys of a family, with `*` for each part. */

@@ -1,7 +1,7 @@
 /** `quorate export sql`. */
 import type { Command } from 'commander';
 import { contextOf } from '../../cli/context.ts';
-import type { ModuleCli } from '../../cli/module.ts';
+import type { ModuleCli } from '../../cli/module-cli.ts';
 import { paragraph } from '../../cli/output/help.ts';
 import type { RunOptions } from './run.ts';
 

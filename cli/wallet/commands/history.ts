@@ -7,7 +7,7 @@ import { type Context, contextOf } from '../../context.ts';
 import { integer } from '../../input/parse.ts';
 import { type Period, withPeriodOptions } from '../../input/period.ts';
 import { fetchNewestItems } from '../../ledger/newest-items.ts';
-import type { Fields } from '../../module.ts';
+import type { Fields } from '../../module-cli.ts';
 import { type Display, displayOf, toDisplayValue } from '../../output/display-values.ts';
 import { eventDescription } from '../../output/event-text.ts';
 import { paragraph } from '../../output/help.ts';

@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { sha256Hex } from '#crypto';
 import { contextOf } from '../../../cli/context.ts';
 import { readBytes } from '../../../cli/input/input-files.ts';
-import type { ModuleCli } from '../../../cli/module.ts';
+import type { ModuleCli } from '../../../cli/module-cli.ts';
 import { paragraph } from '../../../cli/output/help.ts';
 import { writeOutputFile } from '../../../cli/output/output-file.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';

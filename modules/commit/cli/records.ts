@@ -4,7 +4,7 @@ import { type Context, contextOf } from '../../../cli/context.ts';
 import { integer, parseHash } from '../../../cli/input/parse.ts';
 import { writeStateProof } from '../../../cli/ledger/proof.ts';
 import { sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { matching, type ProvableEntry } from '../../../cli/module.ts';
+import { matching, type ProvableEntry } from '../../../cli/module-cli.ts';
 import { fieldTable, table } from '../../../cli/output/layout.ts';
 import { unitsOfNode } from '../../../cli/output/units.ts';
 import { readAccountNames, resolveAddress } from '../../../cli/wallet/store.ts';

@@ -4,7 +4,7 @@ import { type Context, contextOf } from '../../../cli/context.ts';
 import { usageError } from '../../../cli/fault.ts';
 import { parseTimeOption } from '../../../cli/input/parse.ts';
 import { writeProof, writeStateProof } from '../../../cli/ledger/proof.ts';
-import { type Fields, type ModuleCli, matching, type ProvableEntry } from '../../../cli/module.ts';
+import { type Fields, type ModuleCli, matching, type ProvableEntry } from '../../../cli/module-cli.ts';
 import { paragraph } from '../../../cli/output/help.ts';
 import { eachPage } from '../../../client/reading/pages.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';

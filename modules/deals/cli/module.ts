@@ -1,5 +1,11 @@
 import type { Nodes } from '../../../cli/ledger/nodes.ts';
-import { type Fields, type ModuleCli, matching, type ProvableEntry, type StatementQuery } from '../../../cli/module.ts';
+import {
+  type Fields,
+  type ModuleCli,
+  matching,
+  type ProvableEntry,
+  type StatementQuery,
+} from '../../../cli/module-cli.ts';
 import { NOT_ASKED, NOT_KNOWN } from '../../../cli/output/display-values.ts';
 import type { ReceiptEvent } from '../../../client/api.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';

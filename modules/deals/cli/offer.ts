@@ -6,7 +6,7 @@ import { type ChainInfo, chainInfoFromNode, parseBaseUnits } from '../../../cli/
 import { type Nodes, selectSynced } from '../../../cli/ledger/nodes.ts';
 import { refusalHint } from '../../../cli/ledger/refusal.ts';
 import { isWithoutNode, type SendOptions, send, withSendOptions } from '../../../cli/ledger/send.ts';
-import type { ModuleCli } from '../../../cli/module.ts';
+import type { ModuleCli } from '../../../cli/module-cli.ts';
 import { paragraph } from '../../../cli/output/help.ts';
 import { resolveAddress } from '../../../cli/wallet/store.ts';
 import { applyRule } from '../../../client/reading/state-reader.ts';

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type Context, contextOf } from '../../../cli/context.ts';
 import { isChecked, type SendOptions, send, withSendOptions } from '../../../cli/ledger/send.ts';
-import type { Fields } from '../../../cli/module.ts';
+import type { Fields } from '../../../cli/module-cli.ts';
 import { paragraph } from '../../../cli/output/help.ts';
 import { printable } from '../../../cli/output/layout.ts';
 import type { FinalReceipt } from '../../../client/api.ts';

@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { contextOf } from '../../../cli/context.ts';
 import { usageError } from '../../../cli/fault.ts';
 import { writeProof, writeStateProof } from '../../../cli/ledger/proof.ts';
-import { type ModuleCli, matching, type ProvableEntry } from '../../../cli/module.ts';
+import { type ModuleCli, matching, type ProvableEntry } from '../../../cli/module-cli.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { runIn } from '../rules/events.ts';
 import { wordOf } from '../rules/native/abi.ts';

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { type Context, contextOf } from '../../../cli/context.ts';
 import { faultLine, faultOf, usageError } from '../../../cli/fault.ts';
 import { integer } from '../../../cli/input/parse.ts';
-import type { ModuleCli } from '../../../cli/module.ts';
+import type { ModuleCli } from '../../../cli/module-cli.ts';
 import type { Output } from '../../../cli/output/output.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
 import { openWallet } from '../../../cli/wallet/store.ts';
