@@ -63,7 +63,7 @@ const BUILT = path.join(ROOT, 'program', 'main.js');
 const SOURCE = path.join(ROOT, 'cli', 'main.ts');
 /** Everything that goes into the bundle. */
 const SOURCES = [
-  ...['cli', 'client', 'consensus', 'explorer', 'gateways', 'ledger', 'modules', 'node', 'bundle.ts', 'package.json'],
+  ...['cli', 'client', 'consensus', 'explorer', 'gateways', 'ledger', 'modules', 'node', 'scripts', 'package.json'],
   'node_modules/.package-lock.json',
 ];
 /** These commands load code from test/, which imports the sources: both have to use the same modules. */

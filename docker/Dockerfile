@@ -1,7 +1,8 @@
 # The image of a node. Build it with: docker build -f docker/Dockerfile -t quorate:0.3.0 .
 FROM node:24-slim AS build
 WORKDIR /source
-COPY package.json package-lock.json .npmrc prepare.js ./
+COPY package.json package-lock.json .npmrc ./
+COPY scripts/prepare.js scripts/
 RUN npm ci
 COPY . .
 RUN npm run build

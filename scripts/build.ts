@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { replaceDirectory } from './bundle.ts';
 import { compile, packedLibraries } from './compile.ts';
 
-const ROOT = import.meta.dirname;
+const ROOT = join(import.meta.dirname, '..');
 /** A longer list would be cut off. It has some 1,500 files. */
 const LIST_BYTES_MAX = 16 * 2 ** 20;
 
@@ -47,7 +47,7 @@ async function main(target: string): Promise<number> {
 /** Only a missing or empty directory, or an earlier build, may be replaced. */
 function mayReplace(target: string): boolean {
   if (!existsSync(target) || readdirSync(target).length === 0) return true;
-  return existsSync(join(target, 'cli', 'quorate.js')) && !existsSync(join(target, 'build.ts'));
+  return existsSync(join(target, 'cli', 'quorate.js')) && !existsSync(join(target, 'scripts', 'build.ts'));
 }
 
 process.exitCode = await main(resolve(process.argv[2] ?? join(ROOT, 'dist')));

@@ -1,6 +1,6 @@
 /**
- * `node bundle.ts [DIR]` bundles the program into a few files (default: `program/`). The bundle starts in half the time
- * of the 1,600 separate modules, and uses less memory. `cli/quorate.js` runs it unless a source file is newer.
+ * `npm run program [DIR]` bundles the program into a few files (default: `program/`). The bundle starts in half the
+ * time of the 1,600 separate modules, and uses less memory. `cli/quorate.js` runs it unless a source file is newer.
  */
 import { existsSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -8,7 +8,7 @@ import { rolldown } from 'rolldown';
 import { bundleScripts } from '../explorer/scripts/bundle.ts';
 import { bundleMachine } from '../modules/evm/machine/bundle.ts';
 
-const ROOT = import.meta.dirname;
+const ROOT = join(import.meta.dirname, '..');
 
 /** Modules that are started by path: the program itself and its worker threads. */
 const ENTRIES = ['cli/main.ts', 'node/proposer/mining-worker.ts', 'node/signatures/verification-worker.ts'];

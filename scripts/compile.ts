@@ -1,5 +1,5 @@
 /**
- * `node compile.ts` creates the generated files of the package: the client library as JavaScript with type declarations
+ * Creates the generated files of the package: the client library as JavaScript with type declarations
  * in `lib/`, and the program with its notices in `program/`. package.json says what else belongs to the package.
  */
 import { spawnSync } from 'node:child_process';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { bundle, replaceDirectory } from './bundle.ts';
 import { billOfMaterials, librariesIn, licensesOf } from './notices/notices.ts';
 
-const ROOT = import.meta.dirname;
+const ROOT = join(import.meta.dirname, '..');
 const TSC = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
 
 const readJson = (path: string) => JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
@@ -30,7 +30,7 @@ function compileLibrary(target: string): void {
     writeFileSync(join(draft, 'package.json'), `${scope.replaceAll('.ts"', '.js"')}\n`);
     // client/testing.ts starts the launcher by its relative path.
     mkdirSync(join(draft, 'cli'));
-    writeFileSync(join(draft, 'cli', 'quorate.js'), "import '../../../cli/quorate.js';\n");
+    writeFileSync(join(draft, 'cli', 'quorate.js'), "import '../../cli/quorate.js';\n");
     replaceDirectory(target, draft);
   } finally {
     rmSync(draft, { recursive: true, force: true });

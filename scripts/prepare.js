@@ -5,7 +5,7 @@ import { existsSync, lstatSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const ROOT = realpathSync(fileURLToPath(new URL('.', import.meta.url)));
+const ROOT = realpathSync(fileURLToPath(new URL('..', import.meta.url)));
 const { env } = process;
 const has = path => existsSync(join(ROOT, path));
 
@@ -32,15 +32,15 @@ const isWorkInCheckout =
 const IN_CHECKOUT = '--global=false --location=project --dry-run=false';
 
 // When npm 10 skips the Node of another platform, it also deletes the link to the Node of this one.
-if (has('compile.ts') && has('node_modules/rolldown') && !has('node_modules/.bin/node'))
+if (has('scripts/compile.ts') && has('node_modules/rolldown') && !has('node_modules/.bin/node'))
   run(`npm rebuild ${IN_CHECKOUT} --ignore-scripts`);
 
-if (has('compile.ts') && !isWorkInCheckout) {
+if (has('scripts/compile.ts') && !isWorkInCheckout) {
   // npm sets the first variable while it prepares its temporary clone of a git repository.
   if (env._PACOTE_NO_PREPARE_ && isGlobal && env.npm_config_install_links !== 'true')
     refuse('INSTALL_LINKS_NEEDED: npm would link to a temporary clone; repeat the command with --install-links');
   if (has('node_modules') && lstatSync(join(ROOT, 'node_modules')).isSymbolicLink())
     refuse('MODULES_LINKED: npm would leave out dependencies, because node_modules is a link; remove the link');
   if (!has('node_modules/rolldown')) run(`npm ci ${IN_CHECKOUT} --include=dev --include=optional`);
-  run('node compile.ts');
+  run('node scripts/compile.ts');
 }

@@ -14,7 +14,7 @@ export interface Library {
   readonly texts: readonly string[];
 }
 
-const ROOT = join(import.meta.dirname, '..');
+const ROOT = join(import.meta.dirname, '../..');
 const LEVEL_SOURCES = 'node_modules/classic-level/deps';
 
 /**
@@ -51,11 +51,11 @@ const ASSEMBLY_SCRIPT = compiled('npm/assemblyscript', undefined, 'Apache-2.0');
  */
 export const COMPILED_IN: Readonly<Record<string, readonly Library[]>> = {
   'sodium-native@5.1.0': [
-    compiled('github/jedisct1/libsodium', '1.0.21', 'ISC', 'notices/libsodium.txt'),
+    compiled('github/jedisct1/libsodium', '1.0.21', 'ISC', 'scripts/notices/libsodium.txt'),
     compiled('github/holepunchto/libjstl', '098664c', 'Apache-2.0'),
     // sodium-native does not record with which version of these headers it was compiled.
     compiled('npm/bare-compat-napi', undefined, 'Apache-2.0'),
-    compiled('generic/pbkdf2', undefined, 'BSD-2-Clause', 'notices/pbkdf2.txt'),
+    compiled('generic/pbkdf2', undefined, 'BSD-2-Clause', 'scripts/notices/pbkdf2.txt'),
   ],
   'secp256k1@5.0.2': [
     compiled('github/bitcoin-core/secp256k1', undefined, 'MIT', 'node_modules/secp256k1/src/secp256k1/COPYING'),
@@ -66,7 +66,7 @@ export const COMPILED_IN: Readonly<Record<string, readonly Library[]>> = {
     compiled('github/google/snappy', '1.1.4', 'BSD-3-Clause', `${LEVEL_SOURCES}/snappy/snappy/COPYING`),
   ],
   '@automerge/automerge@3.5.0': AUTOMERGE_CRATES,
-  'undici@7.30.4': [compiled('github/nodejs/llhttp', undefined, 'MIT', 'notices/llhttp.txt')],
+  'undici@7.30.4': [compiled('github/nodejs/llhttp', undefined, 'MIT', 'scripts/notices/llhttp.txt')],
   '@chainsafe/as-chacha20poly1305@0.1.0': [ASSEMBLY_SCRIPT],
   '@chainsafe/as-sha256@1.2.5': [ASSEMBLY_SCRIPT],
 };
@@ -85,7 +85,7 @@ function compiled(path: string, version: string | undefined, license: string, te
 function crates(license: string, list: string): Library[] {
   return list.split(/\s+/).map(each => {
     const [name, version] = each.split('@');
-    const text = license.includes('Apache-2.0') ? undefined : `notices/crates/${name}.txt`;
+    const text = license.includes('Apache-2.0') ? undefined : `scripts/notices/crates/${name}.txt`;
     return compiled(`cargo/${name}`, version, license, text);
   });
 }

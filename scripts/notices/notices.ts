@@ -1,9 +1,9 @@
-/** Creates the licence texts and the bill of materials of the package. `notices/` has the texts that libraries lack. */
+/** Creates the licence texts and the bill of materials of the package. This folder has the texts that libraries lack. */
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { COMPILED_IN, type Library } from './compiled-in.ts';
 
-const ROOT = import.meta.dirname;
+const ROOT = join(import.meta.dirname, '../..');
 
 /** MPL-2.0, section 3.2, obliges whoever distributes a program to say how to obtain the sources of such a part. */
 function sourcesOf(name: string, version: string, repository?: string | { readonly url: string }): string {
@@ -22,7 +22,7 @@ function libraryIn(folder: string): Library {
     author: author?.name ?? author,
     purl: `pkg:npm/${name.replace('@', '%40')}@${version}`,
     ...(license?.includes('MPL') && { sources: sourcesOf(name, version, repository) }),
-    texts: [...own.map(file => join(folder, file)), join(ROOT, 'notices', `${name}.txt`)].filter(existsSync),
+    texts: [...own.map(file => join(folder, file)), join(import.meta.dirname, `${name}.txt`)].filter(existsSync),
   };
 }
 
@@ -31,7 +31,7 @@ function compiledInto(folder: string): readonly Library[] {
   const { name, version } = libraryIn(folder);
   const found = COMPILED_IN[`${name}@${version}`];
   if (found) return found;
-  throw new Error(`NOTICE_MISSING: ${name}@${version} has binaries; list their parts in notices/compiled-in.ts`);
+  throw new Error(`NOTICE_MISSING: ${name}@${version} has binaries; list their parts in scripts/notices/compiled-in.ts`);
 }
 
 /** Returns the libraries in these folders and those compiled into them, each once, in a fixed order. */
@@ -51,7 +51,7 @@ export const licensesOf = (libraries: readonly Library[]): string =>
 
 function licenseOf({ name, version, license, author, sources, texts }: Library): string {
   if (texts.length === 0 && !license?.split(' OR ').includes('Apache-2.0'))
-    throw new Error(`NOTICE_MISSING: ${name} comes without the text of its licence; put it into notices/${name}.txt`);
+    throw new Error(`NOTICE_MISSING: ${name} comes without the text of its licence; put it into scripts/notices/${name}.txt`);
   const title = [name, version, author && `by ${author}`, `(${license})`].filter(Boolean).join(' ');
   const offer = sources ? [`Its sources are at ${sources}, and in the npm package ${name}@${version}.`] : [];
   return [title, ...offer, ...texts.map(path => readFileSync(path, 'utf8').trim()), ''].join('\n\n');

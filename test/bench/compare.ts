@@ -4,7 +4,7 @@
  * slows the machine down slows both. Linux only.
  */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { runningPid } from '../../cli/network/process.ts';
@@ -76,7 +76,8 @@ async function measure(load: ComparedLoad, checkouts: readonly string[]): Promis
     for (const checkout of checkouts) {
       process.stderr.write(`Starting the nodes of ${checkout}\n`);
       // Without a current bundle a node would run its sources.
-      await runIn(checkout, 'bundle.ts');
+      const { scripts } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+      await runIn(checkout, scripts.program.split(' ')[1]);
       const { RULES_VERSION_MAX: rulesVersion } = await import(join(checkout, 'ledger/rules-version.ts'));
       const network = await startBenchNetwork({ ...load.network, rulesVersion, isStopped: true });
       networks.push(network);

@@ -42,13 +42,13 @@ beforeAll(async () => {
     'node',
     'package.json',
     'tsconfig.json',
-    'bundle.ts',
+    'scripts',
   ])
     cpSync(join(ROOT, each), join(nextRelease, each), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(nextRelease, 'node_modules'));
   change('ledger/rules-version.ts', `RULES_VERSION_MAX = ${RULES_VERSION_MAX}`, `RULES_VERSION_MAX = ${NEXT}`);
   change('modules/kv/rules/module.ts', 'check]', `check, { ...check, kind: 'kv.assert', since: ${NEXT} }]`);
-  execFileSync(process.execPath, ['bundle.ts'], { cwd: nextRelease });
+  execFileSync(process.execPath, ['scripts/bundle.ts'], { cwd: nextRelease });
 });
 
 function change(file: string, from: string, to: string): void {

@@ -6,7 +6,7 @@ import { runNode } from '../e2e/documented-code.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const SOURCES = 'cli client consensus explorer gateways generate ledger modules node released'.split(' ');
+const SOURCES = 'cli client consensus explorer gateways generate ledger modules node scripts'.split(' ');
 const LISTS = [...globSync('modules/*.ts', { cwd: ROOT }), 'client/index.ts', 'cli/main.ts'];
 
 /** Removes the lines that import from the folders, and the imported names from the list. */

@@ -30,7 +30,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     file: 'ledger/system/members/permissions.ts',
     find: "after.includes('administer') && !before.includes('administer')",
     replace: 'false',
-    killedBy: ledger('modules/members', 'updateAccount to an administrator: VOTE_NEEDED'),
+    killedBy: ledger('system/members', 'updateAccount to an administrator: VOTE_NEEDED'),
   },
   {
     engine: 'all',
@@ -38,7 +38,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     file: 'ledger/system/members/consent.ts',
     find: 'to: memberId, moves: uint(),',
     replace: 'moves: uint(),',
-    killedBy: ledger('modules/members', 'by a manager, with a consent to another member: NO_CONSENT'),
+    killedBy: ledger('system/members', 'by a manager, with a consent to another member: NO_CONSENT'),
   },
   {
     engine: 'all',

@@ -26,7 +26,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     file: `${STAKING}/unbond.ts`,
     find: 'const until = time + params.unbondingMs;',
     replace: 'const until = time;',
-    killedBy: ledger('modules/staking', 'can be withdrawn exactly after the unbonding period'),
+    killedBy: ledger('system/staking', 'can be withdrawn exactly after the unbonding period'),
   },
   {
     engine: 'pos',
@@ -45,7 +45,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     file: `${STAKING}/power.ts`,
     find: 'bonded(stake) / unit :',
     replace: '(bonded(stake) + unit - 1n) / unit :',
-    killedBy: ledger('modules/staking', 'gives power for each whole unit of the total bonded on the validator'),
+    killedBy: ledger('system/staking', 'gives power for each whole unit of the total bonded on the validator'),
   },
   {
     engine: 'pos',
@@ -53,7 +53,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     file: `${STAKING}/evidence.ts`,
     find: 'verify(offender, votePayload(EVIDENCE_TAGS[phase], chainId, height, view, block), signature),',
     replace: 'verify(offender, votePayload(EVIDENCE_TAGS[phase], chainId, height, view, block), signature) || true,',
-    killedBy: ledger('modules/staking-slash', 'is refused with BAD_EVIDENCE of two chains'),
+    killedBy: ledger('system/staking-slash', 'is refused with BAD_EVIDENCE of two chains'),
   },
   {
     engine: 'pos',
@@ -61,7 +61,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     file: `${STAKING}/slash.ts`,
     find: "if (before.status === 'slashed') return refuse('ALREADY_SLASHED', offender);",
     replace: '',
-    killedBy: ledger('modules/staking-slash', 'can slash a validator only once, whatever else it has signed'),
+    killedBy: ledger('system/staking-slash', 'can slash a validator only once, whatever else it has signed'),
   },
   {
     engine: 'pos',
@@ -69,7 +69,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     file: `${STAKING}/slash.ts`,
     find: 'unbonding.until < time ?',
     replace: 'unbonding.until > 0 ?',
-    killedBy: ledger('modules/staking-slash', 'includes what is still unbonding, but not what could be withdrawn'),
+    killedBy: ledger('system/staking-slash', 'includes what is still unbonding, but not what could be withdrawn'),
   },
   {
     engine: 'pos',
@@ -88,7 +88,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     file: `${STAKING}/earnings.ts`,
     find: 'const paid = earned < pool ? earned : pool;',
     replace: 'const paid = earned;',
-    killedBy: ledger('modules/staking', 'earns exact rewards until the pool is exhausted'),
+    killedBy: ledger('system/staking', 'earns exact rewards until the pool is exhausted'),
   },
   {
     engine: 'pos',
@@ -97,7 +97,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     find: 'if (!verify(validator, declarationPayload(chainId, sender.address), signature))',
     replace:
       'if (!verify(validator, declarationPayload(chainId, sender.address), signature) && signature.length === 0)',
-    killedBy: ledger('modules/staking', 'NOT_YOUR_KEY'),
+    killedBy: ledger('system/staking', 'NOT_YOUR_KEY'),
   },
   {
     engine: 'pos',
@@ -127,7 +127,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     file: 'ledger/system/validators/tally.ts',
     find: 'voted.filter(member => hasValidator(state, member))',
     replace: 'voted.filter(member => hasValidator(state, member) || true)',
-    killedBy: ledger('modules/validators', 'does not count members that have lost their validators since they voted'),
+    killedBy: ledger('system/validators', 'does not count members that have lost their validators since they voted'),
   },
   {
     engine: 'all',
