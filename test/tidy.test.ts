@@ -106,7 +106,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   },
   {
     files: start('modules/(\\w+/)?tables.ts'),
-    own: start('gateways/sql/(table|ledger-tables).ts', 'modules/\\w+/tables.ts', LIBRARY),
+    own: start('gateways/sql/ledger-tables.ts', 'modules/\\w+/tables.ts', LIBRARY),
     packages: /^$/,
   },
   {
@@ -115,8 +115,8 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /^(node:\w+|commander|pg)$/,
   },
   {
-    files: start('cli/', 'gateways/', 'modules/(\\w+/)?cli'),
-    own: start('(cli|gateways|node)/', 'modules/(\\w+/)?cli', 'modules/rules.ts', LIBRARY),
+    files: start('cli/', 'modules/(\\w+/)?(cli|gateway)'),
+    own: start('(cli|gateways|node)/', 'modules/(\\w+/)?(cli|gateway)', 'modules/rules.ts', LIBRARY),
     packages: /./,
   },
 ];
@@ -130,21 +130,21 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^(level|classic-level|abstract-level)$/, file: /^node\/storage\/level\/level\.ts$/ },
   { library: /^crc-32\//, file: /^node\/storage\/level\/integrity\/encoding\.ts$/ },
   { library: /^sodium-native$/, file: /^ledger\/crypto\/sodium\.ts$/ },
-  { library: /^pino$/, file: /^node\/monitoring\/log\.ts$/ },
+  { library: /^pino$/, file: /^node\/log\/log\.ts$/ },
   { library: /^prom-client$/, file: /^node\/monitoring\/metrics\.ts$/ },
-  { library: /^(fastify|@fastify\/.+)$/, file: /^(node\/(rpc|scheduling|auth)|modules\/\w+\/api)\// },
-  { library: /^jose(\/.+)?$/, file: /^node\/auth\// },
+  { library: /^(fastify|@fastify\/.+)$/, file: /^(node\/(rpc|scheduling)|modules\/\w+\/(api|gateway))\// },
+  { library: /^jose(\/.+)?$/, file: /^node\/rpc\/auth\// },
   { library: /^undici$/, file: /^cli\/auth\/undici\.ts$/ },
   { library: /^tar-stream$/, file: /^node\/backup\/archive\.ts$/ },
   { library: /^@ethereumjs\//, file: /^modules\/evm\/machine\// },
   { library: /^viem/, file: /^modules\/evm\/cli\/abi\.ts$/ },
   { library: /^saxes$/, file: /^modules\/supply\/cli\/documents\/xml\.ts$/ },
-  { library: /^(@grpc\/.+|protobufjs)$/, file: /^gateways\/etcd\// },
-  { library: /^ws$/, file: /^gateways\/epcis\/http\/websocket\.ts$/ },
-  { library: /^negotiator$/, file: /^gateways\/epcis\/http\/negotiation\.ts$/ },
-  { library: /^croner$/, file: /^gateways\/epcis\/subscriptions\/controls\.ts$/ },
-  { library: /^sorted-btree$/, file: /^gateways\/namespace\/replica\.ts$/ },
-  { library: /^pg$/, file: /^(gateways\/sql\/postgres(-pool)?\.ts$|modules\/commit\/example\/)/ },
+  { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },
+  { library: /^ws$/, file: /^modules\/supply\/gateway\/http\/websocket\.ts$/ },
+  { library: /^negotiator$/, file: /^modules\/supply\/gateway\/http\/negotiation\.ts$/ },
+  { library: /^croner$/, file: /^modules\/supply\/gateway\/subscriptions\/controls\.ts$/ },
+  { library: /^sorted-btree$/, file: /^modules\/coordination\/gateway\/namespace\/replica\.ts$/ },
+  { library: /^pg$/, file: /^((gateways\/sql\/postgres|cli\/postgres\/pool)\.ts$|modules\/commit\/example\/)/ },
   { library: /^uplot/, file: /^explorer\/browser\/chart\.ts$/ },
   { library: /^hucre\//, file: /^node\/rpc\/http\/workbook\.ts$/ },
   { library: /^csv-parse(\/.+)?$/, file: /^cli\/input\/csv\.ts$/ },
@@ -157,7 +157,7 @@ const exportsOf = (path: string): string[] =>
     match => match[1]!,
   );
 
-const IMPORTED_NAMES = /import\s*(?:type\s*)?\{([^}]*)\}|const \{([^}]*)\} = await import/g;
+const IMPORTED_NAMES = /(?:import|export)\s*(?:type\s*)?\{([^}]*)\}|const \{([^}]*)\} = await import/g;
 
 describe('imports', () => {
   it('has no unused exports', () => {
@@ -168,7 +168,7 @@ describe('imports', () => {
     for (const name of read('test/compat/surface-30d0705c.txt').match(/(?<=^quorate.*: .*)\w+/gm)!) named.add(name);
     // These are imported as a whole, or dynamically.
     const runtimeEntries =
-      /^(cli\/auth\/undici|explorer\/browser\/(chart|proof-check|proof-drop)|node\/(auth\/(local-tokens|tls)|storage\/directory|standby\/create|signer\/server|limits|home\/settings|audit\/(succession|store-verification)))\.ts$/;
+      /^(cli\/auth\/undici|explorer\/browser\/(chart|proof-check|proof-drop)|node\/(rpc\/auth\/(local-tokens|tls)|home\/directory|composition\/standby-home|signer\/server|limits|home\/settings|audit\/(succession|store-verification)))\.ts$/;
     const unused = product
       .filter(path => !runtimeEntries.test(path))
       .flatMap(path => exportsOf(path).flatMap(name => (named.has(name) ? [] : `${path} ${name}`)));
@@ -200,7 +200,7 @@ describe('imports', () => {
 
   it('lets only the lists, gateways, the demo and modules that use it import a module', () => {
     const moduleOf = (path: string) => /^modules\/(\w+)\//.exec(path)?.[1];
-    const isFree = start('modules/\\w+\\.ts', 'client/index.ts', 'gateways/', 'cli/demo/');
+    const isFree = start('modules/\\w+\\.ts', 'client/index.ts', '(modules/\\w+/)?gateways?/', 'cli/demo/');
     for (const path of product.filter(path => !isFree.test(path))) {
       const own = MODULES.find(({ name }) => name === moduleOf(path));
       const allowed = [undefined, own?.name, ...(own?.uses ?? [])];
@@ -209,11 +209,16 @@ describe('imports', () => {
     }
   });
 
+  it('lets modules import only the interfaces that are made for them', () => {
+    const doors = ['node/module.ts', 'cli/module.ts', 'cli/module-server.ts', 'explorer/module.ts'];
+    const imported = product.filter(path => /^modules\/\w+\//.test(path)).flatMap(importsOf);
+    expect(new Set(imported.filter(path => /^(node|cli|explorer|gateways)\//.test(path)))).toEqual(new Set(doors));
+  });
+
   it.each([
     ['modules/api.ts', /^node\/(node\.ts|audit\/)/],
     ['modules/cli.ts', /^cli\/main\.ts/],
     ['modules/pages.ts', /^explorer\/routes\.ts/],
-    ['node/rpc/', /^(?!node\/(intake|network|state|storage)\/)/],
     ['node/network/libp2p/', /^node\/network\/(libp2p\/|network\.ts)/],
   ])('limits who imports %s', (target, allowed) => {
     const importers = product.filter(path => importsOf(path).some(imported => imported.startsWith(target)));
@@ -237,7 +242,8 @@ describe('imports', () => {
   });
 
   it('allows the client to import only the parts of the ledger for encoding, signing and proofs', () => {
-    const allowed = /^(client\/|modules\/|ledger\/(types|crypto|modules|proof|state)\/|ledger\/genesis\/file\.ts$)/;
+    const allowed =
+      /^(client\/|modules\/|ledger\/(types|crypto|module|system|proof|state)\/|ledger\/genesis\/(file|genesis)\.ts$)/;
     for (const path of product.filter(each => each.startsWith('client/'))) {
       for (const specifier of importsOf(path).filter(isOwn)) expect(specifier, path).toMatch(allowed);
     }
@@ -245,8 +251,8 @@ describe('imports', () => {
 
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
-      /^node\/(node|errors|(auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(preflight|home|keys|config|change-config|replace-file)|storage\/directory|standby\/create|engines|version|network\/multiaddr|signer\/server|rpc\/http\/plain-server)\.ts$/;
-    for (const path of product.filter(each => /^(cli|gateways|modules\/\w+\/cli)\//.test(each))) {
+      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/plain-server)\.ts$/;
+    for (const path of product.filter(each => /^(cli|gateways)\//.test(each))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
         expect(specifier, path).toMatch(entries);
       }

@@ -30,7 +30,7 @@ const origins = new WeakMap<Operation, { readonly definition: Definition<unknown
  * The payload from which {@link operationOf} has created an operation, for messages. To decode any operation, a page
  * would need the code of all modules. Empty if the operation was not created here.
  */
-export const givenPayload = (operation: Operation): object => origins.get(operation)?.payload ?? {};
+const givenPayload = (operation: Operation): object => origins.get(operation)?.payload ?? {};
 
 /** Names what one of the operations of a transaction is about, such as its token. Empty if that is not known. */
 export function subjectOf(operation: Operation, operations: readonly Operation[]): string {

@@ -2,25 +2,28 @@ import * as v from 'valibot';
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
-import { badAddress, fault } from '../../node/errors.ts';
-import { formatTimestamp } from '../../node/json.ts';
-import { method } from '../../node/rpc/method.ts';
-import type { ModuleApi } from '../../node/rpc/module-api.ts';
-import { entriesPage, pageObject, pageParams } from '../../node/rpc/pagination.ts';
-import type { StateVersion } from '../../node/rpc/ports.ts';
 import {
   addressText,
   amountText,
+  badAddress,
+  entriesPage,
+  fault,
+  formatTimestamp,
   hashText,
+  type ModuleApi,
+  method,
   named,
   note,
   nullable,
   oneOf,
+  pageObject,
+  pageParams,
+  type StateVersion,
   textLike,
   timeText,
   tokenText,
   transactionIdText,
-} from '../../node/rpc/schemas.ts';
+} from '../../node/module.ts';
 import { records } from './rules/record.ts';
 
 const commitObject = named(

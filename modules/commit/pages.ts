@@ -1,6 +1,5 @@
 import type { Receipt } from '../../client/api.ts';
-import { html } from '../../explorer/html.ts';
-import { described, type ModulePages } from '../../explorer/module-pages.ts';
+import { described, html, type ModulePages } from '../../explorer/module.ts';
 
 interface Named {
   readonly terms: { readonly name: string };

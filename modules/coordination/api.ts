@@ -4,34 +4,36 @@ import { encode } from '../../ledger/types/codec.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
-import { fault } from '../../node/errors.ts';
-import { formatTimestamp, toBase64 } from '../../node/json.ts';
-import { memberText } from '../../node/rpc/accounts.ts';
 import {
+  base64Text,
+  countNumber,
+  fault,
+  formatTimestamp,
   HISTORY_COST,
   HISTORY_ERRORS,
   HISTORY_NOTE,
   historyObject,
   historyPage,
   historyParams,
-} from '../../node/rpc/history.ts';
-import { type Method, method } from '../../node/rpc/method.ts';
-import type { ModuleApi, ModulePorts } from '../../node/rpc/module-api.ts';
-import type { StateEntry, StateReader } from '../../node/rpc/ports.ts';
-import {
-  base64Text,
-  countNumber,
+  type Method,
+  type ModuleApi,
+  type ModulePorts,
+  memberText,
+  method,
   named,
   note,
+  PageTooLarge,
+  runInTurn,
+  type StateEntry,
+  type StateReader,
   showing,
   text,
   textLike,
   timeoutNumber,
   timeText,
+  toBase64,
   transactionIdText,
-} from '../../node/rpc/schemas.ts';
-import { runInTurn } from '../../node/rpc/work.ts';
-import { PageTooLarge } from '../../node/storage/level/checked-page.ts';
+} from '../../node/module.ts';
 import type { Position } from './rules/records.ts';
 import { type Head, heads, log, logPrefix, NAME_FORM, NAME_PATTERN } from './rules/state.ts';
 

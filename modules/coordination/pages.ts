@@ -1,5 +1,4 @@
-import { html } from '../../explorer/html.ts';
-import { described, type ModulePages } from '../../explorer/module-pages.ts';
+import { described, html, type ModulePages } from '../../explorer/module.ts';
 
 const inNamespace = (what: string) =>
   described<{ namespace: string }>(({ namespace }) => html`${what} in the namespace ${namespace}`);

@@ -2,30 +2,36 @@ import * as v from 'valibot';
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../../ledger/types/ids.ts';
-import { badAddress, fault } from '../../node/errors.ts';
-import { formatTimestamp } from '../../node/json.ts';
-import { type Method, method } from '../../node/rpc/method.ts';
-import type { ModuleApi, ModulePorts } from '../../node/rpc/module-api.ts';
-import { entriesPage, pageObject, pageParams } from '../../node/rpc/pagination.ts';
-import type { ChainReader, StateVersion } from '../../node/rpc/ports.ts';
 import {
   addressText,
   amountText,
+  badAddress,
+  type ChainReader,
   chainIdText,
   countNumber,
+  entriesPage,
   extended,
+  fault,
+  formatTimestamp,
   hashText,
+  type Method,
+  type ModuleApi,
+  type ModulePorts,
+  method,
   named,
   note,
   nullable,
   oneOf,
+  pageObject,
+  pageParams,
+  type StateVersion,
   showing,
   successionObject,
   textLike,
   timeText,
   tokenText,
   transactionIdText,
-} from '../../node/rpc/schemas.ts';
+} from '../../node/module.ts';
 import { deals, type EndedDeal, endedDeals, escrowsOf, type Payment } from './rules/deal.ts';
 import { openedTerms } from './rules/open.ts';
 import { remoteLedgers } from './rules/remote-ledgers.ts';

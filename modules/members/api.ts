@@ -5,14 +5,31 @@ import { NODE_ROLES, nodes } from '../../ledger/system/members/network-node.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import { isMemberId, isPublicKey } from '../../ledger/types/ids.ts';
-import { notFinalYet } from '../../node/errors.ts';
-import { accountRecordObject, accountRecordOf, findMember, memberIdText, rolesList } from '../../node/rpc/accounts.ts';
-import { readVersion, recentHeight } from '../../node/rpc/history.ts';
-import { type Method, method } from '../../node/rpc/method.ts';
-import type { ModuleApi } from '../../node/rpc/module-api.ts';
-import { entriesPage, pageObject, pageParams } from '../../node/rpc/pagination.ts';
-import type { StateReader } from '../../node/rpc/ports.ts';
-import { addressText, countNumber, extended, keyText, named, note, oneOf, textLike } from '../../node/rpc/schemas.ts';
+import {
+  accountRecordObject,
+  accountRecordOf,
+  addressText,
+  countNumber,
+  entriesPage,
+  extended,
+  findMember,
+  keyText,
+  type Method,
+  type ModuleApi,
+  memberIdText,
+  method,
+  named,
+  note,
+  notFinalYet,
+  oneOf,
+  pageObject,
+  pageParams,
+  readVersion,
+  recentHeight,
+  rolesList,
+  type StateReader,
+  textLike,
+} from '../../node/module.ts';
 
 const memberObject = named(
   'MemberState',

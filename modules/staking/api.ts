@@ -13,25 +13,33 @@ import {
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import { isPublicKey, type PublicKey } from '../../ledger/types/ids.ts';
-import { badAddress } from '../../node/errors.ts';
-import { formatTimestamp } from '../../node/json.ts';
-import { memberText } from '../../node/rpc/accounts.ts';
-import { type CallContext, type Method, method } from '../../node/rpc/method.ts';
-import type { ModuleApi } from '../../node/rpc/module-api.ts';
-import { entriesPage, type Page, type PageRequest, pageObject, pageParams } from '../../node/rpc/pagination.ts';
-import type { ChainReader, StateReader, StateVersion } from '../../node/rpc/ports.ts';
 import {
   addressText,
   amountText,
+  badAddress,
+  type CallContext,
+  type ChainReader,
   countNumber,
+  entriesPage,
   extended,
+  formatTimestamp,
   keyText,
+  type Method,
+  type ModuleApi,
+  memberText,
+  method,
   named,
   note,
   oneOf,
+  type Page,
+  type PageRequest,
+  pageObject,
+  pageParams,
+  type StateReader,
+  type StateVersion,
   textLike,
   timeText,
-} from '../../node/rpc/schemas.ts';
+} from '../../node/module.ts';
 import { validatorsAt } from '../validators/api/sets.ts';
 
 /** Validators of a page that count as one call: reading the stakes of a few takes as long as most calls. */

@@ -1,6 +1,4 @@
-import { html } from '../../explorer/html.ts';
-import { amount, validatorLink } from '../../explorer/links.ts';
-import { described, type ModulePages } from '../../explorer/module-pages.ts';
+import { amount, described, html, type ModulePages, validatorLink } from '../../explorer/module.ts';
 
 export const stakingPages: ModulePages = {
   balances: [{ name: 'Staked', amountOf: balance => balance.staked }],

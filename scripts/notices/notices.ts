@@ -31,7 +31,9 @@ function compiledInto(folder: string): readonly Library[] {
   const { name, version } = libraryIn(folder);
   const found = COMPILED_IN[`${name}@${version}`];
   if (found) return found;
-  throw new Error(`NOTICE_MISSING: ${name}@${version} has binaries; list their parts in scripts/notices/compiled-in.ts`);
+  throw new Error(
+    `NOTICE_MISSING: ${name}@${version} has binaries; list their parts in scripts/notices/compiled-in.ts`,
+  );
 }
 
 /** Returns the libraries in these folders and those compiled into them, each once, in a fixed order. */
@@ -51,7 +53,9 @@ export const licensesOf = (libraries: readonly Library[]): string =>
 
 function licenseOf({ name, version, license, author, sources, texts }: Library): string {
   if (texts.length === 0 && !license?.split(' OR ').includes('Apache-2.0'))
-    throw new Error(`NOTICE_MISSING: ${name} comes without the text of its licence; put it into scripts/notices/${name}.txt`);
+    throw new Error(
+      `NOTICE_MISSING: ${name} comes without the text of its licence; put it into scripts/notices/${name}.txt`,
+    );
   const title = [name, version, author && `by ${author}`, `(${license})`].filter(Boolean).join(' ');
   const offer = sources ? [`Its sources are at ${sources}, and in the npm package ${name}@${version}.`] : [];
   return [title, ...offer, ...texts.map(path => readFileSync(path, 'utf8').trim()), ''].join('\n\n');

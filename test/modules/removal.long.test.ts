@@ -27,21 +27,12 @@ const EVM = ['modules/evm', 'generate/outputs/contracts.ts', ...DEMO];
 
 test.each([
   ['collections', ['modules/collections', ...DEMO]],
-  [
-    'coordination',
-    [
-      'modules/coordination',
-      'modules/coordination/gateway/command.ts',
-      'modules/coordination/gateway/namespace',
-      'modules/coordination/gateway/etcd',
-      'modules/coordination/gateway/zookeeper',
-    ],
-  ],
+  ['coordination', ['modules/coordination']],
   ['evm', EVM],
-  ['supply', ['modules/supply', 'modules/supply/gateway', ...EVM]],
+  ['supply', ['modules/supply', ...EVM]],
   ['commit', ['modules/commit']],
   ['deals', ['modules/deals', 'modules/commit']],
-  ['kv', ['modules/kv']],
+  ['kv', ['modules/kv', 'modules/coordination']],
 ])('the sources do without %s', (_, removed) => {
   const copy = temporaryDirectory();
   for (const path of [...SOURCES, 'package.json', 'tsconfig.json'])

@@ -1,20 +1,25 @@
 /** Lists anchors. They are on the ledger, so anybody may. */
 import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { memberText } from '../../../node/rpc/accounts.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import { encodeCursor, type Page, type PageRequest, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
 import {
   addressText,
+  encodeCursor,
+  formatTimestamp,
   hashText,
+  type Method,
+  memberText,
+  method,
   named,
   note,
+  type Page,
+  type PageRequest,
+  pageObject,
+  pageParams,
   showing,
   text,
   timeText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
+} from '../../../node/module.ts';
 import { anchorIn, anchorIndex, collectionPrefix, versionPrefix } from '../indexes/anchors.ts';
 import { anchors, collections } from '../rules/collection.ts';
 import { type CollectionPorts, unknownCollection } from './admission.ts';

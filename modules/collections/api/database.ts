@@ -4,8 +4,7 @@ import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { storeDamaged } from '../../../node/home/disk-faults.ts';
-import { type Level, openLevel } from '../../../node/storage/level/level.ts';
+import { type Level, openLevel, storeDamaged } from '../../../node/module.ts';
 import type { Entries } from '../replication/replica.ts';
 
 const FORMAT = 1;

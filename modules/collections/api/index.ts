@@ -4,14 +4,27 @@ import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { findMember, memberIdText, memberText } from '../../../node/rpc/accounts.ts';
-import { consistencyParam } from '../../../node/rpc/consistency.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import type { ModuleApi } from '../../../node/rpc/module-api.ts';
-import { entriesPage, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
-import type { StateEntry, StateReader } from '../../../node/rpc/ports.ts';
-import { chainIdText, extended, keyText, named, note, timeText } from '../../../node/rpc/schemas.ts';
+import {
+  chainIdText,
+  consistencyParam,
+  entriesPage,
+  extended,
+  findMember,
+  formatTimestamp,
+  keyText,
+  type Method,
+  type ModuleApi,
+  memberIdText,
+  memberText,
+  method,
+  named,
+  note,
+  pageObject,
+  pageParams,
+  type StateEntry,
+  type StateReader,
+  timeText,
+} from '../../../node/module.ts';
 import { anchorIndex } from '../indexes/anchors.ts';
 import { type Collection, collections, consents, memberships } from '../rules/collection.ts';
 import { neededFor } from '../rules/membership.ts';

@@ -7,7 +7,7 @@ import type { Address } from '../../../ledger/types/address.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { bool, struct, uint } from '../../../ledger/types/codec.ts';
 import type { Height, MemberId, PublicKey } from '../../../ledger/types/ids.ts';
-import type { ServicePorts } from '../../../node/rpc/services.ts';
+import type { ServicePorts } from '../../../node/module.ts';
 import type { Entries } from '../replication/replica.ts';
 import { collections, formerMembers } from '../rules/collection.ts';
 import type { Database } from './database.ts';

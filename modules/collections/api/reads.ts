@@ -3,18 +3,19 @@ import { concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
-import { fault } from '../../../node/errors.ts';
-import { toBase64 } from '../../../node/json.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
 import {
   base64Text,
   countNumber,
+  fault,
   hashText,
+  type Method,
+  method,
   note,
   nullable,
   textLike,
   timeoutNumber,
-} from '../../../node/rpc/schemas.ts';
+  toBase64,
+} from '../../../node/module.ts';
 import { expire } from '../replication/erasure.ts';
 import { evidenceIn, type Found, historyOf, keysOf } from '../replication/queries.ts';
 import { read, readAll } from '../replication/quorum.ts';

@@ -2,10 +2,7 @@
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
-import type { ServicePorts } from '../../../node/rpc/services.ts';
-import { TokenBucket } from '../../../node/scheduling/limiter.ts';
-import { createPermits } from '../../../node/scheduling/scheduler.ts';
-import { sleep } from '../../../node/scheduling/sleep.ts';
+import { createPermits, type ServicePorts, sleep, TokenBucket } from '../../../node/module.ts';
 import { question } from '../replication/messages.ts';
 import type { Effect } from '../replication/replica.ts';
 import { BYTES_PER_MS_MIN, VALUE_BYTES_MAX } from '../rules/version.ts';

@@ -5,10 +5,18 @@ import { concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
-import { fault } from '../../../node/errors.ts';
-import { toBase64 } from '../../../node/json.ts';
-import { memberText } from '../../../node/rpc/accounts.ts';
-import { base64Text, named, note, nullable, showing, text, type ValueOf } from '../../../node/rpc/schemas.ts';
+import {
+  base64Text,
+  fault,
+  memberText,
+  named,
+  note,
+  nullable,
+  showing,
+  text,
+  toBase64,
+  type ValueOf,
+} from '../../../node/module.ts';
 import type { Found } from '../replication/queries.ts';
 import type { Replica } from '../replication/replica.ts';
 import { partsOf } from '../replication/store.ts';

@@ -1,12 +1,17 @@
 /** Anchors a version, and pays in the same transaction. */
 import { createHash, createHmac } from 'node:crypto';
 import type { Command } from 'commander';
-import type { Context } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { chainInfoFromNode, parseBaseUnits } from '../../../cli/ledger/chain-info.ts';
-import { buildSigned, onceOption, timeoutOption } from '../../../cli/ledger/send.ts';
-import { sendRequest } from '../../../cli/ledger/submit.ts';
-import { resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  buildSigned,
+  type Context,
+  chainInfoFromNode,
+  onceOption,
+  parseBaseUnits,
+  resolveAddress,
+  sendRequest,
+  timeoutOption,
+  usageError,
+} from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';

@@ -1,5 +1,5 @@
 /** Which version of a key a command means. */
-import { parseHash } from '../../../cli/input/parse.ts';
+import { parseHash } from '../../../cli/module.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { CollectionClient, ReadOptions } from '../client/collection.ts';
 import { documentFault, isOfDocument, type VersionInfo } from '../client/versions.ts';

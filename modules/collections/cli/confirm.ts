@@ -1,11 +1,16 @@
 /** A member accepts an account or a node as its own by registering it again. That works under all rules. */
 import type { Command } from 'commander';
 import { publicKeyOf } from '#crypto';
-import { usageError } from '../../../cli/fault.ts';
-import { parseAddress, parseKey } from '../../../cli/input/parse.ts';
-import { type SigningContext, sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { readWallet } from '../../../cli/wallet/store.ts';
+import {
+  paragraph,
+  parseAddress,
+  parseKey,
+  readWallet,
+  type SigningContext,
+  sendAction,
+  usageError,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';

@@ -3,15 +3,19 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { sha256Hex } from '#crypto';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { readBytes } from '../../../cli/input/input-files.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { fieldTable, table } from '../../../cli/output/layout.ts';
-import { readWallet } from '../../../cli/wallet/store.ts';
+import {
+  type Context,
+  contextOf,
+  fieldTable,
+  paragraph,
+  readBytes,
+  readWallet,
+  replaceFile,
+  table,
+  usageError,
+} from '../../../cli/module.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { replaceFile } from '../../../node/home/replace-file.ts';
 import { spellingsOf } from '../client/spellings.ts';
 import { type AnchorOptions, anchorVersion, paymentOf, withPayment } from './anchoring.ts';
 import {

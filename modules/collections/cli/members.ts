@@ -1,10 +1,17 @@
 /** The commands on what the ledger knows of collections. */
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { parseMemberId, parseMemberSet } from '../../../cli/input/parse.ts';
-import { type SendOptions, type SigningContext, sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { fieldTable, table } from '../../../cli/output/layout.ts';
+import {
+  contextOf,
+  fieldTable,
+  paragraph,
+  parseMemberId,
+  parseMemberSet,
+  type SendOptions,
+  type SigningContext,
+  sendAction,
+  table,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';

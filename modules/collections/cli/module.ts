@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { type ModuleCli, matching, type ProvableEntry } from '../../../cli/module-cli.ts';
+import { type ModuleCli, matching, type ProvableEntry } from '../../../cli/module.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { isHash } from '../../../ledger/types/ids.ts';
 import { parseProofFile } from '../client/proof.ts';

@@ -1,9 +1,6 @@
 /** What the commands on private data share. */
 import { type Command, Option } from 'commander';
-import type { Context } from '../../../cli/context.ts';
-import { accept } from '../../../cli/input/parse.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../cli/wallet/store.ts';
+import { accept, type Context, openWallet, PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/module.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';

@@ -1,11 +1,7 @@
 /** Proofs of versions: the command that writes them, and what `quorate verify` shows. */
 import { type Command, Option } from 'commander';
 import { sha256Hex } from '#crypto';
-import { contextOf } from '../../../cli/context.ts';
-import { readBytes } from '../../../cli/input/input-files.ts';
-import type { ModuleCli } from '../../../cli/module-cli.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { writeOutputFile } from '../../../cli/output/output-file.ts';
+import { contextOf, type ModuleCli, paragraph, readBytes, writeOutputFile } from '../../../cli/module.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { fromUtf8 } from '../../../ledger/types/bytes.ts';

@@ -1,8 +1,13 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { integer } from '../../../cli/input/parse.ts';
-import { fieldTable, printable, printableLines, table } from '../../../cli/output/layout.ts';
-import { writeOutputFile } from '../../../cli/output/output-file.ts';
+import {
+  contextOf,
+  fieldTable,
+  integer,
+  printable,
+  printableLines,
+  table,
+  writeOutputFile,
+} from '../../../cli/module.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';

@@ -1,10 +1,13 @@
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { readAtMost } from '../../../cli/input/input-files.ts';
-import { parseDuration } from '../../../cli/input/parse.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { fieldTable } from '../../../cli/output/layout.ts';
+import {
+  type Context,
+  contextOf,
+  fieldTable,
+  paragraph,
+  parseDuration,
+  readAtMost,
+  usageError,
+} from '../../../cli/module.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { CollectionClient, Written } from '../client/collection.ts';

@@ -3,7 +3,7 @@ import type { Address } from '../../../ledger/types/address.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
-import type { StateIndex } from '../../../node/rpc/module-api.ts';
+import type { StateIndex } from '../../../node/module.ts';
 import { anchors } from '../rules/collection.ts';
 
 const FAMILY = 'collections/anchor/';

@@ -1,12 +1,23 @@
 /** The page of an anchored version. Several accounts can anchor the same. */
 import type { CollectionAnchor } from '../../../client/api.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
-import { facts, PAGE_SIZE, pagination, paragraph } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { accountLink, pageUrl, timeElement, transactionLink } from '../../../explorer/links.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { itemsOf, type PageHandler, page, type RpcCall } from '../../../explorer/page-handler.ts';
-import { notFound } from '../../../explorer/searcher.ts';
+import {
+  accountLink,
+  facts,
+  fetchNames,
+  html,
+  itemsOf,
+  notFound,
+  PAGE_SIZE,
+  type PageHandler,
+  page,
+  pageUrl,
+  pagination,
+  paragraph,
+  type RpcCall,
+  timeElement,
+  transactionLink,
+} from '../../../explorer/module.ts';
 import { anchorUrl, collectionLink } from './links.ts';
 
 /** The state does not name it, but no two blocks have the same time. Null if this node cannot tell. */

@@ -1,20 +1,27 @@
 /** The page of a collection. */
 import type { CollectionAnchor, Methods } from '../../../client/api.ts';
 import {
+  accountLink,
   facts,
+  fetchNames,
+  type Html,
+  html,
   listSection,
+  memberLink,
+  memberLinks,
+  type Names,
+  notFound,
   PAGE_SIZE,
+  type PageHandler,
+  page,
+  pageUrl,
   paragraph,
   type Row,
   rows,
   section,
+  timeElement,
   type UrlWith,
-} from '../../../explorer/components.ts';
-import { type Html, html } from '../../../explorer/html.ts';
-import { accountLink, memberLink, memberLinks, pageUrl, timeElement } from '../../../explorer/links.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { type PageHandler, page } from '../../../explorer/page-handler.ts';
-import { notFound } from '../../../explorer/searcher.ts';
+} from '../../../explorer/module.ts';
 import { isCollectionName, quorumSize } from '../rules/collection.ts';
 import { collectionUrl, versionLink } from './links.ts';
 

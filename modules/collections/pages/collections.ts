@@ -1,19 +1,26 @@
 /** Lists of collections: all, and those of a member. */
 import type { Collection, Methods } from '../../../client/api.ts';
 import {
+  type Addition,
+  fetchNames,
+  html,
+  itemsOf,
   listSection,
+  memberLinks,
+  type Names,
   nothing,
   PAGE_SIZE,
+  type PageHandler,
+  page,
+  pageUrl,
   pagination,
   paragraph,
+  type Query,
   type Row,
+  type RpcCall,
   rows,
-} from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { memberLinks, pageUrl } from '../../../explorer/links.ts';
-import type { Addition } from '../../../explorer/module-pages.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { itemsOf, type PageHandler, page, type Query, type RpcCall, valuesOf } from '../../../explorer/page-handler.ts';
+  valuesOf,
+} from '../../../explorer/module.ts';
 import { changeWords, PRIVACY } from './collection.ts';
 import { collectionLink } from './links.ts';
 

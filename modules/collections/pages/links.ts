@@ -1,5 +1,4 @@
-import type { Html } from '../../../explorer/html.ts';
-import { encode, link, shortId } from '../../../explorer/links.ts';
+import { encode, type Html, link, shortId } from '../../../explorer/module.ts';
 
 export const collectionUrl = (name: string): string => `/collection/${encode(name)}`;
 export const anchorUrl = (version: string): string => `/anchor/${encode(version)}`;

@@ -1,5 +1,4 @@
-import { memberLink } from '../../../explorer/links.ts';
-import type { ModulePages } from '../../../explorer/module-pages.ts';
+import { type ModulePages, memberLink } from '../../../explorer/module.ts';
 import { anchor } from './anchor.ts';
 import { collection } from './collection.ts';
 import { collections, collectionsOfMember } from './collections.ts';

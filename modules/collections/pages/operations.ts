@@ -1,8 +1,13 @@
 import type { Receipt } from '../../../client/api.ts';
-import { type Html, html } from '../../../explorer/html.ts';
-import { memberLink, memberLinks } from '../../../explorer/links.ts';
-import { described, type OperationDescriptions } from '../../../explorer/module-pages.ts';
-import type { Names } from '../../../explorer/names.ts';
+import {
+  described,
+  type Html,
+  html,
+  memberLink,
+  memberLinks,
+  type Names,
+  type OperationDescriptions,
+} from '../../../explorer/module.ts';
 import { collectionLink, versionLink } from './links.ts';
 
 interface Consent {

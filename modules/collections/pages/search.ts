@@ -1,8 +1,14 @@
 /** Finds collections by their name, and anchors by the id of their version. */
 
-import { html } from '../../../explorer/html.ts';
-import { parseShortened, shortId } from '../../../explorer/links.ts';
-import { type ModuleSearch, NAMED_MAX, type Search, type SearchMatch } from '../../../explorer/searcher.ts';
+import {
+  html,
+  type ModuleSearch,
+  NAMED_MAX,
+  parseShortened,
+  type Search,
+  type SearchMatch,
+  shortId,
+} from '../../../explorer/module.ts';
 import { isCollectionName } from '../rules/collection.ts';
 import { anchorUrl, collectionUrl } from './links.ts';
 

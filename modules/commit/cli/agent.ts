@@ -1,12 +1,16 @@
 /** The options of `quorate commit agent`. */
 import { type Command, Option } from 'commander';
-import { withListenOptions } from '../../../cli/auth/listen-options.ts';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { integer, parseKey, repeatable } from '../../../cli/input/parse.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { PASSPHRASE_OPTION } from '../../../cli/wallet/passphrase.ts';
-import { resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  contextOf,
+  integer,
+  PASSPHRASE_OPTION,
+  paragraph,
+  parseKey,
+  repeatable,
+  resolveAddress,
+  usageError,
+  withListenOptions,
+} from '../../../cli/module.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { Peer, Peers } from '../client/peers.ts';
 import type { AgentSettings } from './run-agent.ts';

@@ -1,8 +1,8 @@
 /** The port on which an agent takes the messages of its peers. */
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { isForThisHost, type ListenOptions } from '../../../cli/auth/listen-options.ts';
-import { type Listener, listen as openPort } from '../../../cli/auth/listener.ts';
+import { isForThisHost, type ListenOptions } from '../../../cli/module.ts';
+import { type Listener, listen as openPort } from '../../../cli/module-server.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { MESSAGE_BYTES_MAX } from '../client/message.ts';

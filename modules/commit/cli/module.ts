@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { ModuleCli } from '../../../cli/module-cli.ts';
+import type { ModuleCli } from '../../../cli/module.ts';
 import { registerAgent } from './agent.ts';
 import { PROVABLE, registerRecords } from './records.ts';
 

@@ -1,13 +1,21 @@
 /** The commands about what the ledger has of distributed transactions. */
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { integer, parseHash } from '../../../cli/input/parse.ts';
-import { writeStateProof } from '../../../cli/ledger/proof.ts';
-import { sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { matching, type ProvableEntry } from '../../../cli/module-cli.ts';
-import { fieldTable, table } from '../../../cli/output/layout.ts';
-import { unitsOfNode } from '../../../cli/output/units.ts';
-import { readAccountNames, resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  type Context,
+  contextOf,
+  fieldTable,
+  integer,
+  matching,
+  type ProvableEntry,
+  parseHash,
+  readAccountNames,
+  resolveAddress,
+  sendAction,
+  table,
+  unitsOfNode,
+  withSendOptions,
+  writeStateProof,
+} from '../../../cli/module.ts';
 import type { DistributedTransaction } from '../../../client/api.ts';
 import { firstItems } from '../../../client/reading/pages.ts';
 import { formatAmount } from '../../../client/text/amount.ts';

@@ -1,15 +1,16 @@
 /** Runs an agent for PostgreSQL until it is told to stop. */
 
-import type { ListenOptions } from '../../../cli/auth/listen-options.ts';
-import type { Context } from '../../../cli/context.ts';
-import { faultLine } from '../../../cli/fault.ts';
-import { printable } from '../../../cli/output/layout.ts';
-import type { Output } from '../../../cli/output/output.ts';
-import { createWarningLimit } from '../../../cli/output/warnings.ts';
-import { createPool, type Pool } from '../../../cli/postgres/pool.ts';
-import { TERMINATION_SIGNALS } from '../../../cli/termination-signals.ts';
-import type { PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../cli/wallet/store.ts';
+import {
+  type Context,
+  faultLine,
+  type ListenOptions,
+  type Output,
+  openWallet,
+  type PassphraseOptions,
+  printable,
+  TERMINATION_SIGNALS,
+} from '../../../cli/module.ts';
+import { createPool, createWarningLimit, type Pool } from '../../../cli/module-server.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
 import { startAgent } from '../client/agent.ts';
 import { faultOf } from '../client/party.ts';

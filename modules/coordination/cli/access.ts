@@ -1,6 +1,6 @@
 /** The options that name a namespace and its members. */
 import type { Command } from 'commander';
-import { accept, parseMemberSet } from '../../../cli/input/parse.ts';
+import { accept, parseMemberSet } from '../../../cli/module.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import { type Access, isNamespaceName, MEMBERS_MAX, NAME_FORM } from '../rules/state.ts';
 

@@ -1,11 +1,7 @@
 /** Who holds a lock, and who has held it. */
 
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { integer } from '../../../cli/input/parse.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { table } from '../../../cli/output/layout.ts';
+import { contextOf, integer, paragraph, table, usageError } from '../../../cli/module.ts';
 import { firstItems } from '../../../client/reading/pages.ts';
 import { applyRule } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { ModuleCli } from '../../../cli/module-cli.ts';
+import type { ModuleCli } from '../../../cli/module.ts';
 import { registerLocks } from './locks.ts';
 import { registerNamespaces } from './namespaces.ts';
 import { PROVABLE, registerProof, verifyReleases } from './proof.ts';

@@ -1,9 +1,14 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { type SendOptions, type SigningContext, sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { table } from '../../../cli/output/layout.ts';
+import {
+  contextOf,
+  paragraph,
+  type SendOptions,
+  type SigningContext,
+  sendAction,
+  table,
+  usageError,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { decodeEntry, fetchEntries, fetchEntry } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';

@@ -1,11 +1,18 @@
 /** Proofs of keys and locks: the command that writes them, and what `quorate verify` shows. */
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { parseTimeOption } from '../../../cli/input/parse.ts';
-import { writeProof, writeStateProof } from '../../../cli/ledger/proof.ts';
-import { type Fields, type ModuleCli, matching, type ProvableEntry } from '../../../cli/module-cli.ts';
-import { paragraph } from '../../../cli/output/help.ts';
+import {
+  type Context,
+  contextOf,
+  type Fields,
+  type ModuleCli,
+  matching,
+  type ProvableEntry,
+  paragraph,
+  parseTimeOption,
+  usageError,
+  writeProof,
+  writeStateProof,
+} from '../../../cli/module.ts';
 import { eachPage } from '../../../client/reading/pages.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';

@@ -1,11 +1,14 @@
 /** `quorate gateway`: etcd and ZooKeeper. */
 import { type Command, Option } from 'commander';
-import { withListenOptions } from '../../../cli/auth/listen-options.ts';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { integer, parseDuration } from '../../../cli/input/parse.ts';
-import type { ModuleCli } from '../../../cli/module-cli.ts';
-import { PASSPHRASE_OPTION } from '../../../cli/wallet/passphrase.ts';
+import {
+  contextOf,
+  integer,
+  type ModuleCli,
+  PASSPHRASE_OPTION,
+  parseDuration,
+  usageError,
+  withListenOptions,
+} from '../../../cli/module.ts';
 import { parseNamespace, withAccessOptions } from '../cli/access.ts';
 import { LOCK_DELAY_MS_MAX } from '../rules/records.ts';
 import type { GatewayOptions, Serve } from './namespace/gateway.ts';

@@ -1,10 +1,15 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { parseHash } from '../../../cli/input/parse.ts';
-import { readGenesis } from '../../../cli/ledger/chain-info.ts';
-import { type SendOptions, send, sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { table } from '../../../cli/output/layout.ts';
+import {
+  contextOf,
+  parseHash,
+  readGenesis,
+  type SendOptions,
+  send,
+  sendAction,
+  table,
+  usageError,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { genesis as genesisCodec } from '../../../ledger/genesis/genesis.ts';

@@ -1,11 +1,18 @@
 /** Queries the ledgers of a deal, and formats its status. */
 import { Option } from 'commander';
-import { accept, repeatable } from '../../../cli/input/parse.ts';
-import { type Nodes, nodesAt } from '../../../cli/ledger/nodes.ts';
-import { fieldTable, printable, table } from '../../../cli/output/layout.ts';
-import type { Output } from '../../../cli/output/output.ts';
-import { type UnitOf, unitsOfNode } from '../../../cli/output/units.ts';
-import { readAccountNames } from '../../../cli/wallet/store.ts';
+import {
+  accept,
+  fieldTable,
+  type Nodes,
+  nodesAt,
+  type Output,
+  printable,
+  readAccountNames,
+  repeatable,
+  table,
+  type UnitOf,
+  unitsOfNode,
+} from '../../../cli/module.ts';
 import type { DealPayment } from '../../../client/api.ts';
 import { fetchEntry } from '../../../client/reading/state-reader.ts';
 import { isTransient } from '../../../client/rpc/node-faults.ts';

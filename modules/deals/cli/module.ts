@@ -1,12 +1,13 @@
-import type { Nodes } from '../../../cli/ledger/nodes.ts';
 import {
   type Fields,
   type ModuleCli,
   matching,
+  NOT_ASKED,
+  NOT_KNOWN,
+  type Nodes,
   type ProvableEntry,
   type StatementQuery,
-} from '../../../cli/module-cli.ts';
-import { NOT_ASKED, NOT_KNOWN } from '../../../cli/output/display-values.ts';
+} from '../../../cli/module.ts';
 import type { ReceiptEvent } from '../../../client/api.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';

@@ -1,14 +1,24 @@
 import { type Command, Option } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { parseDuration, repeatable } from '../../../cli/input/parse.ts';
-import { type ChainInfo, chainInfoFromNode, parseBaseUnits } from '../../../cli/ledger/chain-info.ts';
-import { type Nodes, selectSynced } from '../../../cli/ledger/nodes.ts';
-import { refusalHint } from '../../../cli/ledger/refusal.ts';
-import { isWithoutNode, type SendOptions, send, withSendOptions } from '../../../cli/ledger/send.ts';
-import type { ModuleCli } from '../../../cli/module-cli.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  type ChainInfo,
+  type Context,
+  chainInfoFromNode,
+  contextOf,
+  isWithoutNode,
+  type ModuleCli,
+  type Nodes,
+  paragraph,
+  parseBaseUnits,
+  parseDuration,
+  refusalHint,
+  repeatable,
+  resolveAddress,
+  type SendOptions,
+  selectSynced,
+  send,
+  usageError,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import { applyRule } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { refusalText } from '../../../client/transactions/refusals.ts';

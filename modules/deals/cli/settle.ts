@@ -1,14 +1,28 @@
 import type { Command } from 'commander';
-import { type Context, contextOf, redactedUrls, rpcOptionText } from '../../../cli/context.ts';
-import { faultLine, usageError } from '../../../cli/fault.ts';
-import { confirm } from '../../../cli/input/confirm.ts';
-import { parseHash } from '../../../cli/input/parse.ts';
-import { type Nodes, selectSynced, unlessDown } from '../../../cli/ledger/nodes.ts';
-import { OFFLINE_OPTION, onceOption, send, timeoutOption, validForOption } from '../../../cli/ledger/send.ts';
-import { printable } from '../../../cli/output/layout.ts';
-import { onTerminationSignal } from '../../../cli/termination-signals.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet, resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  type Context,
+  confirm,
+  contextOf,
+  faultLine,
+  type Nodes,
+  OFFLINE_OPTION,
+  onceOption,
+  onTerminationSignal,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
+  parseHash,
+  printable,
+  redactedUrls,
+  resolveAddress,
+  rpcOptionText,
+  selectSynced,
+  send,
+  timeoutOption,
+  unlessDown,
+  usageError,
+  validForOption,
+} from '../../../cli/module.ts';
 import type { DealPayment } from '../../../client/api.ts';
 import { lookUpAll } from '../../../client/reading/lookups.ts';
 import { isTransient } from '../../../client/rpc/node-faults.ts';

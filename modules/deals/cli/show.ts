@@ -1,10 +1,15 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { parseHash } from '../../../cli/input/parse.ts';
-import type { Nodes } from '../../../cli/ledger/nodes.ts';
-import { writeStateProof } from '../../../cli/ledger/proof.ts';
-import { printable, table } from '../../../cli/output/layout.ts';
-import { readAccountNames, readWallets, resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  contextOf,
+  type Nodes,
+  parseHash,
+  printable,
+  readAccountNames,
+  readWallets,
+  resolveAddress,
+  table,
+  writeStateProof,
+} from '../../../cli/module.ts';
 import type { DealPayment } from '../../../client/api.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { canSettle, dealStatus, dealStatusText } from '../client/status.ts';

@@ -1,7 +1,6 @@
 /** The amounts of a deal as users type them, and whether the deal says the same. */
 
-import { usageError } from '../../../cli/fault.ts';
-import { parseTokenSymbol } from '../../../cli/input/parse.ts';
+import { parseTokenSymbol, usageError } from '../../../cli/module.ts';
 import type { DealPayment } from '../../../client/api.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
 import { parseAmount } from '../../../client/text/amount.ts';

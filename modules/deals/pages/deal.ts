@@ -1,28 +1,38 @@
 import type { DealPayment, DealState, KnownTransaction } from '../../../client/api.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import {
+  type Addition,
+  accountLink,
+  amount,
+  capitalize,
+  encode,
   facts,
+  fetchNames,
+  type Html,
+  html,
+  joined,
+  type ListAddition,
+  link,
   listSection,
+  type Names,
   PAGE_SIZE,
-  paragraph,
-  type Row,
-  rows,
-  section,
-  table,
-} from '../../../explorer/components.ts';
-import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { accountLink, amount, encode, link, shortId, timeElement, transactionLink } from '../../../explorer/links.ts';
-import type { Addition, ListAddition, ViewedAccount } from '../../../explorer/module-pages.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import {
   type PageAnswer,
   type PageHandler,
+  type Part,
   page,
+  paragraph,
   type Query,
+  type Row,
   type RpcCall,
+  rows,
+  section,
+  shortId,
+  table,
+  timeElement,
+  transactionLink,
+  type ViewedAccount,
   valuesOf,
-} from '../../../explorer/page-handler.ts';
-import { capitalize } from '../../../explorer/text.ts';
+} from '../../../explorer/module.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
 import {
   type DealStatus,

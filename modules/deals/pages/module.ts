@@ -1,8 +1,16 @@
 import type { DealPayment, DealTerms, Receipt, TransactionJson } from '../../../client/api.ts';
-import { type Html, html, type Part } from '../../../explorer/html.ts';
-import { accountLink, amount, timeElement } from '../../../explorer/links.ts';
-import { described, type ModulePages, type Operation } from '../../../explorer/module-pages.ts';
-import type { Names } from '../../../explorer/names.ts';
+import {
+  accountLink,
+  amount,
+  described,
+  type Html,
+  html,
+  type ModulePages,
+  type Names,
+  type Operation,
+  type Part,
+  timeElement,
+} from '../../../explorer/module.ts';
 import { deal, dealLink, dealsOfTransaction, dealUrl, openDeals, paymentAmount } from './deal.ts';
 import { completionWords, isCompletedIn, returnedWords, type SetAside, setAsideWords } from './outcomes.ts';
 

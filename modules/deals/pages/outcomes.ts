@@ -1,8 +1,6 @@
 /** Says what an operation has done to a deal. Its payload has neither the amounts, nor whether it was the last step. */
 import type { Receipt, ReceiptEvent } from '../../../client/api.ts';
-import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { accountLink, amount } from '../../../explorer/links.ts';
-import type { Names } from '../../../explorer/names.ts';
+import { accountLink, amount, type Html, html, joined, type Names, type Part } from '../../../explorer/module.ts';
 import { dealLink } from './deal.ts';
 
 type Attributes = ReceiptEvent['attributes'];

@@ -2,13 +2,24 @@
 
 import * as v from 'valibot';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { memberText } from '../../../node/rpc/accounts.ts';
-import { consistencyParam } from '../../../node/rpc/consistency.ts';
-import { readVersion } from '../../../node/rpc/history.ts';
-import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
-import { listPage, pageObject, pageParams, presentPage } from '../../../node/rpc/pagination.ts';
-import type { StateEntry, StateVersion } from '../../../node/rpc/ports.ts';
-import { addressText, countNumber, note, nullable } from '../../../node/rpc/schemas.ts';
+import {
+  addressText,
+  type CallContext,
+  consistencyParam,
+  countNumber,
+  listPage,
+  type Method,
+  memberText,
+  method,
+  note,
+  nullable,
+  pageObject,
+  pageParams,
+  presentPage,
+  readVersion,
+  type StateEntry,
+  type StateVersion,
+} from '../../../node/module.ts';
 import { hexOf, tokenAt } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import { type Hex, NATIVE_CODE } from '../rules/port.ts';

@@ -7,9 +7,7 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { lowerBound } from '../../../ledger/types/support/lower-bound.ts';
-import type { CallContext } from '../../../node/rpc/method.ts';
-import type { ChainReader } from '../../../node/rpc/ports.ts';
-import { runSteps } from '../../../node/rpc/work.ts';
+import { type CallContext, type ChainReader, runSteps } from '../../../node/module.ts';
 import { callIndex, callsIn, deploymentKey } from '../indexes/calls.ts';
 import type { Hex } from '../rules/port.ts';
 

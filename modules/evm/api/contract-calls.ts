@@ -3,23 +3,28 @@ import * as v from 'valibot';
 import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
-import { cancelled, notFinalYet } from '../../../node/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { historyObject } from '../../../node/rpc/history.ts';
-import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
-import { encodeCursor, numericCursor, pageParams } from '../../../node/rpc/pagination.ts';
-import type { RecordedTransaction } from '../../../node/rpc/ports.ts';
 import {
   addressText,
+  type CallContext,
+  cancelled,
   countNumber,
+  encodeCursor,
+  formatTimestamp,
   heightNumber,
+  historyObject,
+  type Method,
+  method,
   named,
   note,
+  notFinalYet,
   nullable,
+  numericCursor,
+  pageParams,
+  type RecordedTransaction,
   timeText,
   transactionIdText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
+} from '../../../node/module.ts';
 import { callsKey, deploymentKey } from '../indexes/calls.ts';
 import type { Hex } from '../rules/port.ts';
 import { type CallSearch, createCallSearch } from './call-search.ts';

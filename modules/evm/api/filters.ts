@@ -3,12 +3,18 @@ import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../../ledger/types/ids.ts';
-import { fault } from '../../../node/errors.ts';
-import { consistencyParam } from '../../../node/rpc/consistency.ts';
-import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
-import { heightNumber, note, nullable } from '../../../node/rpc/schemas.ts';
-import type { CallerId } from '../../../node/scheduling/caller.ts';
-import { Quota } from '../../../node/scheduling/quota.ts';
+import {
+  type CallContext,
+  type CallerId,
+  consistencyParam,
+  fault,
+  heightNumber,
+  type Method,
+  method,
+  note,
+  nullable,
+  Quota,
+} from '../../../node/module.ts';
 import {
   allLogs,
   boundsOf,

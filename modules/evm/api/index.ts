@@ -1,4 +1,4 @@
-import type { ModuleApi } from '../../../node/rpc/module-api.ts';
+import type { ModuleApi } from '../../../node/module.ts';
 import { callIndex } from '../indexes/calls.ts';
 import { runIndex } from '../indexes/runs.ts';
 import { accountMethods } from './accounts.ts';

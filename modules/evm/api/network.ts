@@ -2,9 +2,7 @@
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import { integer, textLike, type ValueOf } from '../../../node/rpc/schemas.ts';
-import { VERSION } from '../../../node/version.ts';
+import { integer, type Method, method, textLike, type ValueOf, VERSION } from '../../../node/module.ts';
 import { bytesOf, hexOf, numericChainId } from '../rules/addresses.ts';
 import { BLOCK_GAS_MAX } from '../rules/gas.ts';
 import { finalHeightOf } from './block-views.ts';

@@ -1,6 +1,6 @@
 /** Finds the Ethereum transactions that were sent to this node, while the mempool has their envelopes. */
 import type { TransactionId } from '../../../ledger/types/ids.ts';
-import type { PoolReader } from '../../../node/rpc/ports.ts';
+import type { PoolReader } from '../../../node/module.ts';
 import { decodeEnvelope } from '../rules/envelope.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 

@@ -1,4 +1,4 @@
-import type { ModuleMethodPorts } from '../../../node/rpc/module-api.ts';
+import type { ModuleMethodPorts } from '../../../node/module.ts';
 import type { BlockViews } from './block-views.ts';
 import type { Pending } from './pending.ts';
 

@@ -2,17 +2,17 @@
 import * as v from 'valibot';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
-import { fault } from '../../../node/errors.ts';
 import {
   addressText,
   annotated,
   extended,
+  fault,
   named,
   note,
   nullable,
   text,
   transactionIdText,
-} from '../../../node/rpc/schemas.ts';
+} from '../../../node/module.ts';
 import type { Hex } from '../rules/port.ts';
 
 export const quantityOf = (value: number | bigint): Hex => `0x${value.toString(16)}`;

@@ -1,10 +1,14 @@
 import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import type { Topic } from '../../../node/rpc/module-api.ts';
-import { oneOf } from '../../../node/rpc/schemas.ts';
-import type { Frame } from '../../../node/rpc/subscriptions/subscriber.ts';
-import { needsWebSocket, tooManySubscriptions } from '../../../node/rpc/subscriptions/subscription.ts';
+import {
+  type Frame,
+  type Method,
+  method,
+  needsWebSocket,
+  oneOf,
+  type Topic,
+  tooManySubscriptions,
+} from '../../../node/module.ts';
 import { boundsOf, type Criteria, criteriaOf, matches, OPEN_RANGE, type Range } from './logs.ts';
 import type { EvmPorts } from './ports.ts';
 import { presentHeader, presentLog } from './presentation.ts';

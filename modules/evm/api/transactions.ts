@@ -1,9 +1,7 @@
 /** Takes Ethereum transactions, and finds them again. */
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { encodeTransaction } from '../../../ledger/types/transaction.ts';
-import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
-import { nullable } from '../../../node/rpc/schemas.ts';
-import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
+import { type CallContext, type Method, method, nullable, runInTurn, runSteps } from '../../../node/module.ts';
 import { blocksWith, runIndex } from '../indexes/runs.ts';
 import { bytesOf } from '../rules/addresses.ts';
 import { envelopeOf } from '../rules/envelope.ts';

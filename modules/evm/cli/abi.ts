@@ -15,8 +15,7 @@ import {
   toFunctionSelector,
   toFunctionSignature,
 } from 'viem';
-import { usageError } from '../../../cli/fault.ts';
-import type { Fields } from '../../../cli/module-cli.ts';
+import { type Fields, usageError } from '../../../cli/module.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { RecordedLog } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';

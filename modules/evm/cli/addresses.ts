@@ -1,8 +1,5 @@
 /** Reads addresses of the EVM, which people can also give as a wallet, an account, a token or `ledger`. */
-import type { Context } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import type { SigningContext } from '../../../cli/ledger/send.ts';
-import { readAccountNames } from '../../../cli/wallet/store.ts';
+import { type Context, readAccountNames, type SigningContext, usageError } from '../../../cli/module.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { isTokenId } from '../../../ledger/system/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';

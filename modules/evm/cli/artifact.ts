@@ -1,7 +1,6 @@
 /** Reads the ABI and the code of a contract from a source, an artifact of Hardhat, Foundry or solc, or a bare ABI. */
 import { join } from 'node:path';
-import { usageError } from '../../../cli/fault.ts';
-import { readText } from '../../../cli/input/input-files.ts';
+import { readText, usageError } from '../../../cli/module.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { type Compiled, compile } from './compile.ts';
 import { SOLIDITY } from './imports.ts';

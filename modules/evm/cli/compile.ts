@@ -1,7 +1,7 @@
 /** Compiles Solidity with the package `solc`, which is not part of Quorate. */
 import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
-import { readText } from '../../../cli/input/input-files.ts';
+import { readText } from '../../../cli/module.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { importsOf, sourceName } from './imports.ts';
 

@@ -1,9 +1,15 @@
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { isChecked, type SendOptions, send, withSendOptions } from '../../../cli/ledger/send.ts';
-import type { Fields } from '../../../cli/module-cli.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { printable } from '../../../cli/output/layout.ts';
+import {
+  type Context,
+  contextOf,
+  type Fields,
+  isChecked,
+  paragraph,
+  printable,
+  type SendOptions,
+  send,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Address } from '../../../ledger/types/address.ts';

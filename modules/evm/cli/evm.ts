@@ -1,10 +1,15 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { parseMemberId } from '../../../cli/input/parse.ts';
-import { type SendOptions, type SigningContext, sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { fieldTable } from '../../../cli/output/layout.ts';
+import {
+  contextOf,
+  fieldTable,
+  paragraph,
+  parseMemberId,
+  type SendOptions,
+  type SigningContext,
+  sendAction,
+  usageError,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';

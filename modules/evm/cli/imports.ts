@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
-import { moduleFolder } from '../../../cli/package-paths.ts';
+import { moduleFolder } from '../../../cli/module.ts';
 
 export const SOLIDITY = moduleFolder('evm/solidity');
 const OWN_PREFIX = 'quorate/solidity/';

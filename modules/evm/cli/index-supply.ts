@@ -1,9 +1,12 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { selectSynced } from '../../../cli/ledger/nodes.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../cli/wallet/store.ts';
+import {
+  contextOf,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
+  paragraph,
+  selectSynced,
+} from '../../../cli/module.ts';
 import { eachPage } from '../../../client/reading/pages.ts';
 import { applyRule } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';

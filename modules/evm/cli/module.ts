@@ -1,4 +1,4 @@
-import type { ModuleCli } from '../../../cli/module-cli.ts';
+import type { ModuleCli } from '../../../cli/module.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hex } from '../rules/port.ts';
 import { registerContract } from './contract.ts';

@@ -1,9 +1,14 @@
 /** Proofs of logs and of storage slots: the command that writes them, and what `quorate verify` shows. */
 import { type Command, Option } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { writeProof, writeStateProof } from '../../../cli/ledger/proof.ts';
-import { type ModuleCli, matching, type ProvableEntry } from '../../../cli/module-cli.ts';
+import {
+  contextOf,
+  type ModuleCli,
+  matching,
+  type ProvableEntry,
+  usageError,
+  writeProof,
+  writeStateProof,
+} from '../../../cli/module.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { runIn } from '../rules/events.ts';
 import { wordOf } from '../rules/native/abi.ts';

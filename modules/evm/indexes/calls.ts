@@ -4,7 +4,7 @@ import { decode, list, uint } from '../../../ledger/types/codec.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { summaryOf, type Transaction } from '../../../ledger/types/transaction.ts';
-import type { BlockIndex } from '../../../node/rpc/module-api.ts';
+import type { BlockIndex } from '../../../node/module.ts';
 import { call } from '../rules/call.ts';
 import type { Hex } from '../rules/port.ts';
 

@@ -3,7 +3,7 @@ import { fromBinaryString, sha256Text } from '#crypto';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import { bool } from '../../../ledger/types/codec.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
-import type { BlockIndex, BlockIndexReader } from '../../../node/rpc/module-api.ts';
+import type { BlockIndex, BlockIndexReader } from '../../../node/module.ts';
 import { runIn } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
 

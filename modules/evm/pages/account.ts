@@ -1,9 +1,6 @@
 /** Says on the page of an account that it is the one of a contract or of an Ethereum key. */
 import type { AccountState } from '../../../client/api.ts';
-import { html } from '../../../explorer/html.ts';
-import { accountUrl, link } from '../../../explorer/links.ts';
-import type { KeylessAccount } from '../../../explorer/module-pages.ts';
-import type { RpcCall } from '../../../explorer/page-handler.ts';
+import { accountUrl, html, type KeylessAccount, link, type RpcCall } from '../../../explorer/module.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { evmAddressOf, isDeadEnd, keylessAccountOf } from '../rules/addresses.ts';
 import { addressLink } from './links.ts';

@@ -1,9 +1,18 @@
 /** Puts calls of contracts into words, whether an account of the ledger or an Ethereum key has sent them. */
 import type { KnownTransaction, Receipt } from '../../../client/api.ts';
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
-import { type Fact, facts, rows, section } from '../../../explorer/components.ts';
-import { type Html, html, type Part } from '../../../explorer/html.ts';
-import { described, type Operation, type OperationDescriptions } from '../../../explorer/module-pages.ts';
+import {
+  described,
+  type Fact,
+  facts,
+  type Html,
+  html,
+  type Operation,
+  type OperationDescriptions,
+  type Part,
+  rows,
+  section,
+} from '../../../explorer/module.ts';
 import { hexOf, tokenAt } from '../rules/addresses.ts';
 import { messageIn } from '../rules/envelope.ts';
 import { type RecordedRun, runsIn } from '../rules/events.ts';

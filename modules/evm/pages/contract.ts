@@ -2,36 +2,38 @@
 
 import type { KnownTransaction, Methods } from '../../../client/api.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
-import { balanceTable } from '../../../explorer/balance-table.ts';
-import {
-  earlier,
-  type Fact,
-  facts,
-  more,
-  nothing,
-  PAGE_SIZE,
-  pagination,
-  paragraph,
-  renderResult,
-  rows,
-  section,
-  type UrlWith,
-} from '../../../explorer/components.ts';
-import { html, type Part } from '../../../explorer/html.ts';
-import { fetchTransactions } from '../../../explorer/latest-transactions.ts';
 import {
   accountLink,
   accountUrl,
+  balanceTable,
+  type ComposedHandler,
   detailsLink,
+  earlier,
+  type Fact,
+  facts,
+  fetchNames,
+  fetchTransactions,
+  html,
+  listedTransactionRow,
+  type Modules,
   memberLink,
+  more,
+  type Names,
+  nothing,
+  PAGE_SIZE,
+  type Part,
+  page,
   pageUrl,
+  pagination,
+  paragraph,
+  parseNumber,
+  renderResult,
+  rows,
+  section,
   timeElement,
   tokenLink,
-} from '../../../explorer/links.ts';
-import type { ComposedHandler, Modules } from '../../../explorer/module-pages.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { page, parseNumber } from '../../../explorer/page-handler.ts';
-import { listedTransactionRow } from '../../../explorer/transaction-words.ts';
+  type UrlWith,
+} from '../../../explorer/module.ts';
 import { LEDGER_ADDRESS } from '../rules/addresses.ts';
 import { addressUrl } from './links.ts';
 import { logRow } from './logs.ts';

@@ -1,8 +1,5 @@
 /** The list of contracts. */
-import { nothing, pagination, rows } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { link, pageUrl } from '../../../explorer/links.ts';
-import { type PageHandler, page } from '../../../explorer/page-handler.ts';
+import { html, link, nothing, type PageHandler, page, pageUrl, pagination, rows } from '../../../explorer/module.ts';
 import { addressUrl } from './links.ts';
 
 /** The node counts the addresses that have only sent, too, and an entry takes no further call. */

@@ -2,10 +2,20 @@
  * Addresses of the EVM, and amounts of its tokens. Logs name neither members nor decimals, so those are looked up once
  * a page is known.
  */
-import { fillPlaceholders, type Html, html, type Part, placeholder, placeholdersIn } from '../../../explorer/html.ts';
-import { amount, link, memberLink } from '../../../explorer/links.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { type RpcCall, valuesOf } from '../../../explorer/page-handler.ts';
+import {
+  amount,
+  fetchNames,
+  fillPlaceholders,
+  type Html,
+  html,
+  link,
+  memberLink,
+  type Part,
+  placeholder,
+  placeholdersIn,
+  type RpcCall,
+  valuesOf,
+} from '../../../explorer/module.ts';
 import { tokenAt } from '../rules/addresses.ts';
 import type { Hex } from '../rules/port.ts';
 

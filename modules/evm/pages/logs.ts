@@ -1,7 +1,5 @@
 /** Shows logs. The ledger has no ABIs, so only the events of the token standards are put into words. */
-import type { Row } from '../../../explorer/components.ts';
-import { type Html, html, type Part } from '../../../explorer/html.ts';
-import { link } from '../../../explorer/links.ts';
+import { type Html, html, link, type Part, type Row } from '../../../explorer/module.ts';
 import { ZERO_ADDRESS } from '../rules/addresses.ts';
 import { APPROVAL_TOPIC, TRANSFER_TOPIC } from '../rules/native/token.ts';
 import { addressLink, partyLink, tokenAmount } from './links.ts';

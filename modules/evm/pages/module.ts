@@ -1,6 +1,4 @@
-import { html } from '../../../explorer/html.ts';
-import { accountLink, memberLink } from '../../../explorer/links.ts';
-import { described, type ModulePages } from '../../../explorer/module-pages.ts';
+import { accountLink, described, html, type ModulePages, memberLink } from '../../../explorer/module.ts';
 import { keylessAccount } from './account.ts';
 import { callDescriptions, callSections } from './calls.ts';
 import { contract } from './contract.ts';

@@ -1,7 +1,13 @@
 /** Finds Ethereum's addresses and hashes. */
-import { html } from '../../../explorer/html.ts';
-import { accountUrl, parseShortened, transactionUrl } from '../../../explorer/links.ts';
-import { type ModuleSearch, NAMED_MAX, type Search } from '../../../explorer/searcher.ts';
+import {
+  accountUrl,
+  html,
+  type ModuleSearch,
+  NAMED_MAX,
+  parseShortened,
+  type Search,
+  transactionUrl,
+} from '../../../explorer/module.ts';
 import { keylessAccountOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import type { Hex } from '../rules/port.ts';
 import { addressUrl } from './links.ts';

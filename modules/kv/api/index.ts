@@ -1,4 +1,4 @@
-import type { ModuleApi } from '../../../node/rpc/module-api.ts';
+import type { ModuleApi } from '../../../node/module.ts';
 import { isKeyChange } from '../rules/changes.ts';
 import { eventIdempotencyName, isCoveredByIdempotencyName } from '../rules/idempotency.ts';
 import { kvHistoryId, kvMethods } from './methods.ts';

@@ -4,41 +4,45 @@ import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { fault } from '../../../node/errors.ts';
-import { formatTimestamp, toBase64 } from '../../../node/json.ts';
-import { memberText } from '../../../node/rpc/accounts.ts';
-import { consistencyParam } from '../../../node/rpc/consistency.ts';
-import {
-  HISTORY_COST,
-  HISTORY_ERRORS,
-  HISTORY_NOTE,
-  historyObject,
-  historyPage,
-  historyParams,
-  readVersion,
-  recentHeight,
-} from '../../../node/rpc/history.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import type { ModulePorts } from '../../../node/rpc/module-api.ts';
-import { listPage, pageObject, pageParams, presentPage } from '../../../node/rpc/pagination.ts';
-import type { RecordedTransaction, StateEntry } from '../../../node/rpc/ports.ts';
 import {
   addressText,
   base64Text,
+  consistencyParam,
   countNumber,
   extended,
+  fault,
+  formatTimestamp,
+  HISTORY_COST,
+  HISTORY_ERRORS,
+  HISTORY_NOTE,
   heightNumber,
+  historyObject,
+  historyPage,
+  historyParams,
+  listPage,
+  type Method,
+  type ModulePorts,
+  memberText,
+  method,
   named,
   note,
   nullable,
+  pageObject,
+  pageParams,
+  presentPage,
+  type RecordedTransaction,
+  readVersion,
+  recentHeight,
+  runInTurn,
+  type StateEntry,
   showing,
   text,
   textLike,
   timeText,
+  toBase64,
   transactionIdText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
-import { runInTurn } from '../../../node/rpc/work.ts';
+} from '../../../node/module.ts';
 import { changesOf } from '../rules/changes.ts';
 import { isLive, KEY_FORM, KEY_PATTERN, type KeyValue, keyValues } from '../rules/key-value.ts';
 import { put } from '../rules/put.ts';

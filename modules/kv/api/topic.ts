@@ -1,9 +1,6 @@
 import * as v from 'valibot';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
-import type { Topic } from '../../../node/rpc/module-api.ts';
-import type { LazyList } from '../../../node/rpc/ports.ts';
-import { extended } from '../../../node/rpc/schemas.ts';
-import { transactionsWithText } from '../../../node/rpc/subscriptions/event-texts.ts';
+import { extended, type LazyList, type Topic, transactionsWithText } from '../../../node/module.ts';
 import { changesOf, isKeyChange } from '../rules/changes.ts';
 import { changeObject, presentChange } from './methods.ts';
 

@@ -1,15 +1,24 @@
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { readBytes } from '../../../cli/input/input-files.ts';
-import { integer } from '../../../cli/input/parse.ts';
-import { fetchNewestItems } from '../../../cli/ledger/newest-items.ts';
-import { writeStateProof } from '../../../cli/ledger/proof.ts';
-import { type SendOptions, type SigningContext, sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { displayOf, toDisplayValue } from '../../../cli/output/display-values.ts';
-import { eventDescription } from '../../../cli/output/event-text.ts';
-import { fieldTable, printableLines, table } from '../../../cli/output/layout.ts';
-import { readAccountNames } from '../../../cli/wallet/store.ts';
+import {
+  type Context,
+  contextOf,
+  displayOf,
+  eventDescription,
+  fetchNewestItems,
+  fieldTable,
+  integer,
+  printableLines,
+  readAccountNames,
+  readBytes,
+  type SendOptions,
+  type SigningContext,
+  sendAction,
+  table,
+  toDisplayValue,
+  usageError,
+  withSendOptions,
+  writeStateProof,
+} from '../../../cli/module.ts';
 import type { KeyValue } from '../../../client/api.ts';
 import { lookUpAll } from '../../../client/reading/lookups.ts';
 import { everyItem } from '../../../client/reading/pages.ts';

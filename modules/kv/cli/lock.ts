@@ -3,14 +3,22 @@ import { once as nextEvent } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { EXIT_FAILED, faultLine, faultOf, usageError } from '../../../cli/fault.ts';
-import { selectSynced } from '../../../cli/ledger/nodes.ts';
-import { refusalOf } from '../../../cli/ledger/refusal.ts';
-import { printable } from '../../../cli/output/layout.ts';
-import { abortOnTerminationSignal, TERMINATION_SIGNALS } from '../../../cli/termination-signals.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../cli/wallet/store.ts';
+import {
+  abortOnTerminationSignal,
+  type Context,
+  contextOf,
+  EXIT_FAILED,
+  faultLine,
+  faultOf,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
+  printable,
+  refusalOf,
+  selectSynced,
+  TERMINATION_SIGNALS,
+  usageError,
+} from '../../../cli/module.ts';
 import type { KeyValue } from '../../../client/api.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../client/transactions/transaction.ts';

@@ -1,4 +1,4 @@
-import { type Fields, type ModuleCli, matching } from '../../../cli/module-cli.ts';
+import { type Fields, type ModuleCli, matching } from '../../../cli/module.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';

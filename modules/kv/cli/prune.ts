@@ -1,16 +1,16 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { refusalOf } from '../../../cli/ledger/refusal.ts';
 import {
   buildSigned,
+  contextOf,
+  explainFault,
+  openWallet,
+  PASSPHRASE_OPTION,
   prepareSend,
+  refusalOf,
   type SendOptions,
   type SigningContext,
   timeoutOption,
-} from '../../../cli/ledger/send.ts';
-import { explainFault } from '../../../cli/ledger/submit.ts';
-import { PASSPHRASE_OPTION } from '../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../cli/wallet/store.ts';
+} from '../../../cli/module.ts';
 import { eachPage } from '../../../client/reading/pages.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';

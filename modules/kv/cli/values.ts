@@ -1,7 +1,6 @@
 /** Parses and formats keys and values of the key-value store. */
 
-import { usageError } from '../../../cli/fault.ts';
-import { accept, parseDuration } from '../../../cli/input/parse.ts';
+import { accept, parseDuration, usageError } from '../../../cli/module.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { encodeName, NAME_LENGTH_MAX } from '../client/idempotency-name.ts';

@@ -1,9 +1,5 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { integer } from '../../../cli/input/parse.ts';
-import { keepTrying } from '../../../cli/ledger/keep-trying.ts';
-import { printable } from '../../../cli/output/layout.ts';
+import { contextOf, integer, keepTrying, printable, usageError } from '../../../cli/module.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { type FollowedValue, followKeys } from '../client/key-stream.ts';
 import { parseKvKey, valueText } from './values.ts';

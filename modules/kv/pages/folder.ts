@@ -3,7 +3,7 @@
  * order. To skip the rest of a long folder, the next call starts after every key that the folder could contain.
  */
 import type { KeyValue, Methods, Page } from '../../../client/api.ts';
-import type { RpcCall } from '../../../explorer/page-handler.ts';
+import type { RpcCall } from '../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { KEY_BYTES_MAX } from '../rules/key-value.ts';
 

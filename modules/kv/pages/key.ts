@@ -2,23 +2,36 @@
 
 import type { KeyChange, KeyValue, Methods } from '../../../client/api.ts';
 import {
+  accountLink,
+  type ComposedHandler,
+  detailsLink,
   earlier,
   facts,
+  fetchNames,
+  type Html,
+  html,
+  isProvable,
+  itemsOf,
+  memberLink,
+  type Names,
   PAGE_SIZE,
+  type PageHandler,
+  type Part,
+  page,
+  pageUrl,
   paragraph,
+  proofFile,
+  proofName,
+  proofPart,
   type Row,
+  type RpcCall,
   renderResult,
   rows,
   section,
+  timeElement,
+  transactionWords,
   warning,
-} from '../../../explorer/components.ts';
-import { type Html, html, type Part } from '../../../explorer/html.ts';
-import { accountLink, detailsLink, memberLink, pageUrl, timeElement } from '../../../explorer/links.ts';
-import type { ComposedHandler } from '../../../explorer/module-pages.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { itemsOf, type PageHandler, page, type RpcCall } from '../../../explorer/page-handler.ts';
-import { isProvable, proofFile, proofName, proofPart } from '../../../explorer/proof.ts';
-import { transactionWords } from '../../../explorer/transaction-words.ts';
+} from '../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { parseIdempotencyKey } from '../rules/idempotency.ts';
 import { keyValues } from '../rules/key-value.ts';

@@ -1,8 +1,17 @@
-import { nothing, pagination, table } from '../../../explorer/components.ts';
-import { html, type Part } from '../../../explorer/html.ts';
-import { memberLink, pageUrl, timeElement } from '../../../explorer/links.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { type PageHandler, page } from '../../../explorer/page-handler.ts';
+import {
+  fetchNames,
+  html,
+  memberLink,
+  type Names,
+  nothing,
+  type PageHandler,
+  type Part,
+  page,
+  pageUrl,
+  pagination,
+  table,
+  timeElement,
+} from '../../../explorer/module.ts';
 import { contentsOf, type Entry } from './folder.ts';
 import { folderLink, keyLink, pathLinks } from './links.ts';
 import { valueLine } from './value.ts';

@@ -1,6 +1,5 @@
 /** Links to the pages of keys and folders. */
-import type { Html, Part } from '../../../explorer/html.ts';
-import { link, pageUrl } from '../../../explorer/links.ts';
+import { type Html, link, type Part, pageUrl } from '../../../explorer/module.ts';
 
 export const keyUrl = (name: string): string => pageUrl('/key', { name });
 /** The page with the keys that begin with `path`, which ends in `/`. */

@@ -1,7 +1,4 @@
-import { renderResult } from '../../../explorer/components.ts';
-import { memberLink } from '../../../explorer/links.ts';
-import type { ModulePages } from '../../../explorer/module-pages.ts';
-import { isEmptyList } from '../../../explorer/page-handler.ts';
+import { isEmptyList, type ModulePages, memberLink, renderResult } from '../../../explorer/module.ts';
 import { key, keyProof } from './key.ts';
 import { keys } from './keys.ts';
 import { folderLink, keyLink } from './links.ts';

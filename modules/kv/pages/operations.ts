@@ -1,8 +1,6 @@
 /** Describes operations on keys. Writing a value that expires, on condition that the key has none, takes a lock. */
 
-import { type Html, html } from '../../../explorer/html.ts';
-import { described, type OperationDescriptions } from '../../../explorer/module-pages.ts';
-import { exactDuration } from '../../../explorer/text.ts';
+import { described, exactDuration, type Html, html, type OperationDescriptions } from '../../../explorer/module.ts';
 import { decodeName } from '../client/idempotency-name.ts';
 import { parseIdempotencyKey } from '../rules/idempotency.ts';
 import { type Condition, TTL_MS_MAX } from '../rules/key-value.ts';

@@ -1,7 +1,14 @@
 /** Finds keys, folders, and actions by their reference. */
 
-import { isEmptyList, itemsOf, type RpcCall } from '../../../explorer/page-handler.ts';
-import { fetchAccounts, type ModuleSearch, notFound, type Search } from '../../../explorer/searcher.ts';
+import {
+  fetchAccounts,
+  isEmptyList,
+  itemsOf,
+  type ModuleSearch,
+  notFound,
+  type RpcCall,
+  type Search,
+} from '../../../explorer/module.ts';
 import { encodeName, NAME_LENGTH_MAX } from '../client/idempotency-name.ts';
 import { idempotencyKey } from '../rules/idempotency.ts';
 import { isKey } from '../rules/key-value.ts';

@@ -1,9 +1,7 @@
 /** Shows values that the ledger stores as bytes. */
 
 import { decodePrintable } from '../../../client/text/printable-text.ts';
-import { type Html, html } from '../../../explorer/html.ts';
-import { short } from '../../../explorer/links.ts';
-import { indented } from '../../../explorer/text.ts';
+import { type Html, html, indented, short } from '../../../explorer/module.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 
 interface Reading {

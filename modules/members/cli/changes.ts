@@ -1,8 +1,7 @@
 /** The commands of `members` that change something. Each sends one operation of the members module. */
 import { type Command, Option } from 'commander';
-import { usageError } from '../../../cli/fault.ts';
-import { readLossyText } from '../../../cli/input/input-files.ts';
 import {
+  isChecked,
   parseAddress,
   parseDisplayName,
   parseGs1Prefix,
@@ -10,15 +9,14 @@ import {
   parseMemberId,
   parseRoles,
   parseTimeOption,
-} from '../../../cli/input/parse.ts';
-import {
-  isChecked,
+  readLossyText,
+  readWallets,
   type SendOptions,
   type SigningContext,
   sendAction,
+  usageError,
   withSendOptions,
-} from '../../../cli/ledger/send.ts';
-import { readWallets } from '../../../cli/wallet/store.ts';
+} from '../../../cli/module.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { Holders } from '../../../ledger/system/members/account.ts';

@@ -3,14 +3,20 @@
  * move-account` submits it.
  */
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { parseMemberId } from '../../../cli/input/parse.ts';
-import { chainInfoFromNode } from '../../../cli/ledger/chain-info.ts';
-import { isWithoutNode, type SendOptions, type SigningContext } from '../../../cli/ledger/send.ts';
-import { printable } from '../../../cli/output/layout.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet, readWallets } from '../../../cli/wallet/store.ts';
+import {
+  chainInfoFromNode,
+  contextOf,
+  isWithoutNode,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
+  parseMemberId,
+  printable,
+  readWallets,
+  type SendOptions,
+  type SigningContext,
+  usageError,
+} from '../../../cli/module.ts';
 import { consentText, parseConsent, signConsent } from '../../../client/wallet/consent.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { Consent } from '../../../ledger/system/members/consent.ts';

@@ -1,7 +1,6 @@
 /** Reads files with a public key in each line. */
 
-import { usageError } from '../../../cli/fault.ts';
-import { readTable, type TableFormat } from '../../../cli/input/csv.ts';
+import { readTable, type TableFormat, usageError } from '../../../cli/module.ts';
 import { parsePublicKey } from '../../../ledger/crypto/keys.ts';
 
 const KEYS: TableFormat<'key'> = {

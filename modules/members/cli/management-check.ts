@@ -1,7 +1,6 @@
 /** Finds changes of members and accounts that are probably mistakes, although the ledger accepts them. */
 
-import { printable } from '../../../cli/output/layout.ts';
-import type { Output } from '../../../cli/output/output.ts';
+import { type Output, printable } from '../../../cli/module.ts';
 import { readAccount } from '../../../client/reading/account-stream.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';

@@ -1,7 +1,5 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { parseMemberId } from '../../../cli/input/parse.ts';
-import { printable, table } from '../../../cli/output/layout.ts';
+import { contextOf, parseMemberId, printable, table } from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { hasLeft } from '../../../ledger/system/members/member.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';

@@ -1,4 +1,4 @@
-import { type ModuleCli, matching } from '../../../cli/module-cli.ts';
+import { type ModuleCli, matching } from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
 import { members } from '../../../ledger/system/members/member.ts';

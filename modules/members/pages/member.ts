@@ -1,26 +1,34 @@
 import type { Methods, RegisteredNode } from '../../../client/api.ts';
 import {
+  accountLink,
+  byName,
+  type ComposedHandler,
   facts,
+  fetchAdditions,
+  fetchLiveness,
+  fetchNames,
+  fetchWholeList,
+  html,
+  type Liveness,
   listSection,
+  memberUrl,
   more,
+  type Names,
+  nodeState,
+  type Part,
+  page,
+  pageUrl,
   paragraph,
   type Row,
   renderResult,
   rows,
   section,
+  signersText,
   table,
   type UrlWith,
   validatorTable,
   warning,
-} from '../../../explorer/components.ts';
-import { html, type Part } from '../../../explorer/html.ts';
-import { accountLink, memberUrl, pageUrl } from '../../../explorer/links.ts';
-import { fetchLiveness, type Liveness, nodeState } from '../../../explorer/liveness.ts';
-import { type ComposedHandler, fetchAdditions } from '../../../explorer/module-pages.ts';
-import { byName, fetchNames, type Names } from '../../../explorer/names.ts';
-import { page } from '../../../explorer/page-handler.ts';
-import { signersText } from '../../../explorer/text.ts';
-import { fetchWholeList } from '../../../explorer/whole-list.ts';
+} from '../../../explorer/module.ts';
 
 type Account = Methods['member_listAccounts']['result']['items'][number];
 

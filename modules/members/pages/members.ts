@@ -1,10 +1,17 @@
 import type { MemberState, RegisteredNode } from '../../../client/api.ts';
-import { listSection, table, validatorTable } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { memberLink, pageUrl } from '../../../explorer/links.ts';
-import { type ComposedHandler, fetchAdditions } from '../../../explorer/module-pages.ts';
-import { byName, fetchNames } from '../../../explorer/names.ts';
-import { page } from '../../../explorer/page-handler.ts';
+import {
+  byName,
+  type ComposedHandler,
+  fetchAdditions,
+  fetchNames,
+  html,
+  listSection,
+  memberLink,
+  page,
+  pageUrl,
+  table,
+  validatorTable,
+} from '../../../explorer/module.ts';
 
 /** As many as a node returns at once, because each page is sorted by itself. */
 const LISTED_MAX = 500;

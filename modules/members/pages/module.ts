@@ -1,11 +1,22 @@
 import type { Receipt } from '../../../client/api.ts';
-import { type Html, html } from '../../../explorer/html.ts';
-import { accountLink, memberLink, memberUrl, timeElement, validatorLink } from '../../../explorer/links.ts';
-import { described, type ModulePages } from '../../../explorer/module-pages.ts';
-import { fetchNames, type Names, validatorKey } from '../../../explorer/names.ts';
-import { itemsOf } from '../../../explorer/page-handler.ts';
-import { NAMED_MAX, nameSearcher } from '../../../explorer/searcher.ts';
-import { signersText } from '../../../explorer/text.ts';
+import {
+  accountLink,
+  described,
+  fetchNames,
+  type Html,
+  html,
+  itemsOf,
+  type ModulePages,
+  memberLink,
+  memberUrl,
+  NAMED_MAX,
+  type Names,
+  nameSearcher,
+  signersText,
+  timeElement,
+  validatorKey,
+  validatorLink,
+} from '../../../explorer/module.ts';
 import { hasLeft } from '../../../ledger/system/members/member.ts';
 import { member } from './member.ts';
 import { members } from './members.ts';

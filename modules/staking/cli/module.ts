@@ -1,4 +1,4 @@
-import type { ModuleCli } from '../../../cli/module-cli.ts';
+import type { ModuleCli } from '../../../cli/module.ts';
 import { registerStaking } from './staking.ts';
 
 export const stakingCli: ModuleCli = {

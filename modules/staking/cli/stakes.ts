@@ -1,8 +1,6 @@
 /** Reads stakes from the state of the ledger, and converts evidence from a node into the form that the ledger takes. */
 
-import { usageError } from '../../../cli/fault.ts';
-import { parseKey } from '../../../cli/input/parse.ts';
-import type { ChainInfo } from '../../../cli/ledger/chain-info.ts';
+import { type ChainInfo, parseKey, usageError } from '../../../cli/module.ts';
 import type { Evidence } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { fetchEntry } from '../../../client/reading/state-reader.ts';

@@ -1,19 +1,23 @@
 import type { Command } from 'commander';
 import { publicKeyOf, sign } from '#crypto';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { parseDisplayName, parseKey } from '../../../cli/input/parse.ts';
-import { parseBaseUnits, readGenesis } from '../../../cli/ledger/chain-info.ts';
 import {
+  type Context,
+  contextOf,
   isChecked,
   isWithoutNode,
+  loadKey,
+  parseBaseUnits,
+  parseDisplayName,
+  parseKey,
+  readGenesis,
+  resolveAddress,
   type SendOptions,
   type SigningContext,
   send,
   sendAction,
+  table,
   withSendOptions,
-} from '../../../cli/ledger/send.ts';
-import { table } from '../../../cli/output/layout.ts';
-import { resolveAddress } from '../../../cli/wallet/store.ts';
+} from '../../../cli/module.ts';
 import type { BondState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
@@ -29,7 +33,6 @@ import { slash } from '../../../ledger/system/staking/slash.ts';
 import { unbond } from '../../../ledger/system/staking/unbond.ts';
 import { withdraw } from '../../../ledger/system/staking/withdraw.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { loadKey } from '../../../node/home/keys.ts';
 import { ANYWAY_OPTION, checkQuorumConnected } from '../../validators/cli/quorum-check.ts';
 import { changeByStake, equivocationIn, fetchStakingParams, hasNoRewards, requireStaking, stakeOf } from './stakes.ts';
 

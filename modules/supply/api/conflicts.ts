@@ -1,11 +1,23 @@
 import * as v from 'valibot';
 import { ok } from '../../../ledger/types/errors.ts';
 import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { findMember, memberIdText, memberText } from '../../../node/rpc/accounts.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import { encodeCursor, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
-import { named, note, textLike, timeText, transactionIdText, type ValueOf } from '../../../node/rpc/schemas.ts';
+import {
+  encodeCursor,
+  findMember,
+  formatTimestamp,
+  type Method,
+  memberIdText,
+  memberText,
+  method,
+  named,
+  note,
+  pageObject,
+  pageParams,
+  textLike,
+  timeText,
+  transactionIdText,
+  type ValueOf,
+} from '../../../node/module.ts';
 import { conflicts, conflictsPrefix } from '../rules/conflicts/conflict.ts';
 import { eventOf } from '../rules/queries/events.ts';
 import type { Reader } from '../rules/queries/reader.ts';

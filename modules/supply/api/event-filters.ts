@@ -5,7 +5,7 @@
 
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
-import { invalidValue, refusalFault } from '../../../node/errors.ts';
+import { invalidValue, refusalFault } from '../../../node/module.ts';
 import { parseScannedId } from '../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../rules/epcis/epc-id.ts';
 import { eventUri } from '../rules/epcis/event-hash.ts';

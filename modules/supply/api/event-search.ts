@@ -6,11 +6,15 @@
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height, Millis, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import type { Period } from '../../../node/rpc/history.ts';
-import type { CallContext } from '../../../node/rpc/method.ts';
-import { numericCursor } from '../../../node/rpc/pagination.ts';
-import type { ChainReader, RecordedTransaction } from '../../../node/rpc/ports.ts';
-import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
+import {
+  type CallContext,
+  type ChainReader,
+  numericCursor,
+  type Period,
+  type RecordedTransaction,
+  runInTurn,
+  runSteps,
+} from '../../../node/module.ts';
 import {
   type EventIndexReader,
   type EventSearch,

@@ -2,28 +2,33 @@ import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
-import { createPageLimiter, formatTimestamp } from '../../../node/json.ts';
-import { memberIdText } from '../../../node/rpc/accounts.ts';
-import { consistencyParam } from '../../../node/rpc/consistency.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import { encodeCursor, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
-import type { ChainReader } from '../../../node/rpc/ports.ts';
 import {
   anyTimeText,
+  type ChainReader,
+  consistencyParam,
   countNumber,
+  createPageLimiter,
+  encodeCursor,
   extended,
+  formatTimestamp,
   heightNumber,
+  type Method,
+  memberIdText,
+  method,
   named,
   note,
   nullable,
   oneOf,
+  pageObject,
+  pageParams,
+  runInTurn,
+  runSteps,
   showing,
   text,
   textLike,
   timeText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
-import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
+} from '../../../node/module.ts';
 import { eventIndex } from '../indexes/event-index.ts';
 import { formatDecimal } from '../rules/epcis/decimal.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';

@@ -1,4 +1,4 @@
-import type { ModuleApi } from '../../../node/rpc/module-api.ts';
+import type { ModuleApi } from '../../../node/module.ts';
 import { eventIndex } from '../indexes/event-index.ts';
 import { supplyIndex } from '../indexes/supply-index.ts';
 import { timeIndex } from '../indexes/time-index.ts';

@@ -1,6 +1,6 @@
 /** What a call costs that looks up a list of ids. */
 import type { Fault } from '../../../ledger/types/errors.ts';
-import type { CallContext } from '../../../node/rpc/method.ts';
+import type { CallContext } from '../../../node/module.ts';
 
 const IDS_PER_COST = 25;
 

@@ -4,7 +4,7 @@
  */
 
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { createPageLimiter } from '../../../node/json.ts';
+import { createPageLimiter } from '../../../node/module.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import { type EventAnswer, findMentions, type Mention, readMentions } from '../rules/queries/events.ts';
 import type { Page, Reader } from '../rules/queries/reader.ts';

@@ -1,21 +1,27 @@
 import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { fault } from '../../../node/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { findMember, memberIdText, memberText } from '../../../node/rpc/accounts.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import { encodeCursor, PAGE_ITEMS_MAX, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
 import {
+  encodeCursor,
+  fault,
+  findMember,
+  formatTimestamp,
+  type Method,
+  memberIdText,
+  memberText,
+  method,
   named,
   note,
   nullable,
+  PAGE_ITEMS_MAX,
+  pageObject,
+  pageParams,
   showing,
   text,
   textLike,
   timeText,
   transactionIdText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
+} from '../../../node/module.ts';
 import { attributeText, type MemberDescription, masterDataOf, nameOf, namesIn } from '../rules/master-data/lookup.ts';
 import { findByName } from '../rules/master-data/names.ts';
 import { parentsOf } from '../rules/master-data/parents.ts';

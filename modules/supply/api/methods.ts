@@ -1,13 +1,24 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { fault } from '../../../node/errors.ts';
-import { createPageLimiter, formatTimestamp } from '../../../node/json.ts';
-import { findMember, memberIdText } from '../../../node/rpc/accounts.ts';
-import { consistencyParam } from '../../../node/rpc/consistency.ts';
-import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
-import { encodeCursor, type PageRequest, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
-import { oneOf, text, type ValueOf } from '../../../node/rpc/schemas.ts';
+import {
+  type CallContext,
+  consistencyParam,
+  createPageLimiter,
+  encodeCursor,
+  fault,
+  findMember,
+  formatTimestamp,
+  type Method,
+  memberIdText,
+  method,
+  oneOf,
+  type PageRequest,
+  pageObject,
+  pageParams,
+  text,
+  type ValueOf,
+} from '../../../node/module.ts';
 import { classUriOf, type Id } from '../rules/epcis/epc-id.ts';
 import { issuerOf } from '../rules/items/registration.ts';
 import { type ConnectedStep, trace } from '../rules/queries/connected-trace.ts';

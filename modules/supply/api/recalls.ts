@@ -3,13 +3,22 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { fault } from '../../../node/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { consistencyParam } from '../../../node/rpc/consistency.ts';
-import { type CallContext, type Method, method } from '../../../node/rpc/method.ts';
-import { PAGE_ITEMS_MAX, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
-import { note, text, type ValueOf } from '../../../node/rpc/schemas.ts';
-import { runInTurn, runSteps } from '../../../node/rpc/work.ts';
+import {
+  type CallContext,
+  consistencyParam,
+  fault,
+  formatTimestamp,
+  type Method,
+  method,
+  note,
+  PAGE_ITEMS_MAX,
+  pageObject,
+  pageParams,
+  runInTurn,
+  runSteps,
+  text,
+  type ValueOf,
+} from '../../../node/module.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
 import type { Reader } from '../rules/queries/reader.ts';

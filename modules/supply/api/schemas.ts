@@ -1,12 +1,12 @@
 /** The values of the `supply_…` methods. */
 import * as v from 'valibot';
-import { memberText } from '../../../node/rpc/accounts.ts';
 import {
   annotated,
   countNumber,
   extended,
   hashText,
   heightNumber,
+  memberText,
   named,
   note,
   nullable,
@@ -16,7 +16,7 @@ import {
   textLike,
   timeText,
   transactionIdText,
-} from '../../../node/rpc/schemas.ts';
+} from '../../../node/module.ts';
 import { ORIGINS } from '../rules/items/item.ts';
 import { REASONS } from '../rules/queries/recall.ts';
 import { CONCERNS } from '../rules/queries/recall-lookup.ts';

@@ -1,7 +1,7 @@
 /** Lets the filter `concerns` of subscriptions find what an EPCIS event names: things, places, parties and members. */
 import { ok } from '../../../ledger/types/errors.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
-import type { PayloadMention, Subjects } from '../../../node/rpc/module-api.ts';
+import type { PayloadMention, Subjects } from '../../../node/module.ts';
 import { CANONICAL_DOMAIN } from '../rules/epcis/epc-id.ts';
 import { issuerOf } from '../rules/items/registration.ts';
 import { type CapturedEvent, capturedBy, RECORDED_AGAIN } from '../rules/queries/captured-events.ts';

@@ -1,7 +1,5 @@
 import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
-import { fault, refusalFault } from '../../../node/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import type { ValueOf } from '../../../node/rpc/schemas.ts';
+import { fault, formatTimestamp, refusalFault, type ValueOf } from '../../../node/module.ts';
 import { parseScannedId } from '../rules/epcis/barcode.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { EventAnswer } from '../rules/queries/events.ts';

@@ -2,11 +2,18 @@
 
 import { randomBytes } from 'node:crypto';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { type ErrorCode, fault } from '../../../node/errors.ts';
-import { createPageLimiter } from '../../../node/json.ts';
-import type { CallContext } from '../../../node/rpc/method.ts';
-import { encodeCursor, type Page, type PageRequest } from '../../../node/rpc/pagination.ts';
-import { runInTurn, runSteps, type WorkClass } from '../../../node/rpc/work.ts';
+import {
+  type CallContext,
+  createPageLimiter,
+  type ErrorCode,
+  encodeCursor,
+  fault,
+  type Page,
+  type PageRequest,
+  runInTurn,
+  runSteps,
+  type WorkClass,
+} from '../../../node/module.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Reader } from '../rules/queries/reader.ts';
 import type { Walk } from '../rules/queries/trace.ts';

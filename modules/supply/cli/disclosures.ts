@@ -6,9 +6,7 @@
 
 import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { listDirectory, readText } from '../../../cli/input/input-files.ts';
-import { hideFromGit } from '../../../cli/network/directory.ts';
-import { syncToDisk } from '../../../cli/output/output-file.ts';
+import { hideFromGit, listDirectory, readText, syncToDisk } from '../../../cli/module.ts';
 import { objectOf, tryParseJson } from '../../../client/rpc/untrusted-json.ts';
 import { LIMITS_DEFAULT } from '../../../ledger/genesis/genesis.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';

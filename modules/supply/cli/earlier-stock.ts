@@ -2,7 +2,7 @@
  * Compares a file of stock with what its member has admitted. The ledger is the only witness: the file may have been
  * extended, sorted or saved in another form since, and sent with another wallet.
  */
-import { usageError } from '../../../cli/fault.ts';
+import { usageError } from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { fetchEntries } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';

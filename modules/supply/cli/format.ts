@@ -1,6 +1,6 @@
 /** Formats answers about items and lots as lines and trees. */
 
-import { printable, table } from '../../../cli/output/layout.ts';
+import { printable, table } from '../../../cli/module.ts';
 import type {
   FoundEvent,
   NamedThing,

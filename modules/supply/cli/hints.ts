@@ -1,4 +1,4 @@
-import { refusalHint } from '../../../cli/ledger/refusal.ts';
+import { refusalHint } from '../../../cli/module.ts';
 import { REFUSALS } from '../rules/refusals.ts';
 
 /** The texts of these refusals already say what to do. */

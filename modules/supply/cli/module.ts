@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import type { Fields, ModuleCli, ReadPart } from '../../../cli/module-cli.ts';
+import type { Fields, ModuleCli, ReadPart } from '../../../cli/module.ts';
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';

@@ -7,8 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } fr
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { tryLockFile } from '../../../cli/file-lock.ts';
-import { syncToDisk } from '../../../cli/output/output-file.ts';
+import { syncToDisk, tryLockFile } from '../../../cli/module.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 

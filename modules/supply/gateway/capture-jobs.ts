@@ -4,7 +4,7 @@
  * node can accept a document, it stays at the head of the queue. Documents that were left when the queue was stopped
  * come first.
  */
-import { faultOf, isSystemError } from '../../../cli/fault.ts';
+import { faultOf, isSystemError } from '../../../cli/module.ts';
 import { pause } from '../../../client/rpc/timer.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';

@@ -1,15 +1,23 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../cli/context.ts';
-import { faultLine, faultOf, usageError } from '../../../cli/fault.ts';
-import { integer } from '../../../cli/input/parse.ts';
-import type { ModuleCli } from '../../../cli/module-cli.ts';
-import type { Output } from '../../../cli/output/output.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../cli/wallet/store.ts';
-import { isLoopback, loadConfig } from '../../../node/home/config.ts';
-import { needsCredentials, unencryptedFault } from '../../../node/rpc/auth/exposure.ts';
+import {
+  type Context,
+  contextOf,
+  faultLine,
+  faultOf,
+  integer,
+  isLoopback,
+  loadConfig,
+  type ModuleCli,
+  needsCredentials,
+  type Output,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
+  unencryptedFault,
+  usageError,
+} from '../../../cli/module.ts';
 import { onConflictOption } from '../cli/capture/options.ts';
 import { fieldNames } from '../cli/commands/conceal.ts';
 import { createConcealer } from '../cli/disclosures.ts';
@@ -66,7 +74,7 @@ async function accessOf({ host, port, authHome }: GatewayOptions, output: Output
       `whoever reaches ${host} could record events in the name of the wallet`,
       'give --auth-home a directory in which quorate auth init has run',
     );
-  const { openGuard } = await import('../../../node/rpc/auth/guard.ts');
+  const { openGuard } = await import('../../../cli/module-server.ts');
   const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
   const guard = await openGuard(authHome!, config, { signal: new AbortController().signal, onFault });
   const unencrypted = unencryptedFault({ ...config, rpc: { ...config.rpc, listen: { host, port } } });

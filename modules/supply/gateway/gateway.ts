@@ -8,20 +8,22 @@ import { once } from 'node:events';
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { openFilesLimit } from '../../../node/composition/preflight.ts';
-import { httpStatus } from '../../../node/errors.ts';
-import { endpointText } from '../../../node/home/config.ts';
-import { bearerToken, challengeOf } from '../../../node/rpc/auth/bearer.ts';
-import type { Guard } from '../../../node/rpc/auth/guard.ts';
-import { type Scope, scopeFault } from '../../../node/rpc/auth/scopes.ts';
+import { endpointText } from '../../../cli/module.ts';
 import {
+  bearerToken,
+  challengeOf,
   checkOrigin,
   createPlainServer,
   createScheduler,
   discardBody,
+  type Guard,
+  httpStatus,
   isPipelined,
+  openFilesLimit,
   type Scheduler,
-} from '../../../node/rpc/http/plain-server.ts';
+  type Scope,
+  scopeFault,
+} from '../../../cli/module-server.ts';
 import { LIMIT_HEADERS } from './document-limits.ts';
 import { type Answer, Refusal, type RequestProblem, refusalOf, unavailable } from './http/answer.ts';
 import {

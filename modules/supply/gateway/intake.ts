@@ -1,6 +1,6 @@
 /** Receives a document, checks it, and puts it into the queue in the form in which it is captured. */
 
-import { faultOf } from '../../../cli/fault.ts';
+import { faultOf } from '../../../cli/module.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { parseJson, writeJson } from '../../../ledger/types/json.ts';

@@ -1,6 +1,4 @@
-import { faultLine } from '../../../cli/fault.ts';
-import { printable } from '../../../cli/output/layout.ts';
-import type { Output } from '../../../cli/output/output.ts';
+import { faultLine, type Output, printable } from '../../../cli/module.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import { masterDataText } from '../cli/master-data/record.ts';
 import type { JobPorts } from './capture-jobs.ts';

@@ -1,10 +1,13 @@
 /** Puts the parts of a gateway together, and runs it until it is stopped. */
 
 import { join } from 'node:path';
-import type { Context } from '../../../cli/context.ts';
-import { chainInfoFromNode } from '../../../cli/ledger/chain-info.ts';
-import { roundRobinClients, selectSynced } from '../../../cli/ledger/nodes.ts';
-import { TERMINATION_SIGNALS } from '../../../cli/termination-signals.ts';
+import {
+  type Context,
+  chainInfoFromNode,
+  roundRobinClients,
+  selectSynced,
+  TERMINATION_SIGNALS,
+} from '../../../cli/module.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { captureDocuments } from '../cli/capture/capture.ts';

@@ -11,7 +11,7 @@ import type { Height, Millis } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
-import type { BlockIndex, BlockIndexReader } from '../../../node/rpc/module-api.ts';
+import type { BlockIndex, BlockIndexReader } from '../../../node/module.ts';
 import { capturedBy, hasCaptured } from '../rules/queries/captured-events.ts';
 import { indexedAs, termsOf } from '../rules/queries/search-terms.ts';
 import type { SkipToPeriod } from './time-index.ts';

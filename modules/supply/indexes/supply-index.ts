@@ -1,4 +1,4 @@
-import type { StateIndex } from '../../../node/rpc/module-api.ts';
+import type { StateIndex } from '../../../node/module.ts';
 import { createNameIndex } from '../rules/master-data/names.ts';
 import { createParentIndex } from '../rules/master-data/parents.ts';
 import { createTimelines } from '../rules/queries/timelines.ts';

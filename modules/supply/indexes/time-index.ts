@@ -6,7 +6,7 @@ import { bool } from '../../../ledger/types/codec.ts';
 import type { Height, Millis } from '../../../ledger/types/ids.ts';
 import { DAY_MS } from '../../../ledger/types/timestamp.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
-import type { BlockIndex, BlockIndexReader } from '../../../node/rpc/module-api.ts';
+import type { BlockIndex, BlockIndexReader } from '../../../node/module.ts';
 import { capturedBy, hasCaptured } from '../rules/queries/captured-events.ts';
 
 const SPANS_MS = [DAY_MS / 24, DAY_MS];

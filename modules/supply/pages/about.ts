@@ -1,11 +1,17 @@
 /** The page of a place or party: its master data, and the way to its events. */
 
-import { pagination, paragraph, section } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { memberLink } from '../../../explorer/links.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { type PageHandler, page } from '../../../explorer/page-handler.ts';
-import { notFound, redirect } from '../../../explorer/searcher.ts';
+import {
+  fetchNames,
+  html,
+  memberLink,
+  notFound,
+  type PageHandler,
+  page,
+  pagination,
+  paragraph,
+  redirect,
+  section,
+} from '../../../explorer/module.ts';
 import { parseId } from '../rules/epcis/epc-id.ts';
 import { descriptionsPart } from './parts/descriptions.ts';
 import { isPlace, itemLabelHtml, itemLabelText } from './parts/labels.ts';

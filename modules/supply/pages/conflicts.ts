@@ -2,20 +2,26 @@
 
 import type { Page, SupplyConflict } from '../../../client/api.ts';
 import {
+  fetchNames,
+  html,
+  isProvable,
   live,
+  memberLink,
+  memberLinks,
+  type Names,
   PAGE_SIZE,
+  type PageHandler,
+  type Part,
+  page,
+  pageUrl,
   pagination,
   paragraph,
   type Row,
+  type RpcCall,
   renderResult,
   rows,
   section,
-} from '../../../explorer/components.ts';
-import { html, type Part } from '../../../explorer/html.ts';
-import { memberLink, memberLinks, pageUrl } from '../../../explorer/links.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { type PageHandler, page, type RpcCall } from '../../../explorer/page-handler.ts';
-import { isProvable } from '../../../explorer/proof.ts';
+} from '../../../explorer/module.ts';
 import { eventRow } from './parts/rows.ts';
 
 function conflictRow(conflict: SupplyConflict, names: Names, hasProofs: boolean): Row {

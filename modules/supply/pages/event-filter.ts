@@ -1,8 +1,6 @@
 /** Reads the filters of the page of events as the search field reads a text. */
 
-import type { Query, RpcCall } from '../../../explorer/page-handler.ts';
-import { findMatches } from '../../../explorer/search.ts';
-import type { Searcher, SearchMatch } from '../../../explorer/searcher.ts';
+import { findMatches, type Query, type RpcCall, type Searcher, type SearchMatch } from '../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { lotNumberOf } from '../rules/epcis/epc-id.ts';
 import { isPlace } from './parts/labels.ts';

@@ -3,21 +3,30 @@
 import type { FoundEvent, Methods, PageRequest } from '../../../client/api.ts';
 import { toTimestamp } from '../../../client/text/timestamp.ts';
 import {
+  capitalize,
   earlier,
+  fetchNames,
+  type Html,
+  html,
+  isProvable,
+  itemsOf,
+  joined,
+  link,
   live,
+  memberLink,
+  type Names,
   nothing,
   PAGE_SIZE,
+  type PageHandler,
+  type Part,
+  page,
+  pageUrl,
   paragraph,
   type Row,
+  type RpcCall,
   renderResult,
   rows,
-} from '../../../explorer/components.ts';
-import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { link, memberLink, pageUrl } from '../../../explorer/links.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { itemsOf, type PageHandler, page, type RpcCall } from '../../../explorer/page-handler.ts';
-import { isProvable } from '../../../explorer/proof.ts';
-import { capitalize } from '../../../explorer/text.ts';
+} from '../../../explorer/module.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
 import { fetchRecallStatus, recallEndText } from '../client/recalls.ts';
 import { BIZ_STEP, DISPOSITION, type Vocabulary } from '../rules/epcis/vocabulary.ts';

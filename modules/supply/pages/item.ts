@@ -9,22 +9,34 @@ import type {
 } from '../../../client/api.ts';
 import {
   facts,
+  fetchNames,
+  type Html,
+  html,
+  isProvable,
+  itemsOf,
+  joined,
+  link,
   listSection,
   more,
+  type Names,
   PAGE_SIZE,
+  type PageAnswer,
+  type PageHandler,
+  type Part,
+  page,
+  pageUrl,
   pagination,
   paragraph,
+  proofFile,
+  proofName,
+  proofPart,
   type Row,
   renderResult,
   rows,
   section,
   table,
-} from '../../../explorer/components.ts';
-import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { link, pageUrl, timeElement } from '../../../explorer/links.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { itemsOf, type PageAnswer, type PageHandler, page } from '../../../explorer/page-handler.ts';
-import { isProvable, proofFile, proofName, proofPart } from '../../../explorer/proof.ts';
+  timeElement,
+} from '../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { fetchRecallStatus, needsNumber, type RecallStatus } from '../client/recalls.ts';

@@ -1,11 +1,19 @@
 /** What a member holds, what is on its way there, and what is in conflict. */
 
 import type { Methods, Page, StockLine } from '../../../client/api.ts';
-import { listSection, nothing, pagination, rows } from '../../../explorer/components.ts';
-import { html, type Part } from '../../../explorer/html.ts';
-import { memberUrl, pageUrl } from '../../../explorer/links.ts';
-import type { Addition } from '../../../explorer/module-pages.ts';
-import type { Query, RpcCall } from '../../../explorer/page-handler.ts';
+import {
+  type Addition,
+  html,
+  listSection,
+  memberUrl,
+  nothing,
+  type Part,
+  pageUrl,
+  pagination,
+  type Query,
+  type RpcCall,
+  rows,
+} from '../../../explorer/module.ts';
 import { memberConflicts } from './conflicts.ts';
 import { recalledStock } from './parts/recalls.ts';
 import { stockRow } from './parts/rows.ts';

@@ -1,5 +1,4 @@
-import { html } from '../../../explorer/html.ts';
-import type { ModulePages } from '../../../explorer/module-pages.ts';
+import { html, type ModulePages } from '../../../explorer/module.ts';
 import { about } from './about.ts';
 import { conflicts } from './conflicts.ts';
 import { events } from './events.ts';

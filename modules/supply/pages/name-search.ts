@@ -1,7 +1,7 @@
 /** Finds products, places and parties by their names in master data. */
 
 import type { NameMatch } from '../../../client/api.ts';
-import type { Search, Searcher } from '../../../explorer/searcher.ts';
+import type { Search, Searcher } from '../../../explorer/module.ts';
 import { isPlace, itemLabelText } from './parts/labels.ts';
 import { aboutUrl } from './parts/links.ts';
 import { nameText } from './parts/master-names.ts';

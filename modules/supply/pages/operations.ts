@@ -1,12 +1,20 @@
 /** Describes the operations that record events, opening stock and master data. */
 
 import type { KnownTransaction } from '../../../client/api.ts';
-import { type Fact, foldedList } from '../../../explorer/components.ts';
-import { type Html, html } from '../../../explorer/html.ts';
-import { link, timeElement, transactionLink } from '../../../explorer/links.ts';
-import { described, type OperationContext, type OperationDescriptions } from '../../../explorer/module-pages.ts';
-import type { Names } from '../../../explorer/names.ts';
-import { indented } from '../../../explorer/text.ts';
+import {
+  described,
+  type Fact,
+  foldedList,
+  type Html,
+  html,
+  indented,
+  link,
+  type Names,
+  type OperationContext,
+  type OperationDescriptions,
+  timeElement,
+  transactionLink,
+} from '../../../explorer/module.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { isCapture } from '../rules/capture.ts';
 import { capturedHashes } from '../rules/queries/captured-events.ts';

@@ -2,22 +2,31 @@
 
 import type { Page as Listed, Methods, RecallStep, Stock, Whereabouts } from '../../../client/api.ts';
 import {
+  capitalize,
+  fetchNames,
   folded,
   foldedList,
+  type Html,
+  html,
+  joined,
+  link,
+  type Names,
+  notFound,
   PAGE_SIZE,
+  type PageHandler,
+  type Part,
+  page,
+  pageUrl,
   pagination,
   type Row,
+  type RpcCall,
+  redirect,
   rows,
   section,
   table,
   warning,
-} from '../../../explorer/components.ts';
-import { type Html, html, joined, type Part } from '../../../explorer/html.ts';
-import { link, pageUrl } from '../../../explorer/links.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { type PageHandler, page, type RpcCall, withinRateLimit } from '../../../explorer/page-handler.ts';
-import { notFound, redirect } from '../../../explorer/searcher.ts';
-import { capitalize } from '../../../explorer/text.ts';
+  withinRateLimit,
+} from '../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { fetchStanding, type Standing } from '../client/recall-standing.ts';
 import {

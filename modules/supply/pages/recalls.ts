@@ -1,10 +1,6 @@
 /** All recalls that concern a thing. Its own page has room for only the first. */
 
-import { nothing, pagination } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { pageUrl } from '../../../explorer/links.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { type PageHandler, page } from '../../../explorer/page-handler.ts';
+import { fetchNames, html, nothing, type PageHandler, page, pageUrl, pagination } from '../../../explorer/module.ts';
 import { itemLabelOf } from './parts/labels.ts';
 import { itemLink } from './parts/links.ts';
 import { endedLine, recallLine } from './parts/recalls.ts';

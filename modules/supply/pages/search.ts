@@ -1,22 +1,25 @@
 /** Finds things by what is on their labels, and events by their documents, places and steps. */
 
 import type { Page, PageRequest } from '../../../client/api.ts';
-import type { Part } from '../../../explorer/html.ts';
-import { encode, memberUrl, pageUrl } from '../../../explorer/links.ts';
-import type { ComposedHandler } from '../../../explorer/module-pages.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { itemsOf, type RpcCall } from '../../../explorer/page-handler.ts';
-import { search as searchPage } from '../../../explorer/search.ts';
 import {
+  type ComposedHandler,
+  capitalize,
+  encode,
   type Found,
+  fetchNames,
+  itemsOf,
   type ModuleSearch,
+  memberUrl,
   notFound,
+  type Part,
+  pageUrl,
+  type RpcCall,
   redirect,
   type Search,
   type Searcher,
   type SearchMatch,
-} from '../../../explorer/searcher.ts';
-import { capitalize } from '../../../explorer/text.ts';
+  search as searchPage,
+} from '../../../explorer/module.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
 import { stripSymbology } from '../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN, canonicalUri, digitsOf, lotNumberOf, parseId } from '../rules/epcis/epc-id.ts';

@@ -1,11 +1,18 @@
 /** Lists as spreadsheets, to sort and filter them, or to hand them to an authority. */
 
 import type { FoundEvent, NamedThing, RecallStep, Stock, SupplyEvent, Whereabouts } from '../../../client/api.ts';
-import { PAGE_SIZE, prunedRemark } from '../../../explorer/components.ts';
-import { utcText } from '../../../explorer/links.ts';
-import { fetchNames, type Names } from '../../../explorer/names.ts';
-import { everyPage, fileName, type PageHandler } from '../../../explorer/page-handler.ts';
-import { notFound, redirect } from '../../../explorer/searcher.ts';
+import {
+  everyPage,
+  fetchNames,
+  fileName,
+  type Names,
+  notFound,
+  PAGE_SIZE,
+  type PageHandler,
+  prunedRemark,
+  redirect,
+  utcText,
+} from '../../../explorer/module.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { termText } from '../client/event-additions.ts';
 import { fetchStanding } from '../client/recall-standing.ts';

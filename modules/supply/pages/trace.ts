@@ -1,10 +1,17 @@
 /** What a thing was made from, or what was made from it, as a list. The graph has room for only some of it. */
 
 import type { TraceStep } from '../../../client/api.ts';
-import { pagination, rows, section } from '../../../explorer/components.ts';
-import { html, type Part } from '../../../explorer/html.ts';
-import { pageUrl } from '../../../explorer/links.ts';
-import { type PageAnswer, type PageHandler, page } from '../../../explorer/page-handler.ts';
+import {
+  html,
+  type PageAnswer,
+  type PageHandler,
+  type Part,
+  page,
+  pageUrl,
+  pagination,
+  rows,
+  section,
+} from '../../../explorer/module.ts';
 import { itemLabelOf } from './parts/labels.ts';
 import { itemLink } from './parts/links.ts';
 import { concernWords, fetchConcerns } from './parts/recalls.ts';

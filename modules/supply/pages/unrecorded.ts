@@ -1,11 +1,16 @@
 /** The page of a thing that no event names. That clears it of no recall: its lot or its product may have one. */
 
 import type { MasterData } from '../../../client/api.ts';
-import { PAGE_SIZE, section } from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { page, type RpcCall } from '../../../explorer/page-handler.ts';
-import { type Found, notFound } from '../../../explorer/searcher.ts';
+import {
+  type Found,
+  fetchNames,
+  html,
+  notFound,
+  PAGE_SIZE,
+  page,
+  type RpcCall,
+  section,
+} from '../../../explorer/module.ts';
 import { fetchRecallStatus } from '../client/recalls.ts';
 import { classUriOf, type Id } from '../rules/epcis/epc-id.ts';
 import { descriptionsPart } from './parts/descriptions.ts';

@@ -3,28 +3,33 @@ import { rewardPool, stakingParams } from '../../../ledger/system/staking/params
 import { holdingOf, isTokenId, TOKEN_TERMS, tokens } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { fault } from '../../../node/errors.ts';
-import { memberIdText } from '../../../node/rpc/accounts.ts';
-import { historyObject } from '../../../node/rpc/history.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import type { ModuleApi, ModulePorts } from '../../../node/rpc/module-api.ts';
-import { entriesPage, numericCursor, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
-import type { StateVersion } from '../../../node/rpc/ports.ts';
 import {
   addressText,
   amountText,
   countNumber,
+  entriesPage,
+  fault,
+  historyObject,
+  type Method,
+  type ModuleApi,
+  type ModulePorts,
+  memberIdText,
+  method,
   named,
   note,
   nullable,
+  numericCursor,
   oneOf,
+  pageObject,
+  pageParams,
+  runInTurn,
+  type StateVersion,
   showing,
   text,
   textLike,
   tokenText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
-import { runInTurn } from '../../../node/rpc/work.ts';
+} from '../../../node/module.ts';
 import { BLOCKS_MAX, findTransfers, READS_PER_CALL, transferObject } from './transfers.ts';
 
 const tokenObject = named(

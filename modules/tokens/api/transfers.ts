@@ -4,24 +4,25 @@ import { allocationsOf, GENESIS_KIND, type Transfer, transferIn } from '../../..
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { notFinalYet } from '../../../node/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import type { CallContext } from '../../../node/rpc/method.ts';
-import { encodeCursor, type Page } from '../../../node/rpc/pagination.ts';
-import type { ChainReader } from '../../../node/rpc/ports.ts';
 import {
   addressText,
   amountText,
+  type CallContext,
+  type ChainReader,
+  encodeCursor,
+  formatTimestamp,
   heightNumber,
   named,
   note,
+  notFinalYet,
   nullable,
+  type Page,
+  runSteps,
   textLike,
   timeText,
   transactionIdText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
-import { runSteps } from '../../../node/rpc/work.ts';
+} from '../../../node/module.ts';
 
 export const transferObject = named(
   'TokenTransfer',

@@ -4,23 +4,29 @@
  * sign each one; all payments of one transaction take effect together or not at all.
  */
 import { join, parse } from 'node:path';
-import type { Context } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import type { ChainInfo } from '../../../cli/ledger/chain-info.ts';
-import { roundRobinClients } from '../../../cli/ledger/nodes.ts';
-import { refusalOf, senderRefusal } from '../../../cli/ledger/refusal.ts';
 import {
   buildSigned,
+  type ChainInfo,
+  type Context,
+  type Display,
+  displayOf,
+  onTerminationSignal,
+  openWallet,
   prepareSend,
+  printable,
+  readAccountNames,
+  readWallet,
+  refusalOf,
+  roundRobinClients,
   type SendOptions,
   saveSigned,
+  senderRefusal,
+  table,
+  toJsonValue,
+  usageError,
   writeSigned,
   writtenText,
-} from '../../../cli/ledger/send.ts';
-import { type Display, displayOf, toJsonValue } from '../../../cli/output/display-values.ts';
-import { printable, table } from '../../../cli/output/layout.ts';
-import { onTerminationSignal } from '../../../cli/termination-signals.ts';
-import { openWallet, readAccountNames, readWallet } from '../../../cli/wallet/store.ts';
+} from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { readAccount } from '../../../client/reading/account-stream.ts';
 import { startTimer } from '../../../client/rpc/timer.ts';

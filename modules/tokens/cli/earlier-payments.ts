@@ -1,9 +1,6 @@
 /** Finds the payments of a file that were made before: under their name, under another spelling, or by a colleague. */
 
-import type { Context } from '../../../cli/context.ts';
-import { isShortenedNumber } from '../../../cli/input/csv.ts';
-import type { IdempotencyKey } from '../../../cli/ledger/idempotency.ts';
-import { readWallets } from '../../../cli/wallet/store.ts';
+import { type Context, type IdempotencyKey, isShortenedNumber, readWallets } from '../../../cli/module.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';

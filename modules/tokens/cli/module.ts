@@ -1,4 +1,4 @@
-import { type ModuleCli, matching } from '../../../cli/module-cli.ts';
+import { type ModuleCli, matching } from '../../../cli/module.ts';
 import type { ReceiptEvent } from '../../../client/api.ts';
 import { holdings, isTokenId, tokens } from '../../../ledger/system/tokens/token.ts';
 import { isAddress } from '../../../ledger/types/address.ts';

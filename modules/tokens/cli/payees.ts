@@ -1,7 +1,6 @@
 /** Finds payees that could not spend what they receive: address books still name accounts that are out of use. */
 
-import { isChecked, type SigningContext } from '../../../cli/ledger/send.ts';
-import { readWallet } from '../../../cli/wallet/store.ts';
+import { isChecked, readWallet, type SigningContext } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';

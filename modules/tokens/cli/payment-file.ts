@@ -1,13 +1,22 @@
 /** Reads files of payments. All lines are checked before anything is paid, and all errors are reported at once. */
 
-import type { Context } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { badCsv, halfWidth, numberReader, readTable, type TableFormat } from '../../../cli/input/csv.ts';
-import { readLossyText } from '../../../cli/input/input-files.ts';
-import { type ChainInfo, parseBaseUnits } from '../../../cli/ledger/chain-info.ts';
-import { isChecked, isWithoutNode, type SendOptions } from '../../../cli/ledger/send.ts';
-import { printable } from '../../../cli/output/layout.ts';
-import { resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  badCsv,
+  type ChainInfo,
+  type Context,
+  halfWidth,
+  isChecked,
+  isWithoutNode,
+  numberReader,
+  parseBaseUnits,
+  printable,
+  readLossyText,
+  readTable,
+  resolveAddress,
+  type SendOptions,
+  type TableFormat,
+  usageError,
+} from '../../../cli/module.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';

@@ -2,7 +2,7 @@
  * Recognises the name of a payment after a spreadsheet or a person has rewritten it. The ledger compares names letter by
  * letter, so it would pay the row again.
  */
-import { halfWidth } from '../../../cli/input/csv.ts';
+import { halfWidth } from '../../../cli/module.ts';
 
 /** Returns a whole number as a spreadsheet saves it, such as `12` for `0012`; null for any other name. */
 export const plainNumber = (name: string): string | null =>

@@ -1,10 +1,15 @@
 import { type Command, Option } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { AMOUNT_OPTION, parseBaseUnits } from '../../../cli/ledger/chain-info.ts';
-import { type SendOptions, send, withSendOptions } from '../../../cli/ledger/send.ts';
-import { paragraph } from '../../../cli/output/help.ts';
-import { resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  AMOUNT_OPTION,
+  contextOf,
+  paragraph,
+  parseBaseUnits,
+  resolveAddress,
+  type SendOptions,
+  send,
+  usageError,
+  withSendOptions,
+} from '../../../cli/module.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import { payBatch } from './batch-payment.ts';

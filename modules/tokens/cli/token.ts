@@ -1,12 +1,23 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
-import { usageError } from '../../../cli/fault.ts';
-import { integer, parseDisplayName, parseMemberId, parseReason, parseTokenSymbol } from '../../../cli/input/parse.ts';
-import { AMOUNT_OPTION, parseBaseUnits } from '../../../cli/ledger/chain-info.ts';
-import { writeStateProof } from '../../../cli/ledger/proof.ts';
-import { type SendOptions, type SigningContext, sendAction, withSendOptions } from '../../../cli/ledger/send.ts';
-import { fieldTable, table } from '../../../cli/output/layout.ts';
-import { resolveAddress } from '../../../cli/wallet/store.ts';
+import {
+  AMOUNT_OPTION,
+  contextOf,
+  fieldTable,
+  integer,
+  parseBaseUnits,
+  parseDisplayName,
+  parseMemberId,
+  parseReason,
+  parseTokenSymbol,
+  resolveAddress,
+  type SendOptions,
+  type SigningContext,
+  sendAction,
+  table,
+  usageError,
+  withSendOptions,
+  writeStateProof,
+} from '../../../cli/module.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';

@@ -1,10 +1,19 @@
 /** Who has a token, and how it has moved. */
 import type { TokenHolder, TokenState, TokenTransfer } from '../../../client/api.ts';
 import { GENESIS_KIND } from '../../../client/reading/transfers.ts';
-import { type Column, type Row, table } from '../../../explorer/components.ts';
-import { html, joined, type Part } from '../../../explorer/html.ts';
-import { accountLink, amountText, detailsLink, timeElement } from '../../../explorer/links.ts';
-import type { Names } from '../../../explorer/names.ts';
+import {
+  accountLink,
+  amountText,
+  type Column,
+  detailsLink,
+  html,
+  joined,
+  type Names,
+  type Part,
+  type Row,
+  table,
+  timeElement,
+} from '../../../explorer/module.ts';
 
 /** The reward pool has no address. */
 export type Holder = Omit<TokenHolder, 'address'> & { readonly address: string | null };

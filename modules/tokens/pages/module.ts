@@ -1,10 +1,21 @@
 import { wordsOf } from '../../../client/text/enum-words.ts';
-import type { Fact } from '../../../explorer/components.ts';
-import { html, joined } from '../../../explorer/html.ts';
-import { accountLink, amount, memberLinks, tokenLink, tokenUrl } from '../../../explorer/links.ts';
-import { described, type ModulePages, type OperationContext } from '../../../explorer/module-pages.ts';
-import { itemsOf, valuesOf } from '../../../explorer/page-handler.ts';
-import { NAMED_MAX, nameSearcher } from '../../../explorer/searcher.ts';
+import {
+  accountLink,
+  amount,
+  described,
+  type Fact,
+  html,
+  itemsOf,
+  joined,
+  type ModulePages,
+  memberLinks,
+  NAMED_MAX,
+  nameSearcher,
+  type OperationContext,
+  tokenLink,
+  tokenUrl,
+  valuesOf,
+} from '../../../explorer/module.ts';
 import { token, tokens } from './tokens.ts';
 
 interface Transfer {

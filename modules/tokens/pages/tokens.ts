@@ -1,20 +1,28 @@
 import type { TokenState } from '../../../client/api.ts';
 import {
+  accountLink,
+  amountText,
   earlier,
   facts,
+  fetchNames,
+  html,
+  itemsOf,
+  memberLink,
   nothing,
   PAGE_SIZE,
+  type PageHandler,
+  page,
+  pageUrl,
   pagination,
   paragraph,
+  parseNumber,
   renderResult,
   rows,
   section,
   table,
-} from '../../../explorer/components.ts';
-import { html } from '../../../explorer/html.ts';
-import { accountLink, amountText, memberLink, pageUrl, tokenLink, tokenUrl } from '../../../explorer/links.ts';
-import { fetchNames } from '../../../explorer/names.ts';
-import { itemsOf, type PageHandler, page, parseNumber } from '../../../explorer/page-handler.ts';
+  tokenLink,
+  tokenUrl,
+} from '../../../explorer/module.ts';
 import { holderTable, largestFirst, othersText, transferRow } from './holders.ts';
 
 export const tokens: PageHandler = async (call, { cursor }) => {

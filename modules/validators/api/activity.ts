@@ -3,22 +3,25 @@ import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { Height, PublicKey } from '../../../ledger/types/ids.ts';
-import { cancelled } from '../../../node/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import type { BlockSummary, ChainReader, StateReader } from '../../../node/rpc/ports.ts';
 import {
+  type BlockSummary,
+  type ChainReader,
+  cancelled,
   countNumber,
+  formatTimestamp,
   heightNumber,
   integer,
   keyText,
+  type Method,
+  method,
   named,
   note,
   nullable,
+  runInTurn,
+  type StateReader,
   timeText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
-import { runInTurn } from '../../../node/rpc/work.ts';
+} from '../../../node/module.ts';
 import { formerValidators } from './sets.ts';
 
 const BLOCKS_DEFAULT = 100;

@@ -9,30 +9,35 @@ import { tallyOf } from '../../../ledger/system/validators/tally.ts';
 import { quorumForEngine } from '../../../ledger/types/certificate.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
-import { notFinalYet } from '../../../node/errors.ts';
-import { formatTimestamp } from '../../../node/json.ts';
-import { memberText } from '../../../node/rpc/accounts.ts';
-import { type Method, method } from '../../../node/rpc/method.ts';
-import type { ModuleApi } from '../../../node/rpc/module-api.ts';
-import { entriesPage, memoryPage, pageObject, pageParams } from '../../../node/rpc/pagination.ts';
-import type { ChainReader, StateReader } from '../../../node/rpc/ports.ts';
-import { presentValue } from '../../../node/rpc/presentation.ts';
 import {
   addressText,
   annotated,
+  type ChainReader,
   countNumber,
+  entriesPage,
   extended,
+  formatTimestamp,
   hashText,
   heightNumber,
   keyText,
+  type Method,
+  type ModuleApi,
+  memberText,
+  memoryPage,
+  method,
   named,
   note,
+  notFinalYet,
+  pageObject,
+  pageParams,
+  presentValue,
+  runInTurn,
+  type StateReader,
   showing,
   textLike,
   timeText,
   type ValueOf,
-} from '../../../node/rpc/schemas.ts';
-import { runInTurn } from '../../../node/rpc/work.ts';
+} from '../../../node/module.ts';
 import { getActivity } from './activity.ts';
 import { formerValidators, validatorsAt } from './sets.ts';
 

@@ -6,7 +6,7 @@ import {
   setHistory,
 } from '../../../ledger/system/validators/active-set.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
-import type { StateReader, StateVersion } from '../../../node/rpc/ports.ts';
+import type { StateReader, StateVersion } from '../../../node/module.ts';
 
 /** The validators in the state after a block, which decide the next block. */
 export function validatorsAt(state: StateVersion): readonly RegisteredValidator[] {

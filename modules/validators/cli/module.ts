@@ -1,5 +1,4 @@
-import type { Fields, ModuleCli } from '../../../cli/module-cli.ts';
-import { fieldsOf, NOT_ASKED, NOT_KNOWN } from '../../../cli/output/display-values.ts';
+import { type Fields, fieldsOf, type ModuleCli, NOT_ASKED, NOT_KNOWN } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
 import { propose } from '../../../ledger/system/validators/propose.ts';

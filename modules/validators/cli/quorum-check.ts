@@ -3,8 +3,7 @@
  * block is decided any more, so the change cannot be undone either.
  */
 
-import type { SigningContext } from '../../../cli/ledger/send.ts';
-import { printable } from '../../../cli/output/layout.ts';
+import { printable, type SigningContext } from '../../../cli/module.ts';
 import type { Peer, ProposalState, ValidatorState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';

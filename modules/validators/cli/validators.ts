@@ -1,25 +1,26 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../cli/context.ts';
 import {
+  checkNotRunning,
+  contextOf,
+  fieldTable,
   integer,
+  isChecked,
+  loadSuccession,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
   parseAddress,
   parseDisplayName,
   parseHash,
   parseKey,
   parseMemberId,
-} from '../../../cli/input/parse.ts';
-import {
-  isChecked,
   type SendOptions,
   type SigningContext,
   send,
   sendAction,
+  table,
   withSendOptions,
-} from '../../../cli/ledger/send.ts';
-import { checkNotRunning } from '../../../cli/network/process.ts';
-import { fieldTable, table } from '../../../cli/output/layout.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../cli/wallet/store.ts';
+} from '../../../cli/module.ts';
 import type { ProposalState, ValidatorState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../client/transactions/transaction.ts';
@@ -135,7 +136,7 @@ async function succeed(
   for (const name of names) wallets.push(await openWallet(home, name, options));
   const sender = wallets[0]!.address;
   const keys = wallets.map(wallet => wallet.key);
-  const { makeSuccession } = await import('../../../node/audit/succession.ts');
+  const { makeSuccession } = await loadSuccession();
   const succession = await makeSuccession({
     home: node,
     keep,

@@ -1,8 +1,6 @@
 /** Charts of how much the validators decide, and how often. */
 import type { Methods } from '../../../client/api.ts';
-import { chart, charts } from '../../../explorer/chart.ts';
-import type { Part } from '../../../explorer/html.ts';
-import { exactDuration } from '../../../explorer/text.ts';
+import { chart, charts, exactDuration, type Part } from '../../../explorer/module.ts';
 
 type Blocks = Methods['validator_getActivity']['result']['blocks'];
 

@@ -1,9 +1,17 @@
 import type { ProposalState } from '../../../client/api.ts';
-import { html, joined } from '../../../explorer/html.ts';
-import { transactionLink, validatorLink } from '../../../explorer/links.ts';
-import { type Addition, described, type ModulePages } from '../../../explorer/module-pages.ts';
-import { itemsOf, type RpcCall } from '../../../explorer/page-handler.ts';
-import { NAMED_MAX, nameSearcher } from '../../../explorer/searcher.ts';
+import {
+  type Addition,
+  described,
+  html,
+  itemsOf,
+  joined,
+  type ModulePages,
+  NAMED_MAX,
+  nameSearcher,
+  type RpcCall,
+  transactionLink,
+  validatorLink,
+} from '../../../explorer/module.ts';
 import { activityCharts } from './activity.ts';
 import { changeWords, openProposals, proposalCount, proposalsOfTransaction } from './proposals.ts';
 import { validators } from './validators.ts';

@@ -4,22 +4,29 @@
  */
 
 import type { HistoryItem, KnownTransaction, ProposalState } from '../../../client/api.ts';
-import { listSection, type Row, rows } from '../../../explorer/components.ts';
-import { type Html, html, type Part } from '../../../explorer/html.ts';
 import {
+  type Addition,
   accountLink,
+  fetchWholeList,
+  type Html,
+  html,
+  itemsOf,
+  type ListAddition,
   link,
+  listSection,
   memberLink,
   memberLinks,
+  type Names,
+  type Part,
+  type Query,
+  type Row,
+  type RpcCall,
+  rows,
   timeElement,
   transactionLink,
   transactionUrl,
   validatorLink,
-} from '../../../explorer/links.ts';
-import type { Addition, ListAddition } from '../../../explorer/module-pages.ts';
-import type { Names } from '../../../explorer/names.ts';
-import { itemsOf, type Query, type RpcCall } from '../../../explorer/page-handler.ts';
-import { fetchWholeList } from '../../../explorer/whole-list.ts';
+} from '../../../explorer/module.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 
 interface ProposalView {

@@ -1,13 +1,31 @@
 /** The page of validators: who is alive, and who takes part in deciding blocks. */
 
 import type { ValidatorVotes } from '../../../client/api.ts';
-import { facts, faultText, live, pagination, renderResult, section, table } from '../../../explorer/components.ts';
-import { html, type Part } from '../../../explorer/html.ts';
-import { blockLink, memberLink } from '../../../explorer/links.ts';
-import { aliveCount, fetchLiveness, isAlive, validatorName, validatorState } from '../../../explorer/liveness.ts';
-import { byName, fetchNames, powerOf, type Validator } from '../../../explorer/names.ts';
-import { type PageHandler, page } from '../../../explorer/page-handler.ts';
-import { fetchWholeList } from '../../../explorer/whole-list.ts';
+import {
+  aliveCount,
+  blockLink,
+  byName,
+  facts,
+  faultText,
+  fetchLiveness,
+  fetchNames,
+  fetchWholeList,
+  html,
+  isAlive,
+  live,
+  memberLink,
+  type PageHandler,
+  type Part,
+  page,
+  pagination,
+  powerOf,
+  renderResult,
+  section,
+  table,
+  type Validator,
+  validatorName,
+  validatorState,
+} from '../../../explorer/module.ts';
 import { CERTIFICATE_RULES } from '../../../ledger/types/certificate.ts';
 import { activityCharts } from './activity.ts';
 

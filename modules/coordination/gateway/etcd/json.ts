@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
-import { isForThisHost } from '../../../../cli/auth/listen-options.ts';
+import { isForThisHost } from '../../../../cli/module.ts';
 import type { Backend } from '../namespace/gateway.ts';
 import type { Method } from './call.ts';
 import { EtcdError, etcdError } from './errors.ts';

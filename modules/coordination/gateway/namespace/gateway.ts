@@ -1,12 +1,14 @@
 /** Runs a gateway until it is told to stop. */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import type { Context } from '../../../../cli/context.ts';
-import { faultLine } from '../../../../cli/fault.ts';
-import { createWarningLimit } from '../../../../cli/output/warnings.ts';
-import { TERMINATION_SIGNALS } from '../../../../cli/termination-signals.ts';
-import type { PassphraseOptions } from '../../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../../cli/wallet/store.ts';
+import {
+  type Context,
+  faultLine,
+  openWallet,
+  type PassphraseOptions,
+  TERMINATION_SIGNALS,
+} from '../../../../cli/module.ts';
+import { createWarningLimit } from '../../../../cli/module-server.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import type { Wallet } from '../../../../client/wallet/wallet.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';

@@ -1,9 +1,7 @@
 /** The port of a gateway. */
-import type { ListenOptions as PortOptions } from '../../../../cli/auth/listen-options.ts';
-import { type Listener, listen as openPort } from '../../../../cli/auth/listener.ts';
-import { usageError } from '../../../../cli/fault.ts';
+import { isLoopback, type ListenOptions as PortOptions, usageError } from '../../../../cli/module.ts';
+import { type Listener, listen as openPort } from '../../../../cli/module-server.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';
-import { isLoopback } from '../../../../node/home/config.ts';
 
 /** For the first bytes of a protocol. */
 export const GREETING_MS = 10_000;

@@ -4,7 +4,7 @@
  */
 
 import { type Json, writeJson } from '../../../../ledger/types/json.ts';
-import { formatTimestamp } from '../../../../node/json.ts';
+import { formatTimestamp } from '../../../../node/module.ts';
 import { conflicts } from '../../rules/conflicts/conflict.ts';
 import { EPCIS_CONTEXT, EVENT_IGNORE_FIELDS, QUORATE_NAMESPACE } from '../../rules/epcis/document.ts';
 import { hashUri } from '../../rules/epcis/event-hash.ts';

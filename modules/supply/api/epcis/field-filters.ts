@@ -5,7 +5,7 @@
 
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { isJsonArray, isJsonNumber, isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
-import { parameterError } from '../../../../node/errors.ts';
+import { parameterError } from '../../../../node/module.ts';
 import { QUORATE_NAMESPACE } from '../../rules/epcis/document.ts';
 import { expandCompact, fieldIri, SCHEMES, type Terms } from '../../rules/epcis/json-ld-context.ts';
 import type { CapturedEvent } from '../../rules/queries/captured-events.ts';

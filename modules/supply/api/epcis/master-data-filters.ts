@@ -1,6 +1,6 @@
 /** The query parameters of EPCIS 2.0 (§8.2.7.1) that look at the master data of what an event names. */
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
-import { parameterError } from '../../../../node/errors.ts';
+import { parameterError } from '../../../../node/module.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
 import type { Terms } from '../../rules/epcis/json-ld-context.ts';
 import type { Attribute } from '../../rules/master-data/describe.ts';

@@ -3,9 +3,7 @@
 import * as v from 'valibot';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../../ledger/types/support/edit-distance.ts';
-import { parameterError } from '../../../../node/errors.ts';
-import { parsePeriod } from '../../../../node/rpc/history.ts';
-import { encodeCursor, PAGE_ITEMS_MAX } from '../../../../node/rpc/pagination.ts';
+import { encodeCursor, PAGE_ITEMS_MAX, parameterError, parsePeriod } from '../../../../node/module.ts';
 import { expandCompact, readContext, type Terms } from '../../rules/epcis/json-ld-context.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import { BUSINESS_TRANSACTION, SOURCE_DESTINATION, wordUri } from '../../rules/epcis/vocabulary.ts';

@@ -7,14 +7,23 @@ import type { FastifyInstance, FastifyReply } from 'fastify';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
-import { errorObject, fault, responseBacklogFull } from '../../../../node/errors.ts';
-import { formatTimestamp } from '../../../../node/json.ts';
-import { beginError, JSON_HEADERS } from '../../../../node/rpc/http/response.ts';
-import { type CallContext, createReservation, RESPONSE_BYTES_MAX, type Reserve } from '../../../../node/rpc/method.ts';
-import type { RoutePorts } from '../../../../node/rpc/module-api.ts';
-import { PAGE_ITEMS_MAX } from '../../../../node/rpc/pagination.ts';
-import type { ChainReader } from '../../../../node/rpc/ports.ts';
-import { runSteps, runWork } from '../../../../node/rpc/work.ts';
+import {
+  beginError,
+  type CallContext,
+  type ChainReader,
+  createReservation,
+  errorObject,
+  fault,
+  formatTimestamp,
+  JSON_HEADERS,
+  PAGE_ITEMS_MAX,
+  RESPONSE_BYTES_MAX,
+  type Reserve,
+  type RoutePorts,
+  responseBacklogFull,
+  runSteps,
+  runWork,
+} from '../../../../node/module.ts';
 import { eventIndex } from '../../indexes/event-index.ts';
 import { supplyIndex } from '../../indexes/supply-index.ts';
 import { readRecorded } from '../../rules/epcis/event.ts';

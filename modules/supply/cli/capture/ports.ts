@@ -1,4 +1,4 @@
-import type { ChainInfo } from '../../../../cli/ledger/chain-info.ts';
+import type { ChainInfo } from '../../../../cli/module.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import type { Wallet } from '../../../../client/wallet/wallet.ts';
 import type { SplitEvent } from '../../rules/epcis/document.ts';

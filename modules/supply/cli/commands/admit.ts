@@ -1,19 +1,22 @@
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../../cli/context.ts';
-import { usageError } from '../../../../cli/fault.ts';
-import { numberReader, readTable, type TableFormat } from '../../../../cli/input/csv.ts';
-import { readLossyText } from '../../../../cli/input/input-files.ts';
-import { parseTimeOption } from '../../../../cli/input/parse.ts';
 import {
+  type Context,
+  contextOf,
   isWithoutNode,
+  numberReader,
   type Prepared,
+  paragraph,
+  parseTimeOption,
   prepareSend,
+  readLossyText,
+  readTable,
+  resolveAddress,
   type SendOptions,
   sendPrepared,
+  type TableFormat,
+  usageError,
   withSendOptions,
-} from '../../../../cli/ledger/send.ts';
-import { paragraph } from '../../../../cli/output/help.ts';
-import { resolveAddress } from '../../../../cli/wallet/store.ts';
+} from '../../../../cli/module.ts';
 import { operationOf, payloadsOf } from '../../../../client/transactions/transaction.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';

@@ -1,16 +1,21 @@
 import { accessSync, constants } from 'node:fs';
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../../cli/context.ts';
-import { exitCodeOf } from '../../../../cli/fault.ts';
-import { readBytes } from '../../../../cli/input/input-files.ts';
-import { chainInfoFromNode } from '../../../../cli/ledger/chain-info.ts';
-import { roundRobinClients, selectSynced } from '../../../../cli/ledger/nodes.ts';
-import { timeoutOption } from '../../../../cli/ledger/send.ts';
-import { printable } from '../../../../cli/output/layout.ts';
-import type { Output } from '../../../../cli/output/output.ts';
-import { onTerminationSignal } from '../../../../cli/termination-signals.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../../cli/wallet/store.ts';
+import {
+  type Context,
+  chainInfoFromNode,
+  contextOf,
+  exitCodeOf,
+  type Output,
+  onTerminationSignal,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
+  printable,
+  readBytes,
+  roundRobinClients,
+  selectSynced,
+  timeoutOption,
+} from '../../../../cli/module.ts';
 import { wordsOf } from '../../../../client/text/enum-words.ts';
 import { type Fault, FaultError } from '../../../../ledger/types/errors.ts';
 import {

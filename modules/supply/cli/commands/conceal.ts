@@ -1,10 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { contextOf } from '../../../../cli/context.ts';
-import { usageError } from '../../../../cli/fault.ts';
-import { readTextBytes } from '../../../../cli/input/input-files.ts';
-import { printable, table } from '../../../../cli/output/layout.ts';
-import { writeOutputFile } from '../../../../cli/output/output-file.ts';
+import { contextOf, printable, readTextBytes, table, usageError, writeOutputFile } from '../../../../cli/module.ts';
 import { indentedJson } from '../../../../client/text/indented-json.ts';
 import { disclosedNames } from '../../client/conceal.ts';
 import { parseEventHash } from '../../rules/epcis/event-hash.ts';

@@ -1,8 +1,5 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../../cli/context.ts';
-import { integer, parseMemberId } from '../../../../cli/input/parse.ts';
-import { paragraph } from '../../../../cli/output/help.ts';
-import { printable } from '../../../../cli/output/layout.ts';
+import { contextOf, integer, paragraph, parseMemberId, printable } from '../../../../cli/module.ts';
 import type { SupplyConflict } from '../../../../client/api.ts';
 import { firstItems } from '../../../../client/reading/pages.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';

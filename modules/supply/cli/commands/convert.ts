@@ -1,8 +1,5 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../../cli/context.ts';
-import { readBytes } from '../../../../cli/input/input-files.ts';
-import { printable } from '../../../../cli/output/layout.ts';
-import { writeOutputFile } from '../../../../cli/output/output-file.ts';
+import { contextOf, printable, readBytes, writeOutputFile } from '../../../../cli/module.ts';
 import { indentedJson } from '../../../../client/text/indented-json.ts';
 import { convertXml } from '../documents/epcis-xml.ts';
 

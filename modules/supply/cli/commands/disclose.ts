@@ -1,8 +1,5 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../../cli/context.ts';
-import { usageError } from '../../../../cli/fault.ts';
-import { table } from '../../../../cli/output/layout.ts';
-import { writeOutputFile } from '../../../../cli/output/output-file.ts';
+import { contextOf, table, usageError, writeOutputFile } from '../../../../cli/module.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import type { EventDisclosures } from '../../client/conceal.ts';
 import { disclosedNames } from '../../client/conceal.ts';

@@ -1,10 +1,14 @@
 import type { Command } from 'commander';
-import { contextOf } from '../../../../cli/context.ts';
-import { integer, parseMemberId } from '../../../../cli/input/parse.ts';
-import { type Period, withPeriodOptions } from '../../../../cli/input/period.ts';
-import { fetchNewestItems } from '../../../../cli/ledger/newest-items.ts';
-import { paragraph } from '../../../../cli/output/help.ts';
-import { table } from '../../../../cli/output/layout.ts';
+import {
+  contextOf,
+  fetchNewestItems,
+  integer,
+  type Period,
+  paragraph,
+  parseMemberId,
+  table,
+  withPeriodOptions,
+} from '../../../../cli/module.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { foundEventRow } from '../format.ts';
 import { fetchNames } from '../master-data/names.ts';

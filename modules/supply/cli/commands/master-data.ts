@@ -1,14 +1,21 @@
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../../cli/context.ts';
-import { usageError } from '../../../../cli/fault.ts';
-import { readBytes } from '../../../../cli/input/input-files.ts';
-import { chainInfoFromNode } from '../../../../cli/ledger/chain-info.ts';
-import { roundRobinClients, selectSynced } from '../../../../cli/ledger/nodes.ts';
-import { timeoutOption } from '../../../../cli/ledger/send.ts';
-import { paragraph } from '../../../../cli/output/help.ts';
-import { fieldTable, printable, table } from '../../../../cli/output/layout.ts';
-import { PASSPHRASE_OPTION, type PassphraseOptions } from '../../../../cli/wallet/passphrase.ts';
-import { openWallet } from '../../../../cli/wallet/store.ts';
+import {
+  type Context,
+  chainInfoFromNode,
+  contextOf,
+  fieldTable,
+  openWallet,
+  PASSPHRASE_OPTION,
+  type PassphraseOptions,
+  paragraph,
+  printable,
+  readBytes,
+  roundRobinClients,
+  selectSynced,
+  table,
+  timeoutOption,
+  usageError,
+} from '../../../../cli/module.ts';
 import type { Description } from '../../../../client/api.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';

@@ -1,8 +1,12 @@
 import { type Command, Option } from 'commander';
-import { usageError } from '../../../../cli/fault.ts';
-import { parseHash } from '../../../../cli/input/parse.ts';
-import { type SendOptions, sendAction, withSendOptions } from '../../../../cli/ledger/send.ts';
-import { resolveAddress } from '../../../../cli/wallet/store.ts';
+import {
+  parseHash,
+  resolveAddress,
+  type SendOptions,
+  sendAction,
+  usageError,
+  withSendOptions,
+} from '../../../../cli/module.ts';
 import { fetchEntries, fetchEntry } from '../../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { fetchTransaction } from '../../../../client/transactions/recorded-transaction.ts';

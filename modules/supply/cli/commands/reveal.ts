@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
-import { type Context, contextOf } from '../../../../cli/context.ts';
-import { fieldTable, printable } from '../../../../cli/output/layout.ts';
+import { type Context, contextOf, fieldTable, printable } from '../../../../cli/module.ts';
 import { type RevealedEvent, revealAll } from '../../client/reveal.ts';
 import { disclosedEvent, readDisclosures } from '../disclosures.ts';
 import { stepText } from '../format.ts';

@@ -1,11 +1,15 @@
 import { type Command, Option } from 'commander';
-import { type Context, contextOf } from '../../../../cli/context.ts';
-import { usageError } from '../../../../cli/fault.ts';
-import { csvOf } from '../../../../cli/input/csv.ts';
-import { parseMemberId } from '../../../../cli/input/parse.ts';
-import { writeStateProof } from '../../../../cli/ledger/proof.ts';
-import { paragraph } from '../../../../cli/output/help.ts';
-import { fieldTable, printable } from '../../../../cli/output/layout.ts';
+import {
+  type Context,
+  contextOf,
+  csvOf,
+  fieldTable,
+  paragraph,
+  parseMemberId,
+  printable,
+  usageError,
+  writeStateProof,
+} from '../../../../cli/module.ts';
 import type { Methods } from '../../../../client/api.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { valueIfAny } from '../../../../client/rpc/node-faults.ts';

@@ -3,7 +3,7 @@
  * event in each line.
  */
 import { createReadStream } from 'node:fs';
-import { readBytes } from '../../../../cli/input/input-files.ts';
+import { readBytes } from '../../../../cli/module.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';
 import { normaliseUtf8 } from '../../../../ledger/types/support/byte-order-mark.ts';

@@ -3,8 +3,7 @@
  * context into its events.
  */
 import { Option } from 'commander';
-import { usageError } from '../../../../cli/fault.ts';
-import { readTextBytes } from '../../../../cli/input/input-files.ts';
+import { readTextBytes, usageError } from '../../../../cli/module.ts';
 import { isJsonArray, isJsonObject, type Json, jsonErrorText, parseJson } from '../../../../ledger/types/json.ts';
 import { DOCUMENT_BYTES_MAX } from '../../rules/epcis/document.ts';
 import { EVENT_FIELDS } from '../../rules/epcis/fields.ts';

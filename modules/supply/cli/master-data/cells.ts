@@ -1,5 +1,5 @@
 /** Reads the cells of attributes, so that a table gives the same values however a spreadsheet has saved it. */
-import { halfWidth, numberReader } from '../../../../cli/input/csv.ts';
+import { halfWidth, numberReader } from '../../../../cli/module.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { parseTime } from '../../../../ledger/types/timestamp.ts';
 import { CBV_ATTRIBUTES } from '../../rules/master-data/vocabularies.ts';

@@ -1,5 +1,5 @@
 /** Reads master data from a spreadsheet: a row for each id, and a column for each attribute. */
-import { badCsv, halfWidth, isShortenedNumber, readTable } from '../../../../cli/input/csv.ts';
+import { badCsv, halfWidth, isShortenedNumber, readTable } from '../../../../cli/module.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN, type Id } from '../../rules/epcis/epc-id.ts';

@@ -1,5 +1,5 @@
 /** Answers of the REST interface, and its errors. */
-import { faultOf, isSystemError } from '../../../../cli/fault.ts';
+import { faultOf, isSystemError } from '../../../../cli/module.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 
 /** Why a request was refused, in the form of RFC 7807, with the exception names of EPCIS. */

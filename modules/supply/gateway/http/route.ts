@@ -1,7 +1,6 @@
 /** The resources of the REST interface, and how a request finds its own. */
 import type { IncomingMessage } from 'node:http';
-import type { Scope } from '../../../../node/rpc/auth/scopes.ts';
-import type { Scheduler } from '../../../../node/rpc/http/plain-server.ts';
+import type { Scheduler, Scope } from '../../../../cli/module-server.ts';
 import { type Answer, type Headers, invalid, notFound, Refusal } from './answer.ts';
 import type { Channel } from './websocket.ts';
 

@@ -3,12 +3,19 @@
 import type { Receipt, SupplyAlert } from '../../../../client/api.ts';
 import { decodeEntry } from '../../../../client/reading/state-reader.ts';
 import { refusalText } from '../../../../client/transactions/refusals.ts';
-import { foldedList, rows, section } from '../../../../explorer/components.ts';
-import { html, type Part } from '../../../../explorer/html.ts';
-import { detailsLink, memberLink, timeElement } from '../../../../explorer/links.ts';
-import type { Names } from '../../../../explorer/names.ts';
-import type { RpcCall } from '../../../../explorer/page-handler.ts';
-import { capitalize } from '../../../../explorer/text.ts';
+import {
+  capitalize,
+  detailsLink,
+  foldedList,
+  html,
+  memberLink,
+  type Names,
+  type Part,
+  type RpcCall,
+  rows,
+  section,
+  timeElement,
+} from '../../../../explorer/module.ts';
 import { type EventRecord, eventRecords } from '../../rules/record.ts';
 import { itemLink } from './links.ts';
 

@@ -1,11 +1,21 @@
 /** Master data: what the owner of an id says about it, and what others claim. */
 
 import type { Description, MasterData } from '../../../../client/api.ts';
-import { type Fact, facts, folded, foldedList, section } from '../../../../explorer/components.ts';
-import { html, type Part } from '../../../../explorer/html.ts';
-import { detailsLink, link, memberLink, timeElement } from '../../../../explorer/links.ts';
-import type { Names } from '../../../../explorer/names.ts';
-import { capitalize } from '../../../../explorer/text.ts';
+import {
+  capitalize,
+  detailsLink,
+  type Fact,
+  facts,
+  folded,
+  foldedList,
+  html,
+  link,
+  memberLink,
+  type Names,
+  type Part,
+  section,
+  timeElement,
+} from '../../../../explorer/module.ts';
 import { termText } from '../../client/event-additions.ts';
 import { itemLabelHtml } from './labels.ts';
 import { aboutUrl, memberText } from './links.ts';

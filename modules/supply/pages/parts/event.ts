@@ -5,11 +5,21 @@
 
 import type { FoundEvent } from '../../../../client/api.ts';
 import { tryParseJson } from '../../../../client/rpc/untrusted-json.ts';
-import type { Fact } from '../../../../explorer/components.ts';
-import { ENTRIES_MAX, facts, folded, foldedList } from '../../../../explorer/components.ts';
-import { type Html, html, joined, type Part } from '../../../../explorer/html.ts';
-import { memberUrl, timeElement, utcText } from '../../../../explorer/links.ts';
-import { capitalize } from '../../../../explorer/text.ts';
+import {
+  capitalize,
+  ENTRIES_MAX,
+  type Fact,
+  facts,
+  folded,
+  foldedList,
+  type Html,
+  html,
+  joined,
+  memberUrl,
+  type Part,
+  timeElement,
+  utcText,
+} from '../../../../explorer/module.ts';
 import { additionsOf, termText } from '../../client/event-additions.ts';
 import { lastPart } from '../../rules/queries/search-terms.ts';
 import { type Issuers, issuerOf } from './issuers.ts';

@@ -2,8 +2,7 @@
 
 import type { SupplyEvent } from '../../../../client/api.ts';
 import { isUnanswered } from '../../../../client/rpc/node-faults.ts';
-import { PAGE_SIZE } from '../../../../explorer/components.ts';
-import { everyPage, type RpcCall, withinRateLimit } from '../../../../explorer/page-handler.ts';
+import { everyPage, PAGE_SIZE, type RpcCall, withinRateLimit } from '../../../../explorer/module.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { eventIn } from '../operations.ts';

@@ -1,8 +1,7 @@
 /** Finds the member that an id belongs to, by its GS1 prefix. */
 
 import type { MemberState } from '../../../../client/api.ts';
-import type { Names } from '../../../../explorer/names.ts';
-import { itemsOf, type RpcCall } from '../../../../explorer/page-handler.ts';
+import { itemsOf, type Names, type RpcCall } from '../../../../explorer/module.ts';
 import { parseId } from '../../rules/epcis/epc-id.ts';
 
 /** GS1 prefix → the member that issues the ids under it. */

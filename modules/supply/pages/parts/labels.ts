@@ -1,6 +1,6 @@
 /** Names for ids, as people know them from labels. */
 
-import { type Html, html, type Part } from '../../../../explorer/html.ts';
+import { type Html, html, type Part } from '../../../../explorer/module.ts';
 import { UNIT_SYMBOLS } from '../../client/units.ts';
 import { linkOfLabel, linkOfScan } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../../rules/epcis/epc-id.ts';

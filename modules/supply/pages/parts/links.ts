@@ -1,8 +1,7 @@
 /** Links to the pages of things and to searches for events. */
 
 import type { Methods } from '../../../../client/api.ts';
-import { type Html, html, type Part } from '../../../../explorer/html.ts';
-import { link, pageUrl, short } from '../../../../explorer/links.ts';
+import { type Html, html, link, type Part, pageUrl, short } from '../../../../explorer/module.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
 import { lastPart } from '../../rules/queries/search-terms.ts';
 import { cbvText, cbvWord, isPlace, itemLabelHtml, quantityText } from './labels.ts';

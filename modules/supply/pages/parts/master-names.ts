@@ -8,9 +8,10 @@ import {
   type Part,
   placeholder,
   placeholdersIn,
-} from '../../../../explorer/html.ts';
-import { short } from '../../../../explorer/links.ts';
-import { type RpcCall, withinRateLimit } from '../../../../explorer/page-handler.ts';
+  type RpcCall,
+  short,
+  withinRateLimit,
+} from '../../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { idBatches } from '../../client/id-batches.ts';
 import { ID_BYTES_MAX } from '../../rules/epcis/epc-id.ts';

@@ -1,10 +1,16 @@
 /** What the page of a product has besides that of any thing: its lots and items. */
 
 import type { ItemState, LotState, Page } from '../../../../client/api.ts';
-import { PAGE_SIZE, type Row } from '../../../../explorer/components.ts';
-import { type Html, html, type Part } from '../../../../explorer/html.ts';
-import type { Names } from '../../../../explorer/names.ts';
-import { type RpcCall, valuesOf } from '../../../../explorer/page-handler.ts';
+import {
+  type Html,
+  html,
+  type Names,
+  PAGE_SIZE,
+  type Part,
+  type Row,
+  type RpcCall,
+  valuesOf,
+} from '../../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { itemLabelText } from './labels.ts';
 import { itemLink } from './links.ts';

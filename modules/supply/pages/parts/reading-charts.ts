@@ -1,9 +1,6 @@
 /** Charts of what sensors have measured: one for each property and unit. */
 
-import { chart, charts } from '../../../../explorer/chart.ts';
-import { paragraph } from '../../../../explorer/components.ts';
-import type { Part } from '../../../../explorer/html.ts';
-import { capitalize } from '../../../../explorer/text.ts';
+import { capitalize, chart, charts, type Part, paragraph } from '../../../../explorer/module.ts';
 import { termText } from '../../client/event-additions.ts';
 import { lastPart } from '../../rules/queries/search-terms.ts';
 import type { EventSummary, Reading } from './event.ts';

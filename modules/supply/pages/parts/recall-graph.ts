@@ -4,9 +4,7 @@
  */
 
 import type { RecallStep, Stock } from '../../../../client/api.ts';
-import { type Html, html, joined, type Part } from '../../../../explorer/html.ts';
-import { link, pageUrl } from '../../../../explorer/links.ts';
-import type { Names } from '../../../../explorer/names.ts';
+import { type Html, html, joined, link, type Names, type Part, pageUrl } from '../../../../explorer/module.ts';
 import { isAffected, isToInspect } from '../../client/recall-summary.ts';
 import { classUriOf } from '../../rules/epcis/epc-id.ts';
 import { itemLabelOf, quantityText } from './labels.ts';

@@ -1,19 +1,26 @@
 /** Shows whether a thing was recalled. */
 
 import type { EndedRecall, Methods, Page, Recall, StockLine } from '../../../../client/api.ts';
-import { folded, warning } from '../../../../explorer/components.ts';
 import {
+  capitalize,
+  detailsLink,
   fillPlaceholders,
+  folded,
   type Html,
   html,
+  link,
+  memberLink,
+  memberLinks,
+  type Names,
   type Part,
+  pageUrl,
   placeholder,
   placeholdersIn,
-} from '../../../../explorer/html.ts';
-import { detailsLink, link, memberLink, memberLinks, pageUrl, timeElement } from '../../../../explorer/links.ts';
-import type { Names } from '../../../../explorer/names.ts';
-import { type RpcCall, withinRateLimit } from '../../../../explorer/page-handler.ts';
-import { capitalize } from '../../../../explorer/text.ts';
+  type RpcCall,
+  timeElement,
+  warning,
+  withinRateLimit,
+} from '../../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { idBatches } from '../../client/id-batches.ts';
 import {

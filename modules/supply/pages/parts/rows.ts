@@ -1,11 +1,17 @@
 /** Events and goods as entries of lists. */
 
 import type { StockLine, SupplyEvent } from '../../../../client/api.ts';
-import type { Row } from '../../../../explorer/components.ts';
-import { html, type Part } from '../../../../explorer/html.ts';
-import { detailsLink, memberLink, memberLinks, timeElement } from '../../../../explorer/links.ts';
-import type { Names } from '../../../../explorer/names.ts';
-import { proofLink } from '../../../../explorer/proof.ts';
+import {
+  detailsLink,
+  html,
+  memberLink,
+  memberLinks,
+  type Names,
+  type Part,
+  proofLink,
+  type Row,
+  timeElement,
+} from '../../../../explorer/module.ts';
 import { type Conditions, conditionsOf, eventTitle, withDispositions } from './event.ts';
 import { quantityText } from './labels.ts';
 import { itemLink } from './links.ts';

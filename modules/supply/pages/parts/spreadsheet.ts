@@ -1,7 +1,6 @@
 /** Turns the pages of a list into the rows of a spreadsheet. */
 
-import { utcText } from '../../../../explorer/links.ts';
-import type { Cell, PageResponse, RpcCall } from '../../../../explorer/page-handler.ts';
+import { type Cell, type PageResponse, type RpcCall, utcText } from '../../../../explorer/module.ts';
 import { type Fault, ok, type Result, unwrap } from '../../../../ledger/types/errors.ts';
 import { fetchMasterNames, nameText } from './master-names.ts';
 

@@ -4,9 +4,7 @@
  */
 
 import type { TraceStep } from '../../../../client/api.ts';
-import { type Html, html, type Part } from '../../../../explorer/html.ts';
-import { link, pageUrl, short } from '../../../../explorer/links.ts';
-import type { Names } from '../../../../explorer/names.ts';
+import { type Html, html, link, type Names, type Part, pageUrl, short } from '../../../../explorer/module.ts';
 import type { ListedConcern } from '../../client/recalls.ts';
 import { itemLabelOf } from './labels.ts';
 import { itemLink, itemUrl } from './links.ts';

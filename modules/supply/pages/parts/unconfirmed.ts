@@ -2,9 +2,7 @@
 
 import type { Receipt } from '../../../../client/api.ts';
 import { refusalText } from '../../../../client/transactions/refusals.ts';
-import { folded, warning } from '../../../../explorer/components.ts';
-import { html, type Part } from '../../../../explorer/html.ts';
-import { shortId } from '../../../../explorer/links.ts';
+import { folded, html, type Part, shortId, warning } from '../../../../explorer/module.ts';
 import { isHash } from '../../../../ledger/types/ids.ts';
 import { parseId } from '../../rules/epcis/epc-id.ts';
 import { itemLabelHtml } from './labels.ts';

@@ -1,9 +1,7 @@
 /** Describes where something is and who is responsible for it. */
 
 import type { LotState, Whereabouts } from '../../../../client/api.ts';
-import { type Html, html, type Part } from '../../../../explorer/html.ts';
-import { memberLink } from '../../../../explorer/links.ts';
-import type { Names } from '../../../../explorer/names.ts';
+import { type Html, html, memberLink, type Names, type Part } from '../../../../explorer/module.ts';
 import { itemsText } from '../../client/units.ts';
 import { itemLabelHtml, quantityText } from './labels.ts';
 

@@ -18,7 +18,7 @@ export interface CapturedEvent extends RecordedEvent {
 }
 
 const RECORDED = ['supply.recorded', 'supply.declared', 'supply.flagged'];
-export const TAKEN_OVER = 'supply.takenOver';
+const TAKEN_OVER = 'supply.takenOver';
 /** Emitted when an event that was recorded before gets its effects, or another member's name. */
 export const RECORDED_AGAIN: readonly string[] = [TAKEN_OVER, 'supply.confirmed'];
 /**

@@ -1,0 +1,19 @@
+/** The part of module.ts for gateways and agents. Import it only from code that a command loads on demand. */
+
+export { openFilesLimit } from '../node/composition/preflight.ts';
+export { httpStatus } from '../node/errors.ts';
+export { bearerToken, challengeOf } from '../node/rpc/auth/bearer.ts';
+export { type Guard, openGuard } from '../node/rpc/auth/guard.ts';
+export { type Scope, scopeFault } from '../node/rpc/auth/scopes.ts';
+export {
+  checkOrigin,
+  createPlainServer,
+  createScheduler,
+  discardBody,
+  isPipelined,
+  type Scheduler,
+} from '../node/rpc/http/plain-server.ts';
+export { VERSION } from '../node/version.ts';
+export { type Listener, listen } from './auth/listener.ts';
+export { createWarningLimit } from './output/warnings.ts';
+export { createPool, type Pool } from './postgres/pool.ts';

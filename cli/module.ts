@@ -1,0 +1,95 @@
+/**
+ * The command line's interface for modules: what their commands and gateways may import of `cli/` and `node/`. A module
+ * begins with a {@link ModuleCli}. Every command loads this file, so what only servers need is in module-server.ts.
+ */
+
+export { endpointText, isLoopback, loadConfig } from '../node/home/config.ts';
+export { loadKey } from '../node/home/keys.ts';
+export { replaceFile } from '../node/home/replace-file.ts';
+export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
+export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
+export { type Context, contextOf, redactedUrls, rpcOptionText } from './context.ts';
+export { EXIT_FAILED, exitCodeOf, faultLine, faultOf, isSystemError, usageError } from './fault.ts';
+export { tryLockFile } from './file-lock.ts';
+export { confirm } from './input/confirm.ts';
+export { badCsv, csvOf, halfWidth, isShortenedNumber, numberReader, readTable, type TableFormat } from './input/csv.ts';
+export { listDirectory, readAtMost, readBytes, readLossyText, readText, readTextBytes } from './input/input-files.ts';
+export {
+  accept,
+  integer,
+  parseAddress,
+  parseDisplayName,
+  parseDuration,
+  parseGs1Prefix,
+  parseHash,
+  parseKey,
+  parseMemberId,
+  parseMemberSet,
+  parseReason,
+  parseRoles,
+  parseTimeOption,
+  parseTokenSymbol,
+  repeatable,
+} from './input/parse.ts';
+export { type Period, withPeriodOptions } from './input/period.ts';
+export { AMOUNT_OPTION, type ChainInfo, chainInfoFromNode, parseBaseUnits, readGenesis } from './ledger/chain-info.ts';
+export type { IdempotencyKey } from './ledger/idempotency.ts';
+export { keepTrying } from './ledger/keep-trying.ts';
+export { fetchNewestItems } from './ledger/newest-items.ts';
+export { type Nodes, nodesAt, roundRobinClients, selectSynced, unlessDown } from './ledger/nodes.ts';
+export { writeProof, writeStateProof } from './ledger/proof.ts';
+export { refusalHint, refusalOf, senderRefusal } from './ledger/refusal.ts';
+export {
+  buildSigned,
+  isChecked,
+  isWithoutNode,
+  OFFLINE_OPTION,
+  onceOption,
+  type Prepared,
+  prepareSend,
+  type SendOptions,
+  type SigningContext,
+  saveSigned,
+  send,
+  sendAction,
+  sendPrepared,
+  timeoutOption,
+  validForOption,
+  withSendOptions,
+  writeSigned,
+  writtenText,
+} from './ledger/send.ts';
+export { explainFault, sendRequest } from './ledger/submit.ts';
+export {
+  type Fields,
+  type ModuleCli,
+  matching,
+  type ProvableEntry,
+  type ReadPart,
+  type StatementQuery,
+} from './module-cli.ts';
+export { hideFromGit } from './network/directory.ts';
+export { checkNotRunning } from './network/process.ts';
+export {
+  type Display,
+  displayOf,
+  fieldsOf,
+  NOT_ASKED,
+  NOT_KNOWN,
+  toDisplayValue,
+  toJsonValue,
+} from './output/display-values.ts';
+export { eventDescription } from './output/event-text.ts';
+export { paragraph } from './output/help.ts';
+export { fieldTable, printable, printableLines, table } from './output/layout.ts';
+export type { Output } from './output/output.ts';
+export { syncToDisk, writeOutputFile } from './output/output-file.ts';
+export { type UnitOf, unitsOfNode } from './output/units.ts';
+export { moduleFolder } from './package-paths.ts';
+export { abortOnTerminationSignal, onTerminationSignal, TERMINATION_SIGNALS } from './termination-signals.ts';
+export { PASSPHRASE_OPTION, type PassphraseOptions } from './wallet/passphrase.ts';
+export { openWallet, readAccountNames, readWallet, readWallets, resolveAddress } from './wallet/store.ts';
+
+/** Loads what reads the database of a stopped node. */
+export const loadSuccession = (): Promise<typeof import('../node/audit/succession.ts')> =>
+  import('../node/audit/succession.ts');

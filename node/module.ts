@@ -1,0 +1,128 @@
+/**
+ * The node's interface for modules: the only file of `node/` that the `api` and `indexes` of a module may import. A
+ * module begins with a {@link ModuleApi}. docs/modules.md explains the parts.
+ */
+
+export {
+  badAddress,
+  cancelled,
+  type ErrorCode,
+  errorObject,
+  fault,
+  invalidValue,
+  notFinalYet,
+  parameterError,
+  refusalFault,
+  responseBacklogFull,
+} from './errors.ts';
+export { isDamage, storeDamaged } from './home/disk-faults.ts';
+export { createPageLimiter, formatTimestamp, fromBase64, toBase64 } from './json.ts';
+export { MIB } from './limits.ts';
+export {
+  accountRecordObject,
+  accountRecordOf,
+  findMember,
+  memberIdText,
+  memberText,
+  rolesList,
+} from './rpc/accounts.ts';
+export { consistencyParam } from './rpc/consistency.ts';
+export {
+  HISTORY_COST,
+  HISTORY_ERRORS,
+  HISTORY_NOTE,
+  historyObject,
+  historyPage,
+  historyParams,
+  type Period,
+  parsePeriod,
+  readVersion,
+  recentHeight,
+} from './rpc/history.ts';
+export { beginError, JSON_HEADERS } from './rpc/http/response.ts';
+export {
+  type CallContext,
+  createReservation,
+  type Method,
+  method,
+  RESPONSE_BYTES_MAX,
+  type Reserve,
+} from './rpc/method.ts';
+export { noBlock } from './rpc/methods/chain.ts';
+export type {
+  BlockIndex,
+  BlockIndexReader,
+  ModuleApi,
+  ModuleMethodPorts,
+  ModulePorts,
+  PayloadMention,
+  RoutePorts,
+  StateIndex,
+  Subjects,
+  Topic,
+} from './rpc/module-api.ts';
+export {
+  encodeCursor,
+  entriesPage,
+  listPage,
+  memoryPage,
+  numericCursor,
+  PAGE_ITEMS_MAX,
+  type Page,
+  type PageRequest,
+  pageObject,
+  pageParams,
+  presentPage,
+} from './rpc/pagination.ts';
+export type {
+  BlockSummary,
+  ChainReader,
+  LazyList,
+  PoolReader,
+  RecordedTransaction,
+  StateEntry,
+  StateReader,
+  StateVersion,
+} from './rpc/ports.ts';
+export { presentValue } from './rpc/presentation.ts';
+export {
+  addressText,
+  amountText,
+  annotated,
+  anyTimeText,
+  base64Text,
+  chainIdText,
+  countNumber,
+  extended,
+  hashText,
+  heightNumber,
+  integer,
+  keyText,
+  named,
+  note,
+  nullable,
+  oneOf,
+  showing,
+  successionObject,
+  text,
+  textLike,
+  timeoutNumber,
+  timeText,
+  tokenText,
+  transactionIdText,
+  type ValueOf,
+} from './rpc/schemas.ts';
+export type { Service, ServicePorts } from './rpc/services.ts';
+export { transactionsWithText } from './rpc/subscriptions/event-texts.ts';
+export type { Frame } from './rpc/subscriptions/subscriber.ts';
+export { needsWebSocket, tooManySubscriptions } from './rpc/subscriptions/subscription.ts';
+export { runInTurn, runSteps, runWork, type WorkClass } from './rpc/work.ts';
+export type { CallerId } from './scheduling/caller.ts';
+export { TokenBucket } from './scheduling/limiter.ts';
+export { Quota } from './scheduling/quota.ts';
+export { createPermits } from './scheduling/scheduler.ts';
+export { sleep } from './scheduling/sleep.ts';
+export { PageTooLarge } from './storage/level/checked-page.ts';
+export { hasDatabase, type Level, openLevel } from './storage/level/level.ts';
+export { recentValues } from './storage/recent-blocks.ts';
+export { VERSION } from './version.ts';
