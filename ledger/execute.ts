@@ -16,8 +16,9 @@ import {
 import type { BlockState } from './block-state.ts';
 import { extendDedupWindow } from './dedup-window.ts';
 import { clipConcerns, createEventCollector } from './event-collector.ts';
-import { type Context, type Outcome, refuse, type Sender, TRANSACTION_WEIGHT_LIMITED } from './module/operation.ts';
+import { type Context, type Outcome, refuse, type Sender } from './module/operation.ts';
 import { storeOfflineId } from './offline-transactions.ts';
+import { ACCESSES_LIMITED, TRANSACTION_WEIGHT_LIMITED, WEIGHT_LIMITED } from './rules-version.ts';
 import { changesSenderRecord, senderCacheAfter } from './sender-cache.ts';
 import { AccessLimitError, type Meter, type Work } from './state/meter.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
@@ -231,8 +232,6 @@ export class BlockExecution {
  */
 const collector = createEventCollector();
 
-/** The version of the rules from which on the weight of a block is limited. */
-const WEIGHT_LIMITED = 4;
 /**
  * No transaction may follow once a block has this weight. Otherwise a dishonest proposer could fill a block with
  * transactions that each take a second, or change tens of thousands of entries. The one that reaches it is valid, so
@@ -249,8 +248,6 @@ const TRANSACTION_WEIGHT_MAX = 250_000;
 /** Reads take longer than their weight says, so a transaction that only reads has to end sooner. */
 const ACCESSES_MAX = 120_000;
 
-/** The version of the rules from which on the accesses of a transaction are limited. */
-const ACCESSES_LIMITED = 3;
 /** The limit until the weight is limited too, plus one for each byte of the payloads. */
 const BASE_ACCESSES = 200_000;
 

@@ -1,6 +1,82 @@
 /**
- * The latest version of the ledger's rules that this release can execute. The rules decide what a transaction does,
- * what its receipt says, and which blocks are valid. Every node must apply the same ones, so a change of them needs a
- * new version, and this release must still execute all earlier ones: CONTRIBUTING.md, "Changing the ledger's rules".
+ * The versions of the ledger's rules, and what each of them changed. The rules decide what a transaction does, what its
+ * receipt says, and which blocks are valid. Every node must apply the same ones, so a change of them needs a new
+ * version, and this release must still execute all earlier ones: CONTRIBUTING.md, "Changing the ledger's rules".
+ *
+ * Each change is a constant whose value is the first version that has it.
  */
+
+/** The version of a genesis that names none. */
+export const FIRST_VERSION = 1;
+/** The latest version that this release can execute. */
 export const RULES_VERSION_MAX = 7;
+
+// Version 2
+
+/** Tokens record the account that created them. */
+export const CREATOR_RECORDED = 2;
+/** Tokens can have terms: `tokens.createWithTerms`, `tokens.setMembers` and `tokens.forceTransfer`. */
+export const TOKEN_TERMS_SINCE = 2;
+/** One vote can replace a validator: `validators.proposeReplacement`. */
+export const REPLACEMENTS_SINCE = 2;
+/** The parties of a deal are checked again before it is made. */
+export const PARTIES_CHECKED = 2;
+
+// Version 3
+
+/** The number of a transaction's accesses to the state is limited. */
+export const ACCESSES_LIMITED = 3;
+
+// Version 4
+
+/** The weight of a block is limited. */
+export const WEIGHT_LIMITED = 4;
+
+// Version 5
+
+/** Proofs for deals may begin with a checkpoint: `deals.checkpoint`. */
+export const CHECKPOINTS_SINCE = 5;
+
+// Version 6
+
+/** The weight of a transaction is limited, and so are the statements that are checked inside containers. */
+export const TRANSACTION_WEIGHT_LIMITED = 6;
+/** The state keeps the keys that an account has rotated out. */
+export const FORMER_KEYS_KEPT = 6;
+/** The module `collections`. */
+export const COLLECTIONS_SINCE = 6;
+/** The module `commit`. */
+export const COMMIT_SINCE = 6;
+/** The module `coordination`. */
+export const COORDINATION_SINCE = 6;
+/** The module `evm`. */
+export const EVM_SINCE = 6;
+/** Supply events that conflict with the ledger can be recorded with a flag. */
+export const EVENTS_FLAGGED = 6;
+/** Supply events are read as widely as the schemas of EPCIS and JSON-LD 1.1 allow. */
+export const READ_WIDELY = 6;
+/** Master data is recorded: `supply.describe`. */
+export const DESCRIPTIONS_KEPT = 6;
+/** The state keeps recall statements for contracts. Only this version does: {@link KEYS_LISTED} replaces them. */
+export const STATEMENTS_KEPT = 6;
+
+// Version 7
+
+/** The state says with which version the ledger began. */
+export const GENESIS_RULES_KEPT = 7;
+/** The state says which accounts and nodes a member has not confirmed as its own. */
+export const CONFIRMATIONS_KEPT = 7;
+/** A namespace of `coordination` cannot claim to be closed to some readers. */
+export const READERS_REFUSED = 7;
+/** The system nodes of a ZooKeeper tree take no sequence numbers, as in ZooKeeper. */
+export const SYSTEM_NODES_UNCOUNTED = 7;
+/** A member cannot use an `eventID` for a second supply event. */
+export const EVENT_IDS_UNIQUE = 7;
+/** A member admits a lot only once, unless it uses `supply.admitMore`. */
+export const LOTS_ADMITTED_ONCE = 7;
+/** A sensor report may have any word of the GS1 Web Vocabulary. */
+export const ANY_SENSOR_WORD = 7;
+/** The state keeps the lists of supply keys by which contracts follow recalls: `evm.indexSupply`. */
+export const KEYS_LISTED = 7;
+/** The state keeps the deliveries of things, for `wasDelivered` of contracts. */
+export const DELIVERIES_KEPT = 7;

@@ -2,13 +2,13 @@
 
 import type { Limits } from '../module/operation.ts';
 import { OFFLINE_TRANSACTIONS_MAX } from '../offline-transactions.ts';
+import { FIRST_VERSION } from '../rules-version.ts';
 import { NODE_ROLES, type NodeRole } from '../system/members/network-node.ts';
 import { isPrefix } from '../system/members/prefixes.ts';
 import { REWARD_PPT_MAX, SLASH_PERCENT_MAX, UNBONDING_MS_MAX } from '../system/staking/params.ts';
 import { BONDS_MAX } from '../system/staking/stake.ts';
 import { AMOUNT_MAX, DECIMALS_MAX, isTokenId, TOKEN_ADMINS_MAX } from '../system/tokens/token.ts';
 import type { RegisteredValidator } from '../system/validators/active-set.ts';
-import { FIRST_VERSION } from '../system/validators/rules.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRANSACTIONS_MAX } from '../types/block.ts';
 import { type Bytes, fromHex } from '../types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../types/errors.ts';

@@ -5,14 +5,12 @@
 
 import { entry } from '../../module/entry.ts';
 import type { ModuleState } from '../../module/operation.ts';
+import { CONFIRMATIONS_KEPT } from '../../rules-version.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import type { Address } from '../../types/address.ts';
 import { bool } from '../../types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../types/ids.ts';
 import type { Account } from './account.ts';
-
-/** The version of the rules from which on the state has these entries. */
-export const CONFIRMATIONS_KEPT = 7;
 
 /** The member that has registered it; or its own member, if that has taken its access. */
 export const unconfirmed = entry(memberId, (subject: Address | PublicKey) => `members/unconfirmed/${subject}`);

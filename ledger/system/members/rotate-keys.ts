@@ -1,9 +1,8 @@
 import { done, operation } from '../../module/operation.ts';
+import { FORMER_KEYS_KEPT } from '../../rules-version.ts';
 import { assert } from '../../types/assert.ts';
 import { struct } from '../../types/codec.ts';
 import { accounts, formerKeys, holders, putAccount } from './account.ts';
-
-const FORMER_KEYS_KEPT = 6;
 
 /**
  * Replaces the keys of the sender, effective from the next transaction on. The address stays the same. Never refused:

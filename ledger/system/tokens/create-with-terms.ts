@@ -1,4 +1,5 @@
 import { operation } from '../../module/operation.ts';
+import { TOKEN_TERMS_SINCE } from '../../rules-version.ts';
 import { struct } from '../../types/codec.ts';
 import { CREATION_REFUSALS, createToken, creationFields } from './create.ts';
 import { tokenTerms } from './token.ts';
@@ -6,7 +7,7 @@ import { tokenTerms } from './token.ts';
 /** Like {@link create}, for a token with terms that can never be changed. */
 export const createWithTerms = operation({
   kind: 'tokens.createWithTerms',
-  since: 2,
+  since: TOKEN_TERMS_SINCE,
   schema: struct({ ...creationFields, terms: tokenTerms }),
   refusals: CREATION_REFUSALS,
   apply: (context, creation) => createToken(context, creation, creation.terms),

@@ -1,11 +1,9 @@
 import { type Context, done, type Outcome, operation, refuse } from '../../module/operation.ts';
+import { CREATOR_RECORDED } from '../../rules-version.ts';
 import { struct } from '../../types/codec.ts';
 import { accounts } from '../members/account.ts';
 import { name } from '../names.ts';
 import { admins, decimals, type Token, tokenId, tokens } from './token.ts';
-
-/** The version of the rules that records the creators of tokens. */
-const CREATOR_RECORDED = 2;
 
 export const creationFields = { token: tokenId, name, decimals, admins };
 interface Creation extends Pick<Token, 'name' | 'decimals' | 'admins'> {

@@ -1,4 +1,5 @@
 import { done, operation, refuse } from '../../module/operation.ts';
+import { TOKEN_TERMS_SINCE } from '../../rules-version.ts';
 import { address } from '../../types/address.ts';
 import { struct, text } from '../../types/codec.ts';
 import { isName } from '../names.ts';
@@ -15,7 +16,7 @@ export const REASON_BYTES_MAX = 200;
  */
 export const forceTransfer = operation({
   kind: 'tokens.forceTransfer',
-  since: 2,
+  since: TOKEN_TERMS_SINCE,
   schema: struct({
     token: tokenId,
     from: address,

@@ -1,4 +1,5 @@
 import { done, operation, refuse } from '../../module/operation.ts';
+import { TOKEN_TERMS_SINCE } from '../../rules-version.ts';
 import { struct } from '../../types/codec.ts';
 import { memberExists } from '../members/member.ts';
 import { listedMembers, tokenId, tokens } from './token.ts';
@@ -6,7 +7,7 @@ import { listedMembers, tokenId, tokens } from './token.ts';
 /** Replaces the list of members whose accounts can receive a token. */
 export const setMembers = operation({
   kind: 'tokens.setMembers',
-  since: 2,
+  since: TOKEN_TERMS_SINCE,
   schema: struct({ token: tokenId, members: listedMembers }),
   refusals: [
     'UNKNOWN_TOKEN',

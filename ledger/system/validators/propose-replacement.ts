@@ -1,4 +1,5 @@
 import { operation, refuse } from '../../module/operation.ts';
+import { REPLACEMENTS_SINCE } from '../../rules-version.ts';
 import { struct } from '../../types/codec.ts';
 import { activeSet, findValidator } from './active-set.ts';
 import { replacementFields } from './change.ts';
@@ -10,7 +11,7 @@ import { PROPOSAL_REFUSALS, proposeChange } from './propose.ts';
  */
 export const proposeReplacement = operation({
   kind: 'validators.proposeReplacement',
-  since: 2,
+  since: REPLACEMENTS_SINCE,
   schema: struct(replacementFields),
   refusals: ['NOT_YOUR_VALIDATOR', ...PROPOSAL_REFUSALS],
   apply(context, { key, newKey }) {

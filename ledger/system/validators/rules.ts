@@ -5,11 +5,10 @@
 
 import { entry } from '../../module/entry.ts';
 import { type Context, done, type ModuleState, type Outcome, refuse } from '../../module/operation.ts';
+import { FIRST_VERSION, GENESIS_RULES_KEPT } from '../../rules-version.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { type Codec, mapped, uint } from '../../types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../types/errors.ts';
-
-export const FIRST_VERSION = 1;
 
 export const rulesVersionNumber: Codec<number> = mapped(
   uint(),
@@ -33,7 +32,6 @@ export const putRulesVersion = (state: ModuleState, version: number): void =>
 
 /** The version with which the ledger began. Absent if that is before {@link GENESIS_RULES_KEPT}. */
 export const genesisRules = entry(rulesVersionNumber, () => 'validators/genesisRules');
-export const GENESIS_RULES_KEPT = 7;
 
 /** Refuses with NOT_NEXT_VERSION: the rules change one version at a time, and never back. */
 export function checkRulesChange(state: StateReader, { version }: RulesChange): Outcome {

@@ -5,11 +5,11 @@
 import { addressOf, type Genesis } from '../../../ledger/genesis/genesis.ts';
 import { type Entry, entry } from '../../../ledger/module/entry.ts';
 import type { ModuleState } from '../../../ledger/module/operation.ts';
+import { CONFIRMATIONS_KEPT } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
 import {
   type Change,
-  CONFIRMATIONS_KEPT,
   founding,
   noteAccount,
   noteGenesis,

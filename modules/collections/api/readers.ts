@@ -1,7 +1,8 @@
 /** Who may get the values of a collection: the accounts and nodes that its members have accepted as their own. */
 import { entry } from '../../../ledger/module/entry.ts';
 import type { ModuleState } from '../../../ledger/module/operation.ts';
-import { CONFIRMATIONS_KEPT, unconfirmed } from '../../../ledger/system/members/confirmation.ts';
+import { CONFIRMATIONS_KEPT } from '../../../ledger/rules-version.ts';
+import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';

@@ -1,4 +1,5 @@
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { COLLECTIONS_SINCE } from '../../../ledger/rules-version.ts';
 import { struct } from '../../../ledger/types/codec.ts';
 import { hash } from '../../../ledger/types/ids.ts';
 import { anchors, collectionName, collections } from './collection.ts';
@@ -6,7 +7,7 @@ import { anchors, collectionName, collections } from './collection.ts';
 /** Records the id of a version, which is a salted hash. Repeating it fails, and with it a payment beside it. */
 export const anchor = operation({
   kind: 'collections.anchor',
-  since: 6,
+  since: COLLECTIONS_SINCE,
   schema: struct({ name: collectionName, version: hash }),
   refusals: ['UNKNOWN_COLLECTION', 'NOT_IN_COLLECTION', 'ALREADY_ANCHORED'],
   apply({ state, sender: { address: account, member }, time, emit }, { name, version }) {

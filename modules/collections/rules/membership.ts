@@ -1,5 +1,6 @@
 import { type Context, done, operation, refuse } from '../../../ledger/module/operation.ts';
-import { CONFIRMATIONS_KEPT, founding, unconfirmed } from '../../../ledger/system/members/confirmation.ts';
+import { COLLECTIONS_SINCE, CONFIRMATIONS_KEPT } from '../../../ledger/rules-version.ts';
+import { founding, unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { members as memberRecords } from '../../../ledger/system/members/member.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { bool, struct } from '../../../ledger/types/codec.ts';
@@ -34,7 +35,7 @@ function setMembership({ state, emit, rulesVersion }: Context, name: string, mem
 
 export const create = operation({
   kind: 'collections.create',
-  since: 6,
+  since: COLLECTIONS_SINCE,
   schema: struct({ name: collectionName, ...collectionFields }),
   refusals: [
     'NOT_AUTHORISED', // no manager
@@ -71,7 +72,7 @@ export const neededFor = ({ members }: Collection, member: MemberId): readonly M
 /** Consents to a change of the members, which the last consent makes, or withdraws a consent to the opposite. */
 export const consent = operation({
   kind: 'collections.consent',
-  since: 6,
+  since: COLLECTIONS_SINCE,
   schema: struct({ name: collectionName, member: memberId, joins: bool }),
   refusals: [
     'NOT_AUTHORISED', // no manager

@@ -1,10 +1,10 @@
 /** What an application calls to do its part of a distributed transaction. */
 
 import { pause } from '../../../client/rpc/timer.ts';
+import { COMMIT_SINCE } from '../../../ledger/rules-version.ts';
 import { err, type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { isDecided, WORKING } from '../protocol/standing.ts';
-import { COMMIT_SINCE } from '../rules/record.ts';
 import { commitId, type Terms } from '../rules/terms.ts';
 import type { JournalEntry } from './participant.ts';
 import { checkLedger, faultOf, finishBranch, type Party, stepTwoPhase } from './party.ts';

@@ -1,7 +1,8 @@
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { COMMIT_SINCE } from '../../../ledger/rules-version.ts';
 import { struct } from '../../../ledger/types/codec.ts';
 import { hash } from '../../../ledger/types/ids.ts';
-import { COMMIT_SINCE, records, storeTally } from './record.ts';
+import { records, storeTally } from './record.ts';
 
 /** Aborts a distributed transaction whose deadline has passed, and returns what is set aside for it. Anyone may. */
 export const expire = operation({

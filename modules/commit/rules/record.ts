@@ -8,8 +8,6 @@ import { endDeal } from '../../deals/rules/deal.ts';
 import type { Decision, Tally } from './tally.ts';
 import { commitId, invalidField, PARTICIPANTS_MAX, type Protocol, type Terms, termsCodec } from './terms.ts';
 
-export const COMMIT_SINCE = 6;
-
 export interface CommitRecord extends Tally {
   readonly terms: Terms;
   /** The transaction that set the outcome. */

@@ -1,6 +1,7 @@
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { COMMIT_SINCE } from '../../../ledger/rules-version.ts';
 import { struct } from '../../../ledger/types/codec.ts';
-import { COMMIT_SINCE, decision, openRecord, storeTally, TERMS_REFUSALS } from './record.ts';
+import { decision, openRecord, storeTally, TERMS_REFUSALS } from './record.ts';
 import { termsCodec } from './terms.ts';
 
 /** Records what the agents have decided under `3pc`. The ledger cannot check that, so it keeps who has said it. */

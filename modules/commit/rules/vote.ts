@@ -1,9 +1,10 @@
 import { type Context, done, type Outcome, operation, refuse } from '../../../ledger/module/operation.ts';
+import { COMMIT_SINCE } from '../../../ledger/rules-version.ts';
 import { PARTY_REFUSALS } from '../../../ledger/system/tokens/permissions.ts';
 import { bool, struct } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { checkPayments, putInEscrow } from '../../deals/rules/deal.ts';
-import { COMMIT_SINCE, openRecord, storeTally, TERMS_REFUSALS } from './record.ts';
+import { openRecord, storeTally, TERMS_REFUSALS } from './record.ts';
 import { countVote } from './tally.ts';
 import { COMMIT_MS_MAX, type Terms, termsCodec } from './terms.ts';
 

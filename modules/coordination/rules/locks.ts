@@ -2,7 +2,9 @@
  * Locks, as in Chubby (Burrows 2006). A key with a lease holds the lock of its own name. It also queues for the lock of
  * its folder, whose name ends in `/`, as the recipes of etcd and ZooKeeper do.
  */
+
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { COORDINATION_SINCE } from '../../../ledger/rules-version.ts';
 import { type Bytes, concatBytes, equalBytes, fromHex } from '../../../ledger/types/bytes.ts';
 import { struct, uint } from '../../../ledger/types/codec.ts';
 import { OrderedSet } from './ordered-set.ts';
@@ -68,7 +70,7 @@ export function leaveLocks(scope: Scope, { record: { key }, leased }: StoredKey)
 /** Changes nothing, but fails the whole transaction unless the sender's member holds a lock under this sequencer. */
 export const check = operation({
   kind: 'coordination.check',
-  since: 6,
+  since: COORDINATION_SINCE,
   schema: struct({ namespace: namespaceName, lock: keyCodec, sequencer: uint() }),
   refusals: ['LOCK_NOT_HELD'],
   subject: ({ lock }) => nameOf(lock),

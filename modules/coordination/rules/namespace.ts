@@ -1,4 +1,5 @@
 import { type Context, done, operation, type Refusal, refuse } from '../../../ledger/module/operation.ts';
+import { COORDINATION_SINCE, READERS_REFUSED } from '../../../ledger/rules-version.ts';
 import { memberExists } from '../../../ledger/system/members/member.ts';
 import { oneOf, struct } from '../../../ledger/types/codec.ts';
 import { type Access, accessFields, createdCounts, heads, namespaceName, namespaces, PROTOCOLS } from './state.ts';
@@ -8,9 +9,6 @@ import { plantTree } from './tree.ts';
 /** Each can take its quota on every node. */
 const CREATED_MAX = 64;
 
-/** The version of the rules from which no namespace claims to be closed to some members. */
-const READERS_REFUSED = 7;
-
 function accessRefusal({ state, rulesVersion }: Context, { writers, readers }: Access): Refusal | null {
   if (rulesVersion >= READERS_REFUSED && writers !== null && readers !== null) return refuse('READING_IS_PUBLIC');
   const unknown = [...(writers ?? []), ...(readers ?? [])].find(member => !memberExists(state, member));
@@ -19,7 +17,7 @@ function accessRefusal({ state, rulesVersion }: Context, { writers, readers }: A
 
 export const create = operation({
   kind: 'coordination.create',
-  since: 6,
+  since: COORDINATION_SINCE,
   schema: struct({ namespace: namespaceName, protocol: oneOf(PROTOCOLS), ...accessFields }),
   refusals: ['NAMESPACE_EXISTS', 'READING_IS_PUBLIC', 'UNKNOWN_MEMBER', 'TOO_MANY_NAMESPACES'],
   subject: ({ namespace }) => namespace,
@@ -47,7 +45,7 @@ export const create = operation({
 
 export const setAccess = operation({
   kind: 'coordination.setAccess',
-  since: 6,
+  since: COORDINATION_SINCE,
   schema: struct({ namespace: namespaceName, ...accessFields }),
   refusals: [
     'UNKNOWN_NAMESPACE',

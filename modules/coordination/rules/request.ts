@@ -2,7 +2,9 @@
  * A request is an operation that a gateway sends for one of its clients. Requests share transactions, so one that
  * cannot be done is not refused: it is declined, with an event, and changes nothing.
  */
+
 import { done, type OperationDefinition, operation, refuse } from '../../../ledger/module/operation.ts';
+import { COORDINATION_SINCE } from '../../../ledger/rules-version.ts';
 import { type Codec, struct } from '../../../ledger/types/codec.ts';
 import { type KeeperId, type KeyChange, keyOf, type LeaseId } from './records.ts';
 import { leases, mayWrite, namespaceName, namespaces, type Protocol, type Scope } from './state.ts';
@@ -52,7 +54,7 @@ export function request<P extends object>({ kind, fields, protocol, isOpen, run 
   type Payload = P & { readonly namespace: string };
   const definition = operation<Payload>({
     kind,
-    since: 6,
+    since: COORDINATION_SINCE,
     boundsItsWrites: true,
     schema: struct({ namespace: namespaceName, ...fields }) as Codec<unknown> as Codec<Payload>,
     refusals: ['UNKNOWN_NAMESPACE', ...(isOpen ? [] : ['NOT_A_WRITER']), ...(protocol ? ['OTHER_PROTOCOL'] : [])],

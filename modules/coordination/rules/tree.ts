@@ -2,6 +2,7 @@
  * ZooKeeper's tree in the keys of a namespace. A node has two: its path, with its data, and one with all else. So a
  * change of its children does not write its data again, and the children of a node are a range of keys.
  */
+import { SYSTEM_NODES_UNCOUNTED } from '../../../ledger/rules-version.ts';
 import { type Bytes, EMPTY, fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import {
   bool,
@@ -134,9 +135,6 @@ export function removeNode(draft: Draft, path: string): void {
 
 /** The nodes that clients expect of an ensemble. */
 export const SYSTEM_PATHS: readonly string[] = ['/', '/zookeeper', '/zookeeper/config', '/zookeeper/quota'];
-
-/** The version of the rules from which those nodes take no sequence numbers, as in ZooKeeper. */
-const SYSTEM_NODES_UNCOUNTED = 7;
 
 export function plantTree(draft: Draft, rulesVersion: number): void {
   const open = [{ permissions: ALL_PERMISSIONS, identity: ANYONE }];

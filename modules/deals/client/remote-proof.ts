@@ -3,10 +3,11 @@
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { blockId } from '../../../ledger/crypto/ids.ts';
 import { type Bundle, bundle, type SetChange, setChanges } from '../../../ledger/proof/bundle.ts';
+import { CHECKPOINTS_SINCE } from '../../../ledger/rules-version.ts';
 import { isUnsigned } from '../../../ledger/types/certificate.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { CHECKPOINTS_SINCE, checkpoints, REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../rules/remote-ledgers.ts';
+import { checkpoints, REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../rules/remote-ledgers.ts';
 
 /** Bytes of a transaction besides its proof: enough for the other fields and a dozen signatures. */
 const OVERHEAD_BYTES = 2 * 1024;

@@ -2,16 +2,10 @@ import { blockId } from '../../../ledger/crypto/ids.ts';
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { setChanges } from '../../../ledger/proof/bundle.ts';
 import { isValidPath } from '../../../ledger/proof/certificate-chain.ts';
+import { CHECKPOINTS_SINCE } from '../../../ledger/rules-version.ts';
 import { CERTIFICATE_RULES } from '../../../ledger/types/certificate.ts';
 import { decode, struct } from '../../../ledger/types/codec.ts';
-import {
-  CHECKPOINTS_SINCE,
-  checkpointKey,
-  checkpoints,
-  remoteLedgers,
-  remoteProofFields,
-  trustedFrom,
-} from './remote-ledgers.ts';
+import { checkpointKey, checkpoints, remoteLedgers, remoteProofFields, trustedFrom } from './remote-ledgers.ts';
 
 /**
  * Verifies validator set changes of another ledger, and records the block of the last one as a checkpoint, with which

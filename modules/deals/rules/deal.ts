@@ -7,6 +7,7 @@
 
 import { changeCount, entry } from '../../../ledger/module/entry.ts';
 import { type Context, done, type ModuleState, type Outcome, refuse } from '../../../ledger/module/operation.ts';
+import { PARTIES_CHECKED } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { checkParties } from '../../../ledger/system/tokens/permissions.ts';
 import {
@@ -207,9 +208,6 @@ export function decideDeal(context: Context, id: TransactionId, outcome: DealOut
   context.emit('deals.decided', { deal: id, outcome });
   endDeal(context, id, outcome);
 }
-
-/** The version of the rules from which on the parties of a deal are checked again before it is made. */
-const PARTIES_CHECKED = 2;
 
 /**
  * Refuses what {@link checkParties} refuses for the payments of a deal on this ledger, for example because an account

@@ -1,4 +1,5 @@
 /** Other ledgers whose proofs this ledger accepts, as configured by its administrators, and what these proofs show. */
+
 import { blockId } from '../../../ledger/crypto/ids.ts';
 import { genesis, genesisId } from '../../../ledger/genesis/genesis.ts';
 import { entry } from '../../../ledger/module/entry.ts';
@@ -7,6 +8,7 @@ import { bundle, type SetChange } from '../../../ledger/proof/bundle.ts';
 import { verifyProof } from '../../../ledger/proof/proof.ts';
 import type { TrustedGenesis } from '../../../ledger/proof/trusted-genesis.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
+import { CHECKPOINTS_SINCE } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { toValidatorSet } from '../../../ledger/system/validators/active-set.ts';
 import { type Bytes, compareText } from '../../../ledger/types/bytes.ts';
@@ -109,9 +111,6 @@ export function remoteLedgerFrom(
     distrusted: null,
   };
 }
-
-/** The version of the rules from which on proofs may begin with a checkpoint. */
-export const CHECKPOINTS_SINCE = 5;
 
 /** A checkpoint with what it was proven from, so that it is void while administrators trust something else. */
 interface CheckpointKey {

@@ -12,8 +12,9 @@ import { applyRule } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
+import { KEYS_LISTED } from '../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { KEYS_LISTED, LISTED_PREFIXES } from '../../supply/rules/key-lists.ts';
+import { LISTED_PREFIXES } from '../../supply/rules/key-lists.ts';
 import { INDEXED_KEYS_MAX, indexSupply } from '../rules/index-supply.ts';
 import { isSupplyIndexed } from '../rules/native/recalls.ts';
 

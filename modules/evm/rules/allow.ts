@@ -1,4 +1,5 @@
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { EVM_SINCE } from '../../../ledger/rules-version.ts';
 import { accounts, putAccount } from '../../../ledger/system/members/account.ts';
 import { members, missingRoles } from '../../../ledger/system/members/member.ts';
 import { mayManage } from '../../../ledger/system/members/permissions.ts';
@@ -13,7 +14,7 @@ const NO_KEY = `01${'0'.repeat(64)}` as PublicKey;
 /** Lets an Ethereum address send transactions as an account of a member, or changes whether it may deploy. */
 export const allow = operation({
   kind: 'evm.allow',
-  since: 6,
+  since: EVM_SINCE,
   schema: struct({ address: evmAddress, member: memberId, mayDeploy: bool }),
   refusals: [
     'NOT_AUTHORISED', // neither an administrator nor a manager of that member
@@ -44,7 +45,7 @@ export const allow = operation({
 /** Ends that. The address keeps its tokens, and any member can allow it again. */
 export const revoke = operation({
   kind: 'evm.revoke',
-  since: 6,
+  since: EVM_SINCE,
   schema: struct({ address: evmAddress }),
   refusals: ['ADDRESS_NOT_ALLOWED', 'NOT_AUTHORISED'],
   overwrites: ({ address }) => `allowance ${address}`,

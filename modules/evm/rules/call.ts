@@ -1,4 +1,5 @@
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { EVM_SINCE } from '../../../ledger/rules-version.ts';
 import { bytes, option, struct } from '../../../ledger/types/codec.ts';
 import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { evmAddress, evmAddressOf } from './addresses.ts';
@@ -13,7 +14,7 @@ import { hasCode } from './world.ts';
 /** Calls a contract as the sender's account, or with `to` null deploys one. If that fails, so does the transaction. */
 export const call = operation({
   kind: 'evm.call',
-  since: 6,
+  since: EVM_SINCE,
   boundsItsWrites: true,
   schema: struct({ to: option(evmAddress), data: bytes(TRANSACTION_BYTES_MAX) }),
   refusals: ['MAY_NOT_DEPLOY', 'UNKNOWN_CONTRACT', 'REVERTED', 'HALTED', 'TOO_MUCH_WORK'],

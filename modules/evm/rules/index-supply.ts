@@ -1,7 +1,8 @@
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
+import { KEYS_LISTED } from '../../../ledger/rules-version.ts';
 import { STATE_KEY_BYTES_MAX } from '../../../ledger/state/overlay.ts';
 import { bool, list, struct, text } from '../../../ledger/types/codec.ts';
-import { appendToList, KEYS_LISTED, readList, restsByList } from '../../supply/rules/key-lists.ts';
+import { appendToList, readList, restsByList } from '../../supply/rules/key-lists.ts';
 import { supplyIndexed } from './native/recalls.ts';
 
 /** Each can make it read two lists. */

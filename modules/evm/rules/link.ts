@@ -1,6 +1,7 @@
 /** An address is only the end of an account's hash, so the ledger has to be told which account it stands for. */
 
 import { done, type ModuleState, operation, refuse } from '../../../ledger/module/operation.ts';
+import { EVM_SINCE } from '../../../ledger/rules-version.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { struct } from '../../../ledger/types/codec.ts';
@@ -19,7 +20,7 @@ export function linkAccount(state: ModuleState, account: Address): boolean {
 /** Makes the address of an account stand for it, as its own first call does. Anybody may send it. */
 export const link = operation({
   kind: 'evm.link',
-  since: 6,
+  since: EVM_SINCE,
   schema: struct({ account: address }),
   refusals: ['UNKNOWN_ACCOUNT'],
   apply: ({ state }, { account }) => (linkAccount(state, account) ? done : refuse('UNKNOWN_ACCOUNT', account)),

@@ -2,6 +2,7 @@
 
 import { machine } from '#evm';
 import { done, type Envelope, operation, refuse, weigh } from '../../../ledger/module/operation.ts';
+import { EVM_SINCE } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { bytes, struct } from '../../../ledger/types/codec.ts';
@@ -49,7 +50,7 @@ const judge: Envelope<{ readonly raw: Bytes }>['judge'] = ({ chainId, state, sen
 /** It succeeds even if the code fails, so that the nonce is used. Its event has the outcome. */
 export const transact = operation({
   kind: 'evm.transact',
-  since: 6,
+  since: EVM_SINCE,
   boundsItsWrites: true,
   schema: struct({ raw: bytes(TRANSACTION_BYTES_MAX) }),
   envelope: {

@@ -8,6 +8,7 @@ import {
   refuse,
   weigh,
 } from '../../../ledger/module/operation.ts';
+import { LOTS_ADMITTED_ONCE } from '../../../ledger/rules-version.ts';
 import { list, option, struct, text } from '../../../ledger/types/codec.ts';
 import type { Result } from '../../../ledger/types/errors.ts';
 import { hash, type MemberId, type Millis, type TransactionId, timestamp } from '../../../ledger/types/ids.ts';
@@ -56,9 +57,6 @@ const openingStock = struct<OpeningStock>({
     IDS_MAX,
   ),
 });
-
-/** The version of the rules from which on a member admits a lot only once, unless it uses {@link admitMore}. */
-export const LOTS_ADMITTED_ONCE = 7;
 
 export const admissions = entry(hash, (lot: string, member: MemberId) => `supply/admission/${segment(lot)}/${member}`);
 

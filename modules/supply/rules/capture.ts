@@ -7,11 +7,12 @@ import {
   refuse,
   weigh,
 } from '../../../ledger/module/operation.ts';
+import { EVENTS_FLAGGED, READ_WIDELY } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { bytes, list, struct, type TypeOf, text, union } from '../../../ledger/types/codec.ts';
 import { type Hash, hash } from '../../../ledger/types/ids.ts';
-import { type Conflict, conflicts, EVENTS_FLAGGED } from './conflicts/conflict.ts';
+import { type Conflict, conflicts } from './conflicts/conflict.ts';
 import { CONFLICT_CODES, clearClaims, flag, withdrawClaims } from './conflicts/flag.ts';
 import { createSupplyContext, type SupplyContext } from './context.ts';
 import { applyObservation, applyRepeatedReceipt } from './custody/custody.ts';
@@ -20,7 +21,7 @@ import { indexRecall } from './custody/recalls.ts';
 import { applySale, isSale } from './custody/sale.ts';
 import { type EpcisEvent, readEvent } from './epcis/event.ts';
 import type { EventType } from './epcis/fields.ts';
-import { IGNORE_FIELD_BYTES_MAX, IGNORE_FIELDS_MAX, READ_WIDELY } from './epcis/json-ld-context.ts';
+import { IGNORE_FIELD_BYTES_MAX, IGNORE_FIELDS_MAX } from './epcis/json-ld-context.ts';
 import { applyDeclaration, declaredBefore, isVoidedByRecorder, storeDeclaration } from './error-declarations.ts';
 import { recordUnderEventId } from './event-ids.ts';
 import { addItem, addQuantity } from './items/commissioning.ts';

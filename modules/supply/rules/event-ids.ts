@@ -2,9 +2,11 @@
  * One member's `eventID` names one event. The ledger identifies events by their content, so without this rule an event
  * that is edited and sent again would count twice.
  */
+
 import { sha256Hex } from '#crypto';
 import { entry } from '../../../ledger/module/entry.ts';
 import type { Context, Refusal } from '../../../ledger/module/operation.ts';
+import { EVENT_IDS_UNIQUE } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Hash, hash, type MemberId } from '../../../ledger/types/ids.ts';
@@ -13,9 +15,6 @@ import { type EpcisEvent, ownEventId } from './epcis/event.ts';
 import { parseEventHash } from './epcis/event-hash.ts';
 import { eventRecords, histories, vouchesFor } from './record.ts';
 import { refusal } from './refusals.ts';
-
-/** The version of the rules from which on a member cannot use an `eventID` for a second event. */
-const EVENT_IDS_UNIQUE = 7;
 
 export const eventsById = entry(
   hash,

@@ -2,16 +2,16 @@
  * Lets rules list the keys that lead from a thing to its recalls. The state can only be read by key, so the keys of
  * each thing are also kept in a list of pages. A list only grows: readers skip the keys that were deleted.
  */
+
 import { entry } from '../../../ledger/module/entry.ts';
 import type { ModuleState, OperationDefinition } from '../../../ledger/module/operation.ts';
+import { KEYS_LISTED } from '../../../ledger/rules-version.ts';
 import { Overlay, STATE_KEY_BYTES_MAX, type StateReader } from '../../../ledger/state/overlay.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { list, struct, text, uint } from '../../../ledger/types/codec.ts';
 import { classUriOf } from './epcis/epc-id.ts';
 import { segment, uriOfSegment } from './state-keys.ts';
 
-/** The version of the rules from which on they are kept. */
-export const KEYS_LISTED = 7;
 /** Each addition writes a page again. */
 const PAGE_LENGTH = 2_048;
 /** About 700 keys. A transaction could not follow more. */

@@ -1,10 +1,10 @@
+import { DELIVERIES_KEPT, KEYS_LISTED } from '../../../../ledger/rules-version.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
-import { custodyOf, DELIVERIES_KEPT, DELIVERIES_MAX } from '../../../supply/rules/custody/deliveries.ts';
+import { custodyOf, DELIVERIES_MAX } from '../../../supply/rules/custody/deliveries.ts';
 import { membersRecalling } from '../../../supply/rules/custody/recall-statements.ts';
 import { classUriOf, type Id, parseId } from '../../../supply/rules/epcis/epc-id.ts';
 import { itemLot, items, outermostPlace, placeOf } from '../../../supply/rules/items/item.ts';
 import { heldBy, insideOf, type Place } from '../../../supply/rules/items/place.ts';
-import { KEYS_LISTED } from '../../../supply/rules/key-lists.ts';
 import { amountAt } from '../../../supply/rules/lots/balances.ts';
 import type { NativeCall, NativeResult, World } from '../port.ts';
 import { memberOf } from '../state.ts';

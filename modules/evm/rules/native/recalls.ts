@@ -1,12 +1,13 @@
 /** Answers `isRecalled` with the search of `supply_getRecalls`, so that contracts and people are told the same. */
 
 import { entry } from '../../../../ledger/module/entry.ts';
+import { KEYS_LISTED } from '../../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { genesisRules } from '../../../../ledger/system/validators/rules.ts';
 import { compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
-import { hadAmounts, KEYS_LISTED, readList } from '../../../supply/rules/key-lists.ts';
+import { hadAmounts, readList } from '../../../supply/rules/key-lists.ts';
 import type { Reader, Row } from '../../../supply/rules/queries/reader.ts';
 import type { RecallCandidates } from '../../../supply/rules/queries/recall-candidates.ts';
 import {

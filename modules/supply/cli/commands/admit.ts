@@ -18,11 +18,12 @@ import {
   withSendOptions,
 } from '../../../../cli/module.ts';
 import { operationOf, payloadsOf } from '../../../../client/transactions/transaction.ts';
+import { LOTS_ADMITTED_ONCE } from '../../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { isMistakenUnit, unitHint } from '../../client/units.ts';
-import { admit, admitMore, LOTS_ADMITTED_ONCE, type OpeningStock } from '../../rules/admit.ts';
+import { admit, admitMore, type OpeningStock } from '../../rules/admit.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { parseDecimal } from '../../rules/epcis/decimal.ts';
 import { classUriOf, type Id } from '../../rules/epcis/epc-id.ts';

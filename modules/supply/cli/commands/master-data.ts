@@ -18,11 +18,12 @@ import {
 } from '../../../../cli/module.ts';
 import type { Description } from '../../../../client/api.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
+import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { decodeText } from '../../../../ledger/types/support/byte-order-mark.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN } from '../../rules/epcis/epc-id.ts';
-import { DESCRIPTIONS_KEPT, type VocabularyElement } from '../../rules/master-data/describe.ts';
+import type { VocabularyElement } from '../../rules/master-data/describe.ts';
 import { CBV_ATTRIBUTES } from '../../rules/master-data/vocabularies.ts';
 import { checkRulesVersion } from '../capture/options.ts';
 import { contextOption, readLocalContexts } from '../documents/local-contexts.ts';

@@ -3,12 +3,12 @@ import { decodeEntry } from '../../../../client/reading/state-reader.ts';
 import { TIMER_MS_MAX } from '../../../../client/rpc/timer.ts';
 import { submitMany } from '../../../../client/transactions/submit-many.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../../client/transactions/transaction.ts';
+import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId, TransactionId } from '../../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction, Operation } from '../../../../ledger/types/transaction.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import {
-  DESCRIPTIONS_KEPT,
   type Description,
   describe,
   descriptions,

@@ -17,8 +17,6 @@ import {
   timestamp,
 } from '../../../../ledger/types/ids.ts';
 
-/** The version of the rules from which on events can be flagged. */
-export const EVENTS_FLAGGED = 6;
 /** Members that can claim one event at a time. */
 export const CLAIMANTS_MAX = 16;
 export const PARTIES_MAX = 8;

@@ -21,8 +21,6 @@ import type { SupplyContext } from '../context.ts';
 import { custodianOf, type Place } from '../items/place.ts';
 import { eventRecords } from '../record.ts';
 
-/** The version of the rules from which on they are kept. */
-export const DELIVERIES_KEPT = 7;
 /** Emptying a container copies so many to each thing in it. */
 export const DELIVERIES_MAX = 16;
 

@@ -4,7 +4,8 @@
  */
 
 import { entry } from '../../../../ledger/module/entry.ts';
-import { type Context, type ModuleState, TRANSACTION_WEIGHT_LIMITED } from '../../../../ledger/module/operation.ts';
+import type { Context, ModuleState } from '../../../../ledger/module/operation.ts';
+import { TRANSACTION_WEIGHT_LIMITED } from '../../../../ledger/rules-version.ts';
 import { bool, list, oneOf, option, struct } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, type Millis, memberId, timestamp } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';

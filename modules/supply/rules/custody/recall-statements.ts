@@ -8,8 +8,6 @@ import { isVoidedByRecorder } from '../error-declarations.ts';
 import { attestations, vouchesFor } from '../record.ts';
 import { segment } from '../state-keys.ts';
 
-/** The only version of the rules that keeps them. Later ones have the lists of `key-lists.ts`. */
-export const STATEMENTS_KEPT = 6;
 const STATEMENTS_MAX = 64;
 
 interface Statement {

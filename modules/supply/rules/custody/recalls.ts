@@ -5,6 +5,7 @@
 
 import { entry } from '../../../../ledger/module/entry.ts';
 import type { Context } from '../../../../ledger/module/operation.ts';
+import { STATEMENTS_KEPT } from '../../../../ledger/rules-version.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import type { Hash, MemberId, Millis } from '../../../../ledger/types/ids.ts';
 import type { EpcisEvent } from '../epcis/event.ts';
@@ -12,7 +13,7 @@ import { recalled } from '../epcis/vocabulary.ts';
 import { withStatedLot } from '../items/registration.ts';
 import { sortableTime } from '../record.ts';
 import { segment } from '../state-keys.ts';
-import { addStatement, STATEMENTS_KEPT } from './recall-statements.ts';
+import { addStatement } from './recall-statements.ts';
 
 export const recalls = entry(
   bool,

@@ -3,7 +3,7 @@
  * use.
  */
 
-import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
+import { ANY_SENSOR_WORD, READ_WIDELY, RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { assert } from '../../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Result } from '../../../../ledger/types/errors.ts';
@@ -38,13 +38,11 @@ import {
   ignoredKeys,
   MASTER_DATA,
   nestedKey,
-  READ_WIDELY,
   readContext,
   type Terms,
 } from './json-ld-context.ts';
 import { fail, type ParseError, tryParse } from './parse-error.ts';
 import {
-  ANY_SENSOR_WORD,
   anyWordUri,
   BIZ_STEP,
   BUSINESS_TRANSACTION,

@@ -27,9 +27,6 @@ const GS1_PREFIXES: ReadonlyMap<string, string> = new Map([
   ['dcterms', 'http://purl.org/dc/terms/'],
 ]);
 
-/** The version of the rules from which on events are read as widely as the standard's schemas and JSON-LD 1.1 allow. */
-export const READ_WIDELY = 6;
-
 const ANY_GS1_CONTEXT = /^https?:\/\/(?:(?:ref|id|ns)\.gs1\.org|gs1\.github\.io)\/(?:[\w.-]+\/)*epcis-context\.jsonld$/;
 
 /** What feeds write for GS1's prefixes: their namespaces in XML, and earlier addresses. */

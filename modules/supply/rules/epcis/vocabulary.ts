@@ -106,8 +106,6 @@ export function anyWordUri(vocabulary: Vocabulary, text: string): string | null 
   return wordUri(vocabulary, word !== undefined && vocabulary.words.has(word) ? word : renamedWord(vocabulary, text));
 }
 
-/** The version of the rules from which on a sensor report may have any word of the GS1 Web Vocabulary. */
-export const ANY_SENSOR_WORD = 7;
 const SENSOR_WORD = /^https?:\/\/(?:www\.)?gs1\.org\/voc\/([\w-]+)$/;
 
 /**

@@ -1,11 +1,12 @@
 import { entry } from '../../../../ledger/module/entry.ts';
 import type { ModuleState, Refusal } from '../../../../ledger/module/operation.ts';
+import { DELIVERIES_KEPT } from '../../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { assert } from '../../../../ledger/types/assert.ts';
 import { bool, type Codec, list, oneOf, option, struct, text } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type Millis, timestamp } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';
-import { DELIVERIES_KEPT, noteDelivery } from '../custody/deliveries.ts';
+import { noteDelivery } from '../custody/deliveries.ts';
 import { ID_BYTES_MAX } from '../epcis/epc-id.ts';
 import { isVoid } from '../record.ts';
 import { refusal } from '../refusals.ts';

@@ -5,13 +5,13 @@
 
 import { entry } from '../../../../ledger/module/entry.ts';
 import type { Context, Refusal } from '../../../../ledger/module/operation.ts';
+import { READ_WIDELY } from '../../../../ledger/rules-version.ts';
 import { mayIssue } from '../../../../ledger/system/members/prefixes.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import type { SupplyContext } from '../context.ts';
 import type { Id } from '../epcis/epc-id.ts';
 import type { EpcisEvent } from '../epcis/event.ts';
-import { READ_WIDELY } from '../epcis/json-ld-context.ts';
 import { commissionQuantity, transferQuantity } from '../lots/balances.ts';
 import { firstRefusal, refusal } from '../refusals.ts';
 import { segment, uriOfSegment } from '../state-keys.ts';

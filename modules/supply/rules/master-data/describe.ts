@@ -2,8 +2,10 @@
  * Master data: names and other attributes of products, places and parties. Each member has its own description of an
  * id. Which of them counts is decided when it is read, because the owner of a prefix can change.
  */
+
 import { entry } from '../../../../ledger/module/entry.ts';
 import { done, type Outcome, operation, refuse, weigh } from '../../../../ledger/module/operation.ts';
+import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { compareText, equalBytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { bool, type Codec, encode, list, struct, text } from '../../../../ledger/types/codec.ts';
 import { type Hash, hash, type MemberId, type Millis, timestamp } from '../../../../ledger/types/ids.ts';
@@ -14,8 +16,6 @@ import { weightOfId } from '../epcis/weight.ts';
 import { refusal } from '../refusals.ts';
 import { segment } from '../state-keys.ts';
 
-/** The version of the rules from which on master data is recorded. */
-export const DESCRIPTIONS_KEPT = 6;
 export const ELEMENTS_MAX = 100;
 /** A description is one value of the state, and an answer has hundreds. */
 const DESCRIPTION_BYTES_MAX = 32 * 1024;
