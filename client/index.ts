@@ -7,7 +7,6 @@ export { type TrustedGenesis, trustedGenesis } from '../ledger/proof/trusted-gen
 export { type Address, isAddress } from '../ledger/types/address.ts';
 export { type Fault, FaultError, type Result, unwrap } from '../ledger/types/errors.ts';
 export { isChainId, isHash, isMemberId, type MemberId } from '../ledger/types/ids.ts';
-export { decodeText } from '../ledger/types/support/byte-order-mark.ts';
 export type { IdentifiedTransaction, Operation } from '../ledger/types/transaction.ts';
 export { withIdempotencyNames } from '../modules/kv/client/event-names.ts';
 export { once, onceValue } from '../modules/kv/client/idempotency.ts';
@@ -31,6 +30,7 @@ export type { AuthToken } from './rpc/node-url.ts';
 export { type Rpc, rpcClient } from './rpc/rpc.ts';
 export { subscribe } from './rpc/subscribe.ts';
 export { formatAmount, parseAmount } from './text/amount.ts';
+export { decodeText } from './text/decode-text.ts';
 export { refusalText } from './transactions/refusals.ts';
 export { submitUntilFinal, waitUntilFinal } from './transactions/submit.ts';
 export { submitMany } from './transactions/submit-many.ts';

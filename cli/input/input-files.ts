@@ -1,8 +1,8 @@
 /** Reads files and directories that the user names. Errors always include the path. */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
+import { decodeText, normaliseUtf8 } from '../../client/text/decode-text.ts';
 import { type Bytes, fromUtf8 } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { decodeText, normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 
 /** The maximum size of a genesis.json, the largest file that commands read. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;

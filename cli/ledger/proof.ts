@@ -1,5 +1,6 @@
 /** Writes proofs to files, and verifies them against a genesis without any network access. */
 import { proofFault } from '../../client/proofs/proof.ts';
+import { normaliseUtf8 } from '../../client/text/decode-text.ts';
 import { decodeResponseBase64, fromWrappedBase64 } from '../../client/transactions/transaction-file.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { bundle, isWorkBundle, PROOF_BYTES_MAX, workBundle } from '../../ledger/proof/bundle.ts';
@@ -9,7 +10,6 @@ import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
 import { type Bytes, fromUtf8 } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
-import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 import type { Context } from '../context.ts';
 import { readAtMost } from '../input/input-files.ts';
 import type { ModuleCli } from '../module-cli.ts';

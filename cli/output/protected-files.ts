@@ -2,10 +2,10 @@
 
 import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { decodeText } from '../../client/text/decode-text.ts';
 import { parseKeyFile } from '../../client/wallet/key-file.ts';
 import { containsMnemonic } from '../../client/wallet/mnemonic.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { decodeText } from '../../ledger/types/support/byte-order-mark.ts';
 import { parseConfig } from '../../node/home/config.ts';
 import { readLossyText } from '../input/input-files.ts';
 

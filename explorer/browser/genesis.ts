@@ -1,10 +1,11 @@
 /** The genesis against which proofs are checked: the reader's own file if they have given one, or else the node's. */
+
+import { normaliseUtf8 } from '../../client/text/decode-text.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { type TrustedGenesis, trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { type Bytes, fromUtf8, utf8 } from '../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
-import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 
 export interface Anchor {
   readonly genesis: TrustedGenesis;

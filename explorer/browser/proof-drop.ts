@@ -1,8 +1,9 @@
 /** Checks files that are chosen, or dropped on the page. Once it is loaded, it needs no node. */
+
+import { normaliseUtf8 } from '../../client/text/decode-text.ts';
 import { fromWrappedBase64 } from '../../client/transactions/transaction-file.ts';
 import { PROOF_BYTES_MAX } from '../../ledger/proof/bundle.ts';
 import { type Bytes, fromUtf8 } from '../../ledger/types/bytes.ts';
-import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 import { printable } from '../html.ts';
 import type { NodeTokens } from '../proof.ts';
 import { claimFacts } from './claim-facts.ts';

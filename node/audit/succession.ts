@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { decodeText } from '../../client/text/decode-text.ts';
 import { engines } from '../../consensus/registry.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
@@ -19,7 +20,6 @@ import { encode } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, ChainId, Height, Millis } from '../../ledger/types/ids.ts';
 import type { Succession } from '../../ledger/types/succession.ts';
-import { decodeText } from '../../ledger/types/support/byte-order-mark.ts';
 import { runToCompletion } from '../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
 import { loadHome } from '../home/home.ts';

@@ -1,8 +1,8 @@
 /** Changes single lines of `config.toml`, so that its comments stay. */
 import { readFileSync, statSync } from 'node:fs';
 import { parse } from 'smol-toml';
+import { decodeText } from '../../client/text/decode-text.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { decodeText } from '../../ledger/types/support/byte-order-mark.ts';
 import { replaceFile } from './replace-file.ts';
 
 type Values = Readonly<Record<string, string | boolean>>;

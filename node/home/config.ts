@@ -5,8 +5,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { parse, stringify, TomlError } from 'smol-toml';
+import { decodeText } from '../../client/text/decode-text.ts';
 import { err, type Fault, FaultError, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
-import { decodeText } from '../../ledger/types/support/byte-order-mark.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
 import { type Config, type ConfigValues, environmentName, type Setting, sections } from './settings.ts';
 

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { publicKeyOf } from '#crypto';
+import { normaliseUtf8 } from '../../client/text/decode-text.ts';
 import { engines } from '../../consensus/registry.ts';
 import { disableWasm } from '../../ledger/crypto/native.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
@@ -9,7 +10,6 @@ import { parseGenesis } from '../../ledger/genesis/file.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
-import { normaliseUtf8 } from '../../ledger/types/support/byte-order-mark.ts';
 import { checkEngine } from '../engines.ts';
 import { type Config, type Environment, loadConfig } from './config.ts';
 import { loadKey } from './keys.ts';

@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
+import { decodeText } from '../../../client/text/decode-text.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
 import { generateMnemonic } from '../../../client/wallet/mnemonic.ts';
 import {
@@ -13,7 +14,6 @@ import type { KeyType } from '../../../ledger/crypto/port.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { fromHex, toHex } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { decodeText } from '../../../ledger/types/support/byte-order-mark.ts';
 import { contextOf } from '../../context.ts';
 import { parseAddress } from '../../input/parse.ts';
 import { paragraph } from '../../output/help.ts';

@@ -2,11 +2,11 @@
 import { type Command, Option } from 'commander';
 import { sha256Hex } from '#crypto';
 import { contextOf, type ModuleCli, paragraph, readBytes, writeOutputFile } from '../../../cli/module.ts';
+import { normaliseUtf8 } from '../../../client/text/decode-text.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { fromUtf8 } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, type Result, unwrap } from '../../../ledger/types/errors.ts';
-import { normaliseUtf8 } from '../../../ledger/types/support/byte-order-mark.ts';
 import type { CollectionClient } from '../client/collection.ts';
 import { parseProofFile, provedVersion } from '../client/proof.ts';
 import { isOfDocument } from '../client/versions.ts';

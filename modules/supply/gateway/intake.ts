@@ -1,10 +1,10 @@
 /** Receives a document, checks it, and puts it into the queue in the form in which it is captured. */
 
 import { faultOf } from '../../../cli/module.ts';
+import { normaliseUtf8 } from '../../../client/text/decode-text.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { parseJson, writeJson } from '../../../ledger/types/json.ts';
-import { normaliseUtf8 } from '../../../ledger/types/support/byte-order-mark.ts';
 import type { Conceal } from '../cli/disclosures.ts';
 import { convertXml } from '../cli/documents/epcis-xml.ts';
 import { inlineContexts, type LocalContexts } from '../cli/documents/local-contexts.ts';

@@ -1,7 +1,7 @@
 /** Reads the files that the settings of TLS and of tokens name. */
 import { readFile } from 'node:fs/promises';
+import { decodeText } from '../../../client/text/decode-text.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { decodeText } from '../../../ledger/types/support/byte-order-mark.ts';
 
 /** `setting` is the name under which the user gave `path`. Throws AUTH_FILE_UNREADABLE. */
 export async function readNamedFile(setting: string, path: string): Promise<string> {

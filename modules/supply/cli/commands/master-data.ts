@@ -18,9 +18,9 @@ import {
 } from '../../../../cli/module.ts';
 import type { Description } from '../../../../client/api.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
+import { decodeText } from '../../../../client/text/decode-text.ts';
 import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { decodeText } from '../../../../ledger/types/support/byte-order-mark.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN } from '../../rules/epcis/epc-id.ts';
 import type { VocabularyElement } from '../../rules/master-data/describe.ts';

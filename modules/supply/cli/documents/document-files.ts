@@ -4,9 +4,9 @@
  */
 import { createReadStream } from 'node:fs';
 import { readBytes } from '../../../../cli/module.ts';
+import { normaliseUtf8 } from '../../../../client/text/decode-text.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';
-import { normaliseUtf8 } from '../../../../ledger/types/support/byte-order-mark.ts';
 import { DOCUMENT_BYTES_MAX, type SplitDocument } from '../../rules/epcis/document.ts';
 import { TOGETHER_BYTES_MAX, TOGETHER_MAX } from '../capture/capture.ts';
 import { type ReadOptions, readDocument } from './read-document.ts';

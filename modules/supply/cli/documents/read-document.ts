@@ -1,8 +1,9 @@
 /** Reads EPCIS as senders have it: JSON-LD or XML, in any encoding, and with contexts of their industry. */
+
+import { normaliseUtf8 } from '../../../../client/text/decode-text.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { parseJson, writeJson } from '../../../../ledger/types/json.ts';
-import { normaliseUtf8 } from '../../../../ledger/types/support/byte-order-mark.ts';
 import { parseDocument } from '../../client/epcis.ts';
 import { DOCUMENT_BYTES_MAX, type SplitDocument } from '../../rules/epcis/document.ts';
 import { convertXml } from './epcis-xml.ts';

@@ -1,8 +1,8 @@
 /** Reads the bodies of requests. */
 import type { IncomingMessage } from 'node:http';
 import * as v from 'valibot';
+import { normaliseUtf8 } from '../../../../client/text/decode-text.ts';
 import { type Bytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
-import { normaliseUtf8 } from '../../../../ledger/types/support/byte-order-mark.ts';
 import { invalid, Refusal } from './answer.ts';
 import { headerOf } from './negotiation.ts';
 

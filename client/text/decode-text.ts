@@ -2,7 +2,7 @@
  * Decodes text files. Editors on Windows start UTF-8 and UTF-16 files with a byte order mark, which is not part of the
  * text.
  */
-import { type Bytes, utf8 } from '../bytes.ts';
+import { type Bytes, utf8 } from '../../ledger/types/bytes.ts';
 
 const MARKS: readonly (readonly [mark: readonly number[], encoding: string])[] = [
   [[0xef, 0xbb, 0xbf], 'utf-8'],
