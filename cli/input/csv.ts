@@ -1,5 +1,6 @@
 /** Reads and writes CSV (RFC 4180) as spreadsheets save and open it. */
 import { CsvError, type Info, type Options, parse } from 'csv-parse/sync';
+import { stringify } from 'csv-stringify/sync';
 import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
 import { printable } from '../output/layout.ts';
 
@@ -7,19 +8,22 @@ import { printable } from '../output/layout.ts';
  * Formats rows as CSV. Fields can contain text from other members, none of which a spreadsheet may run as a formula.
  */
 export const csvOf = (rows: readonly (readonly string[])[]): string =>
-  rows.map(row => row.map(field).join(',')).join('\n');
+  stringify(
+    rows.map(row => row.map(defuse)),
+    { quoted_match: ';', eof: false },
+  );
 
 /**
  * Where a formula could begin. A spreadsheet that splits only at semicolons ignores our quotation marks, so a cell can
- * also begin behind a semicolon. East Asian versions accept the full-width signs.
+ * also begin behind a semicolon, which the library's `escape_formulas` misses. East Asian versions accept the
+ * full-width signs.
  */
 const FORMULA = /(^|;)(?=[\s"]*[=+\-@＝＋－＠])/g;
 
-function field(text: string): string {
+function defuse(text: string): string {
   if (/^-\d+(\.\d+)?$/.test(text)) return text;
   // No tab or line break is left that could begin a cell.
-  const escaped = printable(text).replace(FORMULA, "$1'");
-  return /[",;]/.test(escaped) ? `"${escaped.replaceAll('"', '""')}"` : escaped;
+  return printable(text).replace(FORMULA, "$1'");
 }
 
 type Entry<Column extends string> = Readonly<Record<Column, string>>;
@@ -29,7 +33,7 @@ export interface TableFormat<Column extends string> {
   readonly columns: readonly Column[];
   /** Whether a row looks like an entry, even a mistyped one. Such a row is never taken for a title or a total. */
   readonly isEntry: (row: Entry<Column>) => boolean;
-  /** Whether the names of the columns may be left out, if the columns are in this order. */
+  /** Whether a plain list is allowed, too: it has no header and the columns in this order, and may lack the last ones. */
   readonly isHeaderOptional?: true;
 }
 
@@ -143,9 +147,8 @@ function columnNames<Column extends string>(
   first: Row | undefined,
   { columns, isHeaderOptional }: TableFormat<Column>,
 ): readonly string[] {
+  if (header === undefined && isHeaderOptional) return columns;
   const names = header === undefined ? [] : namesIn(header);
-  if (isHeaderOptional && names.every((name, i) => name === '' || name === columns[i]))
-    return [...columns, ...names.slice(columns.length)];
   const repeated = columns.filter(column => names.indexOf(column) !== names.lastIndexOf(column));
   if (repeated.length > 0)
     throw badCsv(
@@ -154,6 +157,8 @@ function columnNames<Column extends string>(
     );
   const missing = columns.filter(column => !names.includes(column));
   if (missing.length === 0) return names;
+  const named = names.slice(0, names.findLastIndex(name => name !== '') + 1);
+  if (isHeaderOptional && named.every((name, i) => name === columns[i])) return named;
   throw badCsv(
     first === undefined
       ? 'the file is empty'
@@ -194,7 +199,8 @@ function checkRow<Column extends string>(
   if (fields.slice(names.length).some(text => text !== ''))
     throw badCsv(
       `line ${line} has more fields than there are columns: ${shown(row)}`,
-      `the columns are ${names.join(', ')}; put a field that contains the separator in quotation marks`,
+      `the columns are ${names.join(', ')}; name any others in the header, ` +
+        'and put a field that contains the separator in quotation marks',
     );
   // The file does not say which code page it has. With a wrong guess a payment would get another name, and be made
   // again.

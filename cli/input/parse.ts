@@ -1,5 +1,6 @@
 /** Parses arguments into types of the ledger. Invalid input throws a usage error. */
 import { InvalidArgumentError } from 'commander';
+import { durationMs } from '../../client/text/duration.ts';
 import { toTimestamp } from '../../client/text/timestamp.ts';
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';
 import { ROLES } from '../../ledger/module/operation.ts';
@@ -127,13 +128,11 @@ export function integer(min: number, max: number): (text: string) => number {
   };
 }
 
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
 /** Parses a length of time, in ms. */
 export function parseDuration(text: string): number {
-  const [, digits, unit] = /^([1-9]\d{0,5})([smhd])$/.exec(text) ?? [];
-  if (digits === undefined) throw usageError(`${text} is not a valid duration`, 'write it like 90s, 10m, 24h or 7d');
-  return Number(digits) * UNITS_MS[unit!]!;
+  const ms = durationMs(text);
+  if (ms === null) throw usageError(`${text} is not a valid duration`, 'write it like 90s, 10m, 24h or 7d');
+  return ms;
 }
 
 /** Parses a date, or a time in any time zone. */

@@ -1,4 +1,5 @@
 /** Lays out text for people as tables and name-value pairs, without characters that could deceive them. */
+import { eastAsianWidth } from 'get-east-asian-width';
 
 interface TableOptions {
   /** Local names of accounts, by address. */
@@ -71,12 +72,9 @@ const shortenAddresses = (cell: string, names: ReadonlyMap<string, string>): str
 
 const ADDRESS = /\bqr1[0-9a-z]{61}\b/g;
 
-/** Characters that take two columns on a terminal: East Asian characters and emoji. */
-const WIDE =
-  /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}\p{Emoji_Presentation}]/gu;
-
-/** The width of a text in terminal columns. Combining accents take no column of their own. */
-const widthOf = (text: string): number => [...text.replace(/\p{M}/gu, '').replace(WIDE, '..')].length;
+/** The width of a text in terminal columns: two for East Asian characters and emoji, and none for combining accents. */
+const widthOf = (text: string): number =>
+  [...text.replace(/\p{M}/gu, '')].reduce((width, character) => width + eastAsianWidth(character.codePointAt(0)!), 0);
 
 /** Aligns the cells of each column. Returns one line for each row. */
 function grid(rows: readonly (readonly string[])[]): string[] {

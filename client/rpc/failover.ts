@@ -1,7 +1,7 @@
 /** Decides which node a call goes to, and when to ask another one beside it: Dean and Barroso's hedged requests. */
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import { isNodeSpecific, isTransient } from './node-faults.ts';
-import { pause, withTimeout } from './timer.ts';
+import { backoffMs, pause, withTimeout } from './timer.ts';
 
 /** If a node has not answered for this long, it may have frozen: the next node is asked as well. */
 const FAILOVER_MS = 3_000;
@@ -64,12 +64,13 @@ export function createFailover<N>(nodes: readonly N[]) {
 
     /** A silent node would use up the time for retries, long after the others have recovered. */
     async function askRecovering(): Promise<Result<T, Fault>> {
-      for (let delayMs = RETRY_INTERVAL_MS; ; ) {
+      for (let retries = 0; ; ) {
         const due = [...recovering];
         recovering.clear();
         if (due[0]) call.onRetry?.(due[0][1]);
+        const delayMs = backoffMs(retries, RETRY_INTERVAL_MS, FAILOVER_MS);
         await pause(Math.max(delayMs, ...due.map(([, fault]) => retryDelayOf(fault))), done.signal);
-        if (due.length > 0) delayMs = Math.min(2 * delayMs, FAILOVER_MS);
+        if (due.length > 0) retries++;
         for (const [index] of due) {
           const result = await ask(index);
           if (isAnswer(result) || done.signal.aborted) return result;

@@ -6,6 +6,10 @@ export const TIMER_MS_MAX = 2 ** 31 - 1;
 /** Like `setTimeout`, but with any delay: a negative one counts as 0, and a longer one as {@link TIMER_MS_MAX}. */
 export const startTimer = (run: () => void, ms: number) => setTimeout(run, Math.min(Math.max(ms, 0), TIMER_MS_MAX));
 
+/** Exponential backoff: the pause after this many earlier pauses, which doubles from `firstMs` up to `msMax`. */
+export const backoffMs = (pauses: number, firstMs: number, msMax: number): number =>
+  Math.min(firstMs * 2 ** pauses, msMax);
+
 /** Resolves with `answer`, or with null if there is none after `ms`, which may be negative. */
 export async function withTimeout<T>(answer: Promise<T>, ms: number): Promise<T | null> {
   let timer: ReturnType<typeof setTimeout> | undefined;

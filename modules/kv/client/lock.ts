@@ -8,7 +8,7 @@ import { deferred } from '../../../client/rpc/deferred.ts';
 import { isTransient } from '../../../client/rpc/node-faults.ts';
 import type { AuthOptions } from '../../../client/rpc/node-url.ts';
 import { type Rpc, rpcClient } from '../../../client/rpc/rpc.ts';
-import { pause, startTimer, TIMER_MS_MAX } from '../../../client/rpc/timer.ts';
+import { backoffMs, pause, startTimer, TIMER_MS_MAX } from '../../../client/rpc/timer.ts';
 import { refusalFault } from '../../../client/transactions/refusals.ts';
 import { LEFT_MS_MIN, submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations, VALID_MS } from '../../../client/transactions/transaction.ts';
@@ -126,7 +126,7 @@ async function takeInTurn(rpc: Rpc, key: string, options: LockOptions, waiter: W
   }
 
   let lateAttempts = 0;
-  for (let backoffMs = 0; ; ) {
+  for (let pauses = 0; ; pauses++) {
     const turn = await unlessAborted(waiter.waitForTurn(), options.signal);
     const taken = turn.ok ? await takeWithTickets(turn.value) : turn;
     if (taken.ok) return taken;
@@ -136,8 +136,8 @@ async function takeInTurn(rpc: Rpc, key: string, options: LockOptions, waiter: W
     if (isLate ? ++lateAttempts === LATE_ATTEMPTS_MAX : !isRetryable(taken.error)) return taken;
     // A node that is behind, or dishonest, may keep saying that the lock is free. Each wrong answer costs a
     // transaction, so back off.
-    backoffMs = turn.ok && turn.value.wasHeld ? BACKOFF_MS : Math.min(2 * backoffMs || BACKOFF_MS, BACKOFF_MS_MAX);
-    await pause(backoffMs, options.signal);
+    if (turn.ok && turn.value.wasHeld) pauses = 0;
+    await pause(backoffMs(pauses, BACKOFF_MS, BACKOFF_MS_MAX), options.signal);
   }
 }
 

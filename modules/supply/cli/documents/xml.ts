@@ -1,6 +1,7 @@
 /** Reads XML as a tree of elements that know their line, in whichever encoding it is. */
+import { legacyHookDecode, normalizeEncoding } from '@exodus/bytes/encoding.js';
 import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from 'saxes';
-import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { type Bytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { JSON_DEPTH_MAX } from '../../../../ledger/types/json.ts';
 import { trimSpace } from '../../rules/epcis/event.ts';
@@ -42,28 +43,17 @@ const badXml = (message: string): FaultError =>
   new FaultError({ code: 'BAD_XML', message, hint: 'correct the file, or export it again' });
 
 /**
- * The encoding by byte order mark, then by `charset` of the HTTP header, then by the XML declaration (RFC 7303, 3.2).
- * UTF-16 is also recognised by its first character.
+ * Returns the text of a document. Its encoding is that of the byte order mark, of `charset` in the HTTP header, or of
+ * the XML declaration, in this order (RFC 7303, 3.2). Throws BAD_XML if it is not in that encoding.
  */
-function encodingOf(bytes: Bytes, charset: string | undefined): string {
-  const [a, b] = bytes;
-  if ((a === 0xff && b === 0xfe) || (a === 0x3c && b === 0)) return 'utf-16le';
-  if ((a === 0xfe && b === 0xff) || (a === 0 && b === 0x3c)) return 'utf-16be';
-  if (a === 0xef && b === 0xbb) return 'utf-8';
-  const start = new TextDecoder('latin1').decode(bytes.subarray(0, 256));
-  const declared = charset ?? DECLARED_ENCODING.exec(start)?.[1] ?? 'utf-8';
-  // Some programs declare UTF-16 and write UTF-8. Nobody could read the declaration of real UTF-16 in this way.
-  return /^utf-?16/i.test(declared) ? 'utf-8' : declared;
-}
-
-/** Returns the text of a document. Throws BAD_XML if it is not in its encoding. */
 export function decodeXml(bytes: Bytes, charset: string | undefined): string {
-  const encoding = encodingOf(bytes, charset);
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    throw badXml(`the text is not in the encoding ${encoding}, or that is unknown`);
-  }
+  const named = charset ?? DECLARED_ENCODING.exec(String.fromCharCode(...bytes.subarray(0, 256)))?.[1] ?? 'utf-8';
+  // Some programs declare UTF-16 and write UTF-8. Real UTF-16 has a byte order mark (XML 1.0, 4.3.3).
+  const encoding = normalizeEncoding(/^utf-?16$/i.test(named) ? 'utf-8' : named);
+  if (encoding === null) throw badXml(`the encoding ${named} is unknown`);
+  const text = legacyHookDecode(bytes, encoding);
+  if (text.includes('\ufffd') && fromUtf8(bytes) === null) throw badXml(`the text is not in the encoding ${named}`);
+  return text;
 }
 
 /**

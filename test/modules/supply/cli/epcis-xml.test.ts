@@ -200,6 +200,15 @@ describe('a document in XML', () => {
     expect(eventJson(bytes)['mill:name']).toBe('Zoë');
   });
 
+  it.each([
+    ['UTF-8', 'the text is not in the encoding UTF-8'],
+    ['EBCDIC', 'the encoding EBCDIC is unknown'],
+  ])('is refused in Latin-1 with the declaration of %s', (declared, message) => {
+    const start = `<?xml version="1.0" encoding="${declared}"?>`;
+    const bytes = Buffer.from(documentOf(event('<mill:name>Zoë</mill:name>'), { start }), 'latin1');
+    expect(() => convertXml(bytes)).toThrow(message);
+  });
+
   it('says what was left out', () => {
     const header = `<EPCISHeader><extension><EPCISMasterData/></extension><us:statement xmlns:us="urn:example:us"/></EPCISHeader>`;
     expect(convertXml(utf8(documentOf(event(), { header }))).notices).toEqual([

@@ -913,10 +913,8 @@ describe('stock from before the ledger', () => {
     ['semicolons and a decimal comma', `id;amount;unit\r\n${lot};1.250,5;KGM\r\n${item};;\r\n`],
     ['quotation marks', `"id","amount","unit"\n"${lot}","1,250.5","KGM"\n"${item}","",""`],
     ['other columns', `Unit\tName\tID\tAmount\rKGM\tApples, red\t${lot}\t1 250,5\r\tJuice\t${item}\t`],
-    ['names for some of the columns', `id;;;\n${lot};1250,5;KGM;red\n${item};;;`],
     ['a title and the separator', `sep=;\nStock, 31.12.2025;;\n\nid;amount;unit\n${lot};1250,5;KGM\n${item}`],
     ['a title and spaces', `Stock 2025\n\nid amount unit\n${lot} 1250.5 KGM\n${item}`],
-    ['a first line without the unit', `id,amount\n${lot},1250.5,KGM\n${item}`],
   ])('is read from a file with %s', (_what, text) => {
     const amounts = [{ lot, quantity: '1250.5', unit: 'KGM' }];
     expect(fieldsOf(parseStock(text, 7), [])).toMatchObject({ ids: [item], amounts });
@@ -952,6 +950,8 @@ describe('stock from before the ledger', () => {
     ['GTIN;Lot;Quantity;Unit\n09521001001014;OLD;3;KGM', 'no column id, amount'],
     // Without its unit, the amount would count pieces.
     [`id;amount;UoM\n${lot};3;KGM`, 'no column unit'],
+    [`id;;\n${lot};3;KGM`, 'line 2 has more fields'],
+    [`id,amount\n${lot},3,KGM`, 'line 2 has more fields'],
     [`${item}\nid,amount,unit`, 'line 2: '],
     ['https://id.gs1.org/01/09521001001014', 'line 1: .* is not an item'],
   ])('reports the line of an error: %s', (text, message) => {
