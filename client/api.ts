@@ -276,7 +276,7 @@ export interface AccountHistory extends Page<HistoryItem> {
   readonly oldestHeight: number;
 }
 
-/** A token. Nodes of a release that knows only version 1 of the rules leave out the last three fields. */
+/** A token. */
 export interface TokenState {
   readonly token: string;
   readonly name: string;

@@ -2,26 +2,24 @@
 import { type Frontier, PATH_MAX } from '../../ledger/crypto/merkle.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Codec, decode, encode, list, struct, uint } from '../../ledger/types/codec.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import { type Hash, type Height, hash, height } from '../../ledger/types/ids.ts';
-import { formatTooNew, logDamaged, storeDamaged, wrongGenesis } from '../home/disk-faults.ts';
+import { formatTooNew, logDamaged, replaceDatabase, storeDamaged, wrongGenesis } from '../home/disk-faults.ts';
 import type { BlockStore } from './block-store.ts';
 import { BUCKET, textKey } from './level/database-keys.ts';
 import { type Level, type LevelBatch, PAGE_ENTRIES_MAX } from './level/level.ts';
 import { type BlockRef, blockRef, type Recovered } from './log/recovery.ts';
 import type { LogContent } from './log/write-ahead-log.ts';
 
-/**
- * Version 1 has every value in LevelDB, and versions 1 to 3 have the account history under other keys, where it is not
- * used any more. All are still readable without a conversion.
- */
-const FORMAT_VERSION = 4;
+/** The only format that a release has written. */
+export const FORMAT_VERSION = 4;
 
 interface Meta<T> {
   readonly name: string;
   readonly codec: Codec<T>;
 }
 
-/** Written first to a new database, and again when a newer release upgrades the format. */
+/** Written first to a new database. */
 export const FORMAT: Meta<{ readonly version: number; readonly genesisId: Hash }> = {
   name: 'format',
   codec: struct({ version: uint(), genesisId: hash }),
@@ -90,12 +88,9 @@ export const putMeta = <T>(batch: LevelBatch, { name, codec }: Meta<T>, value: T
 
 export const deleteMeta = (batch: LevelBatch, { name }: Meta<unknown>): void => batch.delete(metaKey(name));
 
-export const putFormat = (batch: LevelBatch, genesisId: Hash): void =>
-  putMeta(batch, FORMAT, { version: FORMAT_VERSION, genesisId });
-
 /** Ends the creation of a database, after which a missing entry is damage. */
 export async function setUpDatabase(level: Level, genesisId: Hash): Promise<void> {
-  await level.write(batch => putFormat(batch, genesisId), true);
+  await level.write(batch => putMeta(batch, FORMAT, { version: FORMAT_VERSION, genesisId }), true);
   await level.finishCreation();
 }
 
@@ -111,6 +106,14 @@ export function rebaseOnSnapshot(level: Level, found: Recovered): Recovered {
   return { ...found, base, decided: base, decisions: [], pending };
 }
 
+const formatTooOld = (path: string, version: number): FaultError =>
+  new FaultError({
+    code: 'FORMAT_TOO_OLD',
+    message: `${path} was written in format ${version}, which was never released and cannot be read`,
+    hint: replaceDatabase(path),
+    data: { path, version },
+  });
+
 /** Checks that the database belongs to this network, agrees with the log and has all its blocks. */
 export async function checkDatabase(
   level: Level,
@@ -122,10 +125,10 @@ export async function checkDatabase(
   const format = readMeta(level, FORMAT);
   if (format === null) throw storeDamaged(level.path, 'its entry "format" is missing');
   if (format.version > FORMAT_VERSION) throw formatTooNew(level.path, format.version);
+  if (format.version < FORMAT_VERSION) throw formatTooOld(level.path, format.version);
   if (format.genesisId !== genesisId) throw wrongGenesis(level.path);
   checkLog(level, content, recovered);
   await checkChain(level, blocks);
-  if (format.version < FORMAT_VERSION) await level.write(batch => putFormat(batch, genesisId), true);
 }
 
 /**

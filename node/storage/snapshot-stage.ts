@@ -18,7 +18,16 @@ import { encodeBlock, openBlockStore, putHeader, type StoredHeader } from './blo
 import { BUCKET, type Bucket, heightKey, idKey, textKey } from './level/database-keys.ts';
 import { type Level, openLevel, PAGE_ENTRIES_MAX } from './level/level.ts';
 import type { BlockRef } from './log/recovery.ts';
-import { CHECKPOINT, FINAL, FORMAT, putFormat, putMeta, readMeta, SNAPSHOT_BASE, setUpDatabase } from './metadata.ts';
+import {
+  CHECKPOINT,
+  FINAL,
+  FORMAT,
+  FORMAT_VERSION,
+  putMeta,
+  readMeta,
+  SNAPSHOT_BASE,
+  setUpDatabase,
+} from './metadata.ts';
 import { scratchAllocator } from './scratch.ts';
 import { stateEntries } from './state-store.ts';
 
@@ -180,8 +189,6 @@ async function openStage(dataDirectory: string, genesisId: Hash): Promise<Snapsh
         for (const key of markers) batch.delete(key);
         for (const each of certificates)
           batch.put(heightKey(BUCKET.certificate, each.height), encode(certificate, each));
-        // The stage may have been started by an older release, with an older format.
-        putFormat(batch, genesisId);
         putMeta(batch, CHECKPOINT, { height: at.height });
         putMeta(batch, SNAPSHOT_BASE, at);
         putMeta(batch, FINAL, { ...at, logged: 0 });
@@ -219,7 +226,8 @@ async function reopen(dataDirectory: string, genesisId: Hash): Promise<Level | n
   let level: Level | undefined;
   try {
     level = await openLevel(stagingPath(dataDirectory));
-    if (!level.isNew && readMeta(level, FORMAT)?.genesisId === genesisId) return level;
+    const format = level.isNew ? null : readMeta(level, FORMAT);
+    if (format?.version === FORMAT_VERSION && format.genesisId === genesisId) return level;
     await level.close();
   } catch (error) {
     await level?.close();

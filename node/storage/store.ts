@@ -195,8 +195,8 @@ export interface StoreOptions {
 
 /**
  * Opens the data directory, or creates it. Rejects with NOT_DATA_OWNER, DATA_DIRECTORY_IN_USE, WRONG_GENESIS,
- * FORMAT_TOO_NEW, LOG_DAMAGED, STORE_DAMAGED, DISK_FULL, or a code that ends in _FAILED for an error of the operating
- * system.
+ * FORMAT_TOO_NEW, FORMAT_TOO_OLD, LOG_DAMAGED, STORE_DAMAGED, DISK_FULL, or a code that ends in _FAILED for an error of
+ * the operating system.
  */
 export async function openStore(dataDirectory: string, options: StoreOptions): Promise<Store> {
   assertDistinctBuckets(options.indexes);

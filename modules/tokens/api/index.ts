@@ -34,7 +34,7 @@ import { BLOCKS_MAX, findTransfers, READS_PER_CALL, transferObject } from './tra
 
 const tokenObject = named(
   'TokenState',
-  'A token. Nodes of a release that knows only version 1 of the rules leave out the last three fields.',
+  'A token.',
   v.object({
     token: tokenText,
     name: textLike('Quorate token'),

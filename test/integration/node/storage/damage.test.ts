@@ -196,14 +196,17 @@ describe('a data directory', () => {
     await (await open(directory)).close();
   });
 
-  it('written by a newer release is refused', async () => {
+  it.each([
+    [99, 'FORMAT_TOO_NEW'],
+    [3, 'FORMAT_TOO_OLD'],
+  ])('of format %i is refused with %s', async (version, code) => {
     const directory = temporaryDirectory();
     await (await open(directory)).close();
     const level = await openLevel(join(directory, 'level'));
     const key = Uint8Array.of(0, ...Buffer.from('format'));
-    await level.write(batch => batch.put(key, Uint8Array.of(99, ...level.get(key)!.subarray(1))));
+    await level.write(batch => batch.put(key, Uint8Array.of(version, ...level.get(key)!.subarray(1))));
     await level.close();
-    await expect(open(directory)).rejects.toMatchObject({ code: 'FORMAT_TOO_NEW', data: { version: 99 } });
+    await expect(open(directory)).rejects.toMatchObject({ code, data: { version } });
   });
 
   it('can be opened by one process at a time', async () => {

@@ -7,7 +7,7 @@ import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { diskFault } from '../../../../node/home/disk-faults.ts';
 import { openBlockStore } from '../../../../node/storage/block-store.ts';
 import { openLevel } from '../../../../node/storage/level/level.ts';
-import { putFormat } from '../../../../node/storage/metadata.ts';
+import { FORMAT, FORMAT_VERSION, putMeta } from '../../../../node/storage/metadata.ts';
 import { withStage } from '../../../../node/storage/snapshot-stage.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
@@ -51,7 +51,7 @@ test.each([
 test('a snapshot is never a new database, even if the creation of its stage was interrupted', async () => {
   const directory = temporaryDirectory();
   const staged = await openLevel(join(directory, 'level.staged'));
-  await staged.write(batch => putFormat(batch, id));
+  await staged.write(batch => putMeta(batch, FORMAT, { version: FORMAT_VERSION, genesisId: id }));
   await staged.close();
   await withStage(directory, id, stage => stage.finish({ height: 1, id }, []));
   const level = await openLevel(join(directory, 'level.ready'));

@@ -1,10 +1,7 @@
 import { appendFileSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
-import { Level } from 'level';
 import { describe, expect, it } from 'vitest';
-import { type Bytes, concatBytes } from '../../../../../ledger/types/bytes.ts';
-import { encodeBlock } from '../../../../../node/storage/block-store.ts';
+import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { BUCKET, heightKey } from '../../../../../node/storage/level/database-keys.ts';
 import { BLOB_BYTES_MIN, openLevel, UNDO_BLOCKS } from '../../../../../node/storage/level/level.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
@@ -101,28 +98,5 @@ describe('long values of blocks', () => {
     symlinkSync('/proc/self/mem', file);
     expect(() => store.block(0)).toThrow(expect.objectContaining({ code: 'STORE_DAMAGED' }));
     await store.close();
-  });
-
-  it('of an earlier release are read from LevelDB itself', async () => {
-    const directory = temporaryDirectory();
-    const store = await open(directory);
-    for (const final of finals) await store.commit(final);
-    await store.close();
-    const level = new Level<Bytes, Bytes>(join(directory, 'level'), { keyEncoding: 'view', valueEncoding: 'view' });
-    const put = (key: Bytes, value: Bytes) => {
-      const checksum = new Uint8Array(4);
-      new DataView(checksum.buffer).setUint32(0, crc32(value, crc32(key)));
-      return level.put(key, concatBytes(checksum, value));
-    };
-    await put(heightKey(BUCKET.body, 3), encodeBlock(blocks[3]!).body);
-    const format = Uint8Array.of(BUCKET.meta, ...Buffer.from('format'));
-    await put(format, concatBytes(Uint8Array.of(1), Buffer.from(GENESIS, 'hex')));
-    await level.close();
-    const again = await open(directory);
-    expect(again.block(3)).toEqual(blocks[3]);
-    await again.close();
-    const now = await openLevel(join(directory, 'level'));
-    expect(now.get(format)![0]).toBe(4);
-    await now.close();
   });
 });
