@@ -35,7 +35,7 @@ export interface BenchSizes {
   readonly keys?: number;
   /** Length to which the values of the state are padded. */
   readonly valueBytes?: number;
-  /** Subscribers, or clients that submit or want a lock. */
+  /** Clients that submit at the same time. */
   readonly clients?: number;
   readonly blocks?: number;
   /** Measurements whose median is reported. */
@@ -54,10 +54,10 @@ export interface Bench<Size extends keyof BenchSizes = never> {
   /** The sizes that it takes, each with its default. */
   readonly defaults: { readonly [Each in Size]: number };
   /**
-   * Sizes for the short set, and the ratio below which something is wrong: half of the target. null: it takes too long
-   * for that set.
+   * Sizes for the short set, and the ratio below which something is wrong: half of the target. Absent if it takes too
+   * long for that set.
    */
-  readonly short: (BenchSizes & { readonly floor: number }) | null;
+  readonly short?: BenchSizes & { readonly floor: number };
   run(sizes: { readonly [Each in Size]: number }, progress: BenchProgress): Promise<BenchResult>;
 }
 
@@ -69,16 +69,16 @@ export function registerBench(program: Command): void {
     .description('run benchmarks on this machine')
     .argument('[name]', 'the benchmark to run (default: a short set)')
     .option('--transactions <n>', 'number of transactions', integer(1, 10_000_000))
-    .option('--validators <n>', 'number of validators; for growth, of the largest network', integer(1, VALIDATORS_MAX))
-    .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
     .option(
-      '--keys <n>',
-      'number of state entries; for accounts, of accounts; for large-index, of ids',
-      integer(10_000, 20_000_000),
+      '--validators <n>',
+      'number of validators; for wide-area, of the largest network',
+      integer(1, VALIDATORS_MAX),
     )
+    .option('--seconds <n>', 'duration of benchmarks with a constant load', integer(1, 3_600))
+    .option('--keys <n>', 'number of state entries; for accounts, of accounts', integer(10_000, 20_000_000))
     .option('--value-bytes <n>', 'for state-cache, length to which values are padded', integer(0, 4_096))
-    .option('--clients <n>', 'number of subscribers, or of clients that submit or want a lock', integer(1, 400))
-    .option('--blocks <n>', 'number of blocks, for long-chain and benchmarks of the state', integer(1, 1_000_000))
+    .option('--clients <n>', 'number of clients that submit at the same time', integer(1, 400))
+    .option('--blocks <n>', 'number of blocks, for wide-area and benchmarks of the state', integer(1, 1_000_000))
     .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))
     .option('--megabits <n>', 'what a node can send to the others in a second; 0 is unlimited', integer(0, 1_000))
@@ -149,7 +149,7 @@ async function loadSuite(url: URL): Promise<Suite> {
 async function runShort(suite: Suite, output: Output): Promise<void> {
   const results: (BenchResult & { readonly floor: number })[] = [];
   for (const [name, bench] of Object.entries(suite)) {
-    if (bench.short === null) continue;
+    if (bench.short === undefined) continue;
     output.note(`${name}: ${bench.about}`);
     results.push({ ...(await run(bench, bench.short, output)), floor: bench.short.floor });
   }
@@ -170,7 +170,8 @@ function run(bench: Bench, sizes: BenchSizes, output: Output): Promise<BenchResu
   let current = '';
   let showDone = (_done: number): void => {};
   return bench.run({ ...bench.defaults, ...sizes }, (step, done, total) => {
-    if (step !== current) [current, showDone] = [step, output.progress(step, total)];
+    if (step !== current) showDone = output.progress(step, total);
+    current = step;
     showDone(done);
   });
 }

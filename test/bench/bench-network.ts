@@ -8,8 +8,8 @@ import type { AccountPlan } from '../../cli/network/plan.ts';
 import { killNode, runningPid, stopNetworkWithParent, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
+import { pause } from '../../client/rpc/timer.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
-import type { Millis } from '../../ledger/types/ids.ts';
 import { createFundedNetwork, type Sender } from '../support/funded-network.ts';
 import { addObserver } from '../support/observers.ts';
 import { type PeerProxy, startPeerProxy } from '../support/peer-proxy.ts';
@@ -17,6 +17,8 @@ import { type Line, slowLines } from '../support/slow-lines.ts';
 import { createBenchDirectory } from './cleanup.ts';
 
 const SENDER_BASE_UNITS = 1_000_000_000n;
+const LEADER_TIMEOUT_MS = 20_000;
+const POLL_MS = 100;
 const UNCHECKED = '\n[bench]\nuncheckedSignatures = true\n';
 
 export interface BenchNode {
@@ -26,14 +28,13 @@ export interface BenchNode {
   readonly rpc: Rpc;
 }
 
-export interface BenchNetwork {
+/** Disposing of it stops the nodes and removes their files. */
+export interface BenchNetwork extends AsyncDisposable {
   readonly genesis: Genesis;
   readonly nodes: readonly BenchNode[];
   readonly senders: readonly Sender[];
   /** Resident memory of each node in MB: current, without the pages of files, and peak. */
   memory(): { readonly residentMb: number[]; readonly anonymousMb: number[]; readonly peakMb: number[] };
-  /** Stops the nodes and removes their files. */
-  close(): Promise<void>;
 }
 
 /** The line is that between nodes. Clients are not slowed down. */
@@ -52,10 +53,6 @@ export interface BenchNetworkOptions extends Line {
   readonly uncheckedSignatures?: boolean;
   /** An option of Node for the processes of the nodes. */
   readonly nodeOption?: string;
-  /** More environment variables for the nodes. */
-  readonly environment?: Readonly<Record<string, string>>;
-  /** Default: now. */
-  readonly genesisTime?: Millis;
   /** Leaves it to the caller to start the nodes. */
   readonly isStopped?: boolean;
 }
@@ -70,8 +67,6 @@ export async function startBenchNetwork({
   rulesVersion,
   uncheckedSignatures = false,
   nodeOption = '',
-  environment = {},
-  genesisTime = Date.now(),
   isStopped = false,
   ...line
 }: BenchNetworkOptions): Promise<BenchNetwork> {
@@ -86,6 +81,7 @@ export async function startBenchNetwork({
     proxy?.close();
     parent.remove();
   };
+  const genesisTime = Date.now();
   const plan = { chainId: 'bench-transfers', genesisTime, engine, validators, senders, baseUnits: SENDER_BASE_UNITS };
   try {
     const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, rulesVersion, moreAccounts });
@@ -95,14 +91,14 @@ export async function startBenchNetwork({
     if (line.delayMs || line.megabits || observers.some(each => each < validators))
       proxy = await startPeerProxy(homes, slowLines(line));
     const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${nodeOption}`;
-    if (!isStopped) await networkUpWith(directory, { ...environment, NODE_OPTIONS });
+    if (!isStopped) await networkUpWith(directory, { NODE_OPTIONS });
     const nodes = nodeHomes(directory).map(({ name, home, rpcUrl }) => ({
       name,
       home,
       url: rpcUrl,
       rpc: rpcClient({ urls: [rpcUrl] }),
     }));
-    return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), close };
+    return { genesis, nodes, senders: funded, memory: () => memoryOf(nodes), [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
@@ -120,10 +116,17 @@ async function networkUpWith(directory: string, variables: Readonly<Record<strin
   }
 }
 
-export async function nodeInfo({ rpc, name }: BenchNode) {
-  const info = await rpc.call('node_getInfo', {});
-  if (!info.ok) throw new Error(`${name}: ${info.error.code}: ${info.error.message}`);
-  return info.value;
+/**
+ * Waits for a leader. Clients submit to the leader, as with etcd: any other node would verify their signatures again.
+ */
+export async function leaderOf(nodes: readonly BenchNode[]): Promise<BenchNode> {
+  for (let waited = 0; waited < LEADER_TIMEOUT_MS; waited += POLL_MS) {
+    const infos = await Promise.all(nodes.map(({ rpc }) => rpc.call('node_getInfo', {})));
+    const at = infos.findIndex(info => info.ok && info.value.consensus.leader === info.value.validatorKey);
+    if (at >= 0) return nodes[at]!;
+    await pause(POLL_MS);
+  }
+  throw new Error(`the network has no leader after ${LEADER_TIMEOUT_MS} ms`);
 }
 
 /** The nodes must be running. */

@@ -44,66 +44,42 @@ export async function countTransactions(node: BenchNode, above: number, to: numb
   return count;
 }
 
-export interface Following {
-  /** Stops following. Rejects with the error if `visit` threw one. */
-  stop(): Promise<void>;
-}
-
-/**
- * Calls `visit` for each final block above height `above` as soon as the node serves it. Polls every `pollMs`, also
- * while the node is not reachable.
- */
-export function followBlocks(
-  { url }: BenchNode,
-  above: number,
-  pollMs: number,
-  visit: (block: FinalBlock) => void,
-): Following {
-  const rpc = rpcClient({ urls: [url], retryTimeoutMs: 0 });
-  const stopping = new AbortController();
-  const follow = async () => {
-    for (let height = above + 1; !stopping.signal.aborted; ) {
-      const block = await rpc.call('chain_getBlock', { height });
-      if (!block.ok) {
-        await pause(pollMs, stopping.signal).catch(() => {});
-        continue;
-      }
-      visit({ height, id: block.value.id, transactions: block.value.transactions.map(String) });
-      height += 1;
-    }
-  };
-  const following = follow();
-  return {
-    stop() {
-      stopping.abort();
-      return following;
-    },
-  };
-}
-
 /** Interval at which nodes are polled for new blocks. The time of a block is accurate to this. */
 const POLL_MS = 20;
 
-/** Records the final blocks of a node above height `above`, and when each was first seen. */
-export function watchBlocks(node: BenchNode, above: number) {
+/**
+ * Records the final blocks of a node above height `above`, and when each was first seen. It goes on polling while the
+ * node is not reachable.
+ */
+export function watchBlocks({ url }: BenchNode, above: number) {
+  const rpc = rpcClient({ urls: [url], retryTimeoutMs: 0 });
+  const stopping = new AbortController();
   const blocks: FinalBlock[] = [];
   const times: number[] = [];
-  const following = followBlocks(node, above, POLL_MS, block => {
-    blocks.push(block);
-    times.push(performance.now());
-  });
+  async function follow(): Promise<void> {
+    while (!stopping.signal.aborted) {
+      const height = above + blocks.length + 1;
+      const block = await rpc.call('chain_getBlock', { height });
+      if (!block.ok) {
+        await pause(POLL_MS, stopping.signal).catch(() => {});
+        continue;
+      }
+      blocks.push({ height, id: block.value.id, transactions: block.value.transactions.map(String) });
+      times.push(performance.now());
+    }
+  }
+  const following = follow();
   return {
     async stop() {
-      await following.stop();
+      stopping.abort();
+      await following;
       return { blocks, times };
     },
   };
 }
 
-/**
- * Returns the longest gap between consecutive times that ends after `from`, with its part before that, up to `until`.
- */
-export function longestGap(times: readonly number[], from: number, until = Number.POSITIVE_INFINITY): number {
-  const gaps = times.slice(1).map((end, i) => ({ start: times[i]!, end: Math.min(end, until) }));
-  return Math.max(0, ...gaps.filter(({ end }) => end > from).map(({ start, end }) => end - start));
+/** Returns the longest gap between consecutive times that ends after `from`, with its part before that. */
+export function longestGap(times: readonly number[], from: number): number {
+  const gaps = times.slice(1).map((end, i) => (end > from ? end - times[i]! : 0));
+  return Math.max(0, ...gaps);
 }

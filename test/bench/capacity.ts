@@ -3,8 +3,6 @@ import { runLoad } from './load.ts';
 import { packTransfers } from './packed-transfers.ts';
 import type { BenchProgress } from './result.ts';
 
-const TIMEOUT_MS = 180_000;
-
 export interface CapacityOptions {
   /** Transactions with which the capacity is measured, after as many to warm up. */
   readonly capacityTransactions: number;
@@ -18,7 +16,7 @@ export async function measureCapacity(
 ): Promise<number> {
   const run = async (step: string) => {
     const signed = packTransfers(genesis.chainId, senders, { count });
-    return runLoad(nodes, signed, done => progress(step, done, count), TIMEOUT_MS);
+    return runLoad(nodes, signed, done => progress(step, done, count));
   };
   await run('Warming up');
   return count / (await run('Measuring the capacity')).seconds;

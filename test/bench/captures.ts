@@ -54,12 +54,8 @@ export function signEvents(
 }
 
 /** Signs the capture of an {@link observation} at `time`. */
-export const signCapture = (chainId: ChainId, sender: Sender, time: Millis, note: string) =>
+const signCapture = (chainId: ChainId, sender: Sender, time: Millis, note: string) =>
   signEvents(chainId, sender, [observation(time, note)], time);
-
-/** Returns the item that an encoded transaction of {@link packCaptures} observes. */
-export const itemIn = (transaction: Buffer): string =>
-  /urn:epc:id:sgtin:[\d.]+/.exec(transaction.toString('latin1'))![0];
 
 /**
  * Returns a function that signs transactions of `bytes` bytes with one event each. The senders take turns. If `bytes`

@@ -26,31 +26,26 @@ export async function benchClients(
   progress: BenchProgress,
 ): Promise<BenchResult> {
   const { transactions, validators, delayMs } = options;
-  const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
-  try {
-    const { genesis, nodes, senders } = network;
-    const run = (step: string, clients: number) => {
-      const count = Math.min(transactions, clients * TRANSACTIONS_PER_CLIENT_MAX);
-      const transfers = packTransfers(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
-      return runClients(nodes, transfers, clients, done => progress(step, done, count));
-    };
-    await run('Warming up', options.clients);
-    const runs = [];
-    for (const clients of sizesUpTo(FEWER_CLIENTS, options.clients))
-      runs.push(await run(`${clients} at once`, clients));
-    const value = runs.at(-1)!.perSecond;
-    const limit = await measureCapacity(network, transactions, progress);
-    return {
-      name: 'clients',
-      value,
-      unit: 'transactions/s',
-      ratio: rounded(value / limit, 3),
-      limit: rounded(limit),
-      figures: { validators, delayMs, runs, ...network.memory(), params: genesis.consensus.params },
-    };
-  } finally {
-    await network.close();
-  }
+  await using network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
+  const { genesis, nodes, senders } = network;
+  const run = (step: string, clients: number) => {
+    const count = Math.min(transactions, clients * TRANSACTIONS_PER_CLIENT_MAX);
+    const transfers = packTransfers(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
+    return runClients(nodes, transfers, clients, done => progress(step, done, count));
+  };
+  await run('Warming up', options.clients);
+  const runs = [];
+  for (const clients of sizesUpTo(FEWER_CLIENTS, options.clients)) runs.push(await run(`${clients} at once`, clients));
+  const value = runs.at(-1)!.perSecond;
+  const limit = await measureCapacity(network, transactions, progress);
+  return {
+    name: 'clients',
+    value,
+    unit: 'transactions/s',
+    ratio: rounded(value / limit, 3),
+    limit: rounded(limit),
+    figures: { validators, delayMs, runs, ...network.memory(), params: genesis.consensus.params },
+  };
 }
 
 /**

@@ -9,20 +9,18 @@ import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { runningPid } from '../../cli/network/process.ts';
 import { table } from '../../cli/output/layout.ts';
-import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetwork, leaderOf, startBenchNetwork } from './bench-network.ts';
 import { killOnEarlyEnd } from './cleanup.ts';
 import { runClients } from './clients.ts';
 import { type ComparedLoad, LOADS } from './compared-loads.ts';
 import { readCpuTime, totalOf } from './cpu-time.ts';
 import { runLoad } from './load.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
-import { leaderOf } from './raft3.ts';
 import { rounded } from './result.ts';
 import { sum } from './statistics.ts';
 
 const WARM_UP_ROUNDS = 3;
 const ROUNDS = 10;
-const TIMEOUT_MS = 180_000;
 const THIS_CHECKOUT = join(import.meta.dirname, '../..');
 
 /** Processor time of all nodes, in microseconds. */
@@ -51,7 +49,7 @@ async function commit(
   const targets = genesis.consensus.engine === 'raft' ? [await leaderOf(nodes)] : nodes;
   const { busyAnswers } = clients
     ? await runClients(targets, transactions, clients)
-    : await runLoad(nodes, transactions, () => {}, TIMEOUT_MS, targets);
+    : await runLoad(nodes, transactions, () => {}, targets);
   return busyAnswers;
 }
 
@@ -71,31 +69,28 @@ async function runRounds(step: string, rounds: number, networks: readonly BenchN
 
 /** Returns the figures of each checkout by name. Times are for one transaction. */
 async function measure(load: ComparedLoad, checkouts: readonly string[]): Promise<Record<string, number>[]> {
+  await using started = new AsyncDisposableStack();
   const networks: BenchNetwork[] = [];
-  try {
-    for (const checkout of checkouts) {
-      process.stderr.write(`Starting the nodes of ${checkout}\n`);
-      // Without a current bundle a node would run its sources.
-      const { scripts } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
-      await runIn(checkout, scripts.program.split(' ')[1]);
-      const { RULES_VERSION_MAX: rulesVersion } = await import(join(checkout, 'ledger/rules-version.ts'));
-      const network = await startBenchNetwork({ ...load.network, rulesVersion, isStopped: true });
-      networks.push(network);
-      await runIn(checkout, 'cli/quorate.js', 'network', 'up', dirname(network.nodes[0]!.home));
-    }
-    await runRounds('Warming up', WARM_UP_ROUNDS, networks, load);
-    const before = networks.map(timeOf);
-    const busyAnswers = await runRounds('Measuring', ROUNDS, networks, load);
-    const count = ROUNDS * load.count;
-    return networks.map(timeOf).map(({ all, main }, i) => ({
-      allThreadsMicroseconds: rounded((all - before[i]!.all) / count),
-      mainThreadsMicroseconds: rounded((main - before[i]!.main) / count),
-      peakMb: Math.max(...networks[i]!.memory().peakMb),
-      busyAnswers: busyAnswers[i]!,
-    }));
-  } finally {
-    await Promise.all(networks.map(each => each.close()));
+  for (const checkout of checkouts) {
+    process.stderr.write(`Starting the nodes of ${checkout}\n`);
+    // Without a current bundle a node would run its sources.
+    const { scripts } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+    await runIn(checkout, scripts.program.split(' ')[1]);
+    const { RULES_VERSION_MAX: rulesVersion } = await import(join(checkout, 'ledger/rules-version.ts'));
+    const network = await startBenchNetwork({ ...load.network, rulesVersion, isStopped: true });
+    networks.push(started.use(network));
+    await runIn(checkout, 'cli/quorate.js', 'network', 'up', dirname(network.nodes[0]!.home));
   }
+  await runRounds('Warming up', WARM_UP_ROUNDS, networks, load);
+  const before = networks.map(timeOf);
+  const busyAnswers = await runRounds('Measuring', ROUNDS, networks, load);
+  const count = ROUNDS * load.count;
+  return networks.map(timeOf).map(({ all, main }, i) => ({
+    allThreadsMicroseconds: rounded((all - before[i]!.all) / count),
+    mainThreadsMicroseconds: rounded((main - before[i]!.main) / count),
+    peakMb: Math.max(...networks[i]!.memory().peakMb),
+    busyAnswers: busyAnswers[i]!,
+  }));
 }
 
 const [name = '', checkout, ...surplus] = process.argv.slice(2).filter(each => each !== '--json');

@@ -23,7 +23,6 @@ import type { BenchProgress, BenchResult } from './result.ts';
 import { throughputResult } from './throughput-result.ts';
 import { benchTps, type TpsOptions } from './tps.ts';
 
-const TIMEOUT_MS = 180_000;
 /** So many senders are allowed, or get tokens, in one transaction. */
 const GROUP = 100;
 /** Plain transfers are so much faster that their run needs more of them. */
@@ -40,49 +39,45 @@ export async function benchContracts(options: TpsOptions, progress: BenchProgres
   const { value: limit } = await benchTps({ ...options, transactions: PLAIN_PER_CALL * count }, progress);
   const key = newKey();
   const manager = { keys: [publicKeyOf(key)], roles: ['submit', 'manage'] } as const;
-  const network = await startBenchNetwork({ validators, senders: 1, moreAccounts: [[manager]] });
-  try {
-    const { rpc } = network.nodes[0]!;
-    const send = async (operations: Operation[]) =>
-      unwrap(await sendTransaction(rpc, { address: plannedAddress(manager), key }, operations));
-    const signers = Array.from({ length: senders }, (_, i): Signer => {
-      const secret = keccak256(toHex(i));
-      return { secret, address: privateKeyToAddress(secret).toLowerCase() as Hex };
-    });
-    const addresses = signers.map(({ address }) => address);
-    const member = 'org0' as MemberId;
-    for (let at = 0; at < senders; at += GROUP)
-      await send(
-        addresses.slice(at, at + GROUP).map(address => operationOf(allow, { address, member, mayDeploy: false })),
-      );
-    const coin = artifactOf('Standard', 'Coin');
-    const calling = (to: Hex | null, data: Hex) => [operationOf(call, { to, data: bytesOf(data) })];
-    const token = runIn((await send(calling(null, encodeDeployData({ ...coin, args: [[]] })))).events)!.created!;
-    for (let at = 0; at < senders; at += GROUP)
-      await send(
-        calling(token, encodeFunctionData({ ...coin, functionName: 'mint', args: [addresses.slice(at, at + GROUP)] })),
-      );
+  await using network = await startBenchNetwork({ validators, senders: 1, moreAccounts: [[manager]] });
+  const { rpc } = network.nodes[0]!;
+  const send = async (operations: Operation[]) =>
+    unwrap(await sendTransaction(rpc, { address: plannedAddress(manager), key }, operations));
+  const signers = Array.from({ length: senders }, (_, i): Signer => {
+    const secret = keccak256(toHex(i));
+    return { secret, address: privateKeyToAddress(secret).toLowerCase() as Hex };
+  });
+  const addresses = signers.map(({ address }) => address);
+  const member = 'org0' as MemberId;
+  for (let at = 0; at < senders; at += GROUP)
+    await send(
+      addresses.slice(at, at + GROUP).map(address => operationOf(allow, { address, member, mayDeploy: false })),
+    );
+  const coin = artifactOf('Standard', 'Coin');
+  const calling = (to: Hex | null, data: Hex) => [operationOf(call, { to, data: bytesOf(data) })];
+  const token = runIn((await send(calling(null, encodeDeployData({ ...coin, args: [[]] })))).events)!.created!;
+  for (let at = 0; at < senders; at += GROUP)
+    await send(
+      calling(token, encodeFunctionData({ ...coin, functionName: 'mint', args: [addresses.slice(at, at + GROUP)] })),
+    );
 
-    const run = async (step: string, first: number) => {
-      const transactions = signTransfers(network, signers, token, first, count, progress);
-      return {
-        transactions,
-        load: await runLoad(network.nodes, transactions, done => progress(step, done, count), TIMEOUT_MS),
-      };
+  const run = async (step: string, first: number) => {
+    const transactions = signTransfers(network, signers, token, first, count, progress);
+    return {
+      transactions,
+      load: await runLoad(network.nodes, transactions, done => progress(step, done, count)),
     };
-    await run('Warming up', 0);
-    const measured = await run('Committing', count);
-    // A transfer that has reverted would be recorded as fast.
-    const last = unwrap(await rpc.call('eth_getBlockReceipts', { block: 'latest' }))!;
-    if (last.some(({ status }) => status !== '0x1')) throw new Error('a transfer of the load has failed');
-    return throughputResult('contracts', network, {
-      ...measured,
-      limit,
-      figures: { senders, warmUpTransactions: count },
-    });
-  } finally {
-    await network.close();
-  }
+  };
+  await run('Warming up', 0);
+  const measured = await run('Committing', count);
+  // A transfer that has reverted would be recorded as fast.
+  const last = unwrap(await rpc.call('eth_getBlockReceipts', { block: 'latest' }))!;
+  if (last.some(({ status }) => status !== '0x1')) throw new Error('a transfer of the load has failed');
+  return throughputResult('contracts', network, {
+    ...measured,
+    limit,
+    figures: { senders, warmUpTransactions: count },
+  });
 }
 
 /** Senders take turns, starting with transfer number `first`. Each sends all its transfers to one node. */

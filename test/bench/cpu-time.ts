@@ -1,16 +1,13 @@
-/** Reads the processor time of a process, and of the machine, from Linux's /proc. */
+/** Reads the processor time of a process from Linux's /proc. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 /** /proc reports times in hundredths of a second, independent of the kernel's timer frequency. */
 const TICK_MICROSECONDS = 10_000;
-/** Position of `steal` in the first line of /proc/stat: see proc_stat(5). */
-const STEAL_FIELD = 8;
 const MAIN = 'main thread';
-export const STORAGE_THREADS = 'file and database threads';
 /** Descriptions of threads, by the names that V8, libuv and the node give them. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   V8Worker: 'garbage collector and compiler threads',
-  'libuv-worker': STORAGE_THREADS,
+  'libuv-worker': 'file and database threads',
   verification: 'verification threads',
 };
 
@@ -39,13 +36,4 @@ export function readCpuTime(pid: number): CpuTime {
   const main = times.get(MAIN) ?? 0;
   times.delete(MAIN);
   return { main, helpers: times };
-}
-
-/**
- * Returns the seconds since the start of a virtual machine in which its cores had work, but the host ran something
- * else; summed over all cores. 0 on other machines.
- */
-export function stolenSeconds(): number {
-  const fields = readFileSync('/proc/stat', 'utf8').split(/\s+/, STEAL_FIELD + 1);
-  return (Number(fields[STEAL_FIELD]) * TICK_MICROSECONDS) / 1e6;
 }

@@ -1,4 +1,4 @@
-import { lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createBenchDirectory } from './cleanup.ts';
@@ -47,7 +47,3 @@ export function unnamedFileBytes(pid: number): number {
   const files = readdirSync(`/proc/${pid}/fd`).map(fd => statSync(`/proc/${pid}/fd/${fd}`, { throwIfNoEntry: false }));
   return files.reduce((sum, each) => sum + (each?.nlink === 0 ? each.blocks * BLOCK_BYTES : 0), 0);
 }
-
-/** Returns the bytes that a process has written to disks (`write_bytes`) or anywhere (`wchar`): see proc_pid_io(5). */
-export const bytesWritten = (pid: number, counter: 'write_bytes' | 'wchar'): number =>
-  Number(new RegExp(`^${counter}: (\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);

@@ -1,13 +1,15 @@
 /** Puts the same load, from the same client, on the gateway for etcd and on etcd. */
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { LAUNCHER } from '../../cli/package-paths.ts';
+import { toHex } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { startBenchNetwork } from './bench-network.ts';
-import { readCpuTime, totalOf } from './cpu-time.ts';
-import { etcdVersion, putLoad, startEtcd } from './etcd.ts';
-import { spawnGateway } from './gateway.ts';
-import { leaderOf } from './raft3.ts';
-import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
+import { leaderOf, startBenchNetwork } from './bench-network.ts';
+import { killOnEarlyEnd } from './cleanup.ts';
+import { etcdVersion, measurePuts, type PutPlan, type PutRate, startEtcd } from './etcd.ts';
+import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 const NODES = 3;
 const VALUE_BYTES = 256;
@@ -17,32 +19,25 @@ interface Sizes {
   readonly seconds: number;
 }
 
-/** Measures after as long a warm-up. `pid` is a process whose processor time is of interest. */
-async function measure(url: string, { clients, seconds }: Sizes, pid: number = process.pid) {
-  const load = (prefix: string) => putLoad(url, { clients, seconds, valueBytes: VALUE_BYTES, prefix });
-  await load('warm');
-  const [start, before] = [performance.now(), totalOf(readCpuTime(pid))];
-  const times = await load('puts');
-  return {
-    perSecond: rounded((1_000 * times.length) / (performance.now() - start)),
-    p50Ms: rounded(percentile(times, 0.5), 2),
-    p99Ms: rounded(percentile(times, 0.99), 2),
-    [pid === process.pid ? 'clientMicrosecondsEach' : 'gatewayMicrosecondsEach']: rounded(
-      (totalOf(readCpuTime(pid)) - before) / times.length,
-    ),
-  };
-}
-
-async function measureGateway(sizes: Sizes) {
-  const network = await startBenchNetwork({ engine: 'raft', validators: NODES, senders: 1 });
+/** The gateway signs with the key of the network's only sender, and sends to the leader. */
+async function measureGateway(plan: PutPlan): Promise<PutRate> {
+  await using network = await startBenchNetwork({ engine: 'raft', validators: NODES, senders: 1 });
+  const { home, url } = await leaderOf(network.nodes);
+  const env = { ...process.env, QUORATE_HOME: join(home, '..'), QUORATE_PASSPHRASE: 'bench', QUORATE_RPC: url };
+  const input = toHex(network.senders[0]!.key.secret);
+  execFileSync(process.execPath, [LAUNCHER, 'wallet', 'import', 'bench', '--secret-key'], {
+    env,
+    input,
+    stdio: 'pipe',
+  });
+  const args = ['gateway', 'etcd', '--namespace', 'bench', '--wallet', 'bench', '--port', '0', '--json'];
+  const gateway = spawn(process.execPath, [LAUNCHER, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  killOnEarlyEnd(gateway);
   try {
-    const gateway = spawnGateway(network, [await leaderOf(network.nodes)], ['gateway', 'etcd', '--namespace', 'bench']);
     const [line] = await once(createInterface(gateway.stdout), 'line');
-    return await measure(`http://${JSON.parse(line).address}`, sizes, gateway.pid).finally(() =>
-      gateway.kill('SIGKILL'),
-    );
+    return await measurePuts(`http://${JSON.parse(line).address}`, plan, plan.seconds);
   } finally {
-    await network.close();
+    gateway.kill('SIGKILL');
   }
 }
 
@@ -54,11 +49,12 @@ export async function benchEtcd(sizes: Sizes, progress: BenchProgress): Promise<
       message: 'etcd is not on the PATH',
       hint: 'on Debian: apt-get install etcd-server',
     });
+  const plan = { ...sizes, valueBytes: VALUE_BYTES, prefix: 'puts' };
   progress('The gateway, then etcd', 0, 2);
-  const gateway = await measureGateway(sizes);
+  const gateway = await measureGateway(plan);
   progress('The gateway, then etcd', 1, 2);
-  const cluster = await startEtcd(NODES);
-  const etcd = await measure(cluster.leaderUrl, sizes).finally(cluster.close);
+  await using cluster = await startEtcd(NODES);
+  const etcd = await measurePuts(cluster.leaderUrl, plan, sizes.seconds);
   return {
     name: 'etcd',
     value: gateway.perSecond,

@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import { createBenchDirectory, killOnEarlyEnd } from './cleanup.ts';
+import { keyOf } from './puts.ts';
+import { percentile, rounded } from './result.ts';
 
-export interface EtcdCluster {
+/** Disposing of it stops the members and deletes their data. */
+export interface EtcdCluster extends AsyncDisposable {
   /** Client URL of the leader. */
   readonly leaderUrl: string;
-  /** Client URLs of all members. */
-  readonly urls: readonly string[];
-  close(): Promise<void>;
 }
 
 const READY_TIMEOUT_MS = 20_000;
@@ -27,10 +27,7 @@ export function etcdVersion(): string | null {
   }
 }
 
-/**
- * Starts a cluster with etcd's default settings and waits for a leader. `close` stops the members and deletes their
- * data.
- */
+/** Starts a cluster with etcd's default settings and waits for a leader. */
 export async function startEtcd(members: number): Promise<EtcdCluster> {
   const ports = await choosePorts(0, members);
   const peers = ports.map(({ peer }) => `http://127.0.0.1:${peer}`);
@@ -48,7 +45,7 @@ export async function startEtcd(members: number): Promise<EtcdCluster> {
     directory.remove();
   };
   try {
-    return { leaderUrl: await leaderOf(urls), urls, close };
+    return { leaderUrl: await leaderOf(urls), [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
@@ -91,16 +88,34 @@ export interface PutPlan {
   readonly prefix: string;
 }
 
-const KEY_BYTES = 16;
+export interface PutRate {
+  readonly perSecond: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  /** Processor time of this process for a put. */
+  readonly loadMicrosecondsEach: number;
+}
+
+/** Measures a load of puts, after the same load has run for `warmUpSeconds`. */
+export async function measurePuts(url: string, plan: PutPlan, warmUpSeconds: number): Promise<PutRate> {
+  await putLoad(url, { ...plan, seconds: warmUpSeconds, prefix: 'warm' });
+  const cpu = process.cpuUsage();
+  const start = performance.now();
+  const times = await putLoad(url, plan);
+  const { user, system } = process.cpuUsage(cpu);
+  return {
+    perSecond: rounded((1_000 * times.length) / (performance.now() - start)),
+    p50Ms: rounded(percentile(times, 0.5), 2),
+    p99Ms: rounded(percentile(times, 0.99), 2),
+    loadMicrosecondsEach: rounded((user + system) / times.length),
+  };
+}
 
 /**
  * Puts new keys for `seconds`. Each client sends one request at a time. Returns the time of every put in ms, from the
  * request to the response, which etcd sends after the commit.
  */
-export async function putLoad(
-  url: string,
-  { clients, seconds, valueBytes, prefix }: PutPlan,
-): Promise<readonly number[]> {
+async function putLoad(url: string, { clients, seconds, valueBytes, prefix }: PutPlan): Promise<readonly number[]> {
   const sessions = Array.from({ length: Math.ceil(clients / CLIENTS_PER_CONNECTION) }, () => connect(url));
   const value = Buffer.alloc(valueBytes, 'v');
   const times: number[] = [];
@@ -108,7 +123,7 @@ export async function putLoad(
   let puts = 0;
   const client = async (session: ClientHttp2Session) => {
     for (let start = performance.now(); start < deadline; ) {
-      await put(session, Buffer.from(prefix + String(puts++).padStart(KEY_BYTES - prefix.length, '0')), value);
+      await put(session, Buffer.from(keyOf(prefix, puts++)), value);
       const end = performance.now();
       times.push(end - start);
       start = end;

@@ -12,7 +12,6 @@ import { runLoad } from './load.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
-const TIMEOUT_MS = 180_000;
 const SAMPLE_MS = 100;
 const QUARTERS = [1, 2, 3, 4];
 
@@ -47,12 +46,12 @@ export async function benchExport(
 ): Promise<BenchResult> {
   let postgres: Postgres | undefined;
   const directory = createBenchDirectory(() => postgres?.abandon());
-  const network = await startBenchNetwork({ validators, senders: 1_000 });
   try {
+    await using network = await startBenchNetwork({ validators, senders: 1_000 });
     const { genesis, nodes, senders } = network;
     function commit(step: string) {
       const transfers = packTransfers(genesis.chainId, senders, { count }, done => progress('Signing', done, count));
-      return runLoad(nodes, transfers, done => progress(step, done, count), TIMEOUT_MS);
+      return runLoad(nodes, transfers, done => progress(step, done, count));
     }
     await commit('Warming up');
     const tps = count / (await commit('Committing')).seconds;
@@ -81,7 +80,6 @@ export async function benchExport(
       },
     };
   } finally {
-    await network.close();
     await postgres?.stop();
     directory.remove();
   }

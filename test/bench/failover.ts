@@ -1,11 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runningPid } from '../../cli/network/process.ts';
-import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
+import { type BenchNetwork, leaderOf, startBenchNetwork } from './bench-network.ts';
 import { finalHeight, longestGap, watchBlocks } from './blocks.ts';
-import { offerLoad } from './open-loop-load.ts';
-import { packTransfers, steadyPlan } from './packed-transfers.ts';
-import { leaderOf } from './raft3.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+import { runSteadyLoad } from './steady-load.ts';
 
 export interface FailoverOptions {
   readonly validators: number;
@@ -27,10 +25,10 @@ const FAILED_SECONDS = 7;
 export async function benchFailover(options: FailoverOptions, progress: BenchProgress): Promise<BenchResult> {
   let limit = 0;
   async function run(engine: string, signal: NodeJS.Signals): Promise<number> {
-    const network = await startBenchNetwork({ ...options, engine, senders: 200 });
+    await using network = await startBenchNetwork({ ...options, engine, senders: 200 });
     limit = network.genesis.consensus.params.viewTimeoutMs;
     const onProgress = (done: number, total: number) => progress(`${engine}, ${signal}`, done, total);
-    return measurePause(network, signal, onProgress).finally(() => network.close());
+    return await measurePause(network, signal, onProgress);
   }
   const killedMs: Record<string, number> = {};
   const frozenMs: Record<string, number> = {};
@@ -50,17 +48,15 @@ export async function benchFailover(options: FailoverOptions, progress: BenchPro
 }
 
 async function measurePause(
-  { nodes, genesis, senders }: BenchNetwork,
+  network: BenchNetwork,
   signal: NodeJS.Signals,
   onProgress: (done: number, total: number) => void,
 ): Promise<number> {
-  async function load(targets: typeof nodes, seconds: number) {
-    const transfers = packTransfers(genesis.chainId, senders, steadyPlan(PER_SECOND * seconds, PER_SECOND), () => {});
-    const offered = await offerLoad(targets, transfers, { perSecond: PER_SECOND, seconds }, done =>
-      onProgress(Math.floor(done), seconds),
-    );
-    const { unfinished, broken } = await offered.waitForAnswers();
-    if (unfinished.length + broken > 0) throw new Error('some transfers did not become final');
+  const { nodes } = network;
+  async function load(targets: typeof nodes, seconds: number): Promise<void> {
+    const plan = { perSecond: PER_SECOND, seconds };
+    const { answers } = await runSteadyLoad({ ...network, nodes: targets }, plan, done => onProgress(done, seconds));
+    if (answers.unfinished.length + answers.broken > 0) throw new Error('some transfers did not become final');
   }
   await load(nodes, WARM_UP_SECONDS);
   // Under pbft it may no longer lead when it fails, but its turn comes within a few blocks.

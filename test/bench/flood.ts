@@ -63,16 +63,16 @@ export async function benchFlood({ validators, seconds }: FloodOptions, progress
     const step: BenchProgress = (what, done, total) => progress(`${signatures} × ${curve}: ${what}`, done, total);
     const flooding = createAccounts(curve, signatures);
     const count = Math.ceil(offeredCost / costOfSignatures(flooding[0]!.keys));
-    const network = await startBenchNetwork({ validators, senders: 1_000, moreAccounts: [sampling.flat(), flooding] });
-    try {
-      const { genesis, nodes } = network;
-      const flood = signWith(genesis.chainId, flooding, count, step);
-      const sampled = sampling.map(each => signWith(genesis.chainId, each, SAMPLED_PER_SECOND * seconds, () => {}));
-      await measureCapacity(network, WARM_UP_TRANSACTIONS, step);
-      points.push({ curve, signatures, ...(await measure(nodes, flood, sampled, seconds, step)) });
-    } finally {
-      await network.close();
-    }
+    await using network = await startBenchNetwork({
+      validators,
+      senders: 1_000,
+      moreAccounts: [sampling.flat(), flooding],
+    });
+    const { genesis, nodes } = network;
+    const flood = signWith(genesis.chainId, flooding, count, step);
+    const sampled = sampling.map(each => signWith(genesis.chainId, each, SAMPLED_PER_SECOND * seconds, () => {}));
+    await measureCapacity(network, WARM_UP_TRANSACTIONS, step);
+    points.push({ curve, signatures, ...(await measure(nodes, flood, sampled, seconds, step)) });
   }
   const medians = points.map(each => Math.max(each.p50Ms, each.secp256k1P50Ms));
   const [value, limit] = [Math.max(...medians), medians[0]!];

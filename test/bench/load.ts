@@ -10,13 +10,14 @@ import { type IdentifiedTransaction, transaction } from '../../ledger/types/tran
 import type { Sender } from '../support/funded-network.ts';
 import type { BenchNode } from './bench-network.ts';
 import { binaryClient } from './binary-client.ts';
+import { finalHeight } from './blocks.ts';
 import { type Batch, filterBatch, type PackedTransactions } from './packed-transactions.ts';
 import { paymentAt } from './payments.ts';
 
 /** Nodes treat a transaction that is valid for more than ten minutes as signed offline. */
 export const VALID_MS = 9 * 60 * 1000;
 /** Maximum number of transactions per request. */
-export const REQUEST_TRANSACTIONS = 400;
+const REQUEST_TRANSACTIONS = 400;
 /**
  * Maximum size of a request. Requests of large transactions have fewer of them, because nodes refuse larger requests.
  */
@@ -29,6 +30,7 @@ const BLOCK_WAIT_MS = 1_000;
 const HEIGHT_POLL_MS = 10;
 /** Delay before a retry if a busy node does not specify one. */
 const BUSY_PAUSE_MS = 100;
+const STALL_MS = 180_000;
 
 /** Signs `count` transfers, to be sent one at a time. For bulk loads, use `packTransfers`. */
 export function signTransfers(chainId: ChainId, senders: readonly Sender[], count: number): IdentifiedTransaction[] {
@@ -120,13 +122,7 @@ interface LastBlock {
  * height.
  */
 async function awaitFinal(node: BenchNode, { height, id }: LastBlock, signal: AbortSignal): Promise<void> {
-  for (;;) {
-    signal.throwIfAborted();
-    const status = await node.rpc.call('chain_getStatus', {});
-    if (!status.ok) throw new Error(`${node.name}: ${status.error.code}: ${status.error.message}`);
-    if (status.value.finalHeight >= height) break;
-    await pause(HEIGHT_POLL_MS, signal);
-  }
+  while ((await finalHeight(node)) < height) await pause(HEIGHT_POLL_MS, signal);
   const block = await node.rpc.call('chain_getBlock', { height });
   if (!block.ok || block.value.id !== id) throw new Error(`${node.name} has another block at height ${height}`);
 }
@@ -147,21 +143,19 @@ export interface LoadOutcome {
 /**
  * Submits an equal share of `transactions` to each node in `targets`, and waits until all are final on every node in
  * `nodes`. The transactions should all have about the same size. Rejects if none becomes final on the first node
- * for `timeoutMs`, or if another node takes that much longer. Also rejects if the first or last transaction has failed.
+ * for three minutes, or if another node takes that much longer. Also rejects if the first or last transaction has failed.
  */
 export async function runLoad(
   nodes: readonly BenchNode[],
   transactions: PackedTransactions,
   onProgress: (done: number) => void,
-  timeoutMs: number,
   targets = nodes,
 ): Promise<LoadOutcome> {
   const shareOf = (node: number) => Math.floor((transactions.count * node) / targets.length);
-  const status = await nodes[0]!.rpc.call('chain_getStatus', {});
-  const from = status.ok ? status.value.finalHeight : 0;
+  const from = await finalHeight(nodes[0]!);
   const abort = new AbortController();
   const { signal } = abort;
-  const timer = setTimeout(() => abort.abort(new Error(`the load has stalled for ${timeoutMs} ms`)), timeoutMs);
+  const timer = setTimeout(() => abort.abort(new Error(`the load has stalled for ${STALL_MS} ms`)), STALL_MS);
   let doneBefore = 0;
   function onBlock(done: number): void {
     if (done > doneBefore) timer.refresh();

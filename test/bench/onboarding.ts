@@ -19,7 +19,6 @@ const ACCOUNTS_PER_TRANSACTION = 50;
 const ACCOUNTS_PER_ROUND = 25_000;
 /** Enough for a few payments. The manager has a million times as much. */
 const BASE_UNITS = 1_000n;
-const TIMEOUT_MS = 180_000;
 
 const managerKey = newKey();
 /** An account that may add others. Pass it to the network as one of `moreAccounts` of the first organisation. */
@@ -58,7 +57,7 @@ export async function onboard(
 
   while (senders.length < count) {
     const accounts = Math.min(ACCOUNTS_PER_ROUND, count - senders.length);
-    await runLoad(nodes, pack(Math.ceil(accounts / ACCOUNTS_PER_TRANSACTION), nextTransaction), () => {}, TIMEOUT_MS);
+    await runLoad(nodes, pack(Math.ceil(accounts / ACCOUNTS_PER_TRANSACTION), nextTransaction), () => {});
     onProgress(senders.length);
   }
   return senders;

@@ -3,15 +3,16 @@
  */
 
 import { MEMBER_NODES_MAX } from '../../ledger/system/members/network-node.ts';
-import { startBenchNetwork } from './bench-network.ts';
+import { memoryOf, startBenchNetwork } from './bench-network.ts';
 import { catchUp } from './catch-up.ts';
-import { measureDisturbed, worstOf } from './disturbed-latency.ts';
-import { startPeerFlood } from './load-process.ts';
 import { allMetrics } from './node-metrics.ts';
 import { PEER_FLOODS, STRANGER_FLOODS } from './peer-floods.ts';
-import type { BenchProgress, BenchResult } from './result.ts';
+import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+import { runSteadyLoad } from './steady-load.ts';
+import { startPeerFlood } from './workers.ts';
 
 const VALIDATORS = 4;
+const SAMPLED_PER_SECOND = 10;
 const START_TIMEOUT_MS = 120_000;
 
 /**
@@ -24,30 +25,36 @@ export async function benchPeerFlood(
 ): Promise<BenchResult> {
   const points = [];
   for (const flood of Object.keys({ ...PEER_FLOODS, ...STRANGER_FLOODS })) {
-    const onProgress = (done: number) => progress(`Flood: ${flood}`, Math.floor(done), seconds);
+    const onProgress = (done: number) => progress(`Flood: ${flood}`, done, seconds);
     points.push({ flood, ...(await measureFlood(flood, seconds, onProgress)) });
   }
-  return { name: 'peer-flood', ...worstOf(points), figures: { seconds, nodes: MEMBER_NODES_MAX, points } };
+  const value = Math.max(...points.map(each => each.p50Ms));
+  const limit = points[0]!.p50Ms;
+  const figures = { seconds, nodes: MEMBER_NODES_MAX, points };
+  return { name: 'peer-flood', value, unit: 'ms', ratio: rounded(limit / value, 3), limit, figures };
 }
 
 async function measureFlood(flood: string, seconds: number, onProgress: (done: number) => void) {
   onProgress(0);
   const observers = new Array<number>(MEMBER_NODES_MAX - 1).fill(VALIDATORS);
-  const network = await startBenchNetwork({ validators: VALIDATORS, observers, senders: 100, isStopped: true });
+  await using network = await startBenchNetwork({ validators: VALIDATORS, observers, senders: 100, isStopped: true });
+  // The observers belong to the member of the first validator.
+  const honest = network.nodes.slice(1, VALIDATORS);
+  const attackers = network.nodes.filter(each => !honest.includes(each)).map(each => each.home);
+  const victim = honest[0]!;
+  await Promise.all(honest.map(each => catchUp(each, 1, START_TIMEOUT_MS, () => {})));
+  const stop = await startPeerFlood({ flood, victim: victim.home, attackers });
   try {
-    // The observers belong to the member of the first validator.
-    const honest = network.nodes.slice(1, VALIDATORS);
-    const attackers = network.nodes.filter(each => !honest.includes(each)).map(each => each.home);
-    const victim = honest[0]!;
-    await Promise.all(honest.map(each => catchUp(each, 1, START_TIMEOUT_MS, () => {})));
-    const stop = await startPeerFlood({ flood, victim: victim.home, attackers });
-    try {
-      const measured = await measureDisturbed({ ...network, nodes: [victim] }, null, seconds, onProgress);
-      return { ...measured, peers: (await allMetrics([victim]))[0]!.total('quorate_network_peers') };
-    } finally {
-      await stop();
-    }
+    const plan = { perSecond: SAMPLED_PER_SECOND, seconds, sampledPerSecond: SAMPLED_PER_SECOND };
+    const { finality, metrics } = await runSteadyLoad({ ...network, nodes: [victim] }, plan, onProgress);
+    return {
+      p50Ms: finality.p50Ms,
+      maxMs: finality.maxMs,
+      eventLoopDelayP99Ms: metrics.eventLoopDelayP99Ms[0],
+      peakMb: memoryOf([victim]).peakMb[0],
+      peers: (await allMetrics([victim]))[0]!.total('quorate_network_peers'),
+    };
   } finally {
-    await network.close();
+    await stop();
   }
 }

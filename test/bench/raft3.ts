@@ -1,13 +1,12 @@
-import { pause } from '../../client/rpc/timer.ts';
-import { type BenchNode, startBenchNetwork } from './bench-network.ts';
+import { leaderOf, startBenchNetwork } from './bench-network.ts';
 import { verifyLimit } from './calibration.ts';
 import { runClients } from './clients.ts';
-import { etcdVersion, putLoad, startEtcd } from './etcd.ts';
+import { etcdVersion, measurePuts, startEtcd } from './etcd.ts';
 import { runLoad } from './load.ts';
 import { allMetrics, metricsDelta } from './node-metrics.ts';
 import type { PackedTransactions } from './packed-transactions.ts';
 import { packPuts } from './puts.ts';
-import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
+import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 
 export interface Raft3Options {
   readonly transactions: number;
@@ -23,9 +22,6 @@ const CLIENTS = [1, 100, 400] as const;
 const ETCD_WARM_UP_SECONDS = 1;
 /** Writes with a request each, relative to those in batches. */
 const UNBATCHED_SHARE = 1 / 4;
-const TIMEOUT_MS = 180_000;
-const LEADER_TIMEOUT_MS = 20_000;
-const POLL_MS = 100;
 const COMPARED =
   'quorate: signed puts of new keys with 256-byte values, one in each request to the leader, executed on all three nodes; ' +
   'etcd: the same puts without signatures, one in each request, acknowledged once a majority has stored them, default settings';
@@ -70,87 +66,51 @@ export async function benchRaft3(options: Raft3Options, progress: BenchProgress)
 }
 
 async function measureQuorate(count: number, progress: BenchProgress) {
-  const network = await startBenchNetwork({ engine: 'raft', validators: NODES, senders: 1_000 });
-  try {
-    const { genesis, nodes, senders } = network;
-    const sign = (prefix: string, length: number) =>
-      packPuts(genesis.chainId, senders, { count: length, valueBytes: VALUE_BYTES, prefix });
-    const run = async (step: string, transactions: PackedTransactions) => {
-      const onProgress = (done: number) => progress(step, done, transactions.count);
-      return runLoad(nodes, transactions, onProgress, TIMEOUT_MS, [await leaderOf(nodes)]);
-    };
-    await run('Warming up', sign('warm', count));
-    const transactions = sign('puts', count);
-    const before = await allMetrics(nodes);
-    const load = await run('Committing', transactions);
-    const after = await allMetrics(nodes);
-    const memory = network.memory();
-    const leader = await leaderOf(nodes);
-    const runUnbatched = (step: string, prefix: string) => {
-      const puts = sign(prefix, Math.ceil(count * UNBATCHED_SHARE));
-      return runClients([leader], puts, Math.max(...CLIENTS), done => progress(step, done, puts.count));
-    };
-    await runUnbatched('Warming up single requests', 'heat');
-    const unbatched = await runUnbatched('Single requests', 'each');
-    return {
-      perSecond: count / load.seconds,
-      figures: {
-        unbatchedPerSecond: unbatched.perSecond,
-        unbatchedBusyAnswers: unbatched.busyAnswers,
-        warmUpTransactions: count,
-        bytesPerTransaction: transactions.bytes(0).length,
-        seconds: rounded(load.seconds, 2),
-        blocks: load.blocks,
-        busyAnswers: load.busyAnswers,
-        ...metricsDelta(before, after, load.seconds),
-        ...memory,
-        params: genesis.consensus.params,
-      },
-    };
-  } finally {
-    await network.close();
-  }
-}
-
-/**
- * Waits for a leader. Clients submit to the leader, as with etcd: any other node would verify their signatures again.
- */
-export async function leaderOf(nodes: readonly BenchNode[]): Promise<BenchNode> {
-  for (let waited = 0; waited < LEADER_TIMEOUT_MS; waited += POLL_MS) {
-    const infos = await Promise.all(nodes.map(({ rpc }) => rpc.call('node_getInfo', {})));
-    const at = infos.findIndex(info => info.ok && info.value.consensus.leader === info.value.validatorKey);
-    if (at >= 0) return nodes[at]!;
-    await pause(POLL_MS);
-  }
-  throw new Error(`the network has no leader after ${LEADER_TIMEOUT_MS} ms`);
+  await using network = await startBenchNetwork({ engine: 'raft', validators: NODES, senders: 1_000 });
+  const { genesis, nodes, senders } = network;
+  const sign = (prefix: string, length: number) =>
+    packPuts(genesis.chainId, senders, { count: length, valueBytes: VALUE_BYTES, prefix });
+  const run = async (step: string, transactions: PackedTransactions) => {
+    const onProgress = (done: number) => progress(step, done, transactions.count);
+    return runLoad(nodes, transactions, onProgress, [await leaderOf(nodes)]);
+  };
+  await run('Warming up', sign('warm', count));
+  const transactions = sign('puts', count);
+  const before = await allMetrics(nodes);
+  const load = await run('Committing', transactions);
+  const after = await allMetrics(nodes);
+  const memory = network.memory();
+  const leader = await leaderOf(nodes);
+  const runUnbatched = (step: string, prefix: string) => {
+    const puts = sign(prefix, Math.ceil(count * UNBATCHED_SHARE));
+    return runClients([leader], puts, Math.max(...CLIENTS), done => progress(step, done, puts.count));
+  };
+  await runUnbatched('Warming up single requests', 'heat');
+  const unbatched = await runUnbatched('Single requests', 'each');
+  return {
+    perSecond: count / load.seconds,
+    figures: {
+      unbatchedPerSecond: unbatched.perSecond,
+      unbatchedBusyAnswers: unbatched.busyAnswers,
+      warmUpTransactions: count,
+      bytesPerTransaction: transactions.bytes(0).length,
+      seconds: rounded(load.seconds, 2),
+      blocks: load.blocks,
+      busyAnswers: load.busyAnswers,
+      ...metricsDelta(before, after, load.seconds),
+      ...memory,
+      params: genesis.consensus.params,
+    },
+  };
 }
 
 async function measureEtcd(seconds: number, progress: BenchProgress) {
-  const etcd = await startEtcd(NODES);
-  try {
-    const runs = [];
-    for (const [i, clients] of CLIENTS.entries()) {
-      progress('etcd', i, CLIENTS.length);
-      await putLoad(etcd.leaderUrl, {
-        clients,
-        seconds: ETCD_WARM_UP_SECONDS,
-        valueBytes: VALUE_BYTES,
-        prefix: 'warm',
-      });
-      const cpu = process.cpuUsage();
-      const start = performance.now();
-      const times = await putLoad(etcd.leaderUrl, { clients, seconds, valueBytes: VALUE_BYTES, prefix: `c${clients}` });
-      const { user, system } = process.cpuUsage(cpu);
-      runs.push({
-        clients,
-        perSecond: rounded((1_000 * times.length) / (performance.now() - start)),
-        p50Ms: rounded(percentile(times, 0.5), 2),
-        p99Ms: rounded(percentile(times, 0.99), 2),
-        loadMicrosecondsEach: rounded((user + system) / times.length),
-      });
-    }
-    return runs;
-  } finally {
-    await etcd.close();
+  await using etcd = await startEtcd(NODES);
+  const runs = [];
+  for (const [i, clients] of CLIENTS.entries()) {
+    progress('etcd', i, CLIENTS.length);
+    const plan = { clients, seconds, valueBytes: VALUE_BYTES, prefix: `c${clients}` };
+    runs.push({ clients, ...(await measurePuts(etcd.leaderUrl, plan, ETCD_WARM_UP_SECONDS)) });
   }
+  return runs;
 }

@@ -6,11 +6,11 @@ import { BACKLOG_MIN } from '../../node/intake/throughput.ts';
 import { type BenchNode, startBenchNetwork } from './bench-network.ts';
 import { readCpuTime, totalOf } from './cpu-time.ts';
 import { VALID_MS } from './load.ts';
-import { type LoadProcess, startBareServer, startLoad } from './load-process.ts';
 import { allMetrics } from './node-metrics.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 import type { LoadKind, LoadReport, LoadTask } from './rpc-load-worker.ts';
 import { encodeTemplates, transferTemplates } from './unsigned-transfers.ts';
+import { type LoadProcess, startBareServer, startLoad } from './workers.ts';
 
 export interface RpcOptions {
   /**
@@ -58,7 +58,7 @@ interface Rates {
  */
 export async function benchRpc(options: RpcOptions, progress: BenchProgress): Promise<BenchResult> {
   const { transactions, rounds, seconds } = options;
-  const network = await startBenchNetwork({ validators: 1, senders: SENDERS, uncheckedSignatures: true });
+  await using network = await startBenchNetwork({ validators: 1, senders: SENDERS, uncheckedSignatures: true });
   const { genesis, senders } = network;
   const node = network.nodes[0]!;
   const load = startLoad({
@@ -98,7 +98,6 @@ export async function benchRpc(options: RpcOptions, progress: BenchProgress): Pr
     return resultOf(rates, { ...options, genesis: genesis.consensus.params, memory: network.memory() });
   } finally {
     await Promise.all([load.close(), bare.close()]);
-    await network.close();
   }
 }
 

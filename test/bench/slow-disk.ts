@@ -1,11 +1,8 @@
 import { SLOW_DISK_OPTION, setSyncDelay } from '../support/slow-disk.ts';
 import { type BenchNetwork, startBenchNetwork } from './bench-network.ts';
-import { finalHeight } from './blocks.ts';
 import { measureCapacity } from './capacity.ts';
-import { allMetrics, metricsDelta } from './node-metrics.ts';
-import { finalityPercentiles, offerLoad } from './open-loop-load.ts';
-import { packTransfers, steadyPlan } from './packed-transfers.ts';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
+import { runSteadyLoad } from './steady-load.ts';
 
 export interface SlowDiskOptions {
   readonly validators: number;
@@ -25,44 +22,37 @@ const WARM_UP_TRANSACTIONS = 6_000;
  */
 export async function benchSlowDisk(options: SlowDiskOptions, progress: BenchProgress): Promise<BenchResult> {
   const { validators, seconds, syncMs } = options;
-  const network = await startBenchNetwork({ validators, senders: 1_000, nodeOption: SLOW_DISK_OPTION });
-  try {
-    await measureCapacity(network, WARM_UP_TRANSACTIONS, progress);
-    const points = [];
-    for (const slowDisks of [0, 1, validators]) {
-      for (const { home } of network.nodes.slice(0, slowDisks)) setSyncDelay(home, syncMs);
-      const onProgress = (done: number) => progress(`Slow disks: ${slowDisks}`, Math.floor(done), seconds);
-      points.push({ slowDisks, ...(await measure(network, seconds, onProgress)) });
-    }
-    const [value, limit] = [points[1]!.p50Ms, points[0]!.p50Ms + syncMs];
-    return {
-      name: 'slow-disk',
-      value,
-      unit: 'ms',
-      ratio: rounded(limit / value, 3),
-      limit: rounded(limit, 2),
-      figures: { validators, syncMs, offeredPerSecond: PER_SECOND, points },
-    };
-  } finally {
-    await network.close();
+  await using network = await startBenchNetwork({ validators, senders: 1_000, nodeOption: SLOW_DISK_OPTION });
+  await measureCapacity(network, WARM_UP_TRANSACTIONS, progress);
+  const points = [];
+  for (const slowDisks of [0, 1, validators]) {
+    for (const { home } of network.nodes.slice(0, slowDisks)) setSyncDelay(home, syncMs);
+    const onProgress = (done: number) => progress(`Slow disks: ${slowDisks}`, done, seconds);
+    points.push({ slowDisks, ...(await measure(network, seconds, onProgress)) });
   }
+  const [value, limit] = [points[1]!.p50Ms, points[0]!.p50Ms + syncMs];
+  return {
+    name: 'slow-disk',
+    value,
+    unit: 'ms',
+    ratio: rounded(limit / value, 3),
+    limit: rounded(limit, 2),
+    figures: { validators, syncMs, offeredPerSecond: PER_SECOND, points },
+  };
 }
 
 /** `syncsPerBlock` are those of the log of the first node, which is the first to get a slow disk. */
-async function measure({ genesis, nodes, senders }: BenchNetwork, seconds: number, onProgress: (done: number) => void) {
-  const transactions = packTransfers(genesis.chainId, senders, steadyPlan(PER_SECOND * seconds, PER_SECOND));
-  const read = () => Promise.all([allMetrics(nodes), finalHeight(nodes[0]!)]);
-  const before = await read();
-  const load = await offerLoad(nodes, transactions, { perSecond: PER_SECOND, seconds }, onProgress);
-  const { samples, unfinished } = await load.waitForAnswers();
-  const after = await read();
-  const blocks = after[1] - before[1];
-  const { syncs, roundsEnded } = metricsDelta(before[0], after[0], seconds);
+async function measure(network: BenchNetwork, seconds: number, onSecond: (done: number) => void) {
+  const { answers, finality, blocks, metrics } = await runSteadyLoad(
+    network,
+    { perSecond: PER_SECOND, seconds },
+    onSecond,
+  );
   return {
-    ...finalityPercentiles(samples),
-    unfinished: unfinished.length,
+    ...finality,
+    unfinished: answers.unfinished.length,
     blocks,
-    rounds: roundsEnded[0],
-    syncsPerBlock: rounded(syncs[0]! / blocks, 2),
+    rounds: metrics.roundsEnded[0],
+    syncsPerBlock: rounded(metrics.syncs[0]! / blocks, 2),
   };
 }

@@ -23,36 +23,32 @@ const PAGE = 4_096;
  * state and write it to disk.
  */
 export async function benchSnapshot({ keys, ...line }: SnapshotOptions, progress: BenchProgress): Promise<BenchResult> {
-  const network = await startBenchNetwork({ validators: 2, senders: 1, ...line });
-  try {
-    const [full, fresh] = network.nodes as [BenchNode, BenchNode];
-    await Promise.all([stopNode(full.home), stopNode(fresh.home)]);
-    progress('Creating the state', 0, 1);
-    const entries = balanceEntries(keys);
-    const height = await addStateBlock(
-      full.home,
-      network.nodes.map(each => each.home),
-      entries,
-    );
-    progress('Creating the state', 1, 1);
-    const limit = await hashAndWrite(join(fresh.home, 'limit'), entries);
-    rmSync(join(fresh.home, 'data'), { recursive: true });
-    appendFileSync(join(fresh.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 0\n');
-    await catchUp(full, height, TIMEOUT_MS, () => progress(`Starting ${full.name}`, 0, 1));
-    const { secondsSinceStart: seconds } = await catchUp(fresh, height, TIMEOUT_MS, () =>
-      progress('Loading the snapshot', 0, 1),
-    );
-    return {
-      name: 'snapshot',
-      value: rounded(seconds, 2),
-      unit: 's',
-      ratio: rounded(limit / seconds, 3),
-      limit: rounded(limit, 2),
-      figures: { keys, ...line, keysPerSecond: rounded(keys / seconds), ...network.memory() },
-    };
-  } finally {
-    await network.close();
-  }
+  await using network = await startBenchNetwork({ validators: 2, senders: 1, ...line });
+  const [full, fresh] = network.nodes as [BenchNode, BenchNode];
+  await Promise.all([stopNode(full.home), stopNode(fresh.home)]);
+  progress('Creating the state', 0, 1);
+  const entries = balanceEntries(keys);
+  const height = await addStateBlock(
+    full.home,
+    network.nodes.map(each => each.home),
+    entries,
+  );
+  progress('Creating the state', 1, 1);
+  const limit = await hashAndWrite(join(fresh.home, 'limit'), entries);
+  rmSync(join(fresh.home, 'data'), { recursive: true });
+  appendFileSync(join(fresh.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 0\n');
+  await catchUp(full, height, TIMEOUT_MS, () => progress(`Starting ${full.name}`, 0, 1));
+  const { secondsSinceStart: seconds } = await catchUp(fresh, height, TIMEOUT_MS, () =>
+    progress('Loading the snapshot', 0, 1),
+  );
+  return {
+    name: 'snapshot',
+    value: rounded(seconds, 2),
+    unit: 's',
+    ratio: rounded(limit / seconds, 3),
+    limit: rounded(limit, 2),
+    figures: { keys, ...line, keysPerSecond: rounded(keys / seconds), ...network.memory() },
+  };
 }
 
 /** Returns the seconds to hash a state and write it to disk, which any kind of sync needs. */

@@ -1,7 +1,8 @@
 /** Measures a state that is ten times larger than its cache, compared with the same blocks on a state in memory. */
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
-import { heapMbFor, measureTree, runWorker } from './state.ts';
+import { flagsForHeap, heapMbFor, measureTree } from './state.ts';
 import type { StateCacheReport, StateCacheTask } from './state-cache-worker.ts';
+import { runWorker } from './workers.ts';
 
 export interface StateCacheOptions {
   readonly keys: number;
@@ -31,7 +32,7 @@ export async function benchStateCache(
   const { bytesPerKey } = await measureTree({ keys, valueBytes, runs: [] });
   const run = (cacheBytes: number, heapMb: number) => {
     const task: StateCacheTask = { keys, valueBytes, cacheBytes, updates: UPDATES, blocks };
-    return runWorker<StateCacheReport>('state-cache-worker', task, heapMb);
+    return runWorker<StateCacheReport>('state-cache-worker', task, flagsForHeap(heapMb));
   };
   const inMemory = await run(Number.MAX_SAFE_INTEGER, heapMbFor(keys, valueBytes));
   progress('Measuring with a cache', 1, 2);

@@ -8,7 +8,6 @@ import { balances, changedBalances } from './balances.ts';
 import { rehashedBytes } from './hashed-nodes.ts';
 import { percentile } from './result.ts';
 import { mean } from './statistics.ts';
-import { timed } from './timed.ts';
 
 export interface StateTask {
   readonly keys: number;
@@ -142,6 +141,12 @@ function report({ keys, valueBytes, runs }: StateTask): StateReport {
     residentMb: process.memoryUsage().rss / 2 ** 20,
     runs: measured,
   };
+}
+
+function timed<T>(work: () => T): { readonly result: T; readonly ms: number } {
+  const start = performance.now();
+  const result = work();
+  return { result, ms: performance.now() - start };
 }
 
 process.send!(report(JSON.parse(process.argv[2]!)), () => process.disconnect());

@@ -1,11 +1,6 @@
-/**
- * Measures the authenticated state tree at several sizes, each in its own process, compared with the cost of hashing
- * alone.
- */
-import { fork } from 'node:child_process';
-import { join } from 'node:path';
 import { type BenchProgress, type BenchResult, rounded } from './result.ts';
 import type { StateReport, StateRun, StateTask } from './state-worker.ts';
+import { runWorker } from './workers.ts';
 
 export interface StateOptions {
   /** Entries in the largest tree. Trees that are smaller by factors of ten show how the cost grows. */
@@ -53,7 +48,7 @@ export async function benchState(options: StateOptions, progress: BenchProgress)
 }
 
 /** Measures trees of `keys` entries, a tenth of them, a hundredth, and so on. Returns the smallest first. */
-export async function measureTrees({ keys, blocks }: StateOptions, progress: BenchProgress): Promise<MeasuredTree[]> {
+async function measureTrees({ keys, blocks }: StateOptions, progress: BenchProgress): Promise<MeasuredTree[]> {
   const sizes: number[] = [];
   for (let size = keys; size >= Math.min(keys, KEYS_MIN); size = Math.floor(size / 10)) sizes.unshift(size);
   const trees: MeasuredTree[] = [];
@@ -69,7 +64,7 @@ export async function measureTrees({ keys, blocks }: StateOptions, progress: Ben
 }
 
 /** Returns the figures of a tree as a point of a curve. */
-export const statePoint = (tree: MeasuredTree) => ({ keys: tree.keys, ...figuresOf(tree.runs[0]!), ...sizeOf(tree) });
+const statePoint = (tree: MeasuredTree) => ({ keys: tree.keys, ...figuresOf(tree.runs[0]!), ...sizeOf(tree) });
 
 const figuresOf = (run: StateRun) => ({
   microsecondsPerKey: rounded(run.mean, 2),
@@ -92,16 +87,11 @@ export const heapMbFor = (keys: number, valueBytes = 0): number =>
   Math.max(HEAP_MB_MIN, Math.ceil((keys * (HEAP_BYTES_PER_KEY + 2 * valueBytes)) / 2 ** 20));
 
 export const measureTree = (task: StateTask): Promise<StateReport> =>
-  runWorker('state-worker', task, heapMbFor(task.keys, task.valueBytes));
+  runWorker('state-worker', task, flagsForHeap(heapMbFor(task.keys, task.valueBytes)));
 
-/** Runs a worker process (a file in this folder, without extension) with a heap limit and resolves with its report. */
-export function runWorker<T>(file: string, task: object, heapMb: number): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const child = fork(join(import.meta.dirname, `${file}${import.meta.filename.slice(-3)}`), [JSON.stringify(task)], {
-      execArgv: [...NODE_FLAGS, `--max-old-space-size=${heapMb}`, '--expose-gc'],
-    });
-    child.once('message', report => resolve(report as T));
-    child.once('error', reject);
-    child.once('exit', code => reject(new Error(`${file} exited with code ${code} before it reported a result`)));
-  });
-}
+/** The options of Node for a worker that measures a state. */
+export const flagsForHeap = (heapMb: number): string[] => [
+  ...NODE_FLAGS,
+  `--max-old-space-size=${heapMb}`,
+  '--expose-gc',
+];

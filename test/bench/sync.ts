@@ -19,7 +19,6 @@ export interface SyncOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
 
 /** Transactions signed and sent at a time. Mempools do not hold many times more. */
 const ROUND = 20_000;
-const LOAD_TIMEOUT_MS = 180_000;
 const CATCH_UP_TIMEOUT_MS = 180_000;
 
 /**
@@ -29,52 +28,48 @@ const CATCH_UP_TIMEOUT_MS = 180_000;
 export async function benchSync(options: SyncOptions, progress: BenchProgress): Promise<BenchResult> {
   const { transactions: count, validators, delayMs = 0 } = options;
   const { cores, secondsPerVerify } = await verifyLimit();
-  const network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
-  try {
-    const { genesis, nodes } = network;
-    const offline = nodes.at(-1)!;
-    const others = nodes.slice(0, -1);
-    const from = await finalHeight(offline);
-    await stopNode(offline.home);
-    const loadSeconds = await load(network, others, count, progress);
-    const head = await finalHeight(others[0]!);
-    const recorded = await countByHeight(others[0]!, head);
-    const replay = await catchUp(offline, head, CATCH_UP_TIMEOUT_MS, at =>
-      progress('Replayed', recorded[at]! - recorded[from]!, count),
-    );
-    if (replay.firstHeight >= head)
-      throw usageError(`${offline.name} caught up before its first response`, 'give more --transactions');
-    const memory = network.memory();
-    const value = (recorded[head]! - recorded[replay.firstHeight]!) / replay.seconds;
-    await stopNode(offline.home);
-    const limit = await executionLimit(genesis, offline.home, count / 4, done => progress('Executed', done, count));
-    return {
-      name: 'sync',
-      value: rounded(value),
-      unit: 'transactions/s',
-      ratio: rounded(value / limit, 3),
-      limit: rounded(limit),
-      figures: {
-        transactions: recorded[head]! - recorded[from]!,
-        blocks: head - from,
-        validators,
-        cores,
-        delayMs,
-        replayedTransactions: recorded[head]! - recorded[replay.firstHeight]!,
-        replaySeconds: rounded(replay.seconds, 2),
-        secondsSinceProcessStart: rounded(replay.secondsSinceStart, 2),
-        perSecondSinceProcessStart: rounded((recorded[head]! - recorded[from]!) / replay.secondsSinceStart),
-        processorMicroseconds: perTransaction(replay.time, count),
-        perSecondWithSignaturesChecked: rounded(1 / secondsPerVerify),
-        verifyMicroseconds: rounded(secondsPerVerify * 1e6),
-        loadSeconds: rounded(loadSeconds),
-        ...memory,
-        params: genesis.consensus.params,
-      },
-    };
-  } finally {
-    await network.close();
-  }
+  await using network = await startBenchNetwork({ validators, senders: 1_000, delayMs });
+  const { genesis, nodes } = network;
+  const offline = nodes.at(-1)!;
+  const others = nodes.slice(0, -1);
+  const from = await finalHeight(offline);
+  await stopNode(offline.home);
+  const loadSeconds = await load(network, others, count, progress);
+  const head = await finalHeight(others[0]!);
+  const recorded = await countByHeight(others[0]!, head);
+  const replay = await catchUp(offline, head, CATCH_UP_TIMEOUT_MS, at =>
+    progress('Replayed', recorded[at]! - recorded[from]!, count),
+  );
+  if (replay.firstHeight >= head)
+    throw usageError(`${offline.name} caught up before its first response`, 'give more --transactions');
+  const memory = network.memory();
+  const value = (recorded[head]! - recorded[replay.firstHeight]!) / replay.seconds;
+  await stopNode(offline.home);
+  const limit = await executionLimit(genesis, offline.home, count / 4, done => progress('Executed', done, count));
+  return {
+    name: 'sync',
+    value: rounded(value),
+    unit: 'transactions/s',
+    ratio: rounded(value / limit, 3),
+    limit: rounded(limit),
+    figures: {
+      transactions: recorded[head]! - recorded[from]!,
+      blocks: head - from,
+      validators,
+      cores,
+      delayMs,
+      replayedTransactions: recorded[head]! - recorded[replay.firstHeight]!,
+      replaySeconds: rounded(replay.seconds, 2),
+      secondsSinceProcessStart: rounded(replay.secondsSinceStart, 2),
+      perSecondSinceProcessStart: rounded((recorded[head]! - recorded[from]!) / replay.secondsSinceStart),
+      processorMicroseconds: perTransaction(replay.time, count),
+      perSecondWithSignaturesChecked: rounded(1 / secondsPerVerify),
+      verifyMicroseconds: rounded(secondsPerVerify * 1e6),
+      loadSeconds: rounded(loadSeconds),
+      ...memory,
+      params: genesis.consensus.params,
+    },
+  };
 }
 
 async function load(
@@ -86,12 +81,7 @@ async function load(
   let seconds = 0;
   for (let done = 0; done < count; done += ROUND) {
     const transactions = packTransfers(genesis.chainId, senders, { count: Math.min(ROUND, count - done) });
-    const round = await runLoad(
-      nodes,
-      transactions,
-      current => progress('Committing', done + current, count),
-      LOAD_TIMEOUT_MS,
-    );
+    const round = await runLoad(nodes, transactions, current => progress('Committing', done + current, count));
     seconds += round.seconds;
   }
   return seconds;

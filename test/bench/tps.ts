@@ -14,7 +14,6 @@ export interface TpsOptions extends Pick<BenchNetworkOptions, 'delayMs'> {
   readonly senders: number;
 }
 
-const TIMEOUT_MS = 180_000;
 /** Further accounts are added by transactions: a node needs several KB for each one in genesis when it first starts. */
 const GENESIS_SENDERS_MAX = 50_000;
 
@@ -40,31 +39,32 @@ async function benchCommitted(
   const before = await verifyLimit();
   const added = Math.max(0, options.senders - GENESIS_SENDERS_MAX);
   const moreAccounts = added > 0 ? [[manager]] : [];
-  const network = await startBenchNetwork({ validators, senders: options.senders - added, moreAccounts, delayMs });
-  try {
-    const { genesis, nodes } = network;
-    const senders = network.senders.concat(
-      await onboard(network, added, done => progress('Adding accounts', done, added)),
-    );
-    const run = (step: string, transactions: PackedTransactions) =>
-      runLoad(nodes, transactions, done => progress(step, done, count), TIMEOUT_MS);
-    await run(
-      'Warming up',
-      sign(genesis.chainId, senders, { count }, () => {}),
-    );
-    // Goes on with the senders whose turn it is. Those of the warm-up may be in a cache.
-    const turn = count % senders.length;
-    const inTurn = senders.slice(turn).concat(senders.slice(0, turn));
-    const transactions = sign(genesis.chainId, inTurn, { count }, done => progress('Signing', done, count));
-    const load = await run('Committing', transactions);
-    const after = await verifyLimit();
-    const secondsPerVerify = (before.secondsPerVerify + after.secondsPerVerify) / 2;
-    const { cores } = before;
-    const limit = cores / (validators * secondsPerVerify);
-    const verifyMicroseconds = rounded(secondsPerVerify * 1e6);
-    const figures = { warmUpTransactions: count, verifyMicroseconds, cores, delayMs };
-    return throughputResult(name, { ...network, senders }, { transactions, load, limit, figures });
-  } finally {
-    await network.close();
-  }
+  await using network = await startBenchNetwork({
+    validators,
+    senders: options.senders - added,
+    moreAccounts,
+    delayMs,
+  });
+  const { genesis, nodes } = network;
+  const senders = network.senders.concat(
+    await onboard(network, added, done => progress('Adding accounts', done, added)),
+  );
+  const run = (step: string, transactions: PackedTransactions) =>
+    runLoad(nodes, transactions, done => progress(step, done, count));
+  await run(
+    'Warming up',
+    sign(genesis.chainId, senders, { count }, () => {}),
+  );
+  // Goes on with the senders whose turn it is. Those of the warm-up may be in a cache.
+  const turn = count % senders.length;
+  const inTurn = senders.slice(turn).concat(senders.slice(0, turn));
+  const transactions = sign(genesis.chainId, inTurn, { count }, done => progress('Signing', done, count));
+  const load = await run('Committing', transactions);
+  const after = await verifyLimit();
+  const secondsPerVerify = (before.secondsPerVerify + after.secondsPerVerify) / 2;
+  const { cores } = before;
+  const limit = cores / (validators * secondsPerVerify);
+  const verifyMicroseconds = rounded(secondsPerVerify * 1e6);
+  const figures = { warmUpTransactions: count, verifyMicroseconds, cores, delayMs };
+  return throughputResult(name, { ...network, senders }, { transactions, load, limit, figures });
 }

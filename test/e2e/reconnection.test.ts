@@ -10,9 +10,8 @@ import { eventually } from '../support/wait-until.ts';
 import { callNode, createTestNetwork, startAll, type TestNode, waitPastHeight } from './network.ts';
 import { startPartitionProxy } from './partition-proxy.ts';
 
-/** Fourteen batches. One at a time, they would take longer than the timeout. */
+/** Fourteen batches. */
 const TRANSFERS = 3_900;
-const TIMEOUT_MS = 120_000;
 
 const peerCount = async (node: TestNode) => (await callNode(node, 'node_getPeers', {})).items.length;
 
@@ -39,7 +38,7 @@ it('a follower passes on all that it has accepted while it was cut off', LONG, a
   proxy.isolate(follower);
   await eventually('it has no peers', async () => (await peerCount(node)) === 0);
   const transfers = packTransfers(genesis.chainId, senders, { count: TRANSFERS });
-  const load = runLoad(nodes, transfers, () => {}, TIMEOUT_MS, [node]);
+  const load = runLoad(nodes, transfers, () => {}, [node]);
   const waiting = async () => (await callNode(node, 'mempool_getStatus', {})).transactions;
   await eventually('it has accepted all', async () => (await waiting()) === TRANSFERS);
   proxy.heal();

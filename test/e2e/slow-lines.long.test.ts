@@ -13,13 +13,10 @@ const PER_REQUEST = 200;
 const IN_FLIGHT_MS = 2_000;
 
 it('a validator on a slow line accepts no more than it can pass on, and all of that becomes final', async context => {
-  const { genesis, nodes, senders, close } = await startBenchNetwork({
-    validators: 4,
-    senders: 50,
-    megabits: MEGABITS,
-  });
+  await using network = await startBenchNetwork({ validators: 4, senders: 50, megabits: MEGABITS });
+  const { genesis, nodes, senders } = network;
   const client = binaryClient(nodes[0]!.url);
-  context.onTestFinished(() => close().finally(client.close));
+  context.onTestFinished(client.close);
   await eventually('all validators are connected', async () => {
     const peers = await nodes[0]!.rpc.call('node_getPeers', {});
     return peers.ok && peers.value.items.length === nodes.length - 1;

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { dirname } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
 import { LAUNCHER } from '../../cli/package-paths.ts';
@@ -33,16 +33,16 @@ const FULL_SWAP = `
 test.each([100, 20_000])(
   'a swapped-out id is not recorded again, also after a failed start, with %i accounts',
   async accounts => {
-    const { genesis, nodes, senders, close } = await startBenchNetwork({
+    await using network = await startBenchNetwork({
       validators: 1,
       senders: accounts,
       uncheckedSignatures: true,
     });
-    onTestFinished(close);
+    const { genesis, nodes, senders } = network;
     const node = nodes[0]!;
     const transfers = new UnsignedTransfers(transferTemplates(genesis.chainId, senders, Date.now() + VALID_MS), 0);
     const recorded = transfers.pack(TRANSFERS);
-    await runLoad(nodes, recorded, () => {}, WAIT_TIMEOUT_MS);
+    await runLoad(nodes, recorded, () => {});
 
     async function repeatOldest(): Promise<void> {
       const [metrics] = await allMetrics(nodes);
@@ -53,7 +53,7 @@ test.each([100, 20_000])(
       expect(refusals).toEqual(new Array(REPEATED).fill('DUPLICATE'));
       const [after] = await allMetrics(nodes);
       expect(after!.total(READS)).toBeGreaterThan(metrics!.total(READS)!);
-      await runLoad(nodes, transfers.pack(1), () => {}, WAIT_TIMEOUT_MS);
+      await runLoad(nodes, transfers.pack(1), () => {});
       expect(await countTransactions(node, before, await finalHeight(node))).toBe(1);
     }
 

@@ -7,8 +7,6 @@ export interface Line {
   readonly delayMs?: number;
   /** What a node can send in a second to all others together. 0 is unlimited. */
   readonly megabits?: number;
-  /** The index of a node, if only its connections are affected. */
-  readonly onlyNode?: number;
 }
 
 export const bytesPerSecond = (megabits: number): number => (megabits * 1e6) / 8;
@@ -17,11 +15,10 @@ export const bytesPerSecond = (megabits: number): number => (megabits * 1e6) / 8
  * Returns the `forward` function for a peer proxy. All connections of a node share one queue without a limit, as behind
  * a router with a large buffer. No data is lost.
  */
-export function slowLines({ delayMs = 0, megabits = 0, onlyNode }: Line): (link: Link) => void {
+export function slowLines({ delayMs = 0, megabits = 0 }: Line): (link: Link) => void {
   /** For each node, when it will have sent all that it has queued, and the delivery of the last of that. */
   const queues = new Map<number, { readonly sentAt: number; readonly delivered: Promise<unknown> }>();
-  return ({ input, output, sender, from, to }) => {
-    if (onlyNode !== undefined && from !== onlyNode && to !== onlyNode) return void input.pipe(output);
+  return ({ input, output, sender }) => {
     input.on('data', (bytes: Buffer) => {
       const before = queues.get(sender);
       const sendingMs = megabits === 0 ? 0 : (1_000 * bytes.length) / bytesPerSecond(megabits);

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { startBareServer, startLoad } from '../../bench/load-process.ts';
 import { benchStateCache } from '../../bench/state-cache.ts';
+import { startBareServer, startLoad } from '../../bench/workers.ts';
 import { LONG } from '../../support/long.ts';
 
 test('the load worker counts the responses of the bare server', async () => {

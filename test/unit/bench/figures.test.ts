@@ -1,9 +1,7 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { longestGap } from '../../bench/blocks.ts';
 import { putRequest } from '../../bench/etcd.ts';
-import { missingTransactions } from '../../bench/fault.ts';
 import { parseMetrics } from '../../bench/node-metrics.ts';
-import { p99ByMinute } from '../../bench/soak.ts';
 import { slope } from '../../bench/statistics.ts';
 
 test('slope fits a line by least squares', () => {
@@ -28,33 +26,10 @@ test('total sums the series that have the given labels', () => {
   expect(metrics.total('b')).toBeNull();
 });
 
-describe('the fault benchmark', () => {
-  const block = (height: number, ...transactions: string[]) => ({ height, id: `b${height}`, transactions });
-
-  test('reports an acknowledged transaction that a node does not have, or has in another block', () => {
-    const acknowledged = new Map([
-      ['a', 1],
-      ['b', 2],
-    ]);
-    const complete = [block(1, 'a'), block(2, 'b', 'c')];
-    expect(missingTransactions(acknowledged, [complete, complete])).toEqual([]);
-    expect(missingTransactions(acknowledged, [complete, [block(1, 'a'), block(2)]])).toEqual(['b']);
-    expect(missingTransactions(acknowledged, [complete, [block(1), block(2, 'a', 'b')]])).toEqual(['a']);
-  });
-
-  test('measures the longest gap that ends after the given time, even if it began before', () => {
-    expect(longestGap([0, 10, 500, 520], 100)).toBe(490);
-    expect(longestGap([0, 10, 500, 520], 510)).toBe(20);
-    expect(longestGap([0, 10, 500, 2_000], 20, 400), 'a gap that goes on after the end').toBe(390);
-    expect(longestGap([5], 0)).toBe(0);
-  });
-});
-
-test('p99ByMinute adds samples after the last whole minute to that minute', () => {
-  const sample = (atMs: number, ms: number) => ({ id: 'a', height: 1, atMs, ms });
-  const samples = [sample(0, 5), sample(59_999, 9), sample(60_000, 20), sample(120_001, 30)];
-  expect(p99ByMinute(samples, 120_000)).toEqual([9, 30]);
-  expect(p99ByMinute(samples.slice(0, 2), 45_000)).toEqual([9]);
+test('longestGap measures the longest gap that ends after the given time, even if it began before', () => {
+  expect(longestGap([0, 10, 500, 520], 100)).toBe(490);
+  expect(longestGap([0, 10, 500, 520], 510)).toBe(20);
+  expect(longestGap([5], 0)).toBe(0);
 });
 
 test('putRequest encodes a put as one gRPC message with key and value', () => {

@@ -5,8 +5,13 @@ import { join } from 'node:path';
 import type { FloodTask } from './peer-flood-worker.ts';
 import type { LoadReply, LoadReport, LoadStart, LoadTask } from './rpc-load-worker.ts';
 
-const start = (name: string): ChildProcess =>
-  fork(join(import.meta.dirname, `${name}${import.meta.filename.slice(-3)}`));
+/** `name` is a file in this folder, without its extension. */
+const start = (name: string, args: readonly string[] = [], execArgv: string[] = process.execArgv): ChildProcess =>
+  fork(join(import.meta.dirname, `${name}.ts`), args, { execArgv });
+
+/** Runs a worker that takes its task as an argument, reports once and exits. */
+export const runWorker = <Report>(name: string, task: object = {}, execArgv?: string[]): Promise<Report> =>
+  nextMessage(start(name, [JSON.stringify(task)], execArgv));
 
 /** Resolves with the next message from a process. Rejects if the process exits first. */
 function nextMessage<T>(child: ChildProcess): Promise<T> {
