@@ -13,6 +13,8 @@ export {
   isPipelined,
   type Scheduler,
 } from '../node/rpc/http/plain-server.ts';
+export { readBody } from '../node/rpc/http/request-body.ts';
+export { isResponding } from '../node/rpc/http/response.ts';
 export { VERSION } from '../node/version.ts';
 export { type Listener, listen } from './auth/listener.ts';
 export { createWarningLimit } from './output/warnings.ts';

@@ -26,7 +26,7 @@ export function captureRoutes(intake: IntakePorts, pages: Pages): readonly Route
 
   return [
     {
-      path: /^\/capture$/,
+      path: '/capture',
       discover: () => ({ 'gs1-capture-error-behaviour': 'all' }),
       GET: {
         answer(call) {
@@ -45,7 +45,7 @@ export function captureRoutes(intake: IntakePorts, pages: Pages): readonly Route
       },
     },
     {
-      path: /^\/capture\/([^/]+)$/,
+      path: '/capture/:id',
       discover: existing(jobOf),
       GET: {
         xml: true,

@@ -4,10 +4,9 @@
  * guard it listens only on this machine.
  */
 
-import { once } from 'node:events';
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import { type IncomingMessage, METHODS } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Duplex } from 'node:stream';
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { endpointText } from '../../../cli/module.ts';
 import {
   bearerToken,
@@ -19,24 +18,25 @@ import {
   type Guard,
   httpStatus,
   isPipelined,
+  isResponding,
   openFilesLimit,
   type Scheduler,
   type Scope,
   scopeFault,
 } from '../../../cli/module-server.ts';
 import { LIMIT_HEADERS } from './document-limits.ts';
-import { type Answer, Refusal, type RequestProblem, refusalOf, unavailable } from './http/answer.ts';
+import { type Answer, invalid, notFound, Refusal, type RequestProblem, refusalOf, unavailable } from './http/answer.ts';
 import {
   checkVersions,
   DISCOVERY_HEADERS,
-  headerOf,
   isXmlType,
   negotiateType,
   preferredType,
   VERSION_HEADERS,
 } from './http/negotiation.ts';
-import { allowedAt, match, operationOf, type Route } from './http/route.ts';
-import { createWebSockets } from './http/websocket.ts';
+import { allowedAt, type Call, operationOf, parseParams, type Route } from './http/route.ts';
+import { isWebSocketUpgrade, registerWebSockets } from './http/websocket.ts';
+import { escapeIds } from './queries/resource-routes.ts';
 import { problemXml } from './xml/resources.ts';
 
 /** Each can hold a list of jobs that its client does not read. */
@@ -46,6 +46,8 @@ const CONNECTIONS_MAX = 2_048;
  * the document is lost to a client that does not repeat a POST.
  */
 const KEEP_ALIVE_MS = 75_000;
+/** A node reads 16 KiB of a request's head, and some is added on the way there. */
+const URL_LENGTH_MAX = 8 * 1024;
 
 /** Where the gateway listens, and who may call it. */
 export interface Access {
@@ -57,8 +59,8 @@ export interface Access {
 
 interface GatewayPorts {
   readonly access: Access;
-  readonly routes: readonly Route[];
   readonly scheduler: Scheduler;
+  readonly onRefusal: GatewayOptions['onRefusal'];
 }
 
 /** Throws a refusal unless the caller may call this server, and has the scope. */
@@ -74,8 +76,9 @@ async function admit({ access, scheduler }: GatewayPorts, request: IncomingMessa
   const reason = verdict.ok ? scopeFault(verdict.value, scope) : verdict.error;
   if (reason === null) return;
   const title = `${reason.code}: ${reason.message}`;
-  const [status, challenge] = [httpStatus(reason.code), challengeOf(reason)];
+  const status = httpStatus(reason.code);
   if (status === 503) throw unavailable(title, reason.hint);
+  const challenge = challengeOf(reason);
   throw new Refusal(
     status,
     'Security',
@@ -85,15 +88,29 @@ async function admit({ access, scheduler }: GatewayPorts, request: IncomingMessa
   );
 }
 
-async function answerTo(ports: GatewayPorts, request: IncomingMessage): Promise<Answer> {
-  const { method, url = '' } = request;
-  await admit(ports, request, method === 'POST' ? 'submit' : 'read');
-  const { route, ...target } = match(ports.routes, url);
+/** The checks of every request, whether or not there is such a resource. */
+async function checkRequest(ports: GatewayPorts, request: FastifyRequest, reply: FastifyReply): Promise<void> {
+  // The answers would otherwise pile up without a bound, if the client does not read them.
+  if (isPipelined(reply.raw))
+    throw unavailable('requests must not be pipelined', 'wait for each answer', { connection: 'close' });
+  await admit(ports, request.raw, request.method === 'POST' ? 'submit' : 'read');
+  if (request.originalUrl.length > URL_LENGTH_MAX)
+    throw new Refusal(414, 'URITooLong', `the URL is longer than ${URL_LENGTH_MAX} characters`, 'divide the query');
+}
+
+function callOf({ scheduler }: GatewayPorts, { raw, originalUrl, params }: FastifyRequest, wantsXml: boolean): Call {
+  const path = originalUrl.split('?', 1)[0]!;
+  const query = originalUrl.slice(path.length + 1);
+  return { request: raw, path, ids: Object.values(params as object), params: parseParams(query), wantsXml, scheduler };
+}
+
+async function answerTo(ports: GatewayPorts, route: Route, routed: FastifyRequest): Promise<Answer> {
+  const { method, raw: request } = routed;
   const operation = method === 'OPTIONS' ? null : operationOf(route, method);
   if (operation?.alsoNeeds !== undefined) await admit(ports, request, operation.alsoNeeds);
   checkVersions(request);
   const type = operation === null || operation.isBodiless ? undefined : negotiateType(request, operation.xml === true);
-  const call = { ...target, request, wantsXml: isXmlType(type), scheduler: ports.scheduler };
+  const call = callOf(ports, routed, isXmlType(type));
   if (operation === null) {
     const own = await route.discover?.(call);
     return { status: 204, headers: { allow: allowedAt(route), ...DISCOVERY_HEADERS, ...own } };
@@ -103,13 +120,62 @@ async function answerTo(ports: GatewayPorts, request: IncomingMessage): Promise<
   return { ...answer, headers: { 'content-type': call.wantsXml ? `${type}; charset=utf-8` : type, ...answer.headers } };
 }
 
-function problemAnswer(request: IncomingMessage, { problem, headers }: Refusal): Required<Answer> {
+function send(reply: FastifyReply, { status, headers, text }: Answer): FastifyReply {
+  discardBody(reply.request.raw);
+  reply.code(status).headers({ ...VERSION_HEADERS, ...LIMIT_HEADERS, ...headers });
+  // The framework would add a charset to the media type of a string.
+  return reply.send(text === undefined ? undefined : Buffer.from(text));
+}
+
+function refuse({ onRefusal }: GatewayPorts, reply: FastifyReply, error: unknown): void {
+  const request = reply.request.raw;
+  const { problem, headers } = refusalOf(error);
+  if (request.method === 'POST') onRefusal?.(problem);
+  // After an upgrade, the server neither reads from a connection nor closes it.
+  if (isWebSocketUpgrade(request))
+    reply.header('connection', 'close').raw.once('finish', () => request.socket.destroy());
   const isXml = isXmlType(preferredType(request, true));
-  return {
+  send(reply, {
     status: problem.status,
     headers: { 'content-type': `application/problem+${isXml ? 'xml' : 'json'}`, ...headers },
     text: isXml ? problemXml(problem) : JSON.stringify(problem),
+  });
+}
+
+function createApp(ports: GatewayPorts): FastifyInstance {
+  const serverOptions = {
+    keepAliveTimeout: KEEP_ALIVE_MS,
+    // The plugin for WebSockets would neither open nor close a connection that still owes an answer.
+    shouldUpgradeCallback: (request: IncomingMessage) => isWebSocketUpgrade(request) && !isResponding(request.socket),
   };
+  const app = fastify({
+    serverFactory: listener => createPlainServer(serverOptions, ports.scheduler, listener, ports.access.guard?.tls),
+    forceCloseConnections: true,
+    exposeHeadRoutes: false,
+    rewriteUrl: ({ url = '' }) => escapeIds(url),
+    routerOptions: { ignoreTrailingSlash: true, maxParamLength: Number.MAX_SAFE_INTEGER },
+    // No hook runs for a URL that the router cannot decode.
+    frameworkErrors(_error, request, reply) {
+      const badPath = invalid(
+        'the path has a percent sign that escapes nothing',
+        'write a percent sign in an id as %25',
+      );
+      checkRequest(ports, request, reply).then(
+        () => refuse(ports, reply, badPath),
+        error => refuse(ports, reply, error),
+      );
+    },
+  });
+  // Operations read their bodies themselves, after all checks, and within the capacity of the queue.
+  for (const method of METHODS) app.addHttpMethod(method, { hasBody: false, overrideExisting: true });
+  app.setErrorHandler((error, _request, reply) => refuse(ports, reply, error));
+  app.setNotFoundHandler(() => {
+    throw notFound('there is no such resource', 'GET / lists the resources; send documents to POST /capture');
+  });
+  app.addHook('onRequest', (request, reply) => checkRequest(ports, request, reply));
+  // The other half is left for documents, and for the connections to nodes.
+  app.server.maxConnections = Math.min(CONNECTIONS_MAX, (openFilesLimit(process.pid) ?? Number.POSITIVE_INFINITY) / 2);
+  return app;
 }
 
 interface GatewayOptions {
@@ -128,70 +194,18 @@ interface Gateway {
 
 export async function startGateway(routes: readonly Route[], options: GatewayOptions): Promise<Gateway> {
   const { port, onRefusal, access = { host: '127.0.0.1', hosts: [], guard: null } } = options;
-  const scheduler = createScheduler();
-  const ports = { routes, scheduler, access };
-  const tls = access.guard?.tls;
-  const webSockets = createWebSockets();
-
-  async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    let answer: Answer;
-    try {
-      // The answers would otherwise pile up without a bound, if the client does not read them.
-      if (isPipelined(response))
-        throw unavailable('requests must not be pipelined', 'wait for each answer', { connection: 'close' });
-      answer = await answerTo(ports, request);
-    } catch (error) {
-      const refusal = refusalOf(error);
-      if (request.method === 'POST') onRefusal?.(refusal.problem);
-      answer = problemAnswer(request, refusal);
-    }
-    discardBody(request);
-    response.writeHead(answer.status, { ...VERSION_HEADERS, ...LIMIT_HEADERS, ...answer.headers });
-    response.end(answer.text);
+  const ports = { access, scheduler: createScheduler(), onRefusal };
+  const app = createApp(ports);
+  const webSocketOptions = await registerWebSockets(app, request => admit(ports, request, 'read'));
+  for (const route of routes) {
+    const url = route.path;
+    const handler = async (request: FastifyRequest, reply: FastifyReply) =>
+      send(reply, await answerTo(ports, route, request));
+    const subscribe = (request: FastifyRequest) => route.subscribe?.(callOf(ports, request, false));
+    app.route({ url, method: 'GET', handler, ...webSocketOptions(subscribe) });
+    app.route({ url, method: METHODS.filter(method => method !== 'GET'), handler });
   }
-
-  async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    socket.on('error', () => socket.destroy());
-    try {
-      const checkAccess = () => admit(ports, request, 'read');
-      await checkAccess();
-      checkVersions(request);
-      const { route, ...target } = match(routes, request.url ?? '');
-      if (route.subscribe === undefined)
-        throw new Refusal(400, 'Validation', 'this resource has no WebSocket', 'open /queries/NAME/events?stream=true');
-      const { headers, serve } = await route.subscribe({ ...target, request, wantsXml: false, scheduler });
-      webSockets.open({ request, socket, head, checkAccess, serve, headers: { ...VERSION_HEADERS, ...headers } });
-    } catch (error) {
-      const { status, headers, text } = problemAnswer(request, refusalOf(error));
-      const all = { ...headers, connection: 'close', 'content-length': Buffer.byteLength(text) };
-      const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
-      socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n${text}`, () => socket.destroy());
-    }
-  }
-
-  const server = createPlainServer(
-    {
-      keepAliveTimeout: KEEP_ALIVE_MS,
-      // Java's client offers an upgrade to HTTP/2 with ordinary requests.
-      shouldUpgradeCallback: request => headerOf(request, 'upgrade').toLowerCase() === 'websocket',
-    },
-    scheduler,
-    (request, response) => serve(request, response).catch(() => response.destroy()),
-    tls,
-  );
-  server.on('upgrade', upgrade);
-  // The other half is left for documents, and for the connections to nodes.
-  server.maxConnections = Math.min(CONNECTIONS_MAX, (openFilesLimit(process.pid) ?? Number.POSITIVE_INFINITY) / 2);
-  server.listen(port, access.host);
-  await once(server, 'listening');
-  return {
-    url: `${tls ? 'https' : 'http'}://${endpointText({ host: access.host, port: (server.address() as AddressInfo).port })}`,
-    async close() {
-      const closed = once(server, 'close');
-      server.close();
-      webSockets.close();
-      server.closeAllConnections();
-      await closed;
-    },
-  };
+  await app.listen({ host: access.host, port });
+  const address = endpointText({ host: access.host, port: (app.server.address() as AddressInfo).port });
+  return { url: `${access.guard?.tls ? 'https' : 'http'}://${address}`, close: () => app.close() };
 }

@@ -25,7 +25,7 @@ import { createGatewayLog } from './log.ts';
 import { createCatalogue } from './queries/catalogue.ts';
 import { followLedger } from './queries/follow.ts';
 import { queryRoutes } from './queries/query-routes.ts';
-import { createRepository } from './queries/repository.ts';
+import { Repository } from './queries/repository.ts';
 import { resourceRoutes } from './queries/resource-routes.ts';
 import { captureAllOrNone } from './rollback.ts';
 import { openStore } from './store.ts';
@@ -53,7 +53,7 @@ export async function serve(settings: Settings, context: Context): Promise<void>
   const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
   // It goes on if its log cannot be written, because the disk is full or the program that reads it has ended.
   process.stdout.removeAllListeners('error').on('error', () => {});
-  const repository = createRepository(context.urls);
+  const repository = new Repository(context.urls);
   const store = openStore(folder);
   const jobs = createCaptureJobs({
     documents: openAcceptedDocuments(folder),

@@ -1,10 +1,13 @@
 /** Serves the methods as JSON over HTTP/1.1, as etcd's gRPC gateway does. */
+
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { promisify } from 'node:util';
 import { status } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 import { isForThisHost } from '../../../../cli/module.ts';
+import { readBody } from '../../../../cli/module-server.ts';
 import type { Backend } from '../namespace/gateway.ts';
 import type { Method } from './call.ts';
 import { EtcdError, etcdError } from './errors.ts';
@@ -83,22 +86,17 @@ const DEFAULTS: readonly unknown[] = ['0', '', false, 'PUT'];
 const withoutDefaults = (message: object): object =>
   JSON.parse(JSON.stringify(message, (_, value) => (DEFAULTS.includes(value) ? undefined : value)));
 
-async function readBody(request: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
-    bytes += chunk.length;
-    if (bytes > REQUEST_BYTES_MAX) throw etcdError('TOO_LARGE');
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString().trim();
-}
-
 async function call(method: Method, request: IncomingMessage, response: ServerResponse): Promise<object | null> {
-  const [input, output] = [messageType(method.request), messageType(method.response)];
+  const input = messageType(method.request);
+  const output = messageType(method.response);
   const ended = new AbortController();
   response.once('close', () => ended.abort());
-  const [body, { signal }, authority] = [await readBody(request), ended, request.headers.host ?? ''];
+  const { signal } = ended;
+  const authority = request.headers.host ?? '';
+  const bytes = await promisify(readBody)(request, REQUEST_BYTES_MAX).catch(() =>
+    Promise.reject(etcdError('TOO_LARGE')),
+  );
+  const body = String(bytes).trim();
   if ('unary' in method)
     return responseJson(output, await method.unary(parseRequest(input, body), { authority, signal }));
   // The requests of a stream are objects one after the other. None has a text with braces.

@@ -1,9 +1,10 @@
 /** WebSockets on which the gateway only sends. */
 import type { IncomingMessage } from 'node:http';
-import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
-import { WebSocketServer } from 'ws';
-import { type Headers, unavailable } from './answer.ts';
+import websocket, { type WebSocket } from '@fastify/websocket';
+import type { FastifyInstance, FastifyRequest, RouteOptions } from 'fastify';
+import { type Headers, invalid, unavailable } from './answer.ts';
+import { checkVersions, headerOf, VERSION_HEADERS } from './negotiation.ts';
 
 export interface Channel {
   /** Resolves once the text has left, so that a slow client holds up only its own subscription. */
@@ -12,64 +13,90 @@ export interface Channel {
   readonly signal: AbortSignal;
 }
 
-interface Opening {
-  readonly request: IncomingMessage;
-  readonly socket: Duplex;
-  readonly head: Buffer;
+/** A request for a WebSocket that was accepted. */
+export interface Stream {
   readonly headers: Headers;
-  /** Rejects once the client may no longer read, as when its token has expired. */
-  checkAccess(): Promise<void>;
   /** The connection is closed when this ends. */
   serve(channel: Channel): Promise<void>;
 }
+
+/** Rejects once the client may no longer read, as when its token has expired. */
+type CheckAccess = (request: IncomingMessage) => Promise<void>;
+/** Returns nothing for a resource that has no WebSocket. */
+type Subscribe = (request: FastifyRequest) => Promise<Stream> | undefined;
+type WebSocketOptions = Pick<RouteOptions, 'preValidation' | 'preHandler' | 'wsHandler'>;
 
 /** Each costs a query at a node for every block. */
 const SOCKETS_MAX = 256;
 const MESSAGE_BYTES_MAX = 1024;
 /** Keeps proxies from closing a quiet connection, and finds clients that are gone. */
 const PING_MS = 30_000;
-const [NORMAL, POLICY_VIOLATION, INTERNAL_ERROR] = [1000, 1008, 1011];
+const NORMAL = 1000;
+const POLICY_VIOLATION = 1008;
+const INTERNAL_ERROR = 1011;
 
-export function createWebSockets(): { open(opening: Opening): void; close(): void } {
-  const server = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
-  const headersOf = new WeakMap<IncomingMessage, Headers>();
-  server.on('headers', (lines, request) => {
-    for (const [name, value] of Object.entries(headersOf.get(request) ?? {})) lines.push(`${name}: ${value}`);
+/** Java's client offers an upgrade to HTTP/2 with ordinary requests. */
+export const isWebSocketUpgrade = (request: IncomingMessage): boolean =>
+  request.method === 'GET' && headerOf(request, 'upgrade').toLowerCase() === 'websocket';
+
+/** Returns a function that makes the options with which a route answers requests for a WebSocket. */
+export async function registerWebSockets(
+  app: FastifyInstance,
+  checkAccess: CheckAccess,
+): Promise<(subscribe: Subscribe) => WebSocketOptions> {
+  await app.register(websocket, {
+    options: { maxPayload: MESSAGE_BYTES_MAX },
+    preClose(done) {
+      for (const client of app.websocketServer.clients) client.terminate();
+      app.websocketServer.close();
+      done();
+    },
   });
-  return {
-    open({ request, socket, head, headers, checkAccess, serve }) {
-      if (server.clients.size >= SOCKETS_MAX)
+  const streams = new WeakMap<IncomingMessage, Stream>();
+  app.websocketServer.on('headers', (lines, request) => {
+    const headers = { ...VERSION_HEADERS, ...streams.get(request)!.headers };
+    for (const [name, value] of Object.entries(headers)) lines.push(`${name}: ${value}`);
+  });
+  return subscribe => ({
+    async preValidation(request) {
+      if (!request.ws) return;
+      checkVersions(request.raw);
+      const stream = await subscribe(request);
+      if (stream === undefined)
+        throw invalid('this resource has no WebSocket', 'open /queries/NAME/events?stream=true');
+      streams.set(request.raw, stream);
+    },
+    // Not asynchronous, so that no other socket opens between this count and the upgrade.
+    preHandler(request, _reply, pass) {
+      if (request.ws && app.websocketServer.clients.size >= SOCKETS_MAX)
         throw unavailable(`${SOCKETS_MAX} WebSockets are open`, 'close some, or try again later');
-      headersOf.set(request, headers);
-      server.handleUpgrade(request, socket, head, client => {
-        const closed = new AbortController();
-        const admit = (): Promise<void> =>
-          checkAccess().catch(() => client.close(POLICY_VIOLATION, 'the credentials are no longer valid'));
-        let hasAnswered = true;
-        const timer = setInterval(() => {
-          if (!hasAnswered) return client.terminate();
-          hasAnswered = false;
-          client.ping();
-          void admit();
-        }, PING_MS);
-        client.on('pong', () => {
-          hasAnswered = true;
-        });
-        client.on('error', () => client.terminate());
-        client.on('close', () => {
-          clearInterval(timer);
-          closed.abort();
-        });
-        const write = promisify((text: string, done: (error?: Error) => void) => client.send(text, done));
-        serve({ signal: closed.signal, send: text => admit().then(() => write(text)) }).then(
-          () => client.close(NORMAL, 'the subscription has ended'),
-          () => client.close(INTERNAL_ERROR),
-        );
-      });
+      pass();
     },
-    close() {
-      for (const client of server.clients) client.terminate();
-      server.close();
-    },
-  };
+    wsHandler: (client, { raw }) => serveStream(client, streams.get(raw)!, () => checkAccess(raw)),
+  });
+}
+
+function serveStream(client: WebSocket, { serve }: Stream, checkAccess: () => Promise<void>): void {
+  const closed = new AbortController();
+  const admit = (): Promise<void> =>
+    checkAccess().catch(() => client.close(POLICY_VIOLATION, 'the credentials are no longer valid'));
+  let hasAnswered = true;
+  const timer = setInterval(() => {
+    if (!hasAnswered) return client.terminate();
+    hasAnswered = false;
+    client.ping();
+    void admit();
+  }, PING_MS);
+  client.on('pong', () => {
+    hasAnswered = true;
+  });
+  client.on('close', () => {
+    clearInterval(timer);
+    closed.abort();
+  });
+  const write = promisify((text: string, done: (error?: Error) => void) => client.send(text, done));
+  serve({ signal: closed.signal, send: text => admit().then(() => write(text)) }).then(
+    () => client.close(NORMAL, 'the subscription has ended'),
+    () => client.close(INTERNAL_ERROR),
+  );
 }

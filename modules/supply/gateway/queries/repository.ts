@@ -1,10 +1,12 @@
-/** Reads from the query interface of the nodes (modules/supply/API.md), from the first that is up to date. */
+/** Reads from the query interface of the nodes (modules/supply/API.md), from one that is up to date. */
+import { createFailover } from '../../../../client/rpc/failover.ts';
 import { parseFinalHeight } from '../../../../client/rpc/final-height.ts';
 import { FINAL_HEIGHT_HEADER, GENESIS_HEADER, postTo, readText } from '../../../../client/rpc/http-post.ts';
 import { type NodeUrl, parseNodeUrls } from '../../../../client/rpc/node-url.ts';
 import { SeenHeight, seenOf } from '../../../../client/rpc/seen-height.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
 import { tryParseJson } from '../../../../client/rpc/untrusted-json.ts';
+import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
 import { notFound, Refusal, unavailable } from '../http/answer.ts';
@@ -26,14 +28,6 @@ export interface NodePage {
 
 export interface EventsPage extends NodePage {
   readonly events: readonly JsonObject[];
-}
-
-/** Paths are those below `/epcis/`. Reading throws the refusal of a node, or 503 if none answers. */
-export interface Repository {
-  get(path: string, params: URLSearchParams, reading?: Reading): Promise<NodePage>;
-  events(path: string, params: URLSearchParams, reading?: Reading): Promise<EventsPage>;
-  /** From now on, only nodes that have this block are believed. */
-  require(height: Height): void;
 }
 
 const ANSWER_MS = 30_000;
@@ -62,86 +56,96 @@ interface NodeProblem {
   readonly data?: { readonly parameter?: string };
 }
 
-/** Why a node has no answer, and whether it may have one in a moment. */
-interface Miss {
-  readonly reason: string;
-  readonly isBrief: boolean;
+/** What a node answers, or why another one is asked. */
+type Reply = Result<NodePage | Refusal, Fault>;
+
+/** The code tells whether the node may have an answer in a moment. */
+const miss = (code: string, message: string): Reply => err({ code, message, hint: '' });
+const BEHIND = miss('NOT_CURRENT', 'is behind');
+
+function replyOf({ status, headers }: Response, text: string): Reply {
+  if (status === 200) {
+    const next = /\?([^>]*)>/.exec(headers.get('link') ?? '')?.[1];
+    return ok({
+      body: parseExact(text) as JsonObject,
+      next: next === undefined ? null : parseParams(next),
+      recordedSince: headers.get('quorate-recorded-since') ?? '',
+    });
+  }
+  const { title = `status ${status}`, detail = '', data } = (tryParseJson(text) ?? {}) as NodeProblem;
+  if (status === 404 || data?.parameter === 'path') return ok(notFound(title, detail));
+  if (status === 400) return ok(new Refusal(400, 'QueryParameter', title, detail));
+  if (status === 413) return ok(new Refusal(413, 'QueryTooLarge', title, detail));
+  if (status === 414 || status === 431) return ok(new Refusal(414, 'URITooLong', 'the query is too long', 'divide it'));
+  return miss(status === 429 || status === 503 ? 'BUSY' : 'ACCESS_REFUSED', `refuses the gateway: ${title}`);
 }
 
-export function createRepository(urls: readonly string[]): Repository {
-  const nodes = parseNodeUrls(urls);
-  let heightMin = 0;
-  let seen = new SeenHeight();
+/** Paths are those below `/epcis/`. Reading throws the refusal of a node, or 503 if none answers. */
+export class Repository {
+  readonly #failOver: ReturnType<typeof createFailover<NodeUrl>>;
+  #heightMin = 0;
+  #seen = new SeenHeight();
 
-  async function ask(node: NodeUrl, target: string, { extensions = '', signal }: Reading): Promise<NodePage | Miss> {
-    const needed = heightMin;
-    const [before, heightBefore] = [seen, seen.height];
+  constructor(urls: readonly string[]) {
+    this.#failOver = createFailover(parseNodeUrls(urls));
+  }
+
+  /** From now on, only nodes that have this block are believed. */
+  require(height: Height): void {
+    this.#heightMin = Math.max(this.#heightMin, height);
+  }
+
+  async events(path: string, params: URLSearchParams, reading?: Reading): Promise<EventsPage> {
+    const page = await this.get(path, params, reading);
+    return { ...page, events: objectAt(page.body, ...RESULTS_BODY).get('eventList') as readonly JsonObject[] };
+  }
+
+  async get(path: string, params: URLSearchParams, { extensions = '', signal }: Reading = {}): Promise<NodePage> {
+    const target = `${path}?${writeParams(params)}`;
+    for (let round = 1; ; round++) {
+      const misses: Fault[] = [];
+      const answer = await this.#failOver(
+        { endsAt: Number.POSITIVE_INFINITY, mayRetry: false },
+        async (node, cancelled) => {
+          const ended = AbortSignal.any([cancelled, AbortSignal.timeout(ANSWER_MS), signal ?? cancelled]);
+          const reply = await this.#ask(node, target, extensions, ended).catch(() =>
+            miss('UNREACHABLE', 'does not answer'),
+          );
+          if (!reply.ok) misses.push({ ...reply.error, message: `${node.url} ${reply.error.message}` });
+          return reply;
+        },
+      );
+      signal?.throwIfAborted();
+      if (answer.ok) return answer.value instanceof Refusal ? Promise.reject(answer.value) : answer.value;
+      if (round === ROUNDS || !misses.some(({ code }) => code === 'BUSY' || code === 'NOT_CURRENT'))
+        throw unavailable(
+          misses.map(({ message }) => message).join('; '),
+          'try again later, or check the nodes in --rpc',
+        );
+      await pause(ROUND_PAUSE_MS * round, signal);
+    }
+  }
+
+  async #ask(node: NodeUrl, target: string, extensions: string, signal: AbortSignal): Promise<Reply> {
+    const needed = this.#heightMin;
+    const before = this.#seen;
+    const heightBefore = before.height;
     const response = await fetch(`${node.url.replace(/\/?$/, '/')}epcis/${target}`, {
       headers: { ...node.headers, 'gs1-extensions': extensions },
       redirect: 'error',
-      signal: AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...(signal ? [signal] : [])]),
+      signal,
     });
-    const { status, headers } = response;
+    const { headers } = response;
     const text = await readText(response);
     const { received, answered, isReady } = parseFinalHeight(headers.get(FINAL_HEIGHT_HEADER));
-    if (received < needed) return { reason: 'is behind', isBrief: true };
-    if (headers.has(GENESIS_HEADER)) seen = seenOf(headers.get(GENESIS_HEADER));
+    if (received < needed) return BEHIND;
+    if (headers.has(GENESIS_HEADER)) this.#seen = seenOf(headers.get(GENESIS_HEADER));
     // What other reads have seen meanwhile does not count.
-    const mayBeOld = seen !== before || received < heightBefore;
-    if (mayBeOld && (await seen.isAbove(received, postTo(node), AbortSignal.timeout(ANSWER_MS))))
-      return { reason: 'is behind', isBrief: true };
-    seen.note(answered);
+    const mayBeOld = this.#seen !== before || received < heightBefore;
+    if (mayBeOld && (await this.#seen.isAbove(received, postTo(node), AbortSignal.timeout(ANSWER_MS)))) return BEHIND;
+    this.#seen.note(answered);
     // What is final stays so. But a node that has only begun would call an empty ledger complete.
-    if (!isReady && needed === 0) return { reason: 'is not ready', isBrief: true };
-    if (status === 200) {
-      const next = /\?([^>]*)>/.exec(headers.get('link') ?? '')?.[1];
-      const recordedSince = headers.get('quorate-recorded-since') ?? '';
-      return {
-        body: parseExact(text) as JsonObject,
-        next: next === undefined ? null : parseParams(next),
-        recordedSince,
-      };
-    }
-    const { title = `status ${status}`, detail = '', data } = (tryParseJson(text) ?? {}) as NodeProblem;
-    if (data?.parameter === 'path') throw notFound(title, detail);
-    if (status === 400) throw new Refusal(400, 'QueryParameter', title, detail);
-    if (status === 404) throw notFound(title, detail);
-    if (status === 413) throw new Refusal(413, 'QueryTooLarge', title, detail);
-    if (status === 414 || status === 431) throw new Refusal(414, 'URITooLong', 'the query is too long', 'divide it');
-    return { reason: `refuses the gateway: ${title}`, isBrief: status === 429 || status === 503 };
+    if (!isReady && needed === 0) return miss('NOT_CURRENT', 'is not ready');
+    return replyOf(response, text);
   }
-
-  async function get(path: string, params: URLSearchParams, reading: Reading = {}): Promise<NodePage> {
-    for (let round = 1; ; round++) {
-      const misses: Miss[] = [];
-      for (const node of [...nodes]) {
-        const answer = await ask(node, `${path}?${writeParams(params)}`, reading).catch(error => {
-          reading.signal?.throwIfAborted();
-          if (error instanceof Refusal) throw error;
-          // So that a node that hangs delays only one request.
-          nodes.push(...nodes.splice(nodes.indexOf(node), 1));
-          return { reason: 'does not answer', isBrief: false };
-        });
-        if ('body' in answer) return answer;
-        misses.push({ ...answer, reason: `${node.url} ${answer.reason}` });
-      }
-      if (round === ROUNDS || !misses.some(({ isBrief }) => isBrief))
-        throw unavailable(
-          misses.map(({ reason }) => reason).join('; '),
-          'try again later, or check the nodes in --rpc',
-        );
-      await pause(ROUND_PAUSE_MS * round, reading.signal);
-    }
-  }
-
-  return {
-    get,
-    async events(path, params, reading) {
-      const page = await get(path, params, reading);
-      return { ...page, events: objectAt(page.body, ...RESULTS_BODY).get('eventList') as readonly JsonObject[] };
-    },
-    require(height) {
-      heightMin = Math.max(heightMin, height);
-    },
-  };
 }

@@ -15,15 +15,23 @@ const TOP_LEVEL = ['events', ...COLLECTIONS, 'capture', 'queries'];
 /** Their members exist only if an event names them. */
 const OF_IDS = ['events', 'epcs', 'readPoints', 'bizLocations'];
 
+/** The id in the URL of an event, and in that of a member of a collection or of its events. */
+const EVENT_ID = /(?<=^\/events\/)[^?]+?(?=\/?(?:\?|$))/;
+const MEMBER_ID = new RegExp(`(?<=^/(?:${COLLECTIONS.join('|')})/)[^?]+?(?=(?:/events)?/?(?:\\?|$))`);
+
+/** Escapes the slashes of an id for the router. Clients often leave them as they are, as in a Digital Link. */
+export const escapeIds = (url: string): string =>
+  url.replace(url.startsWith('/events/') ? EVENT_ID : MEMBER_ID, id => id.replaceAll('/', '%2F'));
+
 const collection = (member: readonly string[], headers: Headers = {}): Answer =>
   jsonAnswer({ '@context': EPCIS_CONTEXT, type: 'Collection', member }, headers);
 
 const noMember = (name: string): Refusal => notFound(`${name} has no such member`, `GET /${name} lists them`);
 
 /** The path at a node of the events of a member. */
-function eventsPath({ ids: [name, id] }: Call): string {
+function eventsPath(name: string, { ids: [id] }: Call): string {
   // A URL would resolve these.
-  if (id === '.' || id === '..') throw noMember(name!);
+  if (id === '.' || id === '..') throw noMember(name);
   return `${name}/${encodeURIComponent(id!)}${name === 'events' ? '' : '/events'}`;
 }
 
@@ -43,9 +51,8 @@ export function resourceRoutes({ repository, catalogue, pages, createEvent }: Re
     },
   });
 
-  async function find(call: Call): Promise<void> {
-    const name = call.ids[0]!;
-    const page = await repository.events(eventsPath(call), new URLSearchParams({ perPage: '1' }));
+  async function find(name: string, call: Call): Promise<void> {
+    const page = await repository.events(eventsPath(name, call), new URLSearchParams({ perPage: '1' }));
     if (OF_IDS.includes(name) && page.events.length === 0 && page.next === null) throw noMember(name);
   }
 
@@ -57,34 +64,39 @@ export function resourceRoutes({ repository, catalogue, pages, createEvent }: Re
     return collection(body.get('member') as string[], pages.linkTo(call, next?.get('nextPageToken') ?? null));
   }
 
-  async function listNamed(call: Call): Promise<Answer> {
+  async function listNamed(name: ListName, call: Call): Promise<Answer> {
     epcFormatOf(call.request);
     const { perPage, position } = pages.requestOf(call);
-    const members = await catalogue(call.ids[0] as ListName, position, perPage + 1);
+    const members = await catalogue(name, position, perPage + 1);
     const next = members.length > perPage ? members[perPage - 1]! : null;
     return collection(members.slice(0, perPage), pages.linkTo(call, next));
   }
 
-  // An id may contain slashes that were not escaped.
-  const member = `^/(${COLLECTIONS.join('|')})/(.+)`;
+  const eventsAt = (path: string, name: string): Route => ({
+    path,
+    discover: existing(call => find(name, call)),
+    GET: events(call => eventsPath(name, call)),
+  });
+
+  const memberOf = (name: string): Route => ({
+    path: `/${name}/:id`,
+    discover: existing(call => find(name, call)),
+    GET: { answer: call => find(name, call).then(() => collection(['events'])) },
+  });
+
   return [
     {
-      path: /^\/$/,
+      path: '/',
       GET: {
         xml: true,
         answer: ({ wantsXml }) => (wantsXml ? { status: 200, text: collectionXml(TOP_LEVEL) } : collection(TOP_LEVEL)),
       },
     },
-    { path: /^\/events$/, GET: events(() => 'events'), POST: createEvent },
-    { path: /^\/(events)\/(.+)$/, discover: existing(find), GET: events(eventsPath) },
-    { path: /^\/eventTypes$/, GET: { answer: call => collection(...pages.of(call, EVENT_TYPES.toSorted(), String)) } },
-    { path: /^\/epcs$/, GET: { answer: listEpcs } },
-    { path: new RegExp(`^/(${LIST_NAMES.join('|')})$`), GET: { answer: listNamed } },
-    { path: new RegExp(`${member}/events$`), discover: existing(find), GET: events(eventsPath) },
-    {
-      path: new RegExp(`${member}$`),
-      discover: existing(find),
-      GET: { answer: call => find(call).then(() => collection(['events'])) },
-    },
+    { path: '/events', GET: events(() => 'events'), POST: createEvent },
+    eventsAt('/events/:id', 'events'),
+    { path: '/eventTypes', GET: { answer: call => collection(...pages.of(call, EVENT_TYPES.toSorted(), String)) } },
+    { path: '/epcs', GET: { answer: listEpcs } },
+    ...LIST_NAMES.map((name): Route => ({ path: `/${name}`, GET: { answer: call => listNamed(name, call) } })),
+    ...COLLECTIONS.flatMap(name => [memberOf(name), eventsAt(`/${name}/:id/events`, name)]),
   ];
 }

@@ -215,6 +215,10 @@ it('keeps the key of a failed waiter for the lock-delay, but does not give it th
   expect((await all.quorate('coordination', 'holders', 'apps', 'delayed/')).holder?.isLive).not.toBe(true);
 });
 
+it('refuses a body in JSON that is too long', async () => {
+  expect((await call('kv/put', ' '.repeat(2 * 1024 * 1024 + 1))).message).toBe('etcdserver: request is too large');
+});
+
 it('holds an election and streams a watch as JSON', async () => {
   const [name, ended] = [base64('mayor'), new AbortController()];
   const stream = await post(

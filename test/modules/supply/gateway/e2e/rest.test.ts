@@ -78,6 +78,8 @@ it('lists the things, places and words that events name, also those that came af
     'GS1-EPC-Format': 'Always_GS1_Digital_Link',
   });
   expect(eventsIn(linked.json).map(event => event.readPoint.id)).toEqual([dock, dock]);
+  expect(eventsIn((await scene.get(`/readPoints/${dock}/events/`)).json)).toHaveLength(2);
+  expect((await scene.get(`/readPoints/${dock}%2Fevents`)).status).toBe(404);
   expect((await scene.get('/events', { 'GS1-EPC-Format': 'Always_EPC_URN' })).status).toBe(406);
 });
 

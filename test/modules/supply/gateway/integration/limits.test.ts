@@ -107,6 +107,16 @@ it('refuses pipelined requests after it has answered the first', async () => {
   expect(added).toHaveLength(1);
 });
 
+it.each([
+  ['/capture', 400],
+  ['/capture/%', 400],
+  ['/nothing', 404],
+])('refuses a WebSocket at %s with a problem, and closes the connection', async (path, status) => {
+  const socket = (await scene()).open();
+  socket.write(`GET ${path} HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
+  expect(await readText(socket)).toMatch(new RegExp(`^HTTP/1.1 ${status}.*epcisException`, 's'));
+});
+
 it('answers a sender that has closed its side of the connection', async () => {
   const { open } = await scene({ conceal: document => sleep(50, { document, notices: [] }) });
   const text = json([EVENT]);
