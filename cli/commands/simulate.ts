@@ -13,7 +13,7 @@ import { paragraph } from '../output/help.ts';
 import { printable, table } from '../output/layout.ts';
 import type { Output } from '../output/output.ts';
 import { SIMULATOR } from '../package-paths.ts';
-import { type CommitSimulator, simulateCommit } from './simulate-commit.ts';
+import { type CommitSimulator, simulateCommit } from '../../modules/commit/cli/simulate.ts';
 
 const SEED_MAX = 2 ** 32 - 1;
 const JOBS_MAX = 256;

@@ -1,8 +1,8 @@
 /** `quorate simulate --commit`: our commit protocols beside those of the textbooks. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { EXIT_FAILED, usageError } from '../fault.ts';
-import { table } from '../output/layout.ts';
-import type { Output } from '../output/output.ts';
+import { EXIT_FAILED, usageError } from '../../../cli/fault.ts';
+import { table } from '../../../cli/output/layout.ts';
+import type { Output } from '../../../cli/output/output.ts';
 
 const ENDINGS = ['committed', 'aborted', 'blocked', 'split'] as const;
 type Ending = (typeof ENDINGS)[number];
