@@ -10,9 +10,11 @@ import { moduleNameOf } from '../client/text/meanings.ts';
 import type { Entry } from '../ledger/module/entry.ts';
 import type { VerifiedProof } from '../ledger/proof/verdict.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
+import type { Fault } from '../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { IdempotencyKeys } from './ledger/idempotency.ts';
+import type { Output } from './output/output.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -39,6 +41,10 @@ export interface ModuleCli {
 
   /** The id of the transaction that a text names in the module's own way; null if it is no such text. */
   transactionOf?(rpc: Rpc, text: string): Promise<TransactionId | null>;
+  /** Says what to give instead, if a text is an address of the module's own kind where an account is expected. */
+  addressFault?(text: string): Pick<Fault, 'message' | 'hint'> | null;
+  /** What the module sets parts of balances aside for, such as `deals`. */
+  readonly setsAsideFor?: string;
 
   readonly provable?: readonly ProvableEntry[];
   /** Adds options to `verify`, and returns the fields that it shows with them. `proved` replaces the usual sentence. */
@@ -51,6 +57,8 @@ export interface ModuleCli {
   readonly statement?: Extension<
     (events: readonly ReceiptEvent[], query: StatementQuery) => Promise<ReadonlyMap<ReceiptEvent, string>>
   >;
+  /** Adds an option to `simulate`, with which `run` replaces the test of an engine. It returns false if stopped early. */
+  readonly simulation?: { option(): Option; run(simulation: Simulation): Promise<boolean> };
   /** At most one module has them. */
   readonly idempotency?: IdempotencyKeys;
 }
@@ -70,6 +78,16 @@ export interface StatementQuery {
   readonly rpc: Rpc;
   readonly options: OptionValues;
   readonly idempotency: IdempotencyKeys;
+}
+
+export interface Simulation {
+  /** What test/simulation/simulator.ts exports. */
+  readonly simulator: object;
+  readonly options: OptionValues;
+  /** Those of the faults that --faults chooses; null for all. */
+  chooseFaults(names: readonly string[]): ReadonlySet<string> | null;
+  readonly output: Output;
+  readonly signal: AbortSignal;
 }
 
 /** Reads a part of a state key; null if no entry can have such a part. */
@@ -96,3 +114,7 @@ export const matching =
 
 export const moduleOf = (modules: readonly ModuleCli[], kindOrKey: string): ModuleCli | undefined =>
   modules.find(({ name }) => name === moduleNameOf(kindOrKey));
+
+/** The label of the part of a holding that modules have set aside. */
+export const setAsideLabel = (modules: readonly ModuleCli[]): string =>
+  `set aside for ${modules.flatMap(({ setsAsideFor }) => setsAsideFor ?? []).join(' or ')}`;

@@ -66,6 +66,7 @@ export {
   matching,
   type ProvableEntry,
   type ReadPart,
+  type Simulation,
   type StatementQuery,
 } from './module-cli.ts';
 export { hideFromGit } from './network/directory.ts';

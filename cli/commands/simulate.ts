@@ -4,16 +4,15 @@
  */
 import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { contextOf } from '../context.ts';
+import { contextOf, modulesOf } from '../context.ts';
 import { EXIT_FAILED, usageError } from '../fault.ts';
 import { integer } from '../input/parse.ts';
 import { paragraph } from '../output/help.ts';
 import { printable, table } from '../output/layout.ts';
 import type { Output } from '../output/output.ts';
 import { SIMULATOR } from '../package-paths.ts';
-import { type CommitSimulator, simulateCommit } from '../../modules/commit/cli/simulate.ts';
 
 const SEED_MAX = 2 ** 32 - 1;
 const JOBS_MAX = 256;
@@ -48,7 +47,7 @@ interface Shrunk {
   readonly path: string;
 }
 
-interface Simulator extends CommitSimulator {
+interface Simulator {
   readonly engineNames: readonly string[];
   readonly faultNames: readonly string[];
   runCampaign(campaign: {
@@ -79,11 +78,13 @@ interface SimulateOptions {
   readonly faults?: string;
   readonly trace?: boolean;
   readonly shrink?: boolean;
-  readonly commit?: string | true;
 }
 
 export function registerSimulate(program: Command): void {
-  program
+  const simulations = modulesOf(program).flatMap(({ simulation }) =>
+    simulation ? [{ option: simulation.option().conflicts(['engine', 'jobs', 'shrink']), run: simulation.run }] : [],
+  );
+  const simulate = program
     .command('simulate')
     .description('test an engine in a simulated network with crashes, partitions, lost disks and lying validators')
     .option('--engine <name>', 'the engine, or all', ALL)
@@ -92,13 +93,9 @@ export function registerSimulate(program: Command): void {
     .option('--jobs <n>', 'number of parallel runs (default: one per processor core)', integer(1, JOBS_MAX))
     .option('--faults <list>', 'inject only these, such as crash,partition or crash@15173:2, or none')
     .option('--trace', 'show one run as a sequence diagram: each message, state and fault')
-    .option('--shrink', 'reduce the first violation to the faults that reproduce it, and save it as a regression test')
-    .addOption(
-      new Option(
-        '--commit [protocol]',
-        "instead of an engine, run 2pc, 3pc and the textbooks' protocols, and count how often each blocks or splits",
-      ).conflicts(['engine', 'jobs', 'shrink']),
-    )
+    .option('--shrink', 'reduce the first violation to the faults that reproduce it, and save it as a regression test');
+  for (const { option } of simulations) simulate.addOption(option);
+  simulate
     .addHelpText(
       'after',
       paragraph(
@@ -119,11 +116,11 @@ export function registerSimulate(program: Command): void {
       const jobs = Math.min(availableParallelism(), JOBS_MAX);
       const options = { engine: ALL, seeds: given.seed === undefined ? 100 : 1, seed: 1, jobs, ...given };
       const simulator = await loadSimulator(SIMULATOR);
-      const { commit } = options;
-      if (commit !== undefined) {
-        const only = faultsOf(simulator.commitFaultNames, options.faults, false);
+      const chosen = simulations.find(({ option }) => option.attributeName() in given);
+      if (chosen !== undefined) {
+        const chooseFaults = (names: readonly string[]) => faultsOf(names, options.faults, false);
         const isWhole = await untilInterrupted(signal =>
-          simulateCommit(simulator, { ...options, commit }, only, output, signal),
+          chosen.run({ simulator, options, chooseFaults, output, signal }),
         );
         if (!isWhole) throw interrupted();
         return;

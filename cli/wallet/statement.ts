@@ -36,7 +36,7 @@ interface Movement {
   readonly transaction: string;
 }
 
-/** What an account has of a token. What is set aside for deals or staked is not part of the balance. */
+/** What an account has of a token. What is set aside or staked is not part of the balance. */
 interface Holding {
   readonly balance: bigint;
   readonly setAside: bigint;

@@ -20,6 +20,7 @@ import type { Wallet } from '../../client/wallet/wallet.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
+import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { listDirectory, readText } from '../input/input-files.ts';
 import { normalizeAddress } from '../input/parse.ts';
@@ -200,9 +201,9 @@ function headOf(path: string, text: string): KeyFileHead {
 }
 
 /** Parses an address, or looks up the name of a wallet or another account. */
-export function resolveAddress(home: string, text: string): Address {
-  if (/^0x[\da-f]{40}$/i.test(text))
-    throw usageError(`${text} is an Ethereum address`, `give the account that quorate evm show ${text} prints`);
+export function resolveAddress({ home, modules }: Pick<Context, 'home' | 'modules'>, text: string): Address {
+  const fault = modules.map(module => module.addressFault?.(text)).find(Boolean);
+  if (fault) throw usageError(fault.message, fault.hint);
   const address = normalizeAddress(text);
   if (address !== null) return address;
   if (text.startsWith('qr1'))

@@ -36,7 +36,7 @@ export function registerWalletHistory(wallet: Command): void {
     .action(async (owner: string, { limit, ...period }: Options, command: Command) => {
       const context = contextOf(command);
       const { home, output } = context;
-      const address = resolveAddress(home, owner);
+      const address = resolveAddress(context, owner);
       const { items, next, oldestHeight } = await fetchNewestItems(
         context,
         'account_getHistory',

@@ -54,8 +54,8 @@ export function registerWalletMessages(wallet: Command): void {
     .addHelpText('after', '\nExample:\n  quorate wallet verify alice --message "I am alice" --signature AbQ…')
     .action(async (signer: string, options: VerifyOptions, command: Command) => {
       const context = contextOf(command);
-      const { home, output } = context;
-      const address = resolveAddress(home, signer);
+      const { output } = context;
+      const address = resolveAddress(context, signer);
       const message = messageOf(options);
       const publicKey = publicKeyText(unwrap(verifyMessage(options.signature, message, null)));
       const account = options.offline ? null : await fetchAccount(context, address);

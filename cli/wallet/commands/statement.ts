@@ -5,6 +5,7 @@ import { csvOf } from '../../input/csv.ts';
 import { parseTokenSymbol } from '../../input/parse.ts';
 import { type Period, withPeriodOptions } from '../../input/period.ts';
 import { selectSynced } from '../../ledger/nodes.ts';
+import { setAsideLabel } from '../../module-cli.ts';
 import { toJsonValue } from '../../output/display-values.ts';
 import { printable, table } from '../../output/layout.ts';
 import { type Statement, statementOf } from '../statement.ts';
@@ -34,7 +35,7 @@ export function registerWalletStatement(wallet: Command): void {
     .action(async (owner: string, options: Options, command: Command) => {
       const context = await selectSynced(contextOf(command));
       const { home, output } = context;
-      const address = resolveAddress(home, owner);
+      const address = resolveAddress(context, owner);
       const statement = await statementOf(context, address, options);
       if (!statement.complete)
         output.note(
@@ -42,7 +43,7 @@ export function registerWalletStatement(wallet: Command): void {
             'this node has no earlier history, but others may',
         );
       output.answer(toJsonValue({ address, ...statement }), () => {
-        const rows = rowsOf(statement);
+        const rows = rowsOf(statement, setAsideLabel(context.modules));
         if (options.csv) return csvOf([HEAD, ...rows]);
         return table(HEAD, rows, { accountNames: readAccountNames(home) });
       });
@@ -52,14 +53,14 @@ export function registerWalletStatement(wallet: Command): void {
 const HEAD = ['time', 'amount', 'token', 'balance', 'what', 'counterparty', 'reference', 'transaction'];
 
 /** Formats a statement as rows, including the opening and the closing balance of each token. */
-function rowsOf({ since, until, tokens, movements }: Statement): string[][] {
+function rowsOf({ since, until, tokens, movements }: Statement, asideLabel: string): string[][] {
   const decimals = new Map(tokens.map(token => [token.token, token.decimals]));
   const text = (amount: bigint, token: string): string =>
     (amount < 0n ? '-' : '') + formatAmount(amount < 0n ? -amount : amount, decimals.get(token)!);
   const balanceRows = (at: 'opening' | 'closing', time: string) =>
     tokens.flatMap(({ token, [at]: balance, setAside, staked }) => [
       [time, '', token, text(balance, token), `${at} balance`, '', '', ''],
-      ...(setAside[at] === 0n ? [] : [[time, '', token, text(setAside[at], token), 'set aside for deals', '', '', '']]),
+      ...(setAside[at] === 0n ? [] : [[time, '', token, text(setAside[at], token), asideLabel, '', '', '']]),
       ...(staked[at] === 0n ? [] : [[time, '', token, text(staked[at], token), 'staked', '', '', '']]),
     ]);
   return [

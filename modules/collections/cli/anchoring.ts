@@ -41,15 +41,15 @@ export const withPayment = (command: Command): Command =>
     .addOption(timeoutOption());
 
 /** Call it before the write, so that a wrong payment stops that. */
-export async function paymentOf({ rpc, home }: Context, options: AnchorOptions): Promise<Operation[]> {
+export async function paymentOf(context: Context, options: AnchorOptions): Promise<Operation[]> {
   const { to, amount, token } = options;
   if (options.once !== undefined && !options.anchor)
     throw usageError('--once needs --anchor', 'add it: only a transaction can have a name');
   if ((to ?? amount ?? token) === undefined) return [];
   if (!options.anchor || to === undefined || amount === undefined || token === undefined)
     throw usageError('a payment needs --anchor, --to, --amount and --token', 'give all of them, or none');
-  const payee = resolveAddress(home, to);
-  const units = await parseBaseUnits(amount, token, (await chainInfoFromNode(rpc)).decimalsOf);
+  const payee = resolveAddress(context, to);
+  const units = await parseBaseUnits(amount, token, (await chainInfoFromNode(context.rpc)).decimalsOf);
   return [operationOf(transfer, { token, to: payee, amount: units })];
 }
 

@@ -1,6 +1,7 @@
 /** The options of `quorate commit agent`. */
 import { type Command, Option } from 'commander';
 import {
+  type Context,
   contextOf,
   integer,
   PASSPHRASE_OPTION,
@@ -29,16 +30,16 @@ const pairOf = (example: string) =>
     return [account.trim(), value!.trim()];
   });
 
-function peersOf(home: string, { peer = [], peerKey = [] }: AgentOptions): Peers {
+function peersOf(context: Context, { peer = [], peerKey = [] }: AgentOptions): Peers {
   const peers = new Map<Address, Peer>();
   for (const [account, url] of peer) {
     const parsed = URL.parse(url);
     if (!/^https?:$/.test(parsed?.protocol ?? '') || parsed!.username + parsed!.password !== '')
       throw usageError(`the URL of the peer ${account} is not valid`, 'write it like http://10.0.0.2:7500');
-    peers.set(resolveAddress(home, account), { url });
+    peers.set(resolveAddress(context, account), { url });
   }
   for (const [account, key] of peerKey) {
-    const address = resolveAddress(home, account);
+    const address = resolveAddress(context, account);
     const known = peers.get(address);
     if (known === undefined) throw usageError(`${account} has a key, but is no peer`, `add --peer ${account}=URL`);
     peers.set(address, { ...known, key: parseKey(key) });
@@ -75,7 +76,7 @@ export function registerAgent(group: Command): void {
     .action(async (options: AgentOptions, command: Command) => {
       const context = contextOf(command);
       checkOptions(options);
-      const peers = peersOf(context.home, options);
+      const peers = peersOf(context, options);
       // On demand, so that other commands start without the driver.
       const { runAgent } = await import('./run-agent.ts');
       await runAgent(context, options, peers);

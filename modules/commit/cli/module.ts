@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { ModuleCli } from '../../../cli/module.ts';
 import { registerAgent } from './agent.ts';
 import { PROVABLE, registerRecords } from './records.ts';
+import { commitOption, simulateCommit } from './simulate.ts';
 
 function register(program: Command): void {
   const group = program.command('commit').description("change several members' databases and the ledger, or nothing");
@@ -19,4 +20,5 @@ export const commitCli: ModuleCli = {
   // What users have named is shown as it is, also if it looks like a public key.
   showField: (_kind, name, text) => (name === 'name' ? text : null),
   provable: [PROVABLE],
+  simulation: { option: commitOption, run: simulateCommit },
 };

@@ -53,8 +53,9 @@ export function registerRecords(group: Command): void {
     .option('--limit <count>', 'how many', integer(1, 100_000), 20)
     .addHelpText('after', '\nExample:\n  quorate commit list org0')
     .action(async (account: string, { limit }: { limit: number }, command: Command) => {
-      const { home, rpc, output } = contextOf(command);
-      const address = resolveAddress(home, account);
+      const context = contextOf(command);
+      const { rpc, output } = context;
+      const address = resolveAddress(context, account);
       const { items, next } = unwrap(await firstItems(rpc, 'commit_list', { address }, limit));
       if (next !== null) output.note(`note: there may be more than these ${items.length}: see --limit`);
       const rows = items.map(each => [each.id, each.name, each.protocol, each.outcome ?? UNDECIDED, each.until]);

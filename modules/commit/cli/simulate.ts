@@ -1,21 +1,20 @@
 /** `quorate simulate --commit`: our commit protocols beside those of the textbooks. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { EXIT_FAILED, usageError } from '../../../cli/fault.ts';
-import { table } from '../../../cli/output/layout.ts';
-import type { Output } from '../../../cli/output/output.ts';
+import { Option } from 'commander';
+import { EXIT_FAILED, type Simulation, table, usageError } from '../../../cli/module.ts';
 
 const ENDINGS = ['committed', 'aborted', 'blocked', 'split'] as const;
 type Ending = (typeof ENDINGS)[number];
 /** After this many seeds it lets Ctrl-C and the progress bar through. */
 const SEEDS_PER_TURN = 50;
 
-export interface CommitSimulator {
+interface CommitSimulator {
   readonly commitProtocolNames: readonly string[];
   readonly commitFaultNames: readonly string[];
   runCommit(protocol: string, seed: number, only: ReadonlySet<string> | null, trace?: (line: string) => void): Ending;
 }
 
-export interface CommitOptions {
+interface CommitOptions {
   /** True for all protocols. */
   readonly commit: string | true;
   readonly seed: number;
@@ -35,14 +34,23 @@ const isFailure = (ending: Ending): boolean => ending === 'blocked' || ending ==
 /** The failures of the textbook protocols are what they are here for. */
 const isOurs = (protocol: string): boolean => !protocol.startsWith('textbook');
 
+export const commitOption = (): Option =>
+  new Option(
+    '--commit [protocol]',
+    "instead of an engine, run 2pc, 3pc and the textbooks' protocols, and count how often each blocks or splits",
+  );
+
 /** Returns false if `signal` has stopped it early. */
-export async function simulateCommit(
-  { commitProtocolNames: names, runCommit }: CommitSimulator,
-  { commit, seed: first, seeds, faults, trace }: CommitOptions,
-  only: ReadonlySet<string> | null,
-  output: Output,
-  signal: AbortSignal,
-): Promise<boolean> {
+export async function simulateCommit({
+  simulator,
+  options,
+  chooseFaults,
+  output,
+  signal,
+}: Simulation): Promise<boolean> {
+  const { commitProtocolNames: names, commitFaultNames, runCommit } = simulator as CommitSimulator;
+  const { commit, seed: first, seeds, faults, trace } = options as CommitOptions;
+  const only = chooseFaults(commitFaultNames);
   if (commit !== true && !names.includes(commit))
     throw usageError(`there is no protocol ${JSON.stringify(commit)}`, `one of ${names.join(', ')}`);
   if (trace === true) {

@@ -48,6 +48,7 @@ export const dealsCli: ModuleCli = {
   showField: (_kind, name, text) =>
     HIDDEN_FIELDS.includes(name) ? `${(fromBase64(text) ?? text).length} bytes` : null,
   eventText,
+  setsAsideFor: 'deals',
   provable: [
     {
       // A payment's number is text in the key.

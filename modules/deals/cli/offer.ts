@@ -86,7 +86,7 @@ export function registerOffer(deal: Command): void {
     .action(async (account: string, options: OfferOptions, command: Command) => {
       const context = contextOf(command);
       const { wallet, give, for: get, other } = options;
-      if (resolveAddress(context.home, wallet) === resolveAddress(context.home, account))
+      if (resolveAddress(context, wallet) === resolveAddress(context, account))
         throw usageError('this offer is to the wallet that makes it', 'give the account of the other party');
       await openDeal(context, options, other === undefined ? [] : [other], (here, there = here) => [
         { ...give, from: wallet, to: account, ledger: here },
@@ -161,8 +161,8 @@ async function openDeal(
   otherNodes: readonly Nodes[],
   plan: (here: ChainId, ...others: readonly ChainId[]) => readonly (PlannedPayment & { readonly ledger: ChainId })[],
 ): Promise<void> {
-  const { home, output } = context;
-  const opener = resolveAddress(home, options.wallet);
+  const { output } = context;
+  const opener = resolveAddress(context, options.wallet);
   await send(context, options, async ({ chainInfo: thisLedger, rpc }) => {
     const others = await Promise.all(
       otherNodes.map(async otherNode => {
@@ -173,7 +173,7 @@ async function openDeal(
     const planned = plan(thisLedger.chainId, ...others.map(other => other.chainId));
     const payments = await Promise.all(
       planned.map(async ({ ledger, token, amount, ...parties }) => {
-        const [from, to] = [resolveAddress(home, parties.from), resolveAddress(home, parties.to)];
+        const [from, to] = [resolveAddress(context, parties.from), resolveAddress(context, parties.to)];
         const decimalsOf = decimalsOn([thisLedger, ...others], ledger);
         return { ledger, from, to, token, amount: await parseBaseUnits(amount, token, decimalsOf) };
       }),

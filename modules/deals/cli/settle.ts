@@ -165,7 +165,7 @@ async function fetchStates({ deal, ledgers }: DealSession): Promise<readonly Que
 }
 
 async function accept(given: Context, deal: TransactionId, options: AcceptOptions): Promise<void> {
-  const payer = resolveAddress(given.home, options.wallet);
+  const payer = resolveAddress(given, options.wallet);
   const session = await openSession(given, deal, options, payer);
   const { home, rpc, output } = session.context;
   // Show the deal before asking for the passphrase: mistakes are reported at once, and the user can read what they
@@ -399,7 +399,7 @@ async function settleAll(context: Context, options: SettleOptions): Promise<void
   const { home, output } = context;
   const { answers: ledgers, unreachable } = await connectLedgers([context, ...options.other]);
   const unknown = reportUnreachable(output, unreachable);
-  const due = (await dealsOf(resolveAddress(home, options.wallet), ledgers)).filter(canSettle);
+  const due = (await dealsOf(resolveAddress(context, options.wallet), ledgers)).filter(canSettle);
   const account = due.length === 0 ? null : await openWallet(home, options.wallet, options);
   const release = onTerminationSignal(() => output.fault(interruptedFault('run the command again')));
   // This may try a deal twice, which does nothing twice.

@@ -75,7 +75,7 @@ export function registerDealShow(deal: Command): void {
       const accounts =
         options.account === undefined
           ? readWallets(home).wallets.map(wallet => wallet.address)
-          : [resolveAddress(home, options.account)];
+          : [resolveAddress(context, options.account)];
       const { answers: ledgers, unreachable } = await connectLedgers([context, ...options.other]);
       const deals = (await Promise.all([...new Set(accounts)].map(address => dealsOf(address, ledgers)))).flat();
       const rows = await Promise.all(deals.map(deal => rowOf(deal, ledgers)));

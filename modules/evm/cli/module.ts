@@ -36,6 +36,10 @@ export const evmCli: ModuleCli = {
       hint: 'ask again once it is in a block',
     });
   },
+  addressFault: text =>
+    /^0x[\da-f]{40}$/i.test(text)
+      ? { message: `${text} is an Ethereum address`, hint: `give the account that quorate evm show ${text} prints` }
+      : null,
   showField: (_kind, _name, text) => (text.startsWith('0x') ? text : null),
   provable: [provableSlot],
   verify: verifyRun,

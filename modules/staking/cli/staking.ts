@@ -82,8 +82,9 @@ function registerQueries(staking: Command): void {
     .description('show the stake, pending withdrawals and rewards of an account')
     .addHelpText('after', '\nExample:\n  quorate staking show alice')
     .action(async (owner: string, _options, command: Command) => {
-      const { home, rpc, output } = contextOf(command);
-      const address = resolveAddress(home, owner);
+      const context = contextOf(command);
+      const { rpc, output } = context;
+      const address = resolveAddress(context, owner);
       const { token, amountOf } = await stakedToken(rpc);
       const { now } = unwrap(await rpc.call('chain_getStatus', {}));
       const bonds = unwrap(await everyItem(rpc, 'staking_listBonds', { address }));
@@ -125,7 +126,7 @@ function registerAmounts(staking: Command): void {
       .addHelpText('after', `\nExample:\n  quorate staking ${name} ed25519:0a1b… --amount 250 --wallet alice`)
       .action(
         sendAction(async (context: SigningContext<AmountOptions>, key: string) => {
-          const { options, home, chainInfo, rpc } = context;
+          const { options, chainInfo, rpc } = context;
           const terms = isWithoutNode(options)
             ? requireStaking(readGenesis(options.genesis!).staking)
             : await fetchStakingParams(rpc);
@@ -134,7 +135,7 @@ function registerAmounts(staking: Command): void {
           const stake = isWithoutNode(options) ? null : await stakeOf(rpc, validator);
           if (stake?.status === 'open') {
             const change = await changeByStake(terms, chainInfo, validator, stake, {
-              account: resolveAddress(home, options.wallet),
+              account: resolveAddress(context, options.wallet),
               amount: operation === bond ? amount : -amount,
               forGood: options.forGood === true,
             });
@@ -170,15 +171,12 @@ function registerOperations(staking: Command): void {
     .requiredOption('--wallet <name>', 'an account with the role validate')
     .addHelpText('after', '\nExample:\n  quorate staking declare node4/keys/validator.key --name node4 --wallet org4')
     .action(
-      sendAction(
-        ({ options, home, chainInfo }: SigningContext<SendOptions & { readonly name: string }>, file: string) => {
-          const key = loadKey(file);
-          const signature = sign(key, declarationPayload(chainInfo.chainId, resolveAddress(home, options.wallet)));
-          return [
-            operationOf(declare, { validator: publicKeyOf(key), name: parseDisplayName(options.name), signature }),
-          ];
-        },
-      ),
+      sendAction((context: SigningContext<SendOptions & { readonly name: string }>, file: string) => {
+        const { options, chainInfo } = context;
+        const key = loadKey(file);
+        const signature = sign(key, declarationPayload(chainInfo.chainId, resolveAddress(context, options.wallet)));
+        return [operationOf(declare, { validator: publicKeyOf(key), name: parseDisplayName(options.name), signature })];
+      }),
     );
   withSendOptions(
     staking

@@ -109,10 +109,11 @@ export async function readPayments(
 async function parsePayments(
   file: string,
   sender: Address,
-  { home, idempotency }: Context,
+  context: Context,
   chainInfo: ChainInfo,
   check: Check,
 ): Promise<readonly Payment[]> {
+  const { idempotency } = context;
   const decimals = new Map<string, Promise<number>>();
   const decimalsOf = (token: string): Promise<number> => {
     if (!decimals.has(token)) decimals.set(token, chainInfo.decimalsOf(token));
@@ -130,7 +131,7 @@ async function parsePayments(
     throw badCsv('the file has no payment', 'write each payment on a line below the names of the columns');
   for (const { line, to: payee, amount: text, token: symbol, name } of rows) {
     const token = halfWidth(symbol);
-    const to = await check(line, () => resolveAddress(home, payee));
+    const to = await check(line, () => resolveAddress(context, payee));
     const amount = await check(line, () => {
       // With a fourth decimal, 1.2340 cannot mean 1234, and tokens with three decimals need a way to write it.
       const plain = unwrap(readAmount(text)).replace(/(?<=\.\d{3})0+$/, '');

@@ -60,7 +60,7 @@ export function registerWalletSend(wallet: Command): void {
       if (dryRun) throw usageError('--dry-run requires --file', 'leave it out, or give the file');
       if (payee === undefined || text === undefined || token === undefined)
         throw usageError('give --to, --amount and --token, or --file', 'see --help of the command');
-      const to = resolveAddress(context.home, payee);
+      const to = resolveAddress(context, payee);
       await send(context, options, async signing => {
         const amount = await parseBaseUnits(text, token, signing.chainInfo.decimalsOf);
         const operations = [operationOf(transfer, { token, to, amount })];

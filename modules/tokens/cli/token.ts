@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import {
   AMOUNT_OPTION,
+  type Context,
   contextOf,
   fieldTable,
   integer,
@@ -131,12 +132,13 @@ function registerCreate(token: Command): void {
     .requiredOption('--wallet <name>', 'an account with the role administer')
     .addHelpText('after', '\nExample:\n  quorate token create EUR --name "Euro" --decimals 2 --wallet org0')
     .action(
-      sendAction(({ options, home }: SigningContext<CreateOptions>, symbol: string) => {
+      sendAction((context: SigningContext<CreateOptions>, symbol: string) => {
+        const { options } = context;
         const creation = {
           token: parseTokenSymbol(symbol),
           name: parseDisplayName(options.name),
           decimals: options.decimals,
-          admins: adminsOf(home, options.admin ?? [options.wallet]),
+          admins: adminsOf(context, options.admin ?? [options.wallet]),
         };
         const terms = TOKEN_TERMS.filter(term => options[term]);
         return [
@@ -155,8 +157,8 @@ function registerSetAdmins(token: Command): void {
     .requiredOption('--wallet <name>', 'a present admin of the token')
     .addHelpText('after', '\nExample:\n  quorate token set-admins EUR org0 qr1… --wallet org0')
     .action(
-      sendAction(({ home }: SigningContext, symbol: string, accounts: readonly string[]) => [
-        operationOf(setAdmins, { token: parseTokenSymbol(symbol), admins: adminsOf(home, accounts) }),
+      sendAction((context: SigningContext, symbol: string, accounts: readonly string[]) => [
+        operationOf(setAdmins, { token: parseTokenSymbol(symbol), admins: adminsOf(context, accounts) }),
       ]),
     );
 }
@@ -179,8 +181,8 @@ function registerSetMembers(token: Command): void {
     );
 }
 
-function adminsOf(home: string, texts: readonly string[]): readonly Address[] {
-  const admins = [...new Set(texts.map(text => resolveAddress(home, text)))].sort(compareText);
+function adminsOf(context: Context, texts: readonly string[]): readonly Address[] {
+  const admins = [...new Set(texts.map(text => resolveAddress(context, text)))].sort(compareText);
   if (admins.length > TOKEN_ADMINS_MAX)
     throw usageError(`${admins.length} accounts as admins`, `a token has at most ${TOKEN_ADMINS_MAX} admins`);
   return admins;
@@ -195,8 +197,8 @@ function registerAmounts(token: Command): void {
     .addHelpText('after', '\nExample:\n  quorate token mint EUR --to alice --amount 1000 --wallet org0')
     .action(
       sendAction(async (context: SigningContext<AmountOptions & { readonly to: string }>, symbol: string) => {
-        const { options, home, chainInfo } = context;
-        const to = resolveAddress(home, options.to);
+        const { options, chainInfo } = context;
+        const to = resolveAddress(context, options.to);
         const amount = await parseBaseUnits(options.amount, parseTokenSymbol(symbol), chainInfo.decimalsOf);
         const operations = [operationOf(mint, { token: symbol, to, amount })];
         await requireActivePayee(context, to, operations);
@@ -240,8 +242,8 @@ function registerForceTransfer(token: Command): void {
     )
     .action(
       sendAction(async (context: SigningContext<ForceOptions>, symbol: string) => {
-        const { options, home, chainInfo } = context;
-        const [from, to] = [resolveAddress(home, options.from), resolveAddress(home, options.to)];
+        const { options, chainInfo } = context;
+        const [from, to] = [resolveAddress(context, options.from), resolveAddress(context, options.to)];
         const amount = await parseBaseUnits(options.amount, parseTokenSymbol(symbol), chainInfo.decimalsOf);
         const reason = parseReason(options.reason);
         const operations = [operationOf(forceTransfer, { token: symbol, from, to, amount, reason })];
@@ -265,8 +267,8 @@ function registerFreezing(token: Command): void {
       .requiredOption('--wallet <name>', 'an admin of the token')
       .addHelpText('after', `\nExample:\n  quorate token ${name} EUR qr1… --wallet org0`)
       .action(
-        sendAction(({ home }, symbol: string, account: string) => [
-          operationOf(operation, { token: parseTokenSymbol(symbol), account: resolveAddress(home, account) }),
+        sendAction((context, symbol: string, account: string) => [
+          operationOf(operation, { token: parseTokenSymbol(symbol), account: resolveAddress(context, account) }),
         ]),
       );
 }

@@ -76,8 +76,8 @@ async function admitFile(file: string, options: AdmitOptions, given: Context): P
     return sendStock(prepared, options, { operation: admit, stock, name: 'stock-' });
   }
   const { context, chainInfo } = prepared;
-  const { rpc, output, home } = context;
-  const member = await chainInfo.memberOf(resolveAddress(home, options.wallet));
+  const { rpc, output } = context;
+  const member = await chainInfo.memberOf(resolveAddress(context, options.wallet));
   let showDone: ((done: number) => void) | undefined;
   const earlier = await fetchEarlierStock(rpc, member, stock, (done, total) => {
     if (total >= PROGRESS_IDS_MIN) showDone ??= output.progress('Ids', total);

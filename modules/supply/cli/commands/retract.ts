@@ -55,14 +55,15 @@ export function registerRetract(supply: Command): void {
     )
     .addHelpText('after', '\nExample:\n  quorate supply retract 98d05a26… --wallet org0')
     .action(
-      sendAction<Options, [string]>(async ({ rpc, home, options }, text) => {
+      sendAction<Options, [string]>(async (context, text) => {
+        const { rpc, options } = context;
         const found = await findRetractable(rpc, parseHash(text));
         if (found.length === 0)
           throw usageError(
             `${text} is no event, and no transaction that has recorded events or stock`,
             'quorate supply item and quorate supply events show the transactions that did',
           );
-        const address = resolveAddress(home, options.wallet);
+        const address = resolveAddress(context, options.wallet);
         const { member, roles } = unwrap(await rpc.call('account_get', { address }));
         // An administrator takes an event back for all members, others only their own record of it.
         const affected = found.flatMap(({ members }) => (roles.includes('administer') ? members : members.slice(0, 1)));
