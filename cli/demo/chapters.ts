@@ -1,7 +1,7 @@
 /** The scenario: a series of EPCIS documents, each recorded by the organisation that saw the events happen. */
 import { readFileSync } from 'node:fs';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { type CaptureResult, captureDocument, type EventResult } from '../../modules/supply/cli/capture/capture.ts';
+import { type CaptureResult, captureDocument, type EventResult } from '../../modules/supply/capture/capture.ts';
 import { chainInfoFromNode } from '../ledger/chain-info.ts';
 import { DEMO_EVENTS } from '../package-paths.ts';
 import type { DemoNetwork } from './network.ts';

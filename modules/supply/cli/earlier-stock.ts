@@ -10,12 +10,12 @@ import { fetchTransaction } from '../../../client/transactions/recorded-transact
 import { payloadsOf } from '../../../client/transactions/transaction.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { MemberId, TransactionId } from '../../../ledger/types/ids.ts';
+import { supplyHint } from '../capture/hints.ts';
 import { type Amount, admit, isAdmission, type OpeningStock } from '../rules/admit.ts';
 import { admitters } from '../rules/custody/claims.ts';
 import { addDecimals, formatDecimal, parseDecimal } from '../rules/epcis/decimal.ts';
 import { readId } from '../rules/epcis/epc-id.ts';
 import { items, lots } from '../rules/items/item.ts';
-import { supplyHint } from './hints.ts';
 
 export interface EarlierStock {
   /** The admissions that stand, by the canonical id of each item and lot of the file that has some. */

@@ -5,6 +5,8 @@ import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { isJsonObject, type JsonObject, parseJson } from '../../../ledger/types/json.ts';
+import { disclosedEvent, readDisclosures } from '../capture/disclosures.ts';
+import { SUPPLY_HINTS } from '../capture/hints.ts';
 import { sentEvents } from '../client/epcis.ts';
 import { disclosedFields } from '../client/reveal.ts';
 import { EVENT_BYTES_MAX, isCapture } from '../rules/capture.ts';
@@ -15,8 +17,6 @@ import { tryParse } from '../rules/epcis/parse-error.ts';
 import { items, lots } from '../rules/items/item.ts';
 import { uriOfSegment } from '../rules/state-keys.ts';
 import { registerSupply } from './commands/supply.ts';
-import { disclosedEvent, readDisclosures } from './disclosures.ts';
-import { SUPPLY_HINTS } from './hints.ts';
 
 /** Accepts only the canonical form of an id, which is the one that events are recorded under. */
 const epcOfLevel =

@@ -18,11 +18,11 @@ import {
   unencryptedFault,
   usageError,
 } from '../../../cli/module.ts';
-import { onConflictOption } from '../cli/capture/options.ts';
+import { createConcealer } from '../capture/disclosures.ts';
+import { contextOption, readLocalContexts } from '../capture/documents/local-contexts.ts';
+import { attributesOption } from '../capture/master-data/attributes.ts';
+import { onConflictOption } from '../capture/options.ts';
 import { fieldNames } from '../cli/commands/conceal.ts';
-import { createConcealer } from '../cli/disclosures.ts';
-import { contextOption, readLocalContexts } from '../cli/documents/local-contexts.ts';
-import { attributesOption } from '../cli/master-data/attributes.ts';
 import type { Access } from './gateway.ts';
 import { type AllowedHosts, parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
 

@@ -7,7 +7,7 @@ import { type Bytes, fromUtf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { isJsonArray, isJsonObject, type Json } from '../../../ledger/types/json.ts';
 import { OPERATIONS_MAX, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
-import { repeatedBytes } from '../cli/documents/event-chunks.ts';
+import { repeatedBytes } from '../capture/documents/event-chunks.ts';
 import type { SplitDocument, SplitEvent } from '../rules/epcis/document.ts';
 
 /** About 500,000 serial numbers. While a document is parsed, which takes seconds, no other request is answered. */

@@ -1,7 +1,7 @@
 /** The capture jobs of EPCIS 2.0, by which senders learn what became of their documents. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { CaptureResult, EventResult } from '../cli/capture/capture.ts';
+import type { CaptureResult, EventResult } from '../capture/capture.ts';
 import { captureAlertText } from '../cli/format.ts';
 import type { AcceptedDocument, ErrorBehaviour } from './accepted-documents.ts';
 

@@ -1,6 +1,6 @@
 import { faultLine, type Output, printable } from '../../../cli/module.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
-import { masterDataText } from '../cli/master-data/record.ts';
+import { masterDataText } from '../capture/master-data/record.ts';
 import type { JobPorts } from './capture-jobs.ts';
 import type { RequestProblem } from './http/answer.ts';
 import { warningsOf } from './job-records.ts';

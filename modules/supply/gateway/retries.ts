@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../../../client/rpc/timer.ts';
-import type { CaptureResult } from '../cli/capture/capture.ts';
+import type { CaptureResult } from '../capture/capture.ts';
 import type { RefusalCode } from '../rules/refusals.ts';
 import { type JobRecords, keptWarnings, problemsOf, type Queued } from './job-records.ts';
 

@@ -12,12 +12,17 @@ import {
   readTogether,
   refuseTakenIds,
   resultOf,
-} from '../cli/capture/capture.ts';
-import { commissioningWarnings } from '../cli/capture/commissioning-checks.ts';
-import { fetchEarlierRecords } from '../cli/capture/earlier-records.ts';
-import { shipmentWarnings } from '../cli/capture/shipment-warnings.ts';
-import { supplyHint } from '../cli/hints.ts';
-import { describeOperations, keepsMasterData, masterDataNotices, planMasterData } from '../cli/master-data/record.ts';
+} from '../capture/capture.ts';
+import { commissioningWarnings } from '../capture/commissioning-checks.ts';
+import { fetchEarlierRecords } from '../capture/earlier-records.ts';
+import { supplyHint } from '../capture/hints.ts';
+import {
+  describeOperations,
+  keepsMasterData,
+  masterDataNotices,
+  planMasterData,
+} from '../capture/master-data/record.ts';
+import { shipmentWarnings } from '../capture/shipment-warnings.ts';
 import { capture, captureOrFlag } from '../rules/capture.ts';
 import type { SplitDocument } from '../rules/epcis/document.ts';
 import type { VocabularyElement } from '../rules/master-data/describe.ts';

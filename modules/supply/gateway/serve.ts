@@ -10,10 +10,10 @@ import {
 } from '../../../cli/module.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { captureDocuments } from '../cli/capture/capture.ts';
-import { checkCanFlag } from '../cli/capture/options.ts';
-import type { Conceal } from '../cli/disclosures.ts';
-import type { LocalContexts } from '../cli/documents/local-contexts.ts';
+import { captureDocuments } from '../capture/capture.ts';
+import type { Conceal } from '../capture/disclosures.ts';
+import type { LocalContexts } from '../capture/documents/local-contexts.ts';
+import { checkCanFlag } from '../capture/options.ts';
 import { parseDocument } from '../client/epcis.ts';
 import { lockFolder, openAcceptedDocuments } from './accepted-documents.ts';
 import { createCaptureJobs } from './capture-jobs.ts';

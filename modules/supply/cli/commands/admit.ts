@@ -22,13 +22,13 @@ import { LOTS_ADMITTED_ONCE } from '../../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { supplyHint } from '../../capture/hints.ts';
 import { isMistakenUnit, unitHint } from '../../client/units.ts';
 import { admit, admitMore, type OpeningStock } from '../../rules/admit.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { parseDecimal } from '../../rules/epcis/decimal.ts';
 import { classUriOf, type Id } from '../../rules/epcis/epc-id.ts';
 import { checkNoLineTwice, checkNotExtended, fetchEarlierStock, withoutAdmitted } from '../earlier-stock.ts';
-import { supplyHint } from '../hints.ts';
 
 interface AdmitOptions extends SendOptions {
   readonly since: string;

@@ -25,15 +25,15 @@ import {
   captureDocuments,
   countsOf,
   type Outcome,
-} from '../capture/capture.ts';
-import { checkCanFlag, onConflictOption } from '../capture/options.ts';
-import { concealedIn } from '../disclosures.ts';
-import { documentsIn, hasLines } from '../documents/document-files.ts';
-import { contextOption, readLocalContexts } from '../documents/local-contexts.ts';
-import type { ReadOptions } from '../documents/read-document.ts';
+} from '../../capture/capture.ts';
+import { concealedIn } from '../../capture/disclosures.ts';
+import { contextOption, readLocalContexts } from '../../capture/documents/local-contexts.ts';
+import type { ReadOptions } from '../../capture/documents/read-document.ts';
+import { attributesOption } from '../../capture/master-data/attributes.ts';
+import { type MasterDataResult, masterDataRefused, masterDataText } from '../../capture/master-data/record.ts';
+import { checkCanFlag, onConflictOption } from '../../capture/options.ts';
+import { documentsIn, hasLines } from '../document-files.ts';
 import { captureAlertText } from '../format.ts';
-import { attributesOption } from '../master-data/attributes.ts';
-import { type MasterDataResult, masterDataRefused, masterDataText } from '../master-data/record.ts';
 
 interface CaptureOptions extends PassphraseOptions {
   readonly wallet: string;

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { contextOf, printable, readTextBytes, table, usageError, writeOutputFile } from '../../../../cli/module.ts';
 import { indentedJson } from '../../../../client/text/indented-json.ts';
+import { concealDocument, disclosuresFolder, keepDisclosures } from '../../capture/disclosures.ts';
 import { disclosedNames } from '../../client/conceal.ts';
 import { parseEventHash } from '../../rules/epcis/event-hash.ts';
-import { concealDocument, disclosuresFolder, keepDisclosures } from '../disclosures.ts';
 
 interface ConcealOptions {
   readonly fields: readonly string[];

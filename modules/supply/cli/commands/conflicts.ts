@@ -3,8 +3,8 @@ import { contextOf, integer, paragraph, parseMemberId, printable } from '../../.
 import type { SupplyConflict } from '../../../../client/api.ts';
 import { firstItems } from '../../../../client/reading/pages.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
+import { supplyHint } from '../../capture/hints.ts';
 import { stepText } from '../format.ts';
-import { supplyHint } from '../hints.ts';
 import { fetchNames, type Names, namedId } from '../master-data/names.ts';
 
 export function registerConflicts(supply: Command): void {

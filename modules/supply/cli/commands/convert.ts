@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { contextOf, printable, readBytes, writeOutputFile } from '../../../../cli/module.ts';
 import { indentedJson } from '../../../../client/text/indented-json.ts';
-import { convertXml } from '../documents/epcis-xml.ts';
+import { convertXml } from '../../capture/documents/epcis-xml.ts';
 
 export function registerConvert(supply: Command): void {
   supply

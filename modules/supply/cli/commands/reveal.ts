@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type Context, contextOf, fieldTable, printable } from '../../../../cli/module.ts';
+import { disclosedEvent, readDisclosures } from '../../capture/disclosures.ts';
 import { type RevealedEvent, revealAll } from '../../client/reveal.ts';
-import { disclosedEvent, readDisclosures } from '../disclosures.ts';
 import { stepText } from '../format.ts';
 
 export function registerReveal(supply: Command): void {

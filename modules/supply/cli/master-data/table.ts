@@ -1,12 +1,12 @@
 /** Reads master data from a spreadsheet: a row for each id, and a column for each attribute. */
 import { badCsv, halfWidth, isShortenedNumber, readTable } from '../../../../cli/module.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
+import { supplyHint } from '../../capture/hints.ts';
+import { attributeNamed } from '../../capture/master-data/attributes.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN, type Id } from '../../rules/epcis/epc-id.ts';
 import { mergedById, type VocabularyElement } from '../../rules/master-data/describe.ts';
 import { VOCABULARY_TYPES } from '../../rules/master-data/vocabularies.ts';
-import { supplyHint } from '../hints.ts';
-import { attributeNamed } from './attributes.ts';
 import { cellReader } from './cells.ts';
 
 /** The words of the column `type`, with their vocabulary, and the key that mere digits are, with its length. */

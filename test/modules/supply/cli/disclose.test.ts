@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
-import { concealDocument, disclosuresFolder, keepDisclosures } from '../../../../modules/supply/cli/disclosures.ts';
+import { concealDocument, disclosuresFolder, keepDisclosures } from '../../../../modules/supply/capture/disclosures.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { countFileCalls } from '../../../unit/cli/file-calls.ts';
 import { runCli } from '../../../unit/cli/run.ts';

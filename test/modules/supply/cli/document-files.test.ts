@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { fromUtf8 } from '../../../../ledger/types/bytes.ts';
-import { TOGETHER_BYTES_MAX } from '../../../../modules/supply/cli/capture/capture.ts';
-import { documentsIn } from '../../../../modules/supply/cli/documents/document-files.ts';
+import { TOGETHER_BYTES_MAX } from '../../../../modules/supply/capture/capture.ts';
+import { documentsIn } from '../../../../modules/supply/cli/document-files.ts';
 import { LONG } from '../../../support/long.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 

@@ -10,7 +10,7 @@ import formats from 'ajv-formats';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
-import { parseXml } from '../../../../../modules/supply/cli/documents/xml.ts';
+import { parseXml } from '../../../../../modules/supply/capture/documents/xml.ts';
 import { SHARED_FOLDER, vectorsTitle } from '../../../../support/shared-vectors.ts';
 import { eventually } from '../../../../support/wait-until.ts';
 import { type Any, eventsIn, type Scene, startReceiver, startScene } from './gateway.ts';

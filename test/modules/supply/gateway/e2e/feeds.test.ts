@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../../ledger/types/errors.ts';
-import { readDocument } from '../../../../../modules/supply/cli/documents/read-document.ts';
+import { readDocument } from '../../../../../modules/supply/capture/documents/read-document.ts';
 import { readEvent } from '../../../../../modules/supply/rules/epcis/event.ts';
 import { hashUri } from '../../../../../modules/supply/rules/epcis/event-hash.ts';
 import { SHARED_FOLDER, vectorsTitle } from '../../../../support/shared-vectors.ts';

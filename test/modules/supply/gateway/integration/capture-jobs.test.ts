@@ -17,7 +17,7 @@ import { outputTo } from '../../../../../cli/output/output.ts';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../../../ledger/types/ids.ts';
-import type { CaptureResult, EventResult } from '../../../../../modules/supply/cli/capture/capture.ts';
+import type { CaptureResult, EventResult } from '../../../../../modules/supply/capture/capture.ts';
 import { parseDocument } from '../../../../../modules/supply/client/epcis.ts';
 import { lockFolder, openAcceptedDocuments } from '../../../../../modules/supply/gateway/accepted-documents.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { rpcClient } from '../../../../../client/rpc/rpc.ts';
 import type { Address } from '../../../../../ledger/types/address.ts';
-import { fetchEarlierRecords } from '../../../../../modules/supply/cli/capture/earlier-records.ts';
+import { fetchEarlierRecords } from '../../../../../modules/supply/capture/earlier-records.ts';
 import type { EpcisEvent } from '../../../../../modules/supply/rules/epcis/event.ts';
 import { failure, startStubServer } from '../../../../unit/client/stub-server.ts';
 

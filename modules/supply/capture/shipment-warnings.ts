@@ -1,10 +1,10 @@
 /** Warns of shipments that the ledger records as they are, but that may be mistakes. */
-import type { Methods, Recall } from '../../../../client/api.ts';
-import { isUnanswered } from '../../../../client/rpc/node-faults.ts';
-import { type Rpc, withTimeLimit } from '../../../../client/rpc/rpc.ts';
-import type { EpcisEvent } from '../../rules/epcis/event.ts';
-import { shipping } from '../../rules/epcis/vocabulary.ts';
-import { recallLine } from '../format.ts';
+import type { Methods, Recall } from '../../../client/api.ts';
+import { isUnanswered } from '../../../client/rpc/node-faults.ts';
+import { type Rpc, withTimeLimit } from '../../../client/rpc/rpc.ts';
+import { recallLine } from '../cli/format.ts';
+import type { EpcisEvent } from '../rules/epcis/event.ts';
+import { shipping } from '../rules/epcis/vocabulary.ts';
 
 /** Things and destinations that are checked for each document. */
 const CHECKED_MAX = 20;

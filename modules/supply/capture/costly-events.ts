@@ -3,15 +3,15 @@
  * so a node is asked. Other events stay whole, and keep their hash.
  */
 
-import { fetchEntries } from '../../../../client/reading/state-reader.ts';
-import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import { transactionText } from '../../../../client/transactions/transaction-file.ts';
-import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
-import { EVENT_BYTES_MAX } from '../../rules/capture.ts';
-import type { SplitEvent } from '../../rules/epcis/document.ts';
-import { readEvent } from '../../rules/epcis/event.ts';
-import { eventRecords } from '../../rules/record.ts';
-import { chunkLongList } from '../documents/event-chunks.ts';
+import { fetchEntries } from '../../../client/reading/state-reader.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { transactionText } from '../../../client/transactions/transaction-file.ts';
+import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
+import { EVENT_BYTES_MAX } from '../rules/capture.ts';
+import type { SplitEvent } from '../rules/epcis/document.ts';
+import { readEvent } from '../rules/epcis/event.ts';
+import { eventRecords } from '../rules/record.ts';
+import { chunkLongList } from './documents/event-chunks.ts';
 
 /** Returns the parts of an event, or the event itself. Throws the fault of a node that cannot tell what is recorded. */
 export async function chunkCostlyEvent(

@@ -2,7 +2,7 @@
  * Decides how many events are sent at once. Each batch takes at least a round of consensus, so larger ones are faster
  * between distant validators. But on a slow network their last events would expire, and their outcomes come late.
  */
-import type { Millis } from '../../../../ledger/types/ids.ts';
+import type { Millis } from '../../../ledger/types/ids.ts';
 
 const SIZE_MIN = 100;
 const SIZE_MAX = 400;

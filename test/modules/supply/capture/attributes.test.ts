@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createAttributeFilter } from '../../../../modules/supply/cli/master-data/attributes.ts';
+import { createAttributeFilter } from '../../../../modules/supply/capture/master-data/attributes.ts';
 
 const MDA = 'urn:epcglobal:cbv:mda:';
 const attribute = (id: string, value: unknown) => ({ id, json: JSON.stringify(value) });

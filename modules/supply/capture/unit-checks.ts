@@ -1,8 +1,8 @@
 /** Each unit of a lot has its own balance, so a wrong unit loses goods or finds none. */
-import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import { isMistakenUnit } from '../../client/units.ts';
-import type { EpcisEvent, Quantity } from '../../rules/epcis/event.ts';
-import { withStatedLot } from '../../rules/items/registration.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { isMistakenUnit } from '../client/units.ts';
+import type { EpcisEvent, Quantity } from '../rules/epcis/event.ts';
+import { withStatedLot } from '../rules/items/registration.ts';
 
 const quantitiesOf = (event: EpcisEvent): readonly Quantity[] =>
   [...event.quantities, ...event.inputQuantities, ...event.outputQuantities].map(each => withStatedLot(each, event));

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
-import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import { EVENTS_FLAGGED } from '../../../../ledger/rules-version.ts';
-import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { EVENTS_FLAGGED } from '../../../ledger/rules-version.ts';
+import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 
 export const onConflictOption = (): Option =>
   new Option('--on-conflict <action>', 'for a valid event that contradicts the ledger: flag records it as your claim')

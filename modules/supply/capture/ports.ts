@@ -1,7 +1,7 @@
-import type { ChainInfo } from '../../../../cli/module.ts';
-import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import type { Wallet } from '../../../../client/wallet/wallet.ts';
-import type { SplitEvent } from '../../rules/epcis/document.ts';
+import type { ChainInfo } from '../../../cli/module.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { SplitEvent } from '../rules/epcis/document.ts';
 
 export interface CapturePorts {
   /** Batches are spread over these nodes: see `submitMany`. */

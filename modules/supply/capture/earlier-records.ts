@@ -4,14 +4,14 @@
  * have different ids of their own in `eventID`, the same thing happened twice and must not be counted only once.
  */
 
-import { decodeEntry } from '../../../../client/reading/state-reader.ts';
-import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import type { Address } from '../../../../ledger/types/address.ts';
-import { FaultError } from '../../../../ledger/types/errors.ts';
-import type { TransactionId } from '../../../../ledger/types/ids.ts';
-import { conflicts } from '../../rules/conflicts/conflict.ts';
-import { type EpcisEvent, ownEventId } from '../../rules/epcis/event.ts';
-import { eventRecords } from '../../rules/record.ts';
+import { decodeEntry } from '../../../client/reading/state-reader.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { FaultError } from '../../../ledger/types/errors.ts';
+import type { TransactionId } from '../../../ledger/types/ids.ts';
+import { conflicts } from '../rules/conflicts/conflict.ts';
+import { type EpcisEvent, ownEventId } from '../rules/epcis/event.ts';
+import { eventRecords } from '../rules/record.ts';
 import { fetchUncommissioned } from './commissioning-checks.ts';
 
 interface RepeatedEvent {

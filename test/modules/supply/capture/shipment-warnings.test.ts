@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { err, ok } from '../../../../ledger/types/errors.ts';
-import { shipmentWarnings } from '../../../../modules/supply/cli/capture/shipment-warnings.ts';
+import { shipmentWarnings } from '../../../../modules/supply/capture/shipment-warnings.ts';
 import type { EpcisEvent } from '../../../../modules/supply/rules/epcis/event.ts';
 import { shipping } from '../../../../modules/supply/rules/epcis/vocabulary.ts';
 

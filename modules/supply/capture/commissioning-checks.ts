@@ -1,11 +1,11 @@
 /** Finds events that add goods, but that the ledger records without commissioning them or knowing their lot. */
-import { decodeEntry } from '../../../../client/reading/state-reader.ts';
-import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import type { Id } from '../../rules/epcis/epc-id.ts';
-import type { EpcisEvent } from '../../rules/epcis/event.ts';
-import { qualifierOf } from '../../rules/epcis/gs1-keys.ts';
-import { items, lots } from '../../rules/items/item.ts';
-import { withStatedLot } from '../../rules/items/registration.ts';
+import { decodeEntry } from '../../../client/reading/state-reader.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import type { Id } from '../rules/epcis/epc-id.ts';
+import type { EpcisEvent } from '../rules/epcis/event.ts';
+import { qualifierOf } from '../rules/epcis/gs1-keys.ts';
+import { items, lots } from '../rules/items/item.ts';
+import { withStatedLot } from '../rules/items/registration.ts';
 
 /** Ids that agree in so many digits are taken to have the same company prefix. */
 const PREFIX_DIGITS = 9;

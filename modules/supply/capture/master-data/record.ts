@@ -22,8 +22,8 @@ import {
   sizeOf,
   type VocabularyElement,
 } from '../../rules/master-data/describe.ts';
-import type { CapturePorts } from '../capture/ports.ts';
 import { supplyHint } from '../hints.ts';
+import type { CapturePorts } from '../ports.ts';
 import { createAttributeFilter, leftOutText } from './attributes.ts';
 import { fetchParents } from './parents.ts';
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { parseJson } from '../../../../ledger/types/json.ts';
-import { readDocument, toJsonLd } from '../../../../modules/supply/cli/documents/read-document.ts';
+import { readDocument, toJsonLd } from '../../../../modules/supply/capture/documents/read-document.ts';
 import { GS1_CONTEXT, read } from '../rules/harness.ts';
 
 const WHEN = '<eventTime>2026-01-05T08:00:00Z</eventTime><eventTimeZoneOffset>+00:00</eventTimeZoneOffset>';

@@ -3,12 +3,12 @@
  * and its correction would both count.
  */
 
-import { utf8 } from '../../../../ledger/types/bytes.ts';
-import type { Hash } from '../../../../ledger/types/ids.ts';
-import { isJsonObject, parseJson, writeJson } from '../../../../ledger/types/json.ts';
-import { type EpcisEvent, readEvent } from '../../rules/epcis/event.ts';
-import { hashUri } from '../../rules/epcis/event-hash.ts';
-import { namedBy } from '../../rules/record.ts';
+import { utf8 } from '../../../ledger/types/bytes.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
+import { isJsonObject, parseJson, writeJson } from '../../../ledger/types/json.ts';
+import { type EpcisEvent, readEvent } from '../rules/epcis/event.ts';
+import { hashUri } from '../rules/epcis/event-hash.ts';
+import { namedBy } from '../rules/record.ts';
 
 /** An event that another event, at `position` of its document, declares an error. */
 export interface DeclaredError {
