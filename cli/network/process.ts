@@ -6,6 +6,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import {
   closeSync,
+  constants,
   openSync,
   readFileSync,
   readlinkSync,
@@ -21,7 +22,6 @@ import { FaultError } from '../../ledger/types/errors.ts';
 import { HOME_DEFAULT } from '../context.ts';
 import { LAUNCHER } from '../package-paths.ts';
 import { withoutPassphrase } from '../wallet/passphrase.ts';
-import { HAS_MARKS, isMarked, markProcess } from './process-mark.ts';
 
 const POLL_MS = 50;
 /** How long a node may take to close its files before it is killed. No data is lost if it is killed. */
@@ -240,5 +240,31 @@ async function waitUntilGone(home: string, pid: number, timeoutMs: number): Prom
   for (const deadline = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
     if (!isNodeOf(home, pid)) return true;
     if (performance.now() > deadline) return false;
+  }
+}
+
+/**
+ * Windows shows no command line by which to recognise the process of a node. There each node keeps a file open in its
+ * home, named after its process id. The system closes and removes it, however the process ends.
+ */
+const HAS_MARKS = process.platform === 'win32';
+
+/** Flags that only Windows has, and Node.js does not name: nobody else can open the file, and closing it removes it. */
+const [EXCLUSIVE, TEMPORARY] = [0x1000_0000, 0x40];
+
+const markPath = (home: string, pid: number): string => join(home, `node.${pid}.mark`);
+
+/** Marks this process as a node of `home` until it ends. */
+function markProcess(home: string): void {
+  openSync(markPath(home, process.pid), constants.O_CREAT | constants.O_RDWR | EXCLUSIVE | TEMPORARY);
+}
+
+function isMarked(home: string, pid: number): boolean {
+  try {
+    // After a power failure the file is still there, but nobody has it open.
+    closeSync(openSync(markPath(home, pid), 'r'));
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EBUSY';
   }
 }

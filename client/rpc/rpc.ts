@@ -10,14 +10,13 @@ import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { MethodName, Methods } from '../api.ts';
 import { type Consistency, readsLedger } from './consistency.ts';
-import { createDeadline } from './deadline.ts';
 import { createFailover, type FailoverCall, isAnswer, retryDelayOf } from './failover.ts';
 import { createClientHeights, Freshness } from './freshness.ts';
 import type { Reply } from './http-post.ts';
 import { batchCall, type Lane, type Message, type Node, nodeAt, singleCall } from './messages.ts';
 import { accessFault, isNodeSpecific, isTransient, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { type AuthOptions, parseNodeUrls, tlsNeededFault } from './node-url.ts';
-import { pause } from './timer.ts';
+import { createDeadline, pause } from './timer.ts';
 import { createTurns } from './turns.ts';
 import { objectOf } from './untrusted-json.ts';
 

@@ -5,14 +5,17 @@ import { type RpcOptions, rpcClient } from '../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
-import { type Bytes, concatBytes, EMPTY, utf8 } from '../../../ledger/types/bytes.ts';
+import { type Bytes, concatBytes, EMPTY, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
+import { decode, encode, struct } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import type { Hash } from '../../../ledger/types/ids.ts';
+import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { anchor } from '../rules/anchor.ts';
 import type { Quorum } from '../rules/collection.ts';
 import {
   contextOf,
+  type Dot,
+  dots,
   type Header,
   idOf,
   isPurge,
@@ -21,10 +24,10 @@ import {
   SALT_BYTES,
   SESSION_BYTES,
   signVersion,
+  time,
   VALUE_BYTES_MAX,
   type Version,
 } from '../rules/version.ts';
-import { contextText, parseContext, type Seen } from './context.ts';
 import { asResult, createListings, type Listings, type ReadOptions } from './listings.ts';
 import { makeProof } from './proof.ts';
 import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
@@ -88,6 +91,23 @@ export interface CollectionClient extends Listings {
   anchor(version: Hash, operations?: readonly Operation[]): Answer<FinalReceipt>;
   /** The text of a file that shows an outsider the value of an anchored version, its author and its time. */
   proof(version: VersionInfo): Answer<string>;
+}
+
+/** What a reader has seen of a key. It gets that as a text, the context, and gives it back with its write. */
+interface Seen {
+  readonly dots: readonly Dot[];
+  /** A write must be later. */
+  readonly erasedUntil: Millis;
+}
+
+const seen = struct<Seen>({ dots, erasedUntil: time });
+
+const contextText = (value: Seen): string => toHex(encode(seen, value));
+
+function parseContext(text: string): Seen | null {
+  const bytes: Bytes | null = fromHex(text);
+  const decoded = bytes && decode(seen, bytes);
+  return decoded?.ok ? decoded.value : null;
 }
 
 /** `spellings` are those of the key that have a value. */

@@ -1,8 +1,11 @@
 /** Runs an agent for PostgreSQL until it is told to stop. */
 
+import { createServer } from 'node:http';
+import { buffer } from 'node:stream/consumers';
 import {
   type Context,
   faultLine,
+  isForThisHost,
   type ListenOptions,
   type Output,
   openWallet,
@@ -10,13 +13,20 @@ import {
   printable,
   TERMINATION_SIGNALS,
 } from '../../../cli/module.ts';
-import { createPool, createWarningLimit, type Pool } from '../../../cli/module-server.ts';
+import {
+  createPool,
+  createWarningLimit,
+  type Listener,
+  listen as openPort,
+  type Pool,
+} from '../../../cli/module-server.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
 import { startAgent } from '../client/agent.ts';
+import { MESSAGE_BYTES_MAX } from '../client/message.ts';
 import { faultOf } from '../client/party.ts';
 import type { Peers } from '../client/peers.ts';
 import { postgresParticipant } from '../client/postgres.ts';
-import { listen } from './listener.ts';
 
 /** A database that has frozen would otherwise keep the connections of the pool for ever. */
 const QUERY_MS = 30_000;
@@ -89,4 +99,38 @@ export async function runAgent({ home, rpc, output }: Context, settings: AgentSe
     await agent.stop();
     await pool.end();
   }
+}
+
+const REQUEST_MS = 5_000;
+
+const OTHER_HOST: Fault = {
+  code: 'HOST_REFUSED',
+  message: 'this agent was called under a host name that it does not know',
+  hint: 'give the name that its peers use with --host-names',
+};
+
+/** Opens the port on which an agent takes the messages of its peers. */
+async function listen(
+  options: ListenOptions,
+  receive: (bytes: Bytes) => Fault | null,
+  onFault: (fault: Fault) => void,
+): Promise<Pick<Listener, 'close'>> {
+  const limits = { requestTimeout: REQUEST_MS, headersTimeout: REQUEST_MS, connectionsCheckingInterval: REQUEST_MS };
+  const server = createServer(limits, async (request, response) => {
+    if (!isForThisHost(request, options.hostNames ?? [])) {
+      onFault(OTHER_HOST);
+      return void response.writeHead(403, { connection: 'close' }).end();
+    }
+    if (request.method !== 'POST' || !(Number(request.headers['content-length']) <= MESSAGE_BYTES_MAX))
+      return void response.writeHead(request.method === 'POST' ? 413 : 405, { connection: 'close' }).end();
+    const body = await buffer(request).catch(() => null);
+    if (body === null) return;
+    const fault = receive(new Uint8Array(body));
+    response.writeHead(fault === null ? 204 : fault.code === 'BUSY' ? 503 : 403).end();
+  });
+  const listener = await openPort(options, onFault);
+  // It has no port of its own, and starts the timer for requests that never end with this event.
+  server.emit('listening');
+  listener.serve(socket => server.emit('connection', socket));
+  return listener;
 }

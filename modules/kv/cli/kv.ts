@@ -7,6 +7,8 @@ import {
   fetchNewestItems,
   fieldTable,
   integer,
+  keepTrying,
+  printable,
   printableLines,
   readAccountNames,
   readBytes,
@@ -27,6 +29,7 @@ import { operationOf } from '../../../client/transactions/transaction.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { withIdempotencyNames } from '../client/event-names.ts';
+import { type FollowedValue, followKeys } from '../client/key-stream.ts';
 import { remove } from '../rules/delete.ts';
 import { parseIdempotencyKey } from '../rules/idempotency.ts';
 import { ABSENT, type Condition, keyValues } from '../rules/key-value.ts';
@@ -34,7 +37,6 @@ import { put } from '../rules/put.ts';
 import { registerKvLock } from './lock.ts';
 import { registerKvPrune } from './prune.ts';
 import { checkValueSize, parseKvKey, parseTtl, valueText } from './values.ts';
-import { registerKvWatch } from './watch.ts';
 
 interface ChangeOptions extends SendOptions {
   readonly ifAbsent?: true;
@@ -214,4 +216,38 @@ function readValue(text: string | undefined, file: string | undefined): Bytes {
   if ((text === undefined) === (file === undefined))
     throw usageError('give exactly one value', 'write it after the key, or use --file');
   return checkValueSize(file === undefined ? utf8(text!) : readBytes(file));
+}
+
+interface WatchOptions {
+  readonly from?: number;
+  readonly current?: true;
+}
+
+function registerKvWatch(kv: Command): void {
+  kv.command('watch [prefix]')
+    .description('show changes of keys as soon as they are final, until Ctrl-C; with --json one per line')
+    .option('--from <height>', 'start with this block (default: the next one)', integer(0, Number.MAX_SAFE_INTEGER))
+    .option('--current', 'start with the current values')
+    .addHelpText('after', '\nExample:\n  quorate kv watch org0/ --current')
+    .action(async (prefix: string | undefined, { from, current }: WatchOptions, command: Command) => {
+      if (current && from !== undefined)
+        throw usageError('--current and --from cannot be used together', 'give one of them');
+      const { rpc, urls, output } = contextOf(command);
+      const { finalHeight } = unwrap(await rpc.call('chain_getStatus', {}));
+      const start = current ? {} : { from: `${from ?? finalHeight + 1}:0` };
+      const options = { ...start, ...keepTrying(output) };
+      const keys = followKeys(urls, prefix === undefined ? '' : parseKvKey(prefix), options);
+      for await (const { change, ...entry } of keys) {
+        output.answerLine(
+          { ...entry, ...change },
+          () => `${change === null ? '' : `${change.time}  `}${lineOf(entry)}`,
+        );
+        await output.drained();
+      }
+    });
+}
+
+function lineOf({ revision, key, value, until }: Omit<FollowedValue, 'change'>): string {
+  const text = value === null ? 'deleted' : valueText(value);
+  return printable(`${revision}  ${key}  ${text}${until === null ? '' : `  until ${until}`}`);
 }

@@ -8,6 +8,7 @@ import type {
   TraceStep,
 } from '../../../client/api.ts';
 import {
+  type Found,
   facts,
   fetchNames,
   type Html,
@@ -19,6 +20,7 @@ import {
   listSection,
   more,
   type Names,
+  notFound,
   PAGE_SIZE,
   type PageAnswer,
   type PageHandler,
@@ -31,6 +33,7 @@ import {
   proofName,
   proofPart,
   type Row,
+  type RpcCall,
   renderResult,
   rows,
   section,
@@ -41,7 +44,7 @@ import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { fetchRecallStatus, needsNumber, type RecallStatus } from '../client/recalls.ts';
 import { parseScannedId } from '../rules/epcis/barcode.ts';
-import { classUriOf, isClass } from '../rules/epcis/epc-id.ts';
+import { classUriOf, type Id, isClass } from '../rules/epcis/epc-id.ts';
 import { items } from '../rules/items/item.ts';
 import { segment } from '../rules/state-keys.ts';
 import { type AlertWithRecord, alertsPart, fetchAlertRecords, isDisputed } from './parts/alerts.ts';
@@ -58,7 +61,6 @@ import { type Concerns, fetchConcerns, recallWords } from './parts/recalls.ts';
 import { eventRow, stockRow } from './parts/rows.ts';
 import { traceGraph } from './parts/trace-graph.ts';
 import { type Share, sharesOf, whereWords } from './parts/whereabouts.ts';
-import { unrecordedPage } from './unrecorded.ts';
 
 interface ItemView {
   /** The canonical id. */
@@ -307,4 +309,35 @@ function provenance({ id, things, recalls, upstream, downstream, concerns, maste
       ? null
       : pagination([['What a recall would affect', pageUrl('/recall', { id })]]),
   ]);
+}
+
+/**
+ * The page of a thing that no event names. That clears it of no recall: its product, or the `lot` on its label, may
+ * have one.
+ */
+async function unrecordedPage(
+  call: RpcCall,
+  { uri: id, lot }: Pick<Id, 'uri' | 'lot'>,
+  masterData: MasterData | undefined,
+): Promise<Found> {
+  const names = await fetchNames(call, []);
+  const description = descriptionsPart(masterData, names);
+  const wider = [lot ?? id, classUriOf(id)].filter(each => each !== id);
+  const concerns = await fetchConcerns(
+    call,
+    wider.map(id => ({ id })),
+  );
+  const nearest = wider.find(each => concerns.get(each) !== 'unknown');
+  const recalled = nearest !== undefined && concerns.has(nearest) ? nearest : null;
+  if (description === null && recalled === null)
+    return notFound(`nothing is recorded of ${id}`, 'compare it with the label. This does not mean that it is safe');
+  const recalls = recalled && recallWords(await fetchRecallStatus(call, recalled, PAGE_SIZE), recalled, names);
+  return page(
+    itemLabelText(id),
+    html`<h1>${itemLabelHtml(id)}</h1>
+<p><code>${id}</code></p>
+<p class="state">No event names it. This does not mean that it is safe.</p>
+${recalled && section(recalled === lot ? 'The lot on its label' : 'Its product', [html`<p>${itemLink(recalled)}</p>`, recalls])}
+${description}`,
+  );
 }

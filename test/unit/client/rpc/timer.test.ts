@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createDeadline } from '../../../../client/rpc/deadline.ts';
+import { createDeadline } from '../../../../client/rpc/timer.ts';
 
 it.each([
   [1_000, true],
