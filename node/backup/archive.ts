@@ -137,7 +137,8 @@ export async function readArchive(
 
 function compare(file: string, found: readonly string[], listed: readonly string[]): void {
   const nameIn = (line: string): string => line.slice(66, -1);
-  const [isFound, isListed] = [new Set(found), new Set(listed)];
+  const isFound = new Set(found);
+  const isListed = new Set(listed);
   const changed = found.find(line => !isListed.has(line));
   if (changed !== undefined) throw damaged(file, `${nameIn(changed)} does not match its checksum`);
   const missing = listed.find(line => !isFound.has(line));

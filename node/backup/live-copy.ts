@@ -74,7 +74,8 @@ export async function copyLive(from: string, to: string): Promise<ReadonlyMap<st
   }
   await linkDependents();
   const below = (directory: string): string[] => [...linked].filter(path => path.startsWith(`${directory}/`));
-  const [blobs, log] = [await lengthsOf(below('level/blobs')), await lengthsOf(below('log'))];
+  const blobs = await lengthsOf(below('level/blobs'));
+  const log = await lengthsOf(below('log'));
   for (const [path, length] of [...database, ...log]) await separate(join(to, path), length);
   return blobs;
 }

@@ -128,7 +128,8 @@ function planSegments(page: readonly Piece[]): { readonly full: Place[][]; reado
       bytes += entry.length;
       if (bytes < SEGMENT_BYTES) return;
       full.push(places);
-      [places, bytes] = [[], 0];
+      places = [];
+      bytes = 0;
     });
   return { full, rest: places };
 }
@@ -160,7 +161,7 @@ function decodePage(strings: readonly string[], segments: readonly Segment[]): P
       page.push(first);
       continue;
     }
-    // With its final length, as an array that grows has room for 17.
+    // Allocated with its final length: an array that grows gets a capacity of at least 17.
     const list = new Array<LeafEntry>((first.length - LIST_PREFIX.length) / 2);
     for (let i = 0; i < list.length; i++) {
       const number = uint16At(first, LIST_PREFIX.length + 2 * i);

@@ -19,7 +19,7 @@ import {
 import type { StateEntry } from '../storage/state-store.ts';
 import { SEGMENT_BYTES } from './page-store.ts';
 import type { StateCache } from './state-cache.ts';
-import type { Swap, SwapPointer } from './swap.ts';
+import { openSwap, type Swap, type SwapPointer } from './swap.ts';
 
 /**
  * When the state is loaded, a part up to this share of the cache is built in one piece. Larger ones are split: they
@@ -49,7 +49,7 @@ export async function loadTree(
       read += page.length;
       progress(read);
       if (bytes <= cache.bytesMax) continue;
-      swapped ??= swapParts(await cache.openSwap());
+      swapped ??= swapParts(await openSwap(cache.directory));
       await swapped.add(parts);
       parts = emptyParts();
       bytes = 0;
@@ -125,7 +125,7 @@ async function buildWholePart(pieces: Iterable<Entry[]>, cache: StateCache, leve
 }
 
 async function splitPart(pieces: Iterable<Entry[]>, cache: StateCache, level: number): Promise<(Node | null)[]> {
-  const swapped = swapParts(await cache.openSwap());
+  const swapped = swapParts(await openSwap(cache.directory));
   try {
     for (const piece of pieces) {
       const parts = emptyParts();

@@ -73,7 +73,8 @@ function* groupsOf(parts: readonly Map<string, Bytes | null>[]): Generator<State
       // Members can choose keys that are all in the same part.
       if (bytes >= STEP_BYTES) {
         yield group;
-        [group, bytes] = [new Map(), 0];
+        group = new Map();
+        bytes = 0;
       }
       group.set(key, value);
       bytes += entryBytes(key, value);

@@ -32,18 +32,6 @@ export interface RetentionOptions {
   readonly compactionBytes?: number;
 }
 
-export interface Retention {
-  /** The lowest height that is kept. */
-  readonly oldest: Height;
-  /**
-   * Must be called after blocks were written to the database, with the last of them. Resolves when everything that is
-   * due has been deleted.
-   */
-  advance(last: Header): Promise<void>;
-  /** Stops deleting. Resolves when no write is in progress. */
-  stop(): Promise<void>;
-}
-
 export const KEPT_BLOCKS = 20_000;
 export const STEP_BLOCKS = 1_000;
 const COMPACTION_BYTES = 64 * 1024 * 1024;
@@ -89,25 +77,72 @@ export async function createRetention(
   level: Level,
   blocks: BlockStore,
   indexes: StoredIndexes,
-  { keptMs, keptBlocks = KEPT_BLOCKS, stepBlocks = STEP_BLOCKS, compactionBytes = COMPACTION_BYTES }: RetentionOptions,
+  options: RetentionOptions,
 ): Promise<Retention> {
   const first = await level.firstKey(Uint8Array.of(BUCKET.body));
-  let deletedBelow = first === null ? 0 : heightOf(first);
-  // A snapshot comes with its last blocks only. Deletion begins with them, because each step below would be a synced
-  // write that deletes nothing.
-  const firstStored = readMeta(level, SNAPSHOT_BASE) === null ? 0 : deletedBelow;
-  let oldest = readMeta(level, OLDEST_KEPT)?.from ?? firstStored;
-  /** The time of the block below `deletedBelow`, if it was read. */
-  let deletedTime: Millis | null = null;
-  /** Begins at 0, because the last run may have stopped before it freed what it had deleted. */
-  let freedBelow = 0;
-  let nextCheckHeight = 0;
-  let running = Promise.resolve();
-  const stopped = new AbortController();
-  const compactors = [BUCKET.body, BUCKET.receipts].map(bucket => createCompactor(level, bucket, compactionBytes));
+  return new Retention(level, blocks, indexes, options, first === null ? 0 : heightOf(first));
+}
 
-  async function sleep(ms: Millis): Promise<void> {
-    if (ms > 0) await setTimeout(ms, undefined, { signal: stopped.signal }).catch(() => {});
+export class Retention {
+  readonly #level: Level;
+  readonly #blocks: BlockStore;
+  readonly #indexes: StoredIndexes;
+  readonly #keptMs: Millis;
+  readonly #keptBlocks: number;
+  readonly #stepBlocks: number;
+  readonly #compactors: readonly ReturnType<typeof createCompactor>[];
+  readonly #stopped = new AbortController();
+  #oldest: Height;
+  #deletedBelow: Height;
+  /** The time of the block below `#deletedBelow`, if it was read. */
+  #deletedTime: Millis | null = null;
+  /** Begins at 0, because the last run may have stopped before it freed what it had deleted. */
+  #freedBelow: Height = 0;
+  #nextCheckHeight: Height = 0;
+  #running: Promise<void> = Promise.resolve();
+
+  /** `firstBody` is the lowest height whose transactions the database has. */
+  constructor(level: Level, blocks: BlockStore, indexes: StoredIndexes, options: RetentionOptions, firstBody: Height) {
+    const { keptMs, keptBlocks = KEPT_BLOCKS, stepBlocks = STEP_BLOCKS, compactionBytes = COMPACTION_BYTES } = options;
+    this.#level = level;
+    this.#blocks = blocks;
+    this.#indexes = indexes;
+    this.#keptMs = keptMs;
+    this.#keptBlocks = keptBlocks;
+    this.#stepBlocks = stepBlocks;
+    this.#compactors = [BUCKET.body, BUCKET.receipts].map(bucket => createCompactor(level, bucket, compactionBytes));
+    this.#deletedBelow = firstBody;
+    // A snapshot comes with its last blocks only. Deletion begins with them, because each step below would be a synced
+    // write that deletes nothing.
+    const firstStored = readMeta(level, SNAPSHOT_BASE) === null ? 0 : firstBody;
+    this.#oldest = readMeta(level, OLDEST_KEPT)?.from ?? firstStored;
+  }
+
+  /** The lowest height that is kept. */
+  get oldest(): Height {
+    return this.#oldest;
+  }
+
+  /**
+   * Must be called after blocks were written to the database, with the last of them. Resolves when everything that is
+   * due has been deleted.
+   */
+  advance(last: Header): Promise<void> {
+    if (last.height >= this.#nextCheckHeight && !this.#stopped.signal.aborted) {
+      this.#nextCheckHeight = last.height + this.#stepBlocks / CHECKS_PER_STEP;
+      this.#running = this.#running.then(() => this.#pruneUpTo(this.#keptFrom(last)));
+    }
+    return this.#running;
+  }
+
+  /** Stops deleting. Resolves when no write is in progress. */
+  stop(): Promise<void> {
+    this.#stopped.abort();
+    return this.#running.catch(() => {});
+  }
+
+  async #sleep(ms: Millis): Promise<void> {
+    if (ms > 0) await setTimeout(ms, undefined, { signal: this.#stopped.signal }).catch(() => {});
   }
 
   /**
@@ -115,23 +150,28 @@ export async function createRetention(
    * block one step below the last one: a clock that was wrong for a moment can date a block years ahead, after which
    * hardly any blocks follow, as clients are refused.
    */
-  function keptFrom({ height }: Header): Height {
-    if (keptMs === Number.POSITIVE_INFINITY) return oldest;
-    const { time } = blocks.header(Math.max(0, height - stepBlocks))!.header;
-    return heightAtTime(blocks, time - keptMs, oldest, Math.max(oldest, height - keptBlocks + 1));
+  #keptFrom({ height }: Header): Height {
+    if (this.#keptMs === Number.POSITIVE_INFINITY) return this.#oldest;
+    const { time } = this.#blocks.header(Math.max(0, height - this.#stepBlocks))!.header;
+    return heightAtTime(
+      this.#blocks,
+      time - this.#keptMs,
+      this.#oldest,
+      Math.max(this.#oldest, height - this.#keptBlocks + 1),
+    );
   }
 
   /**
    * Deletes the blocks below `until` in steps. Blocks whose step has not come yet are still served, and stay if the
    * operator turns retention off meanwhile.
    */
-  async function pruneUpTo(until: Height): Promise<void> {
-    await deletePruned();
-    while (until >= oldest + stepBlocks && !stopped.signal.aborted) {
-      const next = until < oldest + 2 * stepBlocks ? until : oldest + stepBlocks;
-      await level.write(batch => putMeta(batch, OLDEST_KEPT, { from: next }), true);
-      oldest = next;
-      await deletePruned();
+  async #pruneUpTo(until: Height): Promise<void> {
+    await this.#deletePruned();
+    while (until >= this.#oldest + this.#stepBlocks && !this.#stopped.signal.aborted) {
+      const next = until < this.#oldest + 2 * this.#stepBlocks ? until : this.#oldest + this.#stepBlocks;
+      await this.#level.write(batch => putMeta(batch, OLDEST_KEPT, { from: next }), true);
+      this.#oldest = next;
+      await this.#deletePruned();
     }
   }
 
@@ -139,64 +179,47 @@ export async function createRetention(
    * Reads a block whose index entries have to be deleted. null if there are none: the block came with a snapshot, or a
    * power failure has lost one batch of deletions and kept a later one.
    */
-  async function read(height: Height): Promise<IndexedBlock | null> {
-    const block = blocks.block(height);
-    const receipts = blocks.receipts(height);
+  async #read(height: Height): Promise<IndexedBlock | null> {
+    const block = this.#blocks.block(height);
+    const receipts = this.#blocks.receipts(height);
     if (block === null || receipts === null) return null;
-    return { block, receipts, entries: await computeEntries(indexes.blocks, block, receipts) };
+    return { block, receipts, entries: await computeEntries(this.#indexes.blocks, block, receipts) };
   }
 
-  async function deletePruned(): Promise<void> {
-    while (deletedBelow < oldest && !stopped.signal.aborted) {
+  async #deletePruned(): Promise<void> {
+    while (this.#deletedBelow < this.#oldest && !this.#stopped.signal.aborted) {
       const began = performance.now();
       const pruned: (IndexedBlock | null)[] = [];
-      do pruned.push(await read(deletedBelow + pruned.length).catch(ignoreDamage));
-      while (deletedBelow + pruned.length < oldest && performance.now() - began < SLICE_MS);
-      await level.write(batch => {
+      do pruned.push(await this.#read(this.#deletedBelow + pruned.length).catch(ignoreDamage));
+      while (this.#deletedBelow + pruned.length < this.#oldest && performance.now() - began < SLICE_MS);
+      await this.#level.write(batch => {
         for (const [i, each] of pruned.entries()) {
-          pruneBlock(batch, deletedBelow + i);
-          if (each !== null) deleteEntries(batch, indexes, each);
+          pruneBlock(batch, this.#deletedBelow + i);
+          if (each !== null) deleteEntries(batch, this.#indexes, each);
         }
       });
-      deletedBelow += pruned.length;
-      await pause(performance.now() - began, pruned.at(-1)?.block.header.time ?? null);
+      this.#deletedBelow += pruned.length;
+      await this.#pause(performance.now() - began, pruned.at(-1)?.block.header.time ?? null);
     }
-    if (deletedBelow > freedBelow) await freeSpace();
+    if (this.#deletedBelow > this.#freedBelow) await this.#freeSpace();
   }
 
   /** Leaves time for other work, after `tookMs` were spent on deleting the blocks up to the block time `time`. */
-  async function pause(tookMs: Millis, time: Millis | null): Promise<void> {
-    const madeInMs = time === null || deletedTime === null ? Number.POSITIVE_INFINITY : time - deletedTime;
-    deletedTime = time;
-    await sleep(Math.min(PAUSE_FACTOR * tookMs, madeInMs / SPEED_MIN - tookMs));
+  async #pause(tookMs: Millis, time: Millis | null): Promise<void> {
+    const madeInMs = time === null || this.#deletedTime === null ? Number.POSITIVE_INFINITY : time - this.#deletedTime;
+    this.#deletedTime = time;
+    await this.#sleep(Math.min(PAUSE_FACTOR * tookMs, madeInMs / SPEED_MIN - tookMs));
   }
 
-  async function freeSpace(): Promise<void> {
-    freedBelow = deletedBelow;
-    await level.removeBlobs(deletedBelow);
-    for (const compactNext of compactors)
-      while (!stopped.signal.aborted) {
+  async #freeSpace(): Promise<void> {
+    this.#freedBelow = this.#deletedBelow;
+    await this.#level.removeBlobs(this.#deletedBelow);
+    for (const compactNext of this.#compactors)
+      while (!this.#stopped.signal.aborted) {
         const began = performance.now();
-        if (!(await compactNext(deletedBelow))) break;
+        if (!(await compactNext(this.#deletedBelow))) break;
         // LevelDB has put off its own merges, and stalls writes if they fall too far behind.
-        await sleep(performance.now() - began);
+        await this.#sleep(performance.now() - began);
       }
   }
-
-  return {
-    get oldest() {
-      return oldest;
-    },
-    advance(last) {
-      if (last.height >= nextCheckHeight && !stopped.signal.aborted) {
-        nextCheckHeight = last.height + stepBlocks / CHECKS_PER_STEP;
-        running = running.then(() => pruneUpTo(keptFrom(last)));
-      }
-      return running;
-    },
-    stop() {
-      stopped.abort();
-      return running.catch(() => {});
-    },
-  };
 }

@@ -4,13 +4,12 @@
  * after a crash the log brings LevelDB up to date. Any failed write is final: the first one is reported through
  * `failed`, and the node has to stop.
  *
- * `log/` has the log, `level/` the database, and `indexes/` what is derived from blocks. `write-behind.ts` stands
- * between log and database, `retention.ts` deletes old blocks, and `snapshot-stage.ts` replaces the database.
+ * `log/` has the log, `level/` the database, and `indexes/` what is derived from blocks. `store-writer.ts` writes to
+ * both, `write-behind.ts` stands between them, `retention.ts` deletes old blocks, and `snapshot-stage.ts` replaces the
+ * database.
  */
 import { join } from 'node:path';
 import type { Write } from '../../consensus/core.ts';
-import type { FinalBlock } from '../../ledger/chain.ts';
-import { assert } from '../../ledger/types/assert.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
@@ -19,25 +18,11 @@ import type { BlockId, Hash, Height, Millis, PublicKey, TransactionId } from '..
 import { makeDirectory } from '../home/directory.ts';
 import { diskFault } from '../home/disk-faults.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
-import { readUnusedKey, type UnusedKey } from '../home/unused-key.ts';
-import {
-  type BlockStore,
-  openBlockStore,
-  putBlock,
-  type StoredHeader,
-  type TransactionPosition,
-} from './block-store.ts';
-import { type AccountHistory, type GrowingAccountHistory, openAccountHistory } from './indexes/account-history.ts';
-import { type BlockHistory, openBlockHistory, putFrontier } from './indexes/block-history.ts';
-import {
-  type BlockEntries,
-  type BlockIndex,
-  type BlockIndexReader,
-  computeEntries,
-  createCursor,
-  putEntries,
-  startIndex,
-} from './indexes/block-index.ts';
+import { readUnusedKey } from '../home/unused-key.ts';
+import { type BlockStore, openBlockStore, type StoredHeader, type TransactionPosition } from './block-store.ts';
+import { type AccountHistory, openAccountHistory } from './indexes/account-history.ts';
+import { type BlockHistory, openBlockHistory } from './indexes/block-history.ts';
+import { type BlockIndex, type BlockIndexReader, createCursor, startIndex } from './indexes/block-index.ts';
 import { compareIndexes, type IndexComparison } from './indexes/index-comparison.ts';
 import { assertDistinctBuckets, type StoredIndexes } from './indexes/module-indexes.ts';
 import { type FindNonEmpty, nonEmptyFinder } from './indexes/non-empty-blocks.ts';
@@ -51,33 +36,37 @@ import {
   type Recovered,
   withoutDecisions,
 } from './log/recovery.ts';
-import { createLogState, type LogState } from './log/state.ts';
-import { type LogOptions, readLog, startLog, type WriteAheadLog } from './log/write-ahead-log.ts';
-import {
-  CAUGHT_UP,
-  CHECKPOINT,
-  checkDatabase,
-  FINAL,
-  putMeta,
-  readMeta,
-  rebaseOnSnapshot,
-  SNAPSHOT_BASE,
-  setUpDatabase,
-} from './metadata.ts';
-import { type BlockLists, recentBlocks, recentLists } from './recent-blocks.ts';
+import { createLogState } from './log/state.ts';
+import { type LogOptions, readLog, startLog } from './log/write-ahead-log.ts';
+import { checkDatabase, FINAL, readMeta, rebaseOnSnapshot, SNAPSHOT_BASE, setUpDatabase } from './metadata.ts';
+import { type BlockLists, type RecentBlocks, recentBlocks, recentLists } from './recent-blocks.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
 import { type ListState, stateLister } from './state-lister.ts';
-import { openStateStore, putState, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
-import { createWriteBehind, type UnwrittenBlock, type WriteBehind } from './write-behind.ts';
+import { openStateStore, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
+import { type CommittedBlock, StoreWriter, type WriterParts } from './store-writer.ts';
+import type { UnwrittenBlock, WriteBehind } from './write-behind.ts';
 
-/** A final block with its receipts and its changes of the state. */
-export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
-  /** null for block 0, and under engines without certificates. */
-  readonly certificate: Certificate | null;
+export type { CommittedBlock };
+
+interface BlockReaders extends Pick<BlockStore, 'receiptIds'>, BlockLists {
+  header(at: Height | BlockId): StoredHeader | null;
+  block(at: Height | BlockId): IdentifiedBlock | null;
+  /** The canonical encoding of a block. */
+  blockBytes(at: Height | BlockId): Bytes | null;
+  certificate(height: Height): Certificate | null;
+  /**
+   * Finds a final transaction. Do not look up the id of every new transaction: misses trigger compactions in LevelDB
+   * (seek compaction), which would rewrite the whole index again and again. Ask the pool first.
+   */
+  transactionPosition(id: TransactionId): TransactionPosition | null;
+  /**
+   * Returns up to `limit` (at most 1000) headers, starting at the height `from`, of blocks committed before the call.
+   */
+  headers(from: Height, limit: number): Promise<readonly StoredHeader[]>;
 }
 
-export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<WriteBehind, 'totalStallMs'> {
+export interface Store extends BlockReaders, Pick<WriteBehind, 'totalStallMs'> {
   /** How long the oldest unfinished write to the log or the database has taken; 0 if there is none. */
   writeWaitMs(): Millis;
   readonly recovered: {
@@ -112,7 +101,7 @@ export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<
   isUnused(key: PublicKey): boolean;
   /**
    * Commits the next final block; blocks must be committed in order of height. It can be read at once. Resolves when
-   * there is room for the next block.
+   * the store has capacity for the next block.
    */
   commit(final: CommittedBlock): Promise<void>;
   /** Resolves when the database has everything committed so far, and a checkpoint that this has begun is over. */
@@ -124,26 +113,12 @@ export interface Store extends Pick<BlockStore, 'receiptIds'>, BlockLists, Pick<
    * snapshot or deletes old blocks.
    */
   readonly oldest: Height;
-  header(at: Height | BlockId): StoredHeader | null;
-  block(at: Height | BlockId): IdentifiedBlock | null;
-  /** The canonical encoding of a block. */
-  blockBytes(at: Height | BlockId): Bytes | null;
-  certificate(height: Height): Certificate | null;
-  /**
-   * Ask the pool first. Every hundred or so ids that are old or unknown make LevelDB merge a table into the next level
-   * (seek compaction), so a look-up for each new transaction would rewrite the whole index again and again.
-   */
-  transactionPosition(id: TransactionId): TransactionPosition | null;
-  /** null if it is turned off. */
+  /** The history of accounts; null if it is turned off. */
   readonly history: AccountHistory | null;
   /** `index` must be one of those that the store was opened with. */
   index<T>(index: BlockIndex<T>): BlockIndexReader<T>;
   /** The store must have been opened with `nonEmptyIndex`. */
   readonly nonEmptyHeights: FindNonEmpty;
-  /**
-   * Returns up to `limit` (at most 1000) headers, starting at the height `from`, of blocks committed before the call.
-   */
-  headers(from: Height, limit: number): Promise<readonly StoredHeader[]>;
   readonly blockHistory: BlockHistory;
   /** Whether {@link recordCatchUp} has ever been called for this database. */
   readonly hasCaughtUp: boolean;
@@ -269,190 +244,62 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     const history = await openAccountHistory(level, blocks, indexes.histories, oldest, options.accountHistory);
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();
-    const parts = { level, oldest, blocks, history, indexStarts, retention, log, recovered, logState, unused };
-    return await startStore(parts, options);
+    const blockHistory = openBlockHistory(level, blocks, options.damaged);
+    const writerParts: WriterParts = { level, log, logState, unused, history, blockHistory, retention };
+    return await startStore({ ...writerParts, oldest, blocks, indexStarts, recovered }, options);
   } catch (error) {
     await log.close().catch(() => {});
     throw error;
   }
 }
 
-interface Parts {
-  readonly level: Level;
+interface Parts extends WriterParts {
   readonly oldest: () => Height;
   readonly blocks: BlockStore;
-  readonly history: GrowingAccountHistory | null;
   readonly indexStarts: Map<BlockIndex, Height>;
-  readonly retention: Retention;
-  readonly log: WriteAheadLog;
   readonly recovered: Recovered;
-  readonly logState: LogState;
-  readonly unused: UnusedKey;
 }
 
-async function startStore(parts: Parts, { indexes, failed, damaged }: StoreOptions): Promise<Store> {
-  const { level, oldest, blocks, history, indexStarts, retention, log, recovered, logState, unused } = parts;
+/** Puts the store together: the writer changes the log and the database, and everything else only reads them. */
+async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Promise<Store> {
+  const { level, oldest, blocks, history, blockHistory, indexStarts, log, recovered, logState, unused } = parts;
   const indexedFrom = (index: BlockIndex): Height => Math.max(indexStarts.get(index)!, oldest());
   const state = openStateStore(level);
-  const lists = recentLists(blocks);
   const recent = recentBlocks(blocks.block);
-  const stored = readMeta(level, FINAL);
-  const storedFinal: BlockRef | null = stored && { height: stored.height, id: stored.id };
-  let committed = storedFinal;
-  let written = storedFinal?.height ?? -1;
-  const blockHistory = openBlockHistory(level, blocks, damaged);
-  let hasCaughtUp = readMeta(level, CAUGHT_UP) !== null;
-  let checkpointing: Promise<void> | null = null;
-
-  const writeBehind = createWriteBehind({
-    log,
-    async write(taken) {
-      const { id, header } = taken.at(-1)!.block;
-      const indexed: BlockEntries[] = [];
-      for (const { block, receipts } of taken) indexed.push(...(await computeEntries(indexes.blocks, block, receipts)));
-      await level.write(batch => {
-        for (const each of taken) putBlock(batch, each);
-        history?.put(batch, taken);
-        for (const entries of indexed) putEntries(batch, entries);
-        putState(
-          batch,
-          taken.map(({ block, changes, undo }) => ({ height: block.header.height, changes, undo })),
-        );
-        putMeta(batch, FINAL, { height: header.height, id, logged: log.durable });
-      });
-      written = header.height;
-      await blockHistory.append(taken.map(({ block }) => block.header));
-      retention.advance(header).catch(failed);
-      // The next blocks do not wait for a checkpoint, which may have to wait for a compaction.
-      checkpointIfDue().catch(failed);
-    },
-    failed,
-  });
-
-  /**
-   * Makes the database durable, and removes the segments of the log that are no longer needed. They are needed until
-   * the database has all that was decided in them, which it may lack when the node stops during its start.
-   */
-  async function checkpoint(): Promise<void> {
-    const needed = written < logState.base ? log.first : log.newest;
-    const height = Math.max(written, 0);
-    const { frontier } = blockHistory;
-    await log.sync();
-    await level.flush();
-    await level.write(batch => {
-      putMeta(batch, CHECKPOINT, { height });
-      putFrontier(batch, frontier);
-    }, true);
-    await log.trim(needed);
-  }
-
-  /**
-   * Runs {@link checkpoint} once the log has started a new segment and the database has all that was decided before it.
-   */
-  async function checkpointIfDue(): Promise<void> {
-    if (log.first === log.newest) return;
-    // The write calls this function again.
-    if (written < logState.base) return writeBehind.flush();
-    // One that has failed is never repeated.
-    checkpointing ??= checkpoint().then(() => {
-      checkpointing = null;
-    });
-    await checkpointing;
-  }
-
-  const flush = (): Promise<void> => writeBehind.flush(true).finally(() => checkpointing);
-
-  const heightOf = (at: Height | BlockId): Height | null =>
-    typeof at === 'number' ? at : (writeBehind.heightOf(at) ?? blocks.heightOf(at));
-
-  /**
-   * Returns a function that reads a block's data by height or id: from the blocks that are not written yet, else from
-   * the database.
-   */
-  function readFrom<T>(
-    fromUnwritten: (block: UnwrittenBlock) => T,
-    fromDatabase: (height: Height) => T | null,
-  ): (at: Height | BlockId) => T | null {
-    return at => {
-      const height = heightOf(at);
-      if (height === null) return null;
-      const unwritten = writeBehind.at(height);
-      return unwritten ? fromUnwritten(unwritten) : fromDatabase(height);
-    };
-  }
-
-  /** Hides blocks that retention has given up: they leave the database only later. */
-  const unlessPruned =
-    <T>(read: (height: Height) => T | null) =>
-    (at: Height): T | null =>
-      at < retention.oldest ? null : read(at);
-
-  async function persist(writes: readonly Write[], listed: readonly IdentifiedBlock[]): Promise<void> {
-    logState.persist(log.append, writes, listed);
-    const since = performance.now();
-    await log.sync();
-    writeBehind.voteSynced(performance.now() - since);
-    await unused.markUsed();
-    checkpointIfDue().catch(failed);
-  }
-
-  await checkpointIfDue();
+  const writer = new StoreWriter(parts, indexes.blocks, failed);
+  const { writeBehind } = writer;
+  await writer.checkpointIfDue();
   return {
     recovered: {
       records: logState.records,
       pending: logState.pending(),
-      final: storedFinal,
+      final: writer.committed,
       replay: recovered.decisions,
     },
-    persist,
-    clearRecords: () =>
-      persist(
-        [...logState.records.keys()].map(key => ({ key, value: null })),
-        [],
-      ),
+    persist: (writes, listed) => writer.persist(writes, listed),
+    clearRecords: () => writer.clearRecords(),
     commit(final) {
-      const { id, header } = final.block;
-      assert(
-        committed === null || (header.height === committed.height + 1 && header.parent === committed.id),
-        `block ${header.height} does not follow the last one committed`,
-      );
-      const encoded = logState.decide(log.append, final.block, final.certificate);
-      committed = { height: header.height, id };
+      const hasCapacity = writer.commit(final);
       recent.keep(final.block);
-      return writeBehind.add({ ...final, encoded });
+      return hasCapacity;
     },
+    flush: () => writer.flush(),
+    recordCatchUp: () => writer.recordCatchUp(),
+    close: () => writer.close(),
     writeWaitMs: () => Math.max(log.syncWaitMs(), writeBehind.writingMs()),
-    totalStallMs: writeBehind.totalStallMs,
+    totalStallMs: () => writeBehind.totalStallMs(),
     hasLogged: logState.has,
     isUnused: unused.matches,
-    flush,
     get final() {
-      return committed;
+      return writer.committed;
     },
     get oldest() {
       return oldest();
     },
-    header: readFrom(({ block }) => ({ id: block.id, header: block.header }), blocks.header),
-    block: readFrom(({ block }) => block, unlessPruned(recent.at)),
-    blockBytes: readFrom(
-      ({ encoded }) => concatBytes(encoded.header, encoded.body),
-      unlessPruned(height => {
-        const encoded = blocks.encoded(height);
-        return encoded && concatBytes(encoded.header, encoded.body);
-      }),
-    ),
-    certificate: readFrom(({ certificate }) => certificate, blocks.certificate),
-    receipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.receipts)),
-    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(lists.lazyTransactions)),
-    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.lazyReceipts)),
-    receiptIds: readFrom(
-      ({ receipts }) => receipts.map(receipt => receipt.transaction),
-      unlessPruned(blocks.receiptIds),
-    ),
-    transactionPosition(id) {
-      const position = writeBehind.transactionPosition(id) ?? blocks.transactionPosition(id);
-      return position === null || position.height < retention.oldest ? null : position;
+    get hasCaughtUp() {
+      return writer.hasCaughtUp;
     },
+    ...blockReaders(parts, writeBehind, recent),
     history: history && {
       get from() {
         return history.from;
@@ -476,19 +323,7 @@ async function startStore(parts: Parts, { indexes, failed, damaged }: StoreOptio
       oldest,
       unwritten: () => writeBehind.queue.map(({ block }) => block.header),
     }),
-    async headers(from, limit) {
-      await writeBehind.flush();
-      return blocks.headers(from, limit);
-    },
     blockHistory,
-    get hasCaughtUp() {
-      return hasCaughtUp;
-    },
-    async recordCatchUp() {
-      if (hasCaughtUp) return;
-      hasCaughtUp = true;
-      await level.write(batch => putMeta(batch, CAUGHT_UP, { height: committed!.height }), true);
-    },
     stateEntries: state.entries,
     listState: stateLister(state, writeBehind),
     stateView() {
@@ -499,14 +334,57 @@ async function startStore(parts: Parts, { indexes, failed, damaged }: StoreOptio
     },
     undo: height => writeBehind.at(height)?.undo ?? state.undo(height),
     compareIndexes: () => compareIndexes(level, indexes, history?.from ?? null, indexedFrom),
-    async close() {
-      try {
-        await retention.stop();
-        await flush();
-        await checkpoint();
-      } finally {
-        await log.close().finally(() => level.close());
-      }
+  };
+}
+
+/** Returns the functions that read final blocks: from the queue of unwritten blocks, else from the database. */
+function blockReaders({ blocks, retention }: Parts, writeBehind: WriteBehind, recent: RecentBlocks): BlockReaders {
+  const lists = recentLists(blocks);
+
+  /** Returns a function that reads a part of a block by height or id. */
+  function readFrom<T>(
+    fromUnwritten: (block: UnwrittenBlock) => T,
+    fromDatabase: (height: Height) => T | null,
+  ): (at: Height | BlockId) => T | null {
+    return at => {
+      const height = typeof at === 'number' ? at : (writeBehind.heightOf(at) ?? blocks.heightOf(at));
+      if (height === null) return null;
+      const unwritten = writeBehind.at(height);
+      return unwritten ? fromUnwritten(unwritten) : fromDatabase(height);
+    };
+  }
+
+  /** Hides blocks that retention has given up: they leave the database only later. */
+  const unlessPruned =
+    <T>(read: (height: Height) => T | null) =>
+    (at: Height): T | null =>
+      at < retention.oldest ? null : read(at);
+
+  return {
+    header: readFrom(({ block }) => ({ id: block.id, header: block.header }), blocks.header),
+    block: readFrom(({ block }) => block, unlessPruned(recent.at)),
+    blockBytes: readFrom(
+      ({ encoded }) => concatBytes(encoded.header, encoded.body),
+      unlessPruned(height => {
+        const encoded = blocks.encoded(height);
+        return encoded && concatBytes(encoded.header, encoded.body);
+      }),
+    ),
+    certificate: readFrom(({ certificate }) => certificate, blocks.certificate),
+    receipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.receipts)),
+    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(lists.lazyTransactions)),
+    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.lazyReceipts)),
+    receiptIds: readFrom(
+      ({ receipts }) => receipts.map(receipt => receipt.transaction),
+      unlessPruned(blocks.receiptIds),
+    ),
+    transactionPosition(id) {
+      const position = writeBehind.transactionPosition(id) ?? blocks.transactionPosition(id);
+      return position === null || position.height < retention.oldest ? null : position;
+    },
+    async headers(from, limit) {
+      await writeBehind.flush();
+      return blocks.headers(from, limit);
     },
   };
 }

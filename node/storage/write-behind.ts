@@ -26,12 +26,12 @@ const WAITING_BYTES_MAX = 512 * 1024;
  * event loop.
  */
 const BATCH_BYTES_MAX = 512 * 1024;
-/** The same two limits for the state that blocks change and replace: deleting takes a hundredth of what it deletes. */
+/** The same two limits for the state that blocks change and replace: a block can delete a hundred times its size. */
 const WAITING_STATE_BYTES_MAX = 16 * 1024 * 1024;
 const BATCH_STATE_BYTES_MAX = 4 * 1024 * 1024;
 /** How long a block waits for more blocks to be written with. */
 const GATHER_MS = 1_000;
-/** The same if a reader waits for it; and for more blocks to be synced with, if no vote is expected. */
+/** How long it waits if a reader needs it. If no vote is expected, it waits as long before the log is synced for it. */
 const LINGER_MS = 20;
 /**
  * From these sizes on blocks do not wait for more. They have to be written while the next block is executed, or it
@@ -56,32 +56,6 @@ const patienceMs = (voteSyncMs: Millis): Millis => Math.min(2 * LINGER_MS + 4 * 
 export interface UnwrittenBlock extends StoredBlock {
   readonly changes: StateValues;
   readonly undo: StateValues;
-}
-
-export interface WriteBehind {
-  /**
-   * Queues the block that follows the last one. Its decision must have been appended to the log. Resolves when there is
-   * room for the next.
-   */
-  add(block: UnwrittenBlock): Promise<void>;
-  /** How long the present write has taken so far; 0 if there is none. */
-  writingMs(): Millis;
-  /** How long all blocks together have waited for room in the queue, including one that still does. */
-  totalStallMs(): Millis;
-  /** The log was synced for the engine, which took `durationMs`. */
-  voteSynced(durationMs: Millis): void;
-  /** Resolves when everything added so far is in the database. `hurry` skips even a short wait for more blocks. */
-  flush(hurry?: boolean): Promise<void>;
-  /** The blocks that may not be in the database yet, oldest first. Changes as blocks are added and written. */
-  readonly queue: readonly UnwrittenBlock[];
-  /**
-   * Resolves with those up to `height`, for a reader to search in one step. If they are too large for that, they are
-   * about to be written: it waits for that, and resolves with none.
-   */
-  searchable(height: Height): Promise<readonly UnwrittenBlock[]>;
-  at(height: Height): UnwrittenBlock | null;
-  heightOf(id: BlockId): Height | null;
-  transactionPosition(id: TransactionId): TransactionPosition | null;
 }
 
 interface QueuedBlock extends UnwrittenBlock {
@@ -110,6 +84,9 @@ const msSince = (since: Millis | null): Millis => (since === null ? 0 : performa
 
 const sizeOf = ({ encoded }: UnwrittenBlock): number => encoded.header.length + encoded.body.length;
 
+const positionsOf = ({ block: { header, transactions } }: UnwrittenBlock): Map<TransactionId, TransactionPosition> =>
+  new Map(transactions.map(({ id }, index) => [id, { height: header.height, index }]));
+
 function stateBytesOf({ changes, undo }: UnwrittenBlock): number {
   let bytes = 0;
   for (const values of [changes, undo])
@@ -117,194 +94,234 @@ function stateBytesOf({ changes, undo }: UnwrittenBlock): number {
   return bytes;
 }
 
-export function createWriteBehind({ log, write, failed }: Ports): WriteBehind {
-  const queue: QueuedBlock[] = [];
-  const heights = new Map<BlockId, Height>();
+export const createWriteBehind = (ports: Ports): WriteBehind => new WriteBehind(ports);
+
+/** The queue of final blocks between the log and the database. */
+export class WriteBehind {
+  readonly #log: Ports['log'];
+  readonly #write: Ports['write'];
+  readonly #failed: Ports['failed'];
+  readonly #queue: QueuedBlock[] = [];
+  readonly #heights = new Map<BlockId, Height>();
   /** Transaction positions by block. Computed on demand, as many nodes are never asked. */
-  const positionsByBlock = new WeakMap<UnwrittenBlock, Map<TransactionId, TransactionPosition>>();
-  let bytes = 0;
-  let stateBytes = 0;
-  let added = 0;
-  let written = 0;
-  let waiters: Waiter[] = [];
-  let running = false;
-  /** The first so many blocks do not wait for more. */
-  let hurried = 0;
-  let wake: (() => void) | null = null;
-  let fault: Error | null = null;
-  /** How long the last sync for the engine took. null if there was none since the last one for blocks. */
-  let voteSyncMs: Millis | null = null;
-  let writingSince: Millis | null = null;
-  let stalledSince: Millis | null = null;
-  let pastStallMs = 0;
+  readonly #positions = new WeakMap<UnwrittenBlock, Map<TransactionId, TransactionPosition>>();
+  #bytes = 0;
+  #stateBytes = 0;
+  /** Numbers of blocks since the start. The first `#hurried` ones do not wait for more blocks. */
+  #added = 0;
+  #written = 0;
+  #hurried = 0;
+  #waiters: Waiter[] = [];
+  #isRunning = false;
+  #wake: (() => void) | null = null;
+  #fault: Error | null = null;
+  /** How long the last sync for the engine took; null if the log was synced for blocks since. */
+  #voteSyncMs: Millis | null = null;
+  #writingSince: Millis | null = null;
+  #stalledSince: Millis | null = null;
+  #pastStallMs = 0;
 
-  const isFull = (): boolean =>
-    queue.length > WAITING_BLOCKS_MAX || bytes > WAITING_BYTES_MAX || stateBytes > WAITING_STATE_BYTES_MAX;
-  const isDue = (): boolean =>
-    written < hurried ||
-    queue.length >= GATHER_BLOCKS_MAX ||
-    bytes >= GATHER_BYTES_MAX ||
-    stateBytes >= GATHER_STATE_BYTES_MAX;
-
-  const isDurable = (block: QueuedBlock | undefined): boolean => block !== undefined && block.logged <= log.durable;
-
-  /** When the next batch should be written. */
-  const writeTime = (): Millis => (isDue() ? 0 : queue[0]!.addedAt + (waiters.length > 0 ? LINGER_MS : GATHER_MS));
-
-  /** When to sync the log for the oldest block that is not durable, unless a vote does it before. */
-  function syncTime({ addedAt }: QueuedBlock): Millis {
-    const latest = addedAt + (voteSyncMs === null ? LINGER_MS : patienceMs(voteSyncMs));
-    const isFast = voteSyncMs === null || voteSyncMs <= FAST_SYNC_MS;
-    return isFast || waiters.length > 0 ? Math.min(latest, writeTime()) : latest;
+  constructor({ log, write, failed }: Ports) {
+    this.#log = log;
+    this.#write = write;
+    this.#failed = failed;
   }
 
-  function sleep(ms: Millis): Promise<void> {
+  /** The blocks that may not be in the database yet, oldest first. Changes as blocks are added and written. */
+  get queue(): readonly UnwrittenBlock[] {
+    return this.#queue;
+  }
+
+  /**
+   * Queues the block that follows the last one. Its decision must have been appended to the log. Resolves when the
+   * queue has capacity for the next.
+   */
+  add(block: UnwrittenBlock): Promise<void> {
+    if (this.#fault) return Promise.reject(this.#fault);
+    const { id, header } = block.block;
+    const stateBytes = stateBytesOf(block);
+    this.#queue.push({ ...block, logged: this.#log.appended, addedAt: performance.now(), stateBytes });
+    this.#heights.set(id, header.height);
+    this.#bytes += sizeOf(block);
+    this.#stateBytes += stateBytes;
+    this.#added++;
+    this.#startWriting();
+    this.#wake?.();
+    if (!this.#isFull()) return Promise.resolve();
+    assert(this.#queue.length <= 4 * WAITING_BLOCKS_MAX, 'blocks are committed without waiting for capacity');
+    this.#stalledSince ??= performance.now();
+    return this.#wait(this.#written + 1);
+  }
+
+  /** How long the present write has taken so far; 0 if there is none. */
+  writingMs(): Millis {
+    return msSince(this.#writingSince);
+  }
+
+  /** How long all blocks together have waited for a full queue, including one that still does. */
+  totalStallMs(): Millis {
+    return this.#pastStallMs + msSince(this.#stalledSince);
+  }
+
+  /** Notes that the log was synced for the engine, which took `durationMs`. */
+  voteSynced(durationMs: Millis): void {
+    this.#voteSyncMs = durationMs;
+  }
+
+  /** Resolves when everything added so far is in the database. `hurry` skips even a short wait for more blocks. */
+  flush(hurry = false): Promise<void> {
+    if (hurry) this.#hurried = this.#added;
+    return this.#wait(this.#added);
+  }
+
+  /**
+   * Resolves with the queued blocks up to `height`, for a reader to search in one step. If they are too large for that,
+   * they are about to be written: it waits for the write, and resolves with none.
+   */
+  async searchable(height: Height): Promise<readonly UnwrittenBlock[]> {
+    const blocks = this.#queue.filter(({ block }) => block.header.height <= height);
+    if (blocks.reduce((sum, each) => sum + sizeOf(each), 0) < GATHER_BYTES_MAX) return blocks;
+    await this.flush();
+    return [];
+  }
+
+  at(height: Height): UnwrittenBlock | null {
+    const first = this.#queue[0]?.block.header.height;
+    return first === undefined ? null : (this.#queue[height - first] ?? null);
+  }
+
+  heightOf(id: BlockId): Height | null {
+    return this.#heights.get(id) ?? null;
+  }
+
+  transactionPosition(id: TransactionId): TransactionPosition | null {
+    for (const each of this.#queue) {
+      if (!this.#positions.has(each)) this.#positions.set(each, positionsOf(each));
+      const found = this.#positions.get(each)!.get(id);
+      if (found) return found;
+    }
+    return null;
+  }
+
+  #isFull(): boolean {
+    return (
+      this.#queue.length > WAITING_BLOCKS_MAX ||
+      this.#bytes > WAITING_BYTES_MAX ||
+      this.#stateBytes > WAITING_STATE_BYTES_MAX
+    );
+  }
+
+  #isDurable(block: QueuedBlock | undefined): boolean {
+    return block !== undefined && block.logged <= this.#log.durable;
+  }
+
+  /** When the next batch should be written. */
+  #writeTime(): Millis {
+    const isDue =
+      this.#written < this.#hurried ||
+      this.#queue.length >= GATHER_BLOCKS_MAX ||
+      this.#bytes >= GATHER_BYTES_MAX ||
+      this.#stateBytes >= GATHER_STATE_BYTES_MAX;
+    return isDue ? 0 : this.#queue[0]!.addedAt + (this.#waiters.length > 0 ? LINGER_MS : GATHER_MS);
+  }
+
+  /** When to sync the log for the oldest block that is not durable, unless a vote does it before. */
+  #syncTime({ addedAt }: QueuedBlock): Millis {
+    const latest = addedAt + (this.#voteSyncMs === null ? LINGER_MS : patienceMs(this.#voteSyncMs));
+    const isFast = this.#voteSyncMs === null || this.#voteSyncMs <= FAST_SYNC_MS;
+    return isFast || this.#waiters.length > 0 ? Math.min(latest, this.#writeTime()) : latest;
+  }
+
+  #sleep(ms: Millis): Promise<void> {
     return new Promise(resolve => {
       const timer = setTimeout(resolve, Math.ceil(ms));
-      wake = () => {
+      this.#wake = () => {
         clearTimeout(timer);
         resolve();
       };
     });
   }
 
-  /**
-   * Waits for more blocks, and until the first one is durable in the log, as well as all that the next waiter needs.
-   */
-  async function gather(): Promise<void> {
+  /** Waits for more blocks, and until the log durably has the first one and all that the next waiter needs. */
+  async #gather(): Promise<void> {
     for (;;) {
       const now = performance.now();
-      const writeAt = writeTime();
+      const writeAt = this.#writeTime();
       // Only the first waiter counts, because another may come during each sync.
-      const needed = waiters[0] ? waiters[0].written - written : 1;
-      if (now >= writeAt && isDurable(queue[needed - 1])) return;
-      const unsynced = queue.find(queued => !isDurable(queued));
-      const syncAt = unsynced === undefined ? Number.POSITIVE_INFINITY : syncTime(unsynced);
+      const needed = this.#waiters[0] ? this.#waiters[0].written - this.#written : 1;
+      if (now >= writeAt && this.#isDurable(this.#queue[needed - 1])) return;
+      const unsynced = this.#queue.find(queued => !this.#isDurable(queued));
+      const syncAt = unsynced === undefined ? Number.POSITIVE_INFINITY : this.#syncTime(unsynced);
       if (now >= syncAt) {
-        voteSyncMs = null;
-        await log.sync();
-      } else await sleep(Math.min(syncAt - now, now < writeAt ? writeAt - now : POLL_MS));
+        this.#voteSyncMs = null;
+        await this.#log.sync();
+      } else await this.#sleep(Math.min(syncAt - now, now < writeAt ? writeAt - now : POLL_MS));
     }
   }
 
   /** Returns the blocks of the next batch. */
-  function take(): readonly QueuedBlock[] {
+  #take(): readonly QueuedBlock[] {
     let size = 0;
     let stateSize = 0;
     let count = 0;
-    for (; isDurable(queue[count]) && size < BATCH_BYTES_MAX && stateSize < BATCH_STATE_BYTES_MAX; count++) {
-      size += sizeOf(queue[count]!);
-      stateSize += queue[count]!.stateBytes;
+    for (const block of this.#queue) {
+      if (!this.#isDurable(block) || size >= BATCH_BYTES_MAX || stateSize >= BATCH_STATE_BYTES_MAX) break;
+      size += sizeOf(block);
+      stateSize += block.stateBytes;
+      count++;
     }
-    return queue.slice(0, count);
+    return this.#queue.slice(0, count);
   }
 
-  function drop(blocks: readonly QueuedBlock[]): void {
+  #drop(blocks: readonly QueuedBlock[]): void {
     for (const each of blocks) {
-      heights.delete(each.block.id);
-      bytes -= sizeOf(each);
-      stateBytes -= each.stateBytes;
+      this.#heights.delete(each.block.id);
+      this.#bytes -= sizeOf(each);
+      this.#stateBytes -= each.stateBytes;
     }
-    queue.splice(0, blocks.length);
-    written += blocks.length;
-    pastStallMs += msSince(stalledSince);
-    stalledSince = null;
-    for (const waiter of waiters) if (waiter.written <= written) waiter.resolve();
-    waiters = waiters.filter(waiter => waiter.written > written);
+    this.#queue.splice(0, blocks.length);
+    this.#written += blocks.length;
+    this.#pastStallMs += msSince(this.#stalledSince);
+    this.#stalledSince = null;
+    for (const waiter of this.#waiters) if (waiter.written <= this.#written) waiter.resolve();
+    this.#waiters = this.#waiters.filter(waiter => waiter.written > this.#written);
   }
 
-  async function writeAll(): Promise<void> {
-    while (queue.length > 0) {
-      await gather();
-      const blocks = take();
-      writingSince = performance.now();
-      await write(blocks);
-      writingSince = null;
-      drop(blocks);
+  async #writeAll(): Promise<void> {
+    while (this.#queue.length > 0) {
+      await this.#gather();
+      const blocks = this.#take();
+      this.#writingSince = performance.now();
+      await this.#write(blocks);
+      this.#writingSince = null;
+      this.#drop(blocks);
     }
   }
 
-  function startWriting(): void {
-    if (running || fault) return;
-    running = true;
-    writeAll()
+  #startWriting(): void {
+    if (this.#isRunning || this.#fault) return;
+    this.#isRunning = true;
+    this.#writeAll()
       .catch((error: Error) => {
-        // Any failure is final, whether the disk fails or a block cannot be encoded: retrying would fail again, without
-        // end.
-        fault = error;
-        for (const waiter of waiters) waiter.reject(error);
-        waiters = [];
-        failed(error);
+        // Any failure is final, whether the disk fails or a block cannot be encoded: a retry would fail again.
+        this.#fault = error;
+        for (const waiter of this.#waiters) waiter.reject(error);
+        this.#waiters = [];
+        this.#failed(error);
       })
       .finally(() => {
-        running = false;
-        if (queue.length > 0) startWriting();
+        this.#isRunning = false;
+        if (this.#queue.length > 0) this.#startWriting();
       });
   }
 
-  function positionsOf(block: UnwrittenBlock): Map<TransactionId, TransactionPosition> {
-    let found = positionsByBlock.get(block);
-    if (!found) {
-      const { header, transactions } = block.block;
-      found = new Map(transactions.map(({ id }, index) => [id, { height: header.height, index }]));
-      positionsByBlock.set(block, found);
-    }
-    return found;
-  }
-
-  function wait(until: number): Promise<void> {
-    if (fault) return Promise.reject(fault);
-    if (until <= written) return Promise.resolve();
+  /** Resolves when `until` blocks in total have been written. */
+  #wait(until: number): Promise<void> {
+    if (this.#fault) return Promise.reject(this.#fault);
+    if (until <= this.#written) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      waiters.push({ written: until, resolve, reject });
-      wake?.();
+      this.#waiters.push({ written: until, resolve, reject });
+      this.#wake?.();
     });
   }
-
-  return {
-    add(block) {
-      if (fault) return Promise.reject(fault);
-      const { id, header } = block.block;
-      const queued = { ...block, logged: log.appended, addedAt: performance.now(), stateBytes: stateBytesOf(block) };
-      queue.push(queued);
-      heights.set(id, header.height);
-      bytes += sizeOf(block);
-      stateBytes += queued.stateBytes;
-      added++;
-      startWriting();
-      wake?.();
-      if (!isFull()) return Promise.resolve();
-      assert(queue.length <= 4 * WAITING_BLOCKS_MAX, 'blocks are committed without waiting for room');
-      stalledSince ??= performance.now();
-      return wait(written + 1);
-    },
-    writingMs: () => msSince(writingSince),
-    totalStallMs: () => pastStallMs + msSince(stalledSince),
-    voteSynced(durationMs) {
-      voteSyncMs = durationMs;
-    },
-    flush(hurry = false) {
-      if (hurry) hurried = added;
-      return wait(added);
-    },
-    queue,
-    async searchable(height) {
-      const blocks = queue.filter(({ block }) => block.header.height <= height);
-      if (blocks.reduce((sum, each) => sum + sizeOf(each), 0) < GATHER_BYTES_MAX) return blocks;
-      await wait(added);
-      return [];
-    },
-    at(height) {
-      const first = queue[0]?.block.header.height;
-      return first === undefined ? null : (queue[height - first] ?? null);
-    },
-    heightOf: id => heights.get(id) ?? null,
-    transactionPosition(id) {
-      for (const each of queue) {
-        const found = positionsOf(each).get(id);
-        if (found) return found;
-      }
-      return null;
-    },
-  };
 }

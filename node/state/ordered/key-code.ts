@@ -32,11 +32,11 @@ for (let character = 0; character <= BEYOND; character++) {
   words.fill(((start / span) << 4) | bits, character);
   characters.fill(character, start, next);
 }
-assert(next <= characters.length, 'the code has room for all characters');
+assert(next <= characters.length, 'all characters have a code word');
 
-/** One key, with room for any character after the longest. */
+/** One key, with space for any character after the longest. */
 const text = Buffer.alloc(STATE_KEY_BYTES_MAX + 4);
-/** The longest code, with room for zeros behind it. */
+/** The longest code, with space for zeros behind it. */
 export const CODE_BYTES_MAX = Math.ceil((text.length * BITS_MAX) / 8) + 2;
 
 /** Writes the code of a key to `code` and returns its length. */

@@ -8,7 +8,7 @@ import { CODE_BYTES_MAX, decodeKey, encodeKey } from './key-code.ts';
 
 /** Larger leaves take longer to search and to change. In smaller ones, the overhead of each array matters more. */
 const LEAF_BYTES_MAX = 4 * 1024;
-/** Room in an array for the next keys, so that not each of them needs a new array. */
+/** Spare capacity of an array, so that the next keys need no new one. */
 const SPARE_BYTES = 512;
 /** Two numbers of 12 bits. */
 const HEADER_BYTES = 3;

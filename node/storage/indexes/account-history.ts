@@ -145,7 +145,8 @@ export async function openAccountHistory(
   try {
     // Retention may be set to keep fewer blocks than a span has.
     for (let height = Math.max(stored.open, oldest()); height < next; height++) {
-      const [block, receipts] = [blocks.block(height), blocks.receipts(height)];
+      const block = blocks.block(height);
+      const receipts = blocks.receipts(height);
       if (block === null || receipts?.length !== block.transactions.length)
         throw storeDamaged(level.path, `the block at height ${height} is incomplete`);
       writer.open.add(block, receipts);

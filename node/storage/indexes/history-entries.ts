@@ -56,7 +56,7 @@ export interface BlockIndexes {
  */
 const HASH_BYTES = 20;
 
-/** What all keys begin with, with room for the hash. */
+/** What all keys begin with, with space for the hash. */
 const PREFIX: Bytes = new Uint8Array(1 + HASH_BYTES).fill(BUCKET.history, 0, 1);
 
 /** Returns what all keys of an id begin with. */

@@ -20,7 +20,7 @@ import { diskFault, storeDamaged } from '../../home/disk-faults.ts';
 import { createPermits } from '../../scheduling/scheduler.ts';
 import { LOCAL_WORK } from '../../scheduling/work.ts';
 import { scratchAllocator } from '../scratch.ts';
-import { type Blob, type BlobPointer, type BlobSeries, blobPointer, openBlobs } from './blobs.ts';
+import { type Blob, type BlobPointer, type BlobSeries, type Blobs, blobPointer, openBlobs } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
 import { PageTooLarge, readCheckedPage } from './checked-page.ts';
 import { BUCKET, type Bucket, heightOf, textKey } from './database-keys.ts';
@@ -83,59 +83,11 @@ export interface LevelBatch {
   delete(key: Bytes): void;
 }
 
-export interface Level {
-  /** The database directory, for fault messages. */
-  readonly path: string;
-  /** Whether the database is not set up yet, in this or an earlier run: {@link finishCreation} has not been called. */
-  readonly isNew: boolean;
-  /** Whether a write has failed. Only a database that is closed and opened again accepts further ones. */
-  readonly hasFailed: boolean;
-  /** Ends the creation. What the database must contain from then on has to be durable. */
-  finishCreation(): Promise<void>;
-  get(key: Bytes): Bytes | null;
-  /**
-   * Writes the entries that `fill` adds to the batch, atomically. With `sync` they are durable when it resolves.
-   * Entries written earlier may not be: only {@link flush} makes those durable.
-   */
-  write(fill: (batch: LevelBatch) => void, sync?: boolean): Promise<void>;
-  /** Makes everything written so far durable. */
-  flush(): Promise<void>;
-  /** Removes the blob files of blocks below `height`, whose bodies and receipts must have been deleted. */
-  removeBlobs(height: Height): Promise<void>;
-  /** Returns the bytes that a range of keys takes in LevelDB's tables, including deleted entries. */
-  approximateSize(from: Bytes, until: Bytes): Promise<number>;
-  /** Frees the space of deleted entries in a range of keys. Other merges of tables wait meanwhile: keep it short. */
-  compact(from: Bytes, until: Bytes): Promise<void>;
-  /**
-   * Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key.
-   * Throws {@link PageTooLarge} as soon as their values exceed `bytesMax`.
-   */
-  page(
-    prefix: Bytes,
-    after: Bytes | null,
-    limit: number,
-    bytesMax?: number,
-  ): Promise<(readonly [key: Bytes, value: Bytes])[]>;
-  /** Returns the lowest key that begins with `prefix`; null if there is none. */
-  firstKey(prefix: Bytes): Promise<Bytes | null>;
-  /**
-   * Yields all entries whose keys begin with `prefix`, in order of key and in pages. Later writes do not change what an
-   * iteration yields once it has begun. Rely on the pages only after the last: a failed read is reported then.
-   */
-  scan(prefix: Bytes): AsyncGenerator<(readonly [key: Bytes, value: Bytes])[]>;
-  /** Same as {@link scan} for a bucket whose keys are text, and faster. Yields the keys without their bucket. */
-  scanTexts(bucket: Bucket): AsyncGenerator<(readonly [key: string, value: Bytes])[]>;
-  /**
-   * Returns a bucket whose keys are text as it is now, and what `inspect` reads from the database at the same moment.
-   * `inspect` must be short and synchronous. Old data stays on the disk until the view is closed.
-   */
-  view<T>(bucket: Bucket, inspect: (level: Pick<Level, 'path' | 'get'>) => T): LevelView<T>;
-  close(): Promise<void>;
-}
+type Entry<K = Bytes> = readonly [key: K, value: Bytes];
 
 interface LevelView<T> {
   readonly inspected: T;
-  readonly pages: ReturnType<Level['scanTexts']>;
+  readonly pages: AsyncGenerator<Entry<string>[]>;
   close(): Promise<void>;
 }
 
@@ -319,7 +271,7 @@ export async function openLevel(path: string, damaged: (fault: FaultError) => vo
     guard = await guardDatabase(path, isNew, damaged);
     database = await openOrCreate(path, isNew);
     guard.start();
-    return levelOf(database, guard, path, isNew);
+    return new Level(database, guard, path, isNew);
   } catch (error) {
     await database?.close();
     openDirectories.delete(directory);
@@ -344,65 +296,208 @@ async function emptyLogFiles(path: string, compact: Level['compact']): Promise<v
   throw new Error(`LevelDB does not remove ${files.join(', ')}`);
 }
 
-function levelOf(database: OpenDatabase, guard: Guard, path: string, isNew: boolean): Level {
-  const blobs = openBlobs(path);
-  const readFault = (error: unknown): FaultError => levelReadFault(path, error);
-  const readers = createPermits(LOCAL_WORK.databasePage);
-  const mutex = createPermits(LOCAL_WORK.compaction);
-  const flush = (): Promise<void> => inTurn('flush', () => emptyLogFiles(path, compact));
-  let lastWrite: Promise<void> = Promise.resolve();
-  let hasFailed = false;
+/** An open database. {@link openLevel} returns one. */
+export class Level {
+  /** The database directory, for fault messages. */
+  readonly path: string;
+  /** Whether the database is not set up yet, in this or an earlier run: {@link finishCreation} has not been called. */
+  readonly isNew: boolean;
+  /** Whether a write has failed. Only a database that is closed and opened again accepts further ones. */
+  hasFailed = false;
+  readonly #database: OpenDatabase;
+  readonly #guard: Guard;
+  readonly #blobs: Blobs;
+  readonly #readers = createPermits(LOCAL_WORK.databasePage);
+  readonly #mutex = createPermits(LOCAL_WORK.compaction);
+  #lastWrite: Promise<void> = Promise.resolve();
 
-  /** Writes wait for each other, so that none follows one that has failed: each rejects with the first fault. */
-  function writeInTurn(write: () => Promise<void>): Promise<void> {
-    lastWrite = lastWrite.then(write).catch(error => {
-      hasFailed = true;
-      return fail(error);
-    });
-    return lastWrite;
-  }
-  async function compact(from: Bytes, until: Bytes): Promise<void> {
-    await lastWrite;
-    await database.compactRange(from, until);
-    // LevelDB does not say whether that failed, but then refuses all writes.
-    await writeInTurn(() => database.del(UNUSED_KEY));
-  }
-  /** Runs a flush or a compaction. When it resolves, the tables that it has replaced are gone. */
-  async function inTurn(caller: string, work: () => Promise<void>): Promise<void> {
-    await mutex({ caller }, work).then(guard.release).catch(fail);
+  constructor(database: OpenDatabase, guard: Guard, path: string, isNew: boolean) {
+    this.path = path;
+    this.isNew = isNew;
+    this.#database = database;
+    this.#guard = guard;
+    this.#blobs = openBlobs(path);
   }
 
-  function fail(error: unknown): never {
-    throw levelFault(path, error);
+  /** Ends the creation. What the database must contain from then on has to be durable. */
+  async finishCreation(): Promise<void> {
+    await syncDirectory(this.path);
+    await rm(join(this.path, NEW_MARK), { force: true });
+    await syncDirectory(this.path);
   }
-  function createBatch(): ChainedBatch {
+
+  get(key: Bytes): Bytes | null {
+    return this.#read(key, {});
+  }
+
+  /**
+   * Writes the entries that `fill` adds to the batch, atomically. With `sync` they are durable when it resolves.
+   * Entries written earlier may not be: only {@link flush} makes those durable.
+   */
+  async write(fill: (batch: LevelBatch) => void, sync = false): Promise<void> {
+    // A chained batch, not an array of operations: the library copies each object of an array, which takes three
+    // times as long.
+    const batch = this.#createBatch();
     try {
-      return database.batch() as ChainedBatch;
-    } catch (error) {
-      return fail(error);
+      const sealed = new SealedBatch(batch);
+      fill(sealed);
+      const separate = sealed.separateBlobs();
+      const long = separate.length > 0 ? await this.#blobs.append(separate) : [];
+      for (const [{ key }, pointer] of long) sealed.putPointer(key, pointer);
+      await this.#writeInTurn(async () => {
+        await batch.write({ sync });
+        if (sync && !existsSync(join(this.path, NEW_MARK))) markSynced(this.path);
+      });
+      if (long.length > 0) await this.#blobs.trim();
+    } finally {
+      await batch.close();
+      retainHiddenClass(batch);
     }
   }
-  function read(key: Bytes, options: ReadOptions): Bytes | null {
+
+  /** Makes everything written so far durable. */
+  flush(): Promise<void> {
+    return this.#inTurn('flush', () => emptyLogFiles(this.path, (from, until) => this.#compactRange(from, until)));
+  }
+
+  /** Removes the blob files of blocks below `height`, whose bodies and receipts must have been deleted. */
+  async removeBlobs(height: Height): Promise<void> {
+    if (!(await this.#blobs.hasFilesBelow(HISTORY, height))) return;
+    await this.flush();
+    await this.#blobs.removeBelow(HISTORY, height);
+  }
+
+  /** Returns the bytes that a range of keys takes in LevelDB's tables, including deleted entries. */
+  approximateSize(from: Bytes, until: Bytes): Promise<number> {
+    return this.#database.approximateSize(from, until).catch(error => this.#fail(error));
+  }
+
+  /** Frees the space of deleted entries in a range of keys. Other merges of tables wait meanwhile: keep it short. */
+  compact(from: Bytes, until: Bytes): Promise<void> {
+    return this.#inTurn('compact', () => this.#compactRange(from, until));
+  }
+
+  /**
+   * Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key.
+   * Throws {@link PageTooLarge} as soon as their values exceed `bytesMax`.
+   */
+  async page(prefix: Bytes, after: Bytes | null, limit: number, bytesMax?: number): Promise<Entry[]> {
+    const entries = await this.#sealedPage(prefix, after, limit, bytesMax);
+    return entries.map(([key, sealed]) => [key, unseal(this.path, key, sealed)]);
+  }
+
+  /** Returns the lowest key that begins with `prefix`; null if there is none. */
+  async firstKey(prefix: Bytes): Promise<Bytes | null> {
+    return (await this.#sealedPage(prefix, null, 1))[0]?.[0] ?? null;
+  }
+
+  /**
+   * Yields all entries whose keys begin with `prefix`, in order of key and in pages. Later writes do not change what an
+   * iteration yields once it has begun. Rely on the pages only after the last: a failed read is reported then.
+   */
+  async *scan(prefix: Bytes): AsyncGenerator<Entry[]> {
+    const convert = (key: Bytes, sealed: Bytes): Entry => [key, unseal(this.path, key, sealed)];
+    yield* this.#pages(this.#iterate(prefix, null, SCAN_OPTIONS), prefix, key => key, convert);
+  }
+
+  /** Same as {@link scan} for a bucket whose keys are text, and faster. Yields the keys without their bucket. */
+  async *scanTexts(bucket: Bucket): AsyncGenerator<Entry<string>[]> {
+    yield* this.view(bucket, () => {}).pages;
+  }
+
+  /**
+   * Returns a bucket whose keys are text as it is now, and what `inspect` reads from the database at the same moment.
+   * `inspect` must be short and synchronous. Old data stays on the disk until the view is closed.
+   */
+  view<T>(bucket: Bucket, inspect: (level: Pick<Level, 'path' | 'get'>) => T): LevelView<T> {
+    return withSnapshot(this.#database, (snapshot, isOpen) => {
+      const get = (key: Bytes): Bytes | null => {
+        assert(isOpen(), 'a snapshot is read after its release');
+        return this.#read(key, { snapshot });
+      };
+      const inspected = inspect({ path: this.path, get });
+      const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
+      const iterator = this.#database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, snapshot });
+      // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
+      const convert = (key: string, sealed: Bytes) =>
+        [key.slice(1), tryUnseal(key, sealed) ?? damaged(this.path, bucket)] as const;
+      const bytesOf = (key: string): Bytes => textKey(bucket, key.slice(1));
+      return {
+        inspected,
+        pages: this.#pages(iterator, Uint8Array.of(bucket), bytesOf, convert),
+        close: () => iterator.close(),
+      };
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#lastWrite.catch(() => {});
+    await this.#database.close();
+    await this.#guard
+      .close()
+      .catch(error => this.#fail(error))
+      .finally(() => openDirectories.delete(resolve(this.path)));
+  }
+
+  /** Writes wait for each other, so that none follows one that has failed: each rejects with the first fault. */
+  #writeInTurn(write: () => Promise<void>): Promise<void> {
+    this.#lastWrite = this.#lastWrite.then(write).catch(error => {
+      this.hasFailed = true;
+      return this.#fail(error);
+    });
+    return this.#lastWrite;
+  }
+
+  async #compactRange(from: Bytes, until: Bytes): Promise<void> {
+    await this.#lastWrite;
+    await this.#database.compactRange(from, until);
+    // LevelDB does not say whether that failed, but then refuses all writes.
+    await this.#writeInTurn(() => this.#database.del(UNUSED_KEY));
+  }
+
+  /** Runs a flush or a compaction. When it resolves, the tables that it has replaced are gone. */
+  async #inTurn(caller: string, work: () => Promise<void>): Promise<void> {
+    try {
+      await this.#mutex({ caller }, work);
+      await this.#guard.release();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): never {
+    throw levelFault(this.path, error);
+  }
+
+  #createBatch(): ChainedBatch {
+    try {
+      return this.#database.batch() as ChainedBatch;
+    } catch (error) {
+      return this.#fail(error);
+    }
+  }
+
+  #read(key: Bytes, options: ReadOptions): Bytes | null {
     let sealed: Uint8Array | undefined;
     try {
-      guard.checkKey(key);
-      sealed = database.getSync(key, options);
+      this.#guard.checkKey(key);
+      sealed = this.#database.getSync(key, options);
     } catch (error) {
-      throw readFault(error);
+      throw levelReadFault(this.path, error);
     }
     if (sealed === undefined) return null;
     const value = tryUnseal(key, sealed);
     const series = SERIES.get(key[0]!);
-    if (value !== null || series === undefined) return value ?? damaged(path, key[0]!);
-    const pointer = tryUnseal(key, sealed, true) ?? damaged(path, key[0]!);
-    return blobs.read(series, heightOf(key), decodeTrusted(blobPointer, pointer));
+    if (value !== null || series === undefined) return value ?? damaged(this.path, key[0]!);
+    const pointer = tryUnseal(key, sealed, true) ?? damaged(this.path, key[0]!);
+    return this.#blobs.read(series, heightOf(key), decodeTrusted(blobPointer, pointer));
   }
 
   /**
    * Yields the pages of an iterator over the keys that begin with `prefix`. LevelDB reads each page while the caller
    * processes the one before.
    */
-  async function* pages<K, T>(
+  async *#pages<K, T>(
     iterator: PageIterator<K>,
     prefix: Bytes,
     bytesOf: (key: K) => Bytes,
@@ -410,127 +505,45 @@ function levelOf(database: OpenDatabase, guard: Guard, path: string, isNew: bool
   ): AsyncGenerator<T[]> {
     try {
       let checkedUpTo = prefix;
-      guard.checkRange(prefix, prefix);
+      this.#guard.checkRange(prefix, prefix);
       for (let entries = await iterator.nextv(PAGE_ENTRIES_MAX); entries.length > 0; ) {
         const next = iterator.nextv(PAGE_ENTRIES_MAX);
         // The caller may never ask for it.
         next.catch(() => {});
         const page = entries.map(([key, sealed]) => convert(key, sealed));
         const last = bytesOf(entries.at(-1)![0]);
-        guard.checkRange(checkedUpTo, last);
+        this.#guard.checkRange(checkedUpTo, last);
         checkedUpTo = last;
         yield page;
         entries = await next;
       }
-      guard.checkRange(checkedUpTo, prefixEnd(prefix));
+      this.#guard.checkRange(checkedUpTo, prefixEnd(prefix));
     } catch (error) {
-      throw readFault(error);
+      throw levelReadFault(this.path, error);
     } finally {
       await iterator.close();
     }
   }
 
-  const view: Level['view'] = (bucket, inspect) =>
-    withSnapshot(database, (snapshot, isOpen) => {
-      function get(key: Bytes): Bytes | null {
-        assert(isOpen(), 'a snapshot is read after its release');
-        return read(key, { snapshot });
-      }
-      const inspected = inspect({ path, get });
-      const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
-      const iterator = database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, snapshot });
-      // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
-      const convert = (key: string, sealed: Bytes) =>
-        [key.slice(1), tryUnseal(key, sealed) ?? damaged(path, bucket)] as const;
-      const bytesOf = (key: string): Bytes => textKey(bucket, key.slice(1));
-      return {
-        inspected,
-        pages: pages(iterator, Uint8Array.of(bucket), bytesOf, convert),
-        close: () => iterator.close(),
-      };
-    });
+  #iterate(prefix: Bytes, after: Bytes | null, options: { limit: number } | typeof SCAN_OPTIONS) {
+    const range = { ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix) };
+    return withSnapshot(this.#database, snapshot => this.#database.iterator({ ...range, ...options, snapshot }));
+  }
 
-  const iterate = (prefix: Bytes, after: Bytes | null, options: { limit: number } | typeof SCAN_OPTIONS) =>
-    withSnapshot(database, snapshot =>
-      database.iterator({ ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix), ...options, snapshot }),
-    );
-
-  async function sealedPage(prefix: Bytes, after: Bytes | null, wanted: number, bytesMax?: number) {
+  async #sealedPage(prefix: Bytes, after: Bytes | null, wanted: number, bytesMax?: number): Promise<Entry[]> {
     const limit = Math.min(wanted, PAGE_ENTRIES_MAX);
     const from = after ?? prefix;
     try {
       // Where the page ends is known only afterwards. LevelDB can abort the process if it seeks in a damaged block.
-      guard.checkRange(from, from);
-      const entries = await readCheckedPage(iterate(prefix, after, { limit }), readers, prefix[0]!, bytesMax);
-      guard.checkRange(from, entries.length < limit ? prefixEnd(prefix) : (entries.at(-1)?.[0] ?? from));
+      this.#guard.checkRange(from, from);
+      const iterator = this.#iterate(prefix, after, { limit });
+      const entries = await readCheckedPage(iterator, this.#readers, prefix[0]!, bytesMax);
+      this.#guard.checkRange(from, entries.length < limit ? prefixEnd(prefix) : (entries.at(-1)?.[0] ?? from));
       return entries;
     } catch (error) {
-      throw error instanceof PageTooLarge ? error : readFault(error);
+      throw error instanceof PageTooLarge ? error : levelReadFault(this.path, error);
     }
   }
-
-  return {
-    path,
-    isNew,
-    get hasFailed() {
-      return hasFailed;
-    },
-    async finishCreation() {
-      await syncDirectory(path);
-      await rm(join(path, NEW_MARK), { force: true });
-      await syncDirectory(path);
-    },
-    get: key => read(key, {}),
-    async write(fill, sync = false) {
-      // A chained batch, not an array of operations: the library copies each object of an array, which takes three
-      // times as long.
-      const batch = createBatch();
-      try {
-        const sealed = new SealedBatch(batch);
-        fill(sealed);
-        const separate = sealed.separateBlobs();
-        const long = separate.length > 0 ? await blobs.append(separate) : [];
-        for (const [{ key }, pointer] of long) sealed.putPointer(key, pointer);
-        await writeInTurn(async () => {
-          await batch.write({ sync });
-          if (sync && !existsSync(join(path, NEW_MARK))) markSynced(path);
-        });
-        if (long.length > 0) await blobs.trim();
-      } finally {
-        await batch.close();
-        retainHiddenClass(batch);
-      }
-    },
-    flush,
-    async removeBlobs(height) {
-      if (!(await blobs.hasFilesBelow(HISTORY, height))) return;
-      await flush();
-      await blobs.removeBelow(HISTORY, height);
-    },
-    approximateSize: (from, until) => database.approximateSize(from, until).catch(fail),
-    compact: (from, until) => inTurn('compact', () => compact(from, until)),
-    page: async (prefix, after, limit, bytesMax) =>
-      (await sealedPage(prefix, after, limit, bytesMax)).map(
-        ([key, sealed]) => [key, unseal(path, key, sealed)] as const,
-      ),
-    firstKey: async prefix => (await sealedPage(prefix, null, 1))[0]?.[0] ?? null,
-    async *scan(prefix) {
-      const convert = (key: Bytes, sealed: Bytes) => [key, unseal(path, key, sealed)] as const;
-      yield* pages(iterate(prefix, null, SCAN_OPTIONS), prefix, key => key, convert);
-    },
-    async *scanTexts(bucket) {
-      yield* view(bucket, () => {}).pages;
-    },
-    view,
-    async close() {
-      await lastWrite.catch(() => {});
-      await database.close();
-      await guard
-        .close()
-        .catch(fail)
-        .finally(() => openDirectories.delete(resolve(path)));
-    },
-  };
 }
 
 function inUse(path: string): FaultError {

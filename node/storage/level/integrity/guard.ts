@@ -33,18 +33,7 @@ const ROUND_MS = 1_000;
 const SCRUB_MS = 20;
 const SCRUB_INTERVAL_MS = 24 * 60 * 60 * 1_000;
 
-/** The checks throw STORE_DAMAGED, or an error of the file system. */
-export interface Guard {
-  /** Must be called as soon as LevelDB has opened the database. */
-  start(): void;
-  checkKey(key: Bytes): void;
-  /** Both bounds are included. */
-  checkRange(from: Bytes, to: Bytes): void;
-  /** Verifies the tables that LevelDB has merged, and removes their pins. */
-  release(): Promise<void>;
-  /** Must be called after LevelDB has closed the database. Rejects if it finds damage. */
-  close(): Promise<void>;
-}
+type FoundTable = readonly [file: TableFile, verifiedAt: Millis];
 
 interface Guarded {
   file: TableFile;
@@ -93,13 +82,13 @@ async function unpinAll(directory: string, listed: Manifest['tables']): Promise<
 }
 
 /** Verifies a closed database, and returns its tables, with when each was verified. */
-async function checkClosed(directory: string): Promise<(readonly [TableFile, verifiedAt: Millis])[]> {
+async function checkClosed(directory: string): Promise<FoundTable[]> {
   if (existsSync(join(directory, MERGED_DAMAGE))) throw mergedDamage(directory);
   const manifest = followManifest(directory);
   manifest.update();
   checkLogs(directory, manifest.oldestLog);
   await unpinAll(directory, manifest.tables);
-  const found: (readonly [TableFile, Millis])[] = [];
+  const found: FoundTable[] = [];
   let bytes = 0;
   // The low levels first: LevelDB merges them soonest.
   for (const file of [...manifest.tables.values()].sort((a, b) => a.level - b.level)) {
@@ -135,23 +124,71 @@ export async function guardDatabase(
   isNew: boolean,
   damaged: (fault: FaultError) => void,
 ): Promise<Guard> {
-  const guarded = new Map<string, Guarded>();
-  const tables = createTableSet();
-  let manifest: Manifest | null = null;
-  let timer: NodeJS.Timeout | undefined;
-  let closing: Promise<void> | null = null;
-  let lastJob: Promise<unknown> = Promise.resolve();
-  /** Nobody can tell which entries are wrong after such damage, so it fails every read. */
-  let hasMergedDamage = false;
+  return new Guard(directory, isNew ? [] : await checkClosed(directory), damaged);
+}
 
-  function add(file: TableFile, verifiedAt: Millis): void {
-    const table = new Table(directory, pin(directory, file.name), file.bytes);
-    guarded.set(file.name, { file, table, isMerged: false, verifiedAt });
+/** Follows the tables of an open database, and verifies them. Checks throw STORE_DAMAGED, or an error of the system. */
+export class Guard {
+  readonly #directory: string;
+  readonly #damaged: (fault: FaultError) => void;
+  readonly #guarded = new Map<string, Guarded>();
+  readonly #tables = createTableSet();
+  #manifest: Manifest | null = null;
+  #timer: NodeJS.Timeout | undefined;
+  #closing: Promise<void> | null = null;
+  #lastJob: Promise<unknown> = Promise.resolve();
+  /** Nobody can tell which entries are wrong after such damage, so it fails every read. */
+  #hasMergedDamage = false;
+
+  constructor(directory: string, found: readonly FoundTable[], damaged: (fault: FaultError) => void) {
+    this.#directory = directory;
+    this.#damaged = damaged;
+    for (const [file, verifiedAt] of found) this.#add(file, verifiedAt);
   }
 
-  function arrange(): void {
-    tables.arrange(
-      [...guarded.values()].map(({ file: { level, smallest, largest }, table, isMerged }) => ({
+  /** Must be called as soon as LevelDB has opened the database. */
+  start(): void {
+    this.#manifest = followManifest(this.#directory);
+    this.#follow();
+    this.#scheduleRound();
+  }
+
+  checkKey(key: Bytes): void {
+    this.#refuseMergedDamage();
+    this.#tables.checkKey(keyOf(key));
+  }
+
+  /** Both bounds are included. */
+  checkRange(from: Bytes, to: Bytes): void {
+    this.#refuseMergedDamage();
+    this.#tables.checkRange(keyOf(from), keyOf(to));
+  }
+
+  /** Verifies the tables that LevelDB has merged, and removes their pins. */
+  async release(): Promise<void> {
+    await this.#inTurn(() => this.#releaseMerged());
+    this.#refuseMergedDamage();
+  }
+
+  /** Must be called after LevelDB has closed the database. Rejects if it finds damage. */
+  close(): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#closing ??= this.#inTurn(async () => {
+      this.#manifest!.update();
+      await unpinAll(this.#directory, this.#manifest!.tables);
+    });
+    return this.#closing;
+  }
+
+  #add(file: TableFile, verifiedAt: Millis): void {
+    const table = new Table(this.#directory, pin(this.#directory, file.name), file.bytes);
+    this.#guarded.set(file.name, { file, table, isMerged: false, verifiedAt });
+  }
+
+  #arrange(): void {
+    this.#tables.arrange(
+      [...this.#guarded.values()].map(({ file: { level, smallest, largest }, table, isMerged }) => ({
         level: isMerged ? 0 : level,
         smallest,
         largest,
@@ -160,84 +197,57 @@ export async function guardDatabase(
     );
   }
 
-  function follow(): void {
-    if (!manifest?.update()) return;
-    for (const [name, each] of guarded) {
-      const file = manifest.tables.get(name);
+  #follow(): void {
+    if (!this.#manifest?.update()) return;
+    for (const [name, each] of this.#guarded) {
+      const file = this.#manifest.tables.get(name);
       each.isMerged = file === undefined;
       each.file = file ?? each.file;
     }
-    for (const [name, file] of manifest.tables) if (!guarded.has(name)) add(file, performance.now());
-    arrange();
+    for (const [name, file] of this.#manifest.tables) if (!this.#guarded.has(name)) this.#add(file, performance.now());
+    this.#arrange();
   }
 
-  async function releaseMerged(): Promise<void> {
-    follow();
-    const merged = [...guarded].filter(([, { isMerged }]) => isMerged);
+  async #releaseMerged(): Promise<void> {
+    this.#follow();
+    const merged = [...this.#guarded].filter(([, { isMerged }]) => isMerged);
     for (const [name] of merged) {
-      if (!(await unpin(directory, name))) {
-        hasMergedDamage = true;
-        damaged(mergedDamage(directory));
+      if (!(await unpin(this.#directory, name))) {
+        this.#hasMergedDamage = true;
+        this.#damaged(mergedDamage(this.#directory));
       }
-      guarded.delete(name);
+      this.#guarded.delete(name);
     }
-    if (merged.length > 0) arrange();
+    if (merged.length > 0) this.#arrange();
   }
 
-  async function scrub(): Promise<void> {
+  async #scrub(): Promise<void> {
     const began = performance.now();
-    for (const each of guarded.values()) {
+    for (const each of this.#guarded.values()) {
       if (began - each.verifiedAt < SCRUB_INTERVAL_MS) continue;
-      const damage = await findDamage(directory, each.table);
+      const damage = await findDamage(this.#directory, each.table);
       each.verifiedAt = began;
-      if (damage !== null) damaged(damage);
+      if (damage !== null) this.#damaged(damage);
       if (performance.now() - began >= SCRUB_MS) return;
     }
   }
 
-  function inTurn(job: () => Promise<void>): Promise<void> {
-    const done = lastJob.then(job);
-    lastJob = done.catch(() => {});
+  #inTurn(job: () => Promise<void>): Promise<void> {
+    const done = this.#lastJob.then(job);
+    this.#lastJob = done.catch(() => {});
     return done;
   }
 
-  function scheduleRound(): void {
+  #scheduleRound(): void {
     const round = (): Promise<void> =>
-      releaseMerged()
-        .then(scrub)
-        .finally(() => timer?.refresh());
+      this.#releaseMerged()
+        .then(() => this.#scrub())
+        .finally(() => this.#timer?.refresh());
     // What fails for another reason than damage, such as a lack of file descriptors, is left to the next round.
-    timer = setTimeout(() => inTurn(round).catch(() => {}), ROUND_MS).unref();
+    this.#timer = setTimeout(() => this.#inTurn(round).catch(() => {}), ROUND_MS).unref();
   }
 
-  function refuseMergedDamage(): void {
-    if (hasMergedDamage) throw mergedDamage(directory);
+  #refuseMergedDamage(): void {
+    if (this.#hasMergedDamage) throw mergedDamage(this.#directory);
   }
-
-  for (const [file, verifiedAt] of isNew ? [] : await checkClosed(directory)) add(file, verifiedAt);
-  return {
-    start() {
-      manifest = followManifest(directory);
-      follow();
-      scheduleRound();
-    },
-    checkKey(key) {
-      refuseMergedDamage();
-      tables.checkKey(keyOf(key));
-    },
-    checkRange(from, to) {
-      refuseMergedDamage();
-      tables.checkRange(keyOf(from), keyOf(to));
-    },
-    release: () => inTurn(releaseMerged).then(refuseMergedDamage),
-    close() {
-      clearTimeout(timer);
-      timer = undefined;
-      closing ??= inTurn(async () => {
-        manifest!.update();
-        await unpinAll(directory, manifest!.tables);
-      });
-      return closing;
-    },
-  };
 }

@@ -16,7 +16,7 @@ it('hashes a long history once, in slices, and only the last few blocks in the s
   const { header, certificate } = makeChain({ length: 1, validators }).block(1);
   let reads = 0;
   const database = await openLevel(temporaryDirectory());
-  onTestFinished(database.close);
+  onTestFinished(() => database.close());
   const store = {
     header(height: Height) {
       reads++;

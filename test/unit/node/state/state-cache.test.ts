@@ -368,11 +368,12 @@ describe('loadTree', () => {
     const entries = chosenEntries(count, length, 0);
     const cache = await cacheOf(50_000);
     let largest = 0;
-    const addPart: StateCache['addPart'] = part => {
+    const addPart = cache.addPart.bind(cache);
+    cache.addPart = part => {
       largest = Math.max(largest, memoryOf(part));
-      return cache.addPart(part);
+      return addPart(part);
     };
-    const bounded = await loadTree(inPages(entries), { ...cache, addPart }, () => {});
+    const bounded = await loadTree(inPages(entries), cache, () => {});
     expectSame({ plain: treeFrom(entries), bounded }, [entries[0]![0], entries.at(-1)![0], 'none']);
     expect(largest).toBeLessThan(cache.bytesMax);
   });

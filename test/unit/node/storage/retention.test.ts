@@ -200,11 +200,11 @@ it('keeps the remaining blocks when it is turned off', async () => {
   while (retention.oldest === 0) await setImmediate();
   await retention.stop();
   expect(retention.oldest).toBe(100);
-  const { oldest, advance } = await createRetention(level, store, indexesOf(MODULE_APIS), {
+  const reopened = await createRetention(level, store, indexesOf(MODULE_APIS), {
     keptMs: Number.POSITIVE_INFINITY,
   });
-  await advance(chain.blocks.at(-1)!.header);
-  expect([oldest, store.block(99), store.block(100)]).toEqual([100, null, chain.blocks[100]]);
+  await reopened.advance(chain.blocks.at(-1)!.header);
+  expect([reopened.oldest, store.block(99), store.block(100)]).toEqual([100, null, chain.blocks[100]]);
   await level.close();
 });
 

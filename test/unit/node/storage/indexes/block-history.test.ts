@@ -32,7 +32,7 @@ it('a store saves the upper nodes as its chain grows, also across restarts', asy
 
 async function startLagging() {
   const database = await openLevel(temporaryDirectory());
-  onTestFinished(database.close);
+  onTestFinished(() => database.close());
   const header = vi.fn((height: number) => blocks[height] ?? null);
   const damaged = vi.fn();
   return { database, header, damaged, history: openBlockHistory(database, { header }, damaged) };

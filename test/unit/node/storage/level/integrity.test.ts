@@ -81,7 +81,7 @@ const MERGED = { ka: 'new', kc: 'kept', kd: 'added' };
 describe('a database that was killed', () => {
   const contentOf = async (directory: string) => {
     const level = await openLevel(directory);
-    return asText(await level.page(PREFIX, null, 10).finally(level.close));
+    return asText(await level.page(PREFIX, null, 10).finally(() => level.close()));
   };
 
   async function killed(): Promise<string> {

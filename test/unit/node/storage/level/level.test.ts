@@ -176,7 +176,7 @@ describe('a flush', () => {
     await level.write(batch => batch.put(textKey(BUCKET.state, 'key'), utf8('value')));
     let requests = 0;
     interceptCompactions(async compact => (++requests > times ? compact() : undefined));
-    await level.flush().finally(level.close);
+    await level.flush().finally(() => level.close());
     return tablesIn(path);
   }
 
