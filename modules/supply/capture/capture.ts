@@ -9,6 +9,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { TIMER_MS_MAX } from '../../../client/rpc/timer.ts';
+import { refusalText } from '../../../client/transactions/refusals.ts';
 import { submitMany } from '../../../client/transactions/submit-many.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../client/transactions/transaction.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
@@ -16,7 +17,6 @@ import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/typ
 import type { Hash, TransactionId } from '../../../ledger/types/ids.ts';
 import { isJsonObject, parseJson } from '../../../ledger/types/json.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
-import type { CaptureAlert } from '../cli/format.ts';
 import { findTakenEventIds } from '../client/event-ids.ts';
 import { unitHint } from '../client/units.ts';
 import { capture, captureOrFlag, EVENT_BYTES_MAX } from '../rules/capture.ts';
@@ -40,6 +40,17 @@ import { createUnitExplainer, mistakenUnitIn } from './unit-checks.ts';
 
 /** `flagged`: recorded as a claim, without effect. `unknown`: the event may be recorded, or may still be. */
 export type Outcome = 'recorded' | 'alreadyRecorded' | 'attested' | 'flagged' | 'refused' | 'unknown';
+
+/** A possible error: what the ledger noticed about the thing `id`, and the member to ask about it. */
+interface CaptureAlert {
+  readonly id: string;
+  readonly reason: string;
+  readonly member: string;
+}
+
+/** What looked wrong to the ledger about an event that it has just recorded. */
+export const captureAlertText = ({ id, reason, member }: CaptureAlert): string =>
+  `alert ${reason}: ${refusalText(reason)} (${id}; ask ${member})`;
 
 /** What became of one event. */
 export interface EventResult {

@@ -2,7 +2,7 @@
 import type { Methods, Recall } from '../../../client/api.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { type Rpc, withTimeLimit } from '../../../client/rpc/rpc.ts';
-import { recallLine } from '../cli/format.ts';
+import { recallLine } from '../client/recalls.ts';
 import type { EpcisEvent } from '../rules/epcis/event.ts';
 import { shipping } from '../rules/epcis/vocabulary.ts';
 

@@ -4,7 +4,6 @@ import { printable, table } from '../../../cli/module.ts';
 import type {
   FoundEvent,
   NamedThing,
-  Recall,
   RecallStep,
   Stock,
   StockLine,
@@ -19,15 +18,15 @@ import type { Hash } from '../../../ledger/types/ids.ts';
 import type { RecallSummary, Total } from '../client/recall-summary.ts';
 import {
   clearedText,
-  concernText,
   endText,
   isConclusive,
   needsNumber,
-  PERHAPS_WORDS,
   type RecallStatus,
   recallEndText,
+  recallLine,
   recallReasonText,
   recallText,
+  unconfirmedMark,
 } from '../client/recalls.ts';
 import { parseScannedId } from '../rules/epcis/barcode.ts';
 import { lotNumberOf } from '../rules/epcis/epc-id.ts';
@@ -193,8 +192,6 @@ export function tree(branches: readonly Branch[]): string {
   return lines.join('\n');
 }
 
-const unconfirmedMark = (of: { readonly unconfirmed?: boolean }): string => (of.unconfirmed ? ' (unconfirmed)' : '');
-
 const doubtMark = (step: Pick<TraceStep, 'void' | 'unconfirmed'>): string =>
   step.void ? ' (only by a void event)' : unconfirmedMark(step);
 
@@ -244,12 +241,6 @@ export function recallLines(status: RecallStatus, thing: string): string {
     .join('\n');
 }
 
-export function recallLine({ id, concern, members, event, unconfirmed }: Recall, thing: string): string {
-  const by = `by ${members.join(', ')}, ${event.eventTime}${unconfirmedMark({ unconfirmed })}`;
-  if (concern === 'perhaps') return `May be affected by the recall of ${id} ${by}: ${PERHAPS_WORDS}`;
-  return `${concernText(concern, thing)}${concern === 'itself' ? '' : `: ${id},`} ${by}`;
-}
-
 /** Lists the alerts of a thing. `events` are its events, which show who recorded each. */
 export const alertLines = (alerts: readonly SupplyAlert[], events: readonly SupplyEvent[]): string =>
   alerts
@@ -260,17 +251,6 @@ export const alertLines = (alerts: readonly SupplyAlert[], events: readonly Supp
     })
     .map(printable)
     .join('\n');
-
-/** A possible error: what the ledger noticed about the thing `id`, and the member to ask about it. */
-export interface CaptureAlert {
-  readonly id: string;
-  readonly reason: string;
-  readonly member: string;
-}
-
-/** What looked wrong to the ledger about an event that it has just recorded. */
-export const captureAlertText = ({ id, reason, member }: CaptureAlert): string =>
-  `alert ${reason}: ${refusalText(reason)} (${id}; ask ${member})`;
 
 /** Says that an item is disputed. Its state names only the first of the members that report having it. */
 export const disputedText = (alerts: readonly SupplyAlert[]): string =>

@@ -150,3 +150,12 @@ const REASON_WORDS: Partial<Readonly<Record<RecallStep['reason'], string>>> = {
 
 /** Says why a thing is part of a recall. Read the text together with the id in `reachedFrom`. */
 export const recallReasonText = (reason: RecallStep['reason']): string => REASON_WORDS[reason] ?? wordsOf(reason);
+
+export const unconfirmedMark = (of: { readonly unconfirmed?: boolean }): string =>
+  of.unconfirmed ? ' (unconfirmed)' : '';
+
+export function recallLine({ id, concern, members, event, unconfirmed }: Recall, thing: string): string {
+  const by = `by ${members.join(', ')}, ${event.eventTime}${unconfirmedMark({ unconfirmed })}`;
+  if (concern === 'perhaps') return `May be affected by the recall of ${id} ${by}: ${PERHAPS_WORDS}`;
+  return `${concernText(concern, thing)}${concern === 'itself' ? '' : `: ${id},`} ${by}`;
+}

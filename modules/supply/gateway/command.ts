@@ -19,10 +19,8 @@ import {
   usageError,
 } from '../../../cli/module.ts';
 import { createConcealer } from '../capture/disclosures.ts';
-import { contextOption, readLocalContexts } from '../capture/documents/local-contexts.ts';
-import { attributesOption } from '../capture/master-data/attributes.ts';
-import { onConflictOption } from '../capture/options.ts';
-import { fieldNames } from '../cli/commands/conceal.ts';
+import { readLocalContexts } from '../capture/documents/local-contexts.ts';
+import { attributesOption, contextOption, fieldNames, onConflictOption } from '../capture/options.ts';
 import type { Access } from './gateway.ts';
 import { type AllowedHosts, parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
 

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { CaptureResult, EventResult } from '../capture/capture.ts';
-import { captureAlertText } from '../cli/format.ts';
+import { captureAlertText } from '../capture/capture.ts';
 import type { AcceptedDocument, ErrorBehaviour } from './accepted-documents.ts';
 
 /** An error of one event, in the form of RFC 7807. */

@@ -1,8 +1,3 @@
-/**
- * Local copies of JSON-LD contexts. No node may depend on another server, so the sender writes the terms of such a
- * context into its events.
- */
-import { Option } from 'commander';
 import { readTextBytes, usageError } from '../../../../cli/module.ts';
 import { isJsonArray, isJsonObject, type Json, jsonErrorText, parseJson } from '../../../../ledger/types/json.ts';
 import { DOCUMENT_BYTES_MAX } from '../../rules/epcis/document.ts';
@@ -11,13 +6,7 @@ import { EVENT_FIELDS } from '../../rules/epcis/fields.ts';
 /** The `@context` of each copy, by the URL that it stands for. */
 export type LocalContexts = ReadonlyMap<string, Json>;
 
-export const contextOption = (): Option =>
-  new Option(
-    '--context <url=file>',
-    'a local copy of a JSON-LD context that documents name; can be repeated',
-  ).argParser((value: string, earlier: readonly string[] = []) => [...earlier, value]);
-
-/** Reads the values of {@link contextOption}. */
+/** Reads the values of `--context`. */
 export function readLocalContexts(options: readonly string[] = []): LocalContexts {
   return new Map(
     options.map(option => {

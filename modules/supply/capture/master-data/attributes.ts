@@ -4,7 +4,6 @@
  */
 
 import { unescape as percentDecoded } from 'node:querystring';
-import { Option } from 'commander';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { isJsonArray, isJsonObject, type Json, parseJson, writeJson } from '../../../../ledger/types/json.ts';
 import { EPCIS_CONTEXT } from '../../rules/epcis/document.ts';
@@ -115,12 +114,6 @@ export function createAttributeFilter(named: readonly string[] = []): AttributeF
 
   return { isPublished, published: attributes => attributes.flatMap(publishedPart), leftOut };
 }
-
-export const attributesOption = (): Option =>
-  new Option(
-    '--attributes <names>',
-    "attributes of master data to publish besides the standard's: columns or URIs, comma-separated",
-  ).argParser(text => text.split(',').map(name => name.trim()));
 
 /** A document can have thousands, and the gateway keeps this text with each job. */
 const NAMES_SHOWN_MAX = 50;

@@ -21,19 +21,18 @@ import { type Fault, FaultError } from '../../../../ledger/types/errors.ts';
 import {
   type CapturePorts,
   type CaptureResult,
+  captureAlertText,
   captureDocument,
   captureDocuments,
   countsOf,
   type Outcome,
 } from '../../capture/capture.ts';
 import { concealedIn } from '../../capture/disclosures.ts';
-import { contextOption, readLocalContexts } from '../../capture/documents/local-contexts.ts';
+import { readLocalContexts } from '../../capture/documents/local-contexts.ts';
 import type { ReadOptions } from '../../capture/documents/read-document.ts';
-import { attributesOption } from '../../capture/master-data/attributes.ts';
 import { type MasterDataResult, masterDataRefused, masterDataText } from '../../capture/master-data/record.ts';
-import { checkCanFlag, onConflictOption } from '../../capture/options.ts';
+import { attributesOption, checkCanFlag, contextOption, onConflictOption } from '../../capture/options.ts';
 import { documentsIn, hasLines } from '../document-files.ts';
-import { captureAlertText } from '../format.ts';
 
 interface CaptureOptions extends PassphraseOptions {
   readonly wallet: string;

@@ -3,19 +3,13 @@ import type { Command } from 'commander';
 import { contextOf, printable, readTextBytes, table, usageError, writeOutputFile } from '../../../../cli/module.ts';
 import { indentedJson } from '../../../../client/text/indented-json.ts';
 import { concealDocument, disclosuresFolder, keepDisclosures } from '../../capture/disclosures.ts';
+import { fieldNames } from '../../capture/options.ts';
 import { disclosedNames } from '../../client/conceal.ts';
 import { parseEventHash } from '../../rules/epcis/event-hash.ts';
 
 interface ConcealOptions {
   readonly fields: readonly string[];
   readonly out?: string;
-}
-
-export function fieldNames(text: string): readonly string[] {
-  const names = text.split(',').map(name => name.trim());
-  if (names.includes(''))
-    throw usageError('a name is empty', 'write names of fields, such as shop:price,shop:contract');
-  return names;
 }
 
 export function registerConceal(supply: Command): void {

@@ -2,11 +2,11 @@ import type { Command } from 'commander';
 import { contextOf, table, usageError, writeOutputFile } from '../../../../cli/module.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import { findDisclosures } from '../../capture/disclosures.ts';
+import { fieldNames } from '../../capture/options.ts';
 import type { EventDisclosures } from '../../client/conceal.ts';
 import { disclosedNames } from '../../client/conceal.ts';
 import { parseDisclosure } from '../../client/disclosure.ts';
 import { eventUri, parseEventHash } from '../../rules/epcis/event-hash.ts';
-import { fieldNames } from './conceal.ts';
 
 interface DiscloseOptions {
   readonly fields: readonly string[];

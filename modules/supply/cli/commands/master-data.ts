@@ -21,16 +21,16 @@ import { everyItem } from '../../../../client/reading/pages.ts';
 import { decodeText } from '../../../../client/text/decode-text.ts';
 import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { contextOption, readLocalContexts } from '../../capture/documents/local-contexts.ts';
+import { readLocalContexts } from '../../capture/documents/local-contexts.ts';
 import { isDocument, readDocument } from '../../capture/documents/read-document.ts';
-import { attributesOption, leftOutText } from '../../capture/master-data/attributes.ts';
+import { leftOutText } from '../../capture/master-data/attributes.ts';
 import {
   masterDataRefused,
   masterDataText,
   recordMasterData,
   refusedElementText,
 } from '../../capture/master-data/record.ts';
-import { checkRulesVersion } from '../../capture/options.ts';
+import { attributesOption, checkRulesVersion, contextOption } from '../../capture/options.ts';
 import { parseScannedId } from '../../rules/epcis/barcode.ts';
 import { CANONICAL_DOMAIN } from '../../rules/epcis/epc-id.ts';
 import type { VocabularyElement } from '../../rules/master-data/describe.ts';
