@@ -2,6 +2,7 @@
  * Keeps the older ids of the deduplication window in swap space. A busy network records millions of them within the
  * window, and hardly any is looked at again (docs/decisions/state.md).
  */
+import { LRUCache } from 'lru-cache';
 import type { ChunkStore } from '../../ledger/recorded-ids.ts';
 import { type DiskEvents, readAndReport, type Swap, type SwapPointer, writeOrReport } from './swap.ts';
 
@@ -18,17 +19,20 @@ export function swapChunks(
   events: DiskEvents,
   residentMax = RESIDENT_CHUNKS,
 ): ChunkStore {
-  /** The chunks that are not written yet, oldest first. */
-  const resident = new Map<Place, Int32Array>();
+  /** The chunks that are not written yet. It is never read, so the oldest one is evicted first. */
+  const resident = new LRUCache<Place, Int32Array>({
+    max: residentMax,
+    dispose(words, place, reason) {
+      if (reason === 'evict' && !hasWriteFailed) write(place, words);
+    },
+  });
   /** Ids are moved to a new index in order, so the same chunk is read many times. */
   let lastRead: { readonly place: Place; readonly words: Int32Array } | null = null;
   let hasWriteFailed = false;
 
-  function writeOldest(): void {
-    const [place, words] = resident.entries().next().value!;
+  function write(place: Place, words: Int32Array): void {
     hasWriteFailed = !writeOrReport(events, () => {
       place.content = swap.writeBytes(new Uint8Array(words.buffer));
-      resident.delete(place);
     });
   }
 
@@ -48,7 +52,6 @@ export function swapChunks(
   return words => {
     const place: Place = { content: words };
     resident.set(place, words);
-    if (resident.size > residentMax && !hasWriteFailed) writeOldest();
     return { read: () => read(place), free: () => free(place) };
   };
 }

@@ -15,6 +15,8 @@ import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Hash, Height, Millis, PublicKey, TransactionId } from '../../ledger/types/ids.ts';
+import type { Receipt } from '../../ledger/types/receipt.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { makeDirectory } from '../home/directory.ts';
 import { diskFault } from '../home/disk-faults.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
@@ -26,6 +28,7 @@ import { type BlockIndex, type BlockIndexReader, createCursor, startIndex } from
 import { compareIndexes, type IndexComparison } from './indexes/index-comparison.ts';
 import { assertDistinctBuckets, type StoredIndexes } from './indexes/module-indexes.ts';
 import { type FindNonEmpty, nonEmptyFinder } from './indexes/non-empty-blocks.ts';
+import type { LazyList } from './lazy-list.ts';
 import { BUCKET } from './level/database-keys.ts';
 import { type Level, openLevel } from './level/level.ts';
 import type { OpenLogFile } from './log/file.ts';
@@ -39,7 +42,7 @@ import {
 import { createLogState } from './log/state.ts';
 import { type LogOptions, readLog, startLog } from './log/write-ahead-log.ts';
 import { checkDatabase, FINAL, readMeta, rebaseOnSnapshot, SNAPSHOT_BASE, setUpDatabase } from './metadata.ts';
-import { type BlockLists, type RecentBlocks, recentBlocks, recentLists } from './recent-blocks.ts';
+import { type RecentBlocks, recentBlocks, recentValues } from './recent-blocks.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
 import { type ListState, stateLister } from './state-lister.ts';
@@ -49,12 +52,15 @@ import type { UnwrittenBlock, WriteBehind } from './write-behind.ts';
 
 export type { CommittedBlock };
 
-interface BlockReaders extends Pick<BlockStore, 'receiptIds'>, BlockLists {
+interface BlockReaders extends Pick<BlockStore, 'receipts' | 'receiptIds'> {
   header(at: Height | BlockId): StoredHeader | null;
   block(at: Height | BlockId): IdentifiedBlock | null;
   /** The canonical encoding of a block. */
   blockBytes(at: Height | BlockId): Bytes | null;
   certificate(height: Height): Certificate | null;
+  /** For reading few transactions or receipts of a block. */
+  lazyTransactions(height: Height): LazyList<IdentifiedTransaction> | null;
+  lazyReceipts(height: Height): LazyList<Receipt> | null;
   /**
    * Finds a final transaction. Do not look up the id of every new transaction: misses trigger compactions in LevelDB
    * (seek compaction), which would rewrite the whole index again and again. Ask the pool first.
@@ -339,7 +345,11 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
 
 /** Returns the functions that read final blocks: from the queue of unwritten blocks, else from the database. */
 function blockReaders({ blocks, retention }: Parts, writeBehind: WriteBehind, recent: RecentBlocks): BlockReaders {
-  const lists = recentLists(blocks);
+  // Clients often ask for the items of these lists one by one. Subscriptions keep an index of a whole block for as long
+  // as its receipts are in memory, so those count as the whole block.
+  const storedReceipts = recentValues(blocks.receipts, (_, height) => blocks.storedBytes(height));
+  const lazyTransactions = recentValues(blocks.lazyTransactions, list => list.byteLength);
+  const lazyReceipts = recentValues(blocks.lazyReceipts, list => list.byteLength);
 
   /** Returns a function that reads a part of a block by height or id. */
   function readFrom<T>(
@@ -371,9 +381,12 @@ function blockReaders({ blocks, retention }: Parts, writeBehind: WriteBehind, re
       }),
     ),
     certificate: readFrom(({ certificate }) => certificate, blocks.certificate),
-    receipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.receipts)),
-    lazyTransactions: readFrom(({ block }) => block.transactions, unlessPruned(lists.lazyTransactions)),
-    lazyReceipts: readFrom(({ receipts }) => receipts, unlessPruned(lists.lazyReceipts)),
+    receipts: readFrom(({ receipts }) => receipts, unlessPruned(storedReceipts)),
+    lazyTransactions: readFrom<LazyList<IdentifiedTransaction>>(
+      ({ block }) => block.transactions,
+      unlessPruned(lazyTransactions),
+    ),
+    lazyReceipts: readFrom<LazyList<Receipt>>(({ receipts }) => receipts, unlessPruned(lazyReceipts)),
     receiptIds: readFrom(
       ({ receipts }) => receipts.map(receipt => receipt.transaction),
       unlessPruned(blocks.receiptIds),
