@@ -5,6 +5,7 @@
 
 import { join } from 'node:path';
 import { type Fault, FaultError } from '../ledger/types/errors.ts';
+import { MODULES } from '../modules/rules.ts';
 import { unseal } from './backup/sealing.ts';
 import { exposureFault, unencryptedFault } from './rpc/auth/exposure.ts';
 import { type Guard, openGuard } from './rpc/auth/guard.ts';
@@ -196,7 +197,7 @@ async function openLedger(context: Context) {
   const cache = await openStateCache(dataDirectory, stateCacheMb(home.config) * MIB, fatal);
   onStop(() => cache.close());
   const progress = progressLog(log);
-  const chain = await resumeChain(genesis, store, cache, progress);
+  const chain = await resumeChain(genesis, MODULES, store, cache, progress);
   await applySuccessions(chain, module.spec.certificate, store, cache);
   const stateIndexes = new Map<StateIndex, OpenStateIndex>();
   for (const index of indexes.state) {

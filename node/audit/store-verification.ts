@@ -2,11 +2,13 @@
  * Verifies the store of a stopped node by executing every block again. It trusts nothing but the genesis, and reports
  * findings without repairing them.
  */
+
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { engines } from '../../consensus/registry.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
+import { MODULES } from '../../modules/rules.ts';
 import { type Home, loadHome } from '../home/home.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { startVerificationPool, type VerificationPool } from '../signatures/verification-pool.ts';
@@ -65,7 +67,7 @@ export async function dryRunStart(home: Home, forMs: Millis): Promise<'whole' | 
     await withTemporaryCopy(dataDirectory, replica =>
       withStore({ ...home, dataDirectory: replica }, async (store, cache) => {
         const readOnlyStore = { ...store, commit: async () => {} };
-        const chain = await resumeChain(genesis, readOnlyStore, cache, progress);
+        const chain = await resumeChain(genesis, MODULES, readOnlyStore, cache, progress);
         await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore, cache);
       }),
     );

@@ -3,6 +3,7 @@
  * a succession: a block that leaves the network to the remaining validators. The block is written only to genesis.json,
  * and a node applies it when it starts with that file.
  */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeText } from '../../client/text/decode-text.ts';
@@ -22,6 +23,7 @@ import type { BlockId, ChainId, Height, Millis } from '../../ledger/types/ids.ts
 import type { Succession } from '../../ledger/types/succession.ts';
 import { runToCompletion } from '../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
+import { MODULES } from '../../modules/rules.ts';
 import { loadHome } from '../home/home.ts';
 import { replaceFile } from '../home/replace-file.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
@@ -70,7 +72,7 @@ export async function makeSuccession({ home: path, keep, lost, sign }: Successio
     // again.
     const conflicting = conflictingSuccessions(home.genesis, store);
     const successions = home.genesis.successions.filter(succession => !conflicting.includes(succession));
-    const chain = await resumeChain({ ...home.genesis, successions }, store, cache, () => {});
+    const chain = await resumeChain({ ...home.genesis, successions }, MODULES, store, cache, () => {});
     const { validators } = activeSet.get(chain.final.tree)!;
     const time = Math.max(Date.now(), chain.final.header.time + 1);
     checkAge(home.genesis, chain, time);

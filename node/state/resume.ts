@@ -10,6 +10,7 @@ import { EMPTY_FRONTIER, type Frontier, frontierRoot } from '../../ledger/crypto
 import { type BlockTransactionIds, createDedupWindow } from '../../ledger/dedup-window.ts';
 import { genesisBlock } from '../../ledger/genesis/block.ts';
 import { type Genesis, rulesOf } from '../../ledger/genesis/genesis.ts';
+import type { LedgerModule } from '../../ledger/module/module.ts';
 import { successionBlock, unsignedCertificate } from '../../ledger/proof/succession.ts';
 import { resumeState, windowStart } from '../../ledger/restore.ts';
 import { activeSet } from '../../ledger/system/validators/active-set.ts';
@@ -18,7 +19,6 @@ import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Header, IdentifiedHeader } from '../../ledger/types/header.ts';
 import type { BlockId, Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import { type Succession, successionOf } from '../../ledger/types/succession.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { replaceDatabase, WITHOUT_LEDGER } from '../home/disk-faults.ts';
 import type { Log } from '../log/log.ts';
 import { PROGRESS_INTERVAL_MS } from '../log/progress-log.ts';
@@ -28,8 +28,10 @@ import { loadTree } from './state-loading.ts';
 
 const HEADERS_PAGE = 1_000;
 
-/** `done`: the number of entries or blocks that were read. */
-/** `step` is `history`, `state`, `window`, `replay`, or the name of an index of the state. */
+/**
+ * Reports how far the start is. `step` is `history`, `state`, `window`, `replay`, or the name of an index of the state.
+ * `done` is the number of entries or blocks that were read.
+ */
 type ResumeProgress = (step: string, done: number) => void;
 
 /** Logs how far a long start is: reading a large state takes minutes, and the node answers nobody meanwhile. */
@@ -59,11 +61,12 @@ const missing = (what: string, height: Height): FaultError =>
  */
 export async function resumeChain(
   genesis: Genesis,
+  modules: readonly LedgerModule[],
   store: Store,
   cache: StateCache,
   progress: ResumeProgress,
 ): Promise<Chain> {
-  const rules = rulesOf(genesis, MODULES);
+  const rules = rulesOf(genesis, modules);
   const chain =
     store.recovered.final === null
       ? await createFromGenesis(rules, genesis, store, cache)

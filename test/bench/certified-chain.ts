@@ -1,4 +1,5 @@
 /** Writes final blocks straight into the data of a stopped node, for chains that would take too long to agree on. */
+
 import { join } from 'node:path';
 import { publicKeyOf, sign } from '#crypto';
 import { sourceOf } from '../../ledger/build.ts';
@@ -8,6 +9,7 @@ import { BYZANTINE_COMMIT, type Certificate, votePayload } from '../../ledger/ty
 import type { IdentifiedHeader } from '../../ledger/types/header.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import { MODULES } from '../../modules/rules.ts';
 import { withStore } from '../../node/audit/stopped-node.ts';
 import { loadHome } from '../../node/home/home.ts';
 import { loadKey } from '../../node/home/keys.ts';
@@ -18,7 +20,7 @@ import type { Store } from '../../node/storage/store.ts';
 export function withChain<T>(home: string, use: (chain: Chain, store: Store) => Promise<T>): Promise<T> {
   const opened = loadHome(home, {});
   return withStore(opened, async (store, cache) =>
-    use(await resumeChain(opened.genesis, store, cache, () => {}), store),
+    use(await resumeChain(opened.genesis, MODULES, store, cache, () => {}), store),
   );
 }
 

@@ -3,6 +3,7 @@ import { expect, onTestFinished } from 'vitest';
 import type { Chain } from '../../../ledger/chain.ts';
 import { type Genesis, genesisId } from '../../../ledger/genesis/genesis.ts';
 import { MODULE_APIS } from '../../../modules/api.ts';
+import { MODULES } from '../../../modules/rules.ts';
 import { indexesOf } from '../../../node/rpc/module-api.ts';
 import { resumeChain } from '../../../node/state/resume.ts';
 import { openStateCache } from '../../../node/state/state-cache.ts';
@@ -29,5 +30,5 @@ export async function openStoredChain(genesis: Genesis, home: string): Promise<S
   onTestFinished(close);
   const cache = await openStateCache(temporaryDirectory(), Number.POSITIVE_INFINITY, failed);
   onTestFinished(() => cache.close());
-  return { store, chain: await resumeChain(genesis, store, cache, () => {}), close };
+  return { store, chain: await resumeChain(genesis, MODULES, store, cache, () => {}), close };
 }

@@ -11,6 +11,7 @@ import { addMember } from '../../../../ledger/system/members/add-member.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import { crashQuorum } from '../../../../ledger/types/validator.ts';
+import { MODULES } from '../../../../modules/rules.ts';
 import { createNetworkClock } from '../../../../node/clock.ts';
 import { createAgreement } from '../../../../node/composition/agreement.ts';
 import { diskFault, storeDamaged } from '../../../../node/home/disk-faults.ts';
@@ -51,7 +52,7 @@ async function createValidator(name: string, validators: number, ports: Partial<
   const networkId = genesisId(genesis);
   const store = await openStore(dataDirectory, { genesisId: networkId, indexes: NO_INDEXES, failed: fatal });
   const cache = await openStateCache(dataDirectory, Number.MAX_SAFE_INTEGER, fatal);
-  const chain = await resumeChain(genesis, store, cache, () => {});
+  const chain = await resumeChain(genesis, MODULES, store, cache, () => {});
   const pool = createMempool(chain.rules);
   const agreement = createAgreement({
     home,

@@ -7,6 +7,7 @@ import { genesisId } from '../../../../ledger/genesis/genesis.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
+import { MODULES } from '../../../../modules/rules.ts';
 import { progressLog, resumeChain } from '../../../../node/state/resume.ts';
 import { openStateCache } from '../../../../node/state/state-cache.ts';
 import type { StoredHeader } from '../../../../node/storage/block-store.ts';
@@ -33,7 +34,7 @@ it('a start reads only the headers since the last checkpoint, unless a power fai
       return (await store.headers(from, pageLength ?? limit)).map(each => ({ ...each, id: idOf(each) }));
     };
     try {
-      await use(await resumeChain(genesis, { ...store, headers }, cache, () => {}), store);
+      await use(await resumeChain(genesis, MODULES, { ...store, headers }, cache, () => {}), store);
       return reads[0];
     } finally {
       await cache.close();
@@ -81,7 +82,7 @@ it.each([
     const store = await open(directory, { genesisId: genesisId(genesis) });
     const cache = await openStateCache(directory, Number.POSITIVE_INFINITY, error => expect.unreachable(String(error)));
     try {
-      return await use(await resumeChain(genesis, { ...store, ...without }, cache, () => {}), store);
+      return await use(await resumeChain(genesis, MODULES, { ...store, ...without }, cache, () => {}), store);
     } finally {
       await cache.close();
       await store.close();
