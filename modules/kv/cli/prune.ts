@@ -12,10 +12,12 @@ import {
   timeoutOption,
 } from '../../../cli/module.ts';
 import { eachPage } from '../../../client/reading/pages.ts';
+import { BatchSender, operationCapacity } from '../../../client/transactions/batches.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
-import { FaultError } from '../../../ledger/types/errors.ts';
+import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import type { Operation } from '../../../ledger/types/transaction.ts';
 import { isTicketKey } from '../client/lock-place.ts';
 import { remove } from '../rules/delete.ts';
 import { ABSENT } from '../rules/key-value.ts';
@@ -46,16 +48,31 @@ const badAnswer = (message: string) => new FaultError({ code: 'BAD_ANSWER', mess
 
 const deletedText = (count: number): string => `deleted ${count} expired ${count === 1 ? 'key' : 'keys'}`;
 
+interface Removal {
+  readonly key: string;
+  readonly operation: Operation;
+}
+
+/** An expired key counts as absent. Without the condition, a key that was written again could be deleted. */
+const removalOf = (key: string): Removal => ({ key, operation: operationOf(remove, { key, condition: ABSENT }) });
+const operationsOf = (batch: readonly Removal[]): Operation[] => batch.map(({ operation }) => operation);
+
 /** Returns the number of keys that it has deleted. */
 async function prune(context: SigningContext, wallet: Wallet, prefix: string): Promise<number> {
-  const { rpc, output, chainInfo } = context;
+  const { rpc, output, options, chainInfo } = context;
+  const sender = new BatchSender<Removal>(operationCapacity(chainInfo.limits), async batch => {
+    const signed = buildSigned(wallet, chainInfo, options, operationsOf(batch));
+    const sent = await submitUntilFinal(rpc, signed, { timeoutMs: options.timeout });
+    if (sent.ok) return sent;
+    throw new FaultError(await explainFault(context, signed, sent.error, 'run the same command again, which is safe'));
+  });
   const pagesAfter = (after: string) =>
     eachPage(rpc, 'kv_list', { expired: true, ...(prefix && { prefix }), ...(after && { after }) });
   /** Keys have to ascend, or a node could have the same ones signed again and again. */
   let last = '';
   let pages = pagesAfter(last);
   /** Listed, and not yet deleted: at most a transaction and a page. */
-  const keys: string[] = [];
+  const removals: Removal[] = [];
   let deleted = 0;
   let notedAt = performance.now();
   for (;;) {
@@ -63,47 +80,26 @@ async function prune(context: SigningContext, wallet: Wallet, prefix: string): P
       output.note(`${deletedText(deleted)} so far`);
       notedAt = performance.now();
     }
-    const page = keys.length < chainInfo.limits.operationsMax ? await pages.next() : null;
+    const page = removals.length < chainInfo.limits.operationsMax ? await pages.next() : null;
     if (page?.done === false) {
       for (const { key } of page.value) {
         if (key <= last) throw badAnswer('the keys of a list are not in order');
         last = key;
-        if (key.startsWith(prefix) && !isTicketKey(key)) keys.push(key);
+        if (key.startsWith(prefix) && !isTicketKey(key)) removals.push(removalOf(key));
       }
       continue;
     }
-    if (keys.length === 0) return deleted;
-    const outcome = await deleteFirst(context, wallet, keys);
-    if ('count' in outcome) deleted += keys.splice(0, outcome.count).length;
-    else {
-      // List the rest again. If it is gone, too, each of its keys would cost another refused transaction.
-      last = keys.splice(outcome.changedIndex)[0]!;
-      pages = pagesAfter(last);
+    if (removals.length === 0) return deleted;
+    const { batch, outcome } = await sender.sendFirst(removals);
+    const receipt = unwrap(outcome);
+    if (receipt.succeeded) {
+      deleted += removals.splice(0, batch.length).length;
+      continue;
     }
+    if (batch[receipt.operation] === undefined) throw badAnswer('a receipt names an operation that does not exist');
+    if (!CHANGED_CODES.includes(receipt.code)) throw await refusalOf(receipt, operationsOf(batch), context);
+    // List the rest again. If it is gone, too, each of its keys would cost another refused transaction.
+    last = removals.splice(receipt.operation)[0]!.key;
+    pages = pagesAfter(last);
   }
-}
-
-/** Deletes as many of `keys` as fit into one transaction, or none if one of those has changed. */
-async function deleteFirst(
-  context: SigningContext,
-  wallet: Wallet,
-  keys: readonly string[],
-): Promise<{ readonly count: number } | { readonly changedIndex: number }> {
-  const { rpc, options, chainInfo } = context;
-  const { operationsMax, transactionBytesMax } = chainInfo.limits;
-  // An expired key counts as absent. Without the condition, a key that was written again could be deleted.
-  const operations = keys.slice(0, operationsMax).map(key => operationOf(remove, { key, condition: ABSENT }));
-  let signed = buildSigned(wallet, chainInfo, options, operations);
-  while (signed.size > transactionBytesMax && operations.length > 1) {
-    operations.pop();
-    signed = buildSigned(wallet, chainInfo, options, operations);
-  }
-  const sent = await submitUntilFinal(rpc, signed, { timeoutMs: options.timeout });
-  if (!sent.ok)
-    throw new FaultError(await explainFault(context, signed, sent.error, 'run the same command again, which is safe'));
-  const { succeeded, code, operation } = sent.value;
-  if (succeeded) return { count: operations.length };
-  if (operations[operation] === undefined) throw badAnswer('a receipt names an operation that does not exist');
-  if (CHANGED_CODES.includes(code)) return { changedIndex: operation };
-  throw await refusalOf(sent.value, operations, context);
 }

@@ -8,18 +8,15 @@
 
 import { setImmediate } from 'node:timers/promises';
 import type { FinalReceipt } from '../../../client/api.ts';
-import { TIMER_MS_MAX } from '../../../client/rpc/timer.ts';
+import { sendChain } from '../../../client/transactions/batches.ts';
 import { refusalText } from '../../../client/transactions/refusals.ts';
-import { submitMany } from '../../../client/transactions/submit-many.ts';
-import { createTransactionBody, operationOf, signTransaction } from '../../../client/transactions/transaction.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hash, TransactionId } from '../../../ledger/types/ids.ts';
 import { isJsonObject, parseJson } from '../../../ledger/types/json.ts';
-import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { findTakenEventIds } from '../client/event-ids.ts';
 import { unitHint } from '../client/units.ts';
-import { capture, captureOrFlag, EVENT_BYTES_MAX } from '../rules/capture.ts';
+import { EVENT_BYTES_MAX } from '../rules/capture.ts';
 import type { SplitDocument, SplitEvent } from '../rules/epcis/document.ts';
 import { type EpcisEvent, readEvent } from '../rules/epcis/event.ts';
 import { hashUri } from '../rules/epcis/event-hash.ts';
@@ -34,7 +31,7 @@ import { type ReadOptions, readDocument } from './documents/read-document.ts';
 import { fetchEarlierRecords } from './earlier-records.ts';
 import { supplyHint } from './hints.ts';
 import { keepsMasterData, type MasterDataResult, masterDataNotices, recordMasterData } from './master-data/record.ts';
-import type { CapturePorts } from './ports.ts';
+import { type CapturePorts, captureOperation, signWith } from './ports.ts';
 import { shipmentWarnings } from './shipment-warnings.ts';
 import { createUnitExplainer, mistakenUnitIn } from './unit-checks.ts';
 
@@ -334,9 +331,7 @@ async function partsOf({ events, notices }: SplitDocument, document: number, fir
   for (const [i, event] of events.entries()) {
     const byLength = chunkEvent(event, eventBytesMax);
     const isTooLong = byLength.length > 1;
-    const chunks = isTooLong
-      ? byLength
-      : await chunkCostlyEvent(event, eventBytesMax, ports.nodes[0]!, whole => signCapture(whole, null, ports));
+    const chunks = isTooLong ? byLength : await chunkCostlyEvent(event, ports);
     for (const split of chunks) parts.push({ index: firstIndex + parts.length, document, position: i + 1, split });
     if (chunks.length === 1) continue;
     const limit = isTooLong ? `${eventBytesMax} bytes` : 'too much work for a transaction';
@@ -406,76 +401,24 @@ async function submitInOrder(
   ports: CapturePorts,
   finish: Finish,
 ): Promise<Readable | null> {
-  const sent = new Map<TransactionId, Readable>();
-  const unrecorded = new Set<Part>(inOrder);
-  const refuse: Finish = (part, result) => {
-    unrecorded.delete(part);
-    finish(part, result);
-  };
-  const stalled = new AbortController();
-  const timer = setTimeout(() => stalled.abort(), Math.min(ports.timeoutMs ?? TIMER_MS_MAX, TIMER_MS_MAX));
-  try {
-    await submitMany(ports.nodes, transactionsOf(inOrder, sent, ports, refuse), {
-      // One batch at a time, because its events wait for one another: nodes keep only 1 MB of those for a sender.
-      concurrency: 1,
-      batchSize: adaptiveBatchSize(() => performance.now()),
-      signal: AbortSignal.any([stalled.signal, ...(ports.signal === undefined ? [] : [ports.signal])]),
-      onOutcome(transaction, outcome) {
-        timer.refresh();
-        const part = sent.get(transaction.id)!;
-        if (outcome.ok) unrecorded.delete(part);
-        finish(part, resultOf(part, transaction.id, outcome, declaredHere));
-      },
-    });
-  } catch (error) {
-    if (!stalled.signal.aborted) throw error;
-  } finally {
-    clearTimeout(timer);
-  }
-  return inOrder.find(part => unrecorded.has(part)) ?? null;
-}
-
-/**
- * Creates a transaction for each event. Signs it only when it is about to be sent, so that it does not expire while the
- * earlier events of a long document are recorded. Refuses events that no node would accept, because all later ones
- * would wait for them.
- */
-function* transactionsOf(
-  inOrder: readonly Readable[],
-  sent: Map<TransactionId, Readable>,
-  ports: CapturePorts,
-  finish: Finish,
-): Generator<IdentifiedTransaction> {
   const { transactionBytesMax } = ports.chainInfo.limits;
-  let after: TransactionId | null = null;
-  for (const part of inOrder) {
-    const signed = signCapture(part.split, after, ports);
-    if (signed.size > transactionBytesMax) {
-      const concerns = `${signed.size} of ${transactionBytesMax} bytes with its ignoreFields`;
-      finish(part, failed(part, 'EVENT_TOO_LARGE', concerns));
-      continue;
-    }
-    after = signed.id;
-    sent.set(signed.id, part);
-    yield signed;
-  }
-}
-
-function signCapture(
-  { json, ignoreFields }: SplitEvent,
-  after: TransactionId | null,
-  { chainInfo, wallet, onConflict }: CapturePorts,
-): IdentifiedTransaction {
-  const body = createTransactionBody({
-    chainId: chainInfo.chainId,
-    sender: wallet.address,
-    validUntil: chainInfo.validUntil(),
-    after,
-    operations: [
-      operationOf(onConflict === 'flag' ? captureOrFlag : capture, { type: 'event', event: json, ignoreFields }),
-    ],
+  const unrecorded = new Set(inOrder);
+  await sendChain(ports.nodes, inOrder, {
+    transactionBytesMax,
+    batchSize: adaptiveBatchSize(() => performance.now()),
+    timeoutMs: ports.timeoutMs,
+    signal: ports.signal,
+    sign: ({ split }, after) => signWith(ports, [captureOperation(split, ports)], after),
+    onTooLarge(part, bytes) {
+      unrecorded.delete(part);
+      finish(part, failed(part, 'EVENT_TOO_LARGE', `${bytes} of ${transactionBytesMax} bytes with its ignoreFields`));
+    },
+    onOutcome(part, outcome, transaction) {
+      if (outcome.ok) unrecorded.delete(part);
+      finish(part, resultOf(part, transaction, outcome, declaredHere));
+    },
   });
-  return signTransaction(body, [wallet.key]);
+  return inOrder.find(part => unrecorded.has(part)) ?? null;
 }
 
 export function resultOf(

@@ -1,6 +1,10 @@
 import type { ChainInfo } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { createTransactionBody, operationOf, signTransaction } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { TransactionId } from '../../../ledger/types/ids.ts';
+import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
+import { capture, captureOrFlag } from '../rules/capture.ts';
 import type { SplitEvent } from '../rules/epcis/document.ts';
 
 export interface CapturePorts {
@@ -25,4 +29,16 @@ export interface CapturePorts {
    * Aborts the capture, which then throws the reason of the signal. Capturing the document again continues from there.
    */
   readonly signal?: AbortSignal;
+}
+
+export const captureOperation = ({ json, ignoreFields }: SplitEvent, { onConflict }: CapturePorts): Operation =>
+  operationOf(onConflict === 'flag' ? captureOrFlag : capture, { type: 'event', event: json, ignoreFields });
+
+export function signWith(
+  { chainInfo: { chainId, validUntil }, wallet }: CapturePorts,
+  operations: readonly Operation[],
+  after: TransactionId | null = null,
+): IdentifiedTransaction {
+  const body = createTransactionBody({ chainId, sender: wallet.address, validUntil: validUntil(), after, operations });
+  return signTransaction(body, [wallet.key]);
 }

@@ -2,6 +2,7 @@
 
 import type { FinalReceipt } from '../../../client/api.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { BatchSender, isTooMuch } from '../../../client/transactions/batches.ts';
 import { refusalText } from '../../../client/transactions/refusals.ts';
 import { sendTransaction, type TransactionOptions } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
@@ -25,13 +26,6 @@ export interface RecordedEvents<T> {
 
 /** Bound on the events of one transaction. Without it, long events would make a request that no node reads. */
 const BYTES_MAX = 64 * 1024;
-/** The events are too much for one transaction, but may fit into several. */
-const TOO_MUCH: readonly string[] = [
-  'TRANSACTION_TOO_LARGE',
-  'TOO_MANY_OPERATIONS',
-  'RECEIPT_TOO_LARGE',
-  'TOO_MUCH_WORK',
-];
 
 /** No operation has space for the event. */
 const TOO_LONG: Fault = {
@@ -82,33 +76,25 @@ export async function recordEvents<T extends object>(
     const other = entry.content && taken.value.get(entry.content);
     if (other) faults.set(entry, unsentFault('EVENT_ID_TAKEN', other));
   }
+  const sender = new BatchSender<Waiting<T>>(
+    { countMax: OPERATIONS_MAX, bytesMax: BYTES_MAX, sizeOf: ({ json }) => json.length },
+    async batch =>
+      batch.some(({ json }) => json.length > EVENT_BYTES_MAX)
+        ? err(TOO_LONG)
+        : sendTransaction(rpc, account, batch.map(operationFor), options),
+  );
   let { waiting } = holdBack(all, faults);
-  let countMax = OPERATIONS_MAX;
-  let [successes, successesToGrow] = [0, 2];
   while (waiting.length > 0) {
-    const batch = firstOf(waiting, countMax);
-    const sent = batch.some(({ json }) => json.length > EVENT_BYTES_MAX)
-      ? err(TOO_LONG)
-      : await sendTransaction(rpc, account, batch.map(operationFor), options);
-    if (sent.ok) {
+    const { batch, outcome } = await sender.sendFirst(waiting);
+    if (outcome.ok) {
       for (const { event } of batch) recorded.add(event);
       waiting = waiting.slice(batch.length);
-      // Try more again, but ever more rarely: all events may be alike, and the ledger keeps what it refuses.
-      if (++successes >= successesToGrow) countMax = Math.min(2 * countMax, OPERATIONS_MAX);
       continue;
     }
-    const { code, data } = sent.error;
-    const isTooMuch = TOO_MUCH.includes(code);
-    if (isTooMuch && batch.length > 1) {
-      countMax = Math.floor(batch.length / 2);
-      if (successes >= successesToGrow) successesToGrow *= 4;
-      successes = 0;
-      continue;
-    }
-    const receipt = data?.receipt as FinalReceipt | undefined;
-    if (receipt === undefined && !isTooMuch)
-      return { recorded, refused: holdBack(all, faults).refused, fault: sent.error };
-    faults.set(batch[receipt?.operation ?? 0]!, sent.error);
+    const receipt = outcome.error.data?.receipt as FinalReceipt | undefined;
+    if (receipt === undefined && !isTooMuch(outcome.error.code))
+      return { recorded, refused: holdBack(all, faults).refused, fault: outcome.error };
+    faults.set(batch[receipt?.operation ?? 0]!, outcome.error);
     waiting = holdBack(waiting, faults).waiting;
   }
   return { recorded, refused: holdBack(all, faults).refused, fault: null };
@@ -137,16 +123,6 @@ const unsentFault = (code: string, concerns: string): Fault => ({
 function urisIn(value: unknown): readonly string[] {
   if (typeof value === 'string') return value.includes(':') ? [canonicalUri(value)] : [];
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(urisIn) : [];
-}
-
-/** The first events that fit into a transaction, at least one. */
-function firstOf<T>(waiting: readonly Waiting<T>[], countMax: number): readonly Waiting<T>[] {
-  let bytes = 0;
-  const end = waiting.findIndex(({ json }, i) => {
-    bytes += json.length;
-    return i === countMax || (i > 0 && bytes > BYTES_MAX);
-  });
-  return end === -1 ? waiting : waiting.slice(0, end);
 }
 
 /**

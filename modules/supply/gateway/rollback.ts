@@ -1,6 +1,6 @@
 /** Captures all of a document or nothing. A final block cannot be undone, so it goes into one transaction. */
+
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
-import { createTransactionBody, operationOf, signTransaction } from '../../../client/transactions/transaction.ts';
 import { FaultError, ok } from '../../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
@@ -22,8 +22,8 @@ import {
   masterDataNotices,
   planMasterData,
 } from '../capture/master-data/record.ts';
+import { captureOperation, signWith } from '../capture/ports.ts';
 import { shipmentWarnings } from '../capture/shipment-warnings.ts';
-import { capture, captureOrFlag } from '../rules/capture.ts';
 import type { SplitDocument } from '../rules/epcis/document.ts';
 import type { VocabularyElement } from '../rules/master-data/describe.ts';
 import { capturedHashes } from '../rules/queries/captured-events.ts';
@@ -51,7 +51,7 @@ function byCapture(events: readonly LedgerEvent[]): readonly LedgerEvent[][] {
 
 /** Throws {@link DocumentRefused}, or the fault of a node. */
 export async function captureAllOrNone(document: SplitDocument, ports: CapturePorts): Promise<CaptureResult> {
-  const { chainInfo, wallet, onConflict, signal } = ports;
+  const { chainInfo, wallet, signal } = ports;
   const rpc = ports.nodes[0]!;
   const { parts, readable, declared, refused, notices } = (await readTogether([document], ports))[0]!;
   const results = new Map(refused);
@@ -90,12 +90,7 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
     notices: [...notices, ...masterDataNotices(described)],
     ...(masterData.length > 0 && { masterData: described }),
   };
-  const operations = [
-    ...ordered.map(({ split: { json: event, ignoreFields } }) =>
-      operationOf(onConflict === 'flag' ? captureOrFlag : capture, { type: 'event', event, ignoreFields }),
-    ),
-    ...describeOperations(changes),
-  ];
+  const operations = [...ordered.map(({ split }) => captureOperation(split, ports)), ...describeOperations(changes)];
   if (operations.length === 0) return resultWith(ofMasterData);
   const { transactionBytesMax } = chainInfo.limits;
   const tooLarge = () =>
@@ -109,8 +104,7 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
     operations.reduce((sum, { payload }) => sum + payload.length, 0) > transactionBytesMax
   )
     throw tooLarge();
-  const envelope = { chainId: chainInfo.chainId, sender: wallet.address, validUntil: chainInfo.validUntil() };
-  const signed = signTransaction(createTransactionBody({ ...envelope, operations }), [wallet.key]);
+  const signed = signWith(ports, operations);
   if (signed.size > transactionBytesMax) throw tooLarge();
   const outcome = await submitUntilFinal(rpc, signed, signal && { signal });
   // A document that no node will ever accept must not hold up the queue.

@@ -1,6 +1,8 @@
 /** Puts concurrent requests into shared transactions: a group commit. */
+
 import type { ChainStatus, FinalReceipt } from '../../../../client/api.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
+import { type Capacity, firstBatch, isTooMuch, operationCapacity } from '../../../../client/transactions/batches.ts';
 import { refusalFault } from '../../../../client/transactions/refusals.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { createTransactionBody, signTransaction } from '../../../../client/transactions/transaction.ts';
@@ -15,13 +17,9 @@ import type { Follower } from './follower.ts';
 const IN_FLIGHT_MAX = 4;
 const WAITING_MAX = 20_000;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
-/** What a transaction has besides its operations, and an operation besides its payload. */
-const ENVELOPE_BYTES = 384;
-const OPERATION_BYTES = 32;
 const VALID_MS = 20_000;
 /** Longer than it is valid, so that nothing overtakes a transaction whose outcome is unknown. */
 const GIVE_UP_MS = 60_000;
-const OF_SIZE: readonly string[] = ['TOO_MUCH_WORK', 'TOO_MANY_CHANGES', 'RECEIPT_TOO_LARGE'];
 
 export interface Outcome {
   /** The revisions before and after the request. The replica has reached both. */
@@ -44,8 +42,6 @@ interface Waiting extends SendOptions, PromiseWithResolvers<Outcome> {
   isAlone: boolean;
 }
 
-const sizeOf = ({ payload }: Operation): number => payload.length + OPERATION_BYTES;
-
 export interface WriterPorts {
   readonly rpc: Rpc;
   readonly wallet: Pick<Wallet, 'address' | 'key'>;
@@ -57,6 +53,7 @@ export interface WriterPorts {
 
 export class Writer {
   readonly #ports: WriterPorts;
+  readonly #capacity: Capacity<Pick<Waiting, 'operation'>>;
   readonly #inFlight = new Set<readonly Waiting[]>();
   #queue: Waiting[] = [];
   #queuedBytes = 0;
@@ -64,34 +61,34 @@ export class Writer {
 
   constructor(ports: WriterPorts) {
     this.#ports = ports;
+    this.#capacity = operationCapacity(ports.status.limits);
     const timer = setInterval(() => this.#timeOut(), 500);
     ports.stopped.addEventListener('abort', () => clearInterval(timer));
   }
 
   /** Rejects with one of the faults of faults.ts, or with that of the node. */
-  async send(operation: Operation, { order, isUrgent }: SendOptions = {}): Promise<Outcome> {
-    if (ENVELOPE_BYTES + sizeOf(operation) > this.#ports.status.limits.transactionBytesMax) throw tooLarge();
-    if (!isUrgent && (this.#queue.length >= WAITING_MAX || this.#queuedBytes > WAITING_BYTES_MAX)) throw tooMany();
-    const { promise, resolve, reject } = Promise.withResolvers<Outcome>();
+  async send(operation: Operation, options: SendOptions = {}): Promise<Outcome> {
+    const bytes = this.#capacity.sizeOf({ operation });
+    if (bytes > this.#capacity.bytesMax) throw tooLarge();
+    if (!options.isUrgent && (this.#queue.length >= WAITING_MAX || this.#queuedBytes > WAITING_BYTES_MAX))
+      throw tooMany();
     const waiting = {
-      promise,
-      resolve,
-      reject,
+      ...options,
+      ...Promise.withResolvers<Outcome>(),
       operation,
-      order,
-      ...(isUrgent && { isUrgent }),
       since: performance.now(),
       isAlone: false,
     };
-    this.#queue[isUrgent ? 'unshift' : 'push'](waiting);
-    this.#queuedBytes += sizeOf(operation);
+    if (options.isUrgent) this.#queue.unshift(waiting);
+    else this.#queue.push(waiting);
+    this.#queuedBytes += bytes;
     this.#schedule();
-    return promise;
+    return waiting.promise;
   }
 
   #setQueue(queue: Waiting[]): void {
     this.#queue = queue;
-    this.#queuedBytes = queue.reduce((sum, { operation }) => sum + sizeOf(operation), 0);
+    this.#queuedBytes = queue.reduce((sum, waiting) => sum + this.#capacity.sizeOf(waiting), 0);
   }
 
   #schedule(): void {
@@ -110,14 +107,9 @@ export class Writer {
     const mayBeFull = this.#queue.length >= operationsMax || this.#queuedBytes >= transactionBytesMax;
     if (this.#inFlight.size >= IN_FLIGHT_MAX || !(isPressing || mayBeFull)) return [];
     const blocked = new Set([...this.#inFlight].flat().map(({ order }) => order));
-    const batch = new Set<Waiting>();
-    let bytes = ENVELOPE_BYTES;
-    for (const next of this.#queue) {
-      if (next.order !== undefined && blocked.has(next.order)) continue;
-      bytes += sizeOf(next.operation);
-      if (bytes > transactionBytesMax || (next.isAlone && batch.size > 0)) break;
-      if (batch.add(next).size === operationsMax || next.isAlone) break;
-    }
+    const ready = this.#queue.filter(({ order }) => order === undefined || !blocked.has(order));
+    const alone = ready.findIndex(({ isAlone }) => isAlone);
+    const batch = new Set(firstBatch<Waiting>(alone < 0 ? ready : ready.slice(0, alone || 1), this.#capacity));
     this.#setQueue(this.#queue.filter(each => !batch.has(each)));
     return [...batch];
   }
@@ -163,8 +155,9 @@ export class Writer {
   /** One request has had the whole transaction refused. */
   #sendAgain(batch: readonly Waiting[], { operation, code }: FinalReceipt, fault: Fault): void {
     const refused = batch[operation]!;
-    refused.isAlone = OF_SIZE.includes(code) && batch.length > 1;
-    if (!refused.isAlone) refused.reject(OF_SIZE.includes(code) ? tooLarge() : new FaultError(fault));
+    const isOfSize = isTooMuch(code) || code === 'TOO_MANY_CHANGES';
+    refused.isAlone = isOfSize && batch.length > 1;
+    if (!refused.isAlone) refused.reject(isOfSize ? tooLarge() : new FaultError(fault));
     this.#setQueue([...batch.filter(each => each !== refused || each.isAlone), ...this.#queue]);
   }
 

@@ -1,12 +1,12 @@
 /** Records master data. Feeds repeat it in every document, so only what changes something is sent. */
+
 import { decodeEntry } from '../../../../client/reading/state-reader.ts';
-import { TIMER_MS_MAX } from '../../../../client/rpc/timer.ts';
-import { submitMany } from '../../../../client/transactions/submit-many.ts';
-import { createTransactionBody, operationOf, signTransaction } from '../../../../client/transactions/transaction.ts';
+import { firstBatch, sendChain } from '../../../../client/transactions/batches.ts';
+import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
-import type { MemberId, TransactionId } from '../../../../ledger/types/ids.ts';
-import type { IdentifiedTransaction, Operation } from '../../../../ledger/types/transaction.ts';
+import type { MemberId } from '../../../../ledger/types/ids.ts';
+import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import {
   type Description,
@@ -23,7 +23,7 @@ import {
   type VocabularyElement,
 } from '../../rules/master-data/describe.ts';
 import { supplyHint } from '../hints.ts';
-import type { CapturePorts } from '../ports.ts';
+import { type CapturePorts, signWith } from '../ports.ts';
 import { createAttributeFilter, leftOutText } from './attributes.ts';
 import { fetchParents } from './parents.ts';
 
@@ -165,61 +165,46 @@ async function fetchDescriptions(ids: readonly string[], member: MemberId | null
 }
 
 function* batchesOf(changes: readonly Pending[], bytesMax: number): Generator<readonly Pending[]> {
-  let [batch, bytes]: [Pending[], number] = [[], 0];
-  for (const pending of changes) {
-    const size = pending.element.id.length + sizeOf(pending.element);
-    if (batch.length === ELEMENTS_MAX || (batch.length > 0 && bytes + size > bytesMax)) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(pending);
-    bytes += size;
+  const capacity = {
+    countMax: ELEMENTS_MAX,
+    bytesMax,
+    sizeOf: ({ element }: Pending) => element.id.length + sizeOf(element),
+  };
+  for (let from = 0; from < changes.length; ) {
+    const batch = firstBatch(changes.slice(from, from + ELEMENTS_MAX), capacity);
+    from += batch.length;
+    yield batch;
   }
-  yield batch;
 }
 
 async function submit(changes: readonly Pending[], ports: CapturePorts): Promise<void> {
-  const { nodes, chainInfo, wallet } = ports;
-  const { transactionBytesMax } = chainInfo.limits;
-  const sent = new Map<TransactionId, readonly Pending[]>();
-  function* transactions(): Generator<IdentifiedTransaction> {
-    let after: TransactionId | null = null;
-    for (const batch of batchesOf(changes, Math.min(BATCH_BYTES_MAX, transactionBytesMax / 2))) {
-      const operations = describeOperations(batch);
-      const envelope = { chainId: chainInfo.chainId, sender: wallet.address, validUntil: chainInfo.validUntil() };
-      const signed = signTransaction(createTransactionBody({ ...envelope, after, operations }), [wallet.key]);
-      if (signed.size > transactionBytesMax) {
-        for (const pending of batch) refuse(pending, 'TRANSACTION_TOO_LARGE', `${signed.size} bytes`);
-        continue;
-      }
-      after = signed.id;
-      sent.set(signed.id, batch);
-      yield signed;
-    }
-  }
-  const stalled = new AbortController();
-  const unknown = new FaultError({
-    code: 'OUTCOME_UNKNOWN',
-    message: 'it is not known yet whether the master data is recorded',
-    hint: 'send it again, which records nothing twice',
-  });
-  const timer = setTimeout(() => stalled.abort(unknown), Math.min(ports.timeoutMs ?? TIMER_MS_MAX, TIMER_MS_MAX));
+  const { transactionBytesMax } = ports.chainInfo.limits;
+  const batches = batchesOf(changes, Math.min(BATCH_BYTES_MAX, transactionBytesMax / 2));
   let done = 0;
-  await submitMany(nodes, transactions(), {
-    concurrency: 1,
-    // Nodes keep only 1 MB of a sender's transactions that wait for one another.
+  const isComplete = await sendChain(ports.nodes, batches, {
+    transactionBytesMax,
     batchSize: 16,
-    signal: AbortSignal.any([stalled.signal, ...(ports.signal === undefined ? [] : [ports.signal])]),
-    onOutcome({ id }, outcome) {
-      timer.refresh();
+    timeoutMs: ports.timeoutMs,
+    signal: ports.signal,
+    sign: (batch, after) => signWith(ports, describeOperations(batch), after),
+    onTooLarge(batch, bytes) {
+      for (const pending of batch) refuse(pending, 'TRANSACTION_TOO_LARGE', `${bytes} bytes`);
+    },
+    onOutcome(batch, outcome) {
       const { succeeded, code, concerns } = unwrap(outcome);
-      for (const pending of sent.get(id)!)
+      for (const pending of batch)
         if (succeeded) pending.result.recorded++;
         else refuse(pending, code, concerns);
-      done += sent.get(id)!.length;
+      done += batch.length;
       ports.onMasterData?.(done, changes.length);
     },
-  }).finally(() => clearTimeout(timer));
+  });
+  if (!isComplete)
+    throw new FaultError({
+      code: 'OUTCOME_UNKNOWN',
+      message: 'it is not known yet whether the master data is recorded',
+      hint: 'send it again, which records nothing twice',
+    });
 }
 
 export const masterDataText = ({ recorded, unchanged, refused }: MasterDataResult): string =>
