@@ -62,7 +62,8 @@ export async function startTestNetwork(validators = 1): Promise<TestNetwork> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-'));
   const cleaner = startWatchdog(CLEAN_UP, process.execPath, PROGRAM, directory);
 
-  const [net, clock] = [join(directory, 'net'), join(directory, 'clock')];
+  const net = join(directory, 'net');
+  const clock = join(directory, 'clock');
   const env = {
     ...process.env,
     QUORATE_PASSPHRASE: PASSPHRASE,
@@ -99,7 +100,8 @@ export async function startTestNetwork(validators = 1): Promise<TestNetwork> {
     opened.set(name, found);
     return found;
   }
-  const [treasury, administrator] = [await wallet('treasury'), await wallet('org0')];
+  const treasury = await wallet('treasury');
+  const administrator = await wallet('org0');
   return {
     rpc,
     nodes,

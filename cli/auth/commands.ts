@@ -107,7 +107,8 @@ async function issue({ scope: scopes, ttl, name }: TokenOptions, { home, output 
   const { issuedDirectory, loadAuthKey, signToken, tokenId } = await localTokens();
   const now = Date.now();
   const token = await signToken(loadAuthKey(home), { subject: name, scopes, expiresAt: now + ttl });
-  const [issuedAt, expiresAt] = [new Date(now).toISOString(), new Date(now + ttl).toISOString()];
+  const issuedAt = new Date(now).toISOString();
+  const expiresAt = new Date(now + ttl).toISOString();
   const issued: Issued = { id: tokenId(token), name, scopes, issuedAt, expiresAt };
   mkdirSync(issuedDirectory(home), { recursive: true });
   replaceFile(join(issuedDirectory(home), `${issued.id}.json`), `${JSON.stringify(issued)}\n`);

@@ -47,7 +47,8 @@ const sendAs = async (...given: Parameters<typeof trySending>): Promise<FinalRec
 export async function openEscrow(network: DemoNetwork): Promise<Escrow> {
   const { encodeDeployment, revertText } = await import('../../modules/evm/cli/abi.ts');
   const { abi, bytecode } = ownArtifact('PayOnDelivery');
-  const [token, price] = [tokenAddressOf(TOKEN.symbol), String(PALLET_PRICE)];
+  const token = tokenAddressOf(TOKEN.symbol);
+  const price = String(PALLET_PRICE);
   const deadline = String(Math.floor(Date.now() / 1_000) + WEEK_SECONDS);
   const account = network.wallets.get(SELLER)!.address;
   const terms = [token, evmAddressOf(account), PALLET, deadline];

@@ -29,14 +29,16 @@ export async function sharePrivately(network: DemoNetwork): Promise<PrivateData>
   await agreementAt(height, network);
   const clientOf = (member: string, at = member) =>
     collectionClient(COLLECTION, wallets.get(member)!, { urls: [nodes[nodeOf(at)]!.rpcUrl] });
-  const [press, cannery] = [clientOf('press'), clientOf('cannery')];
+  const press = clientOf('press');
+  const cannery = clientOf('cannery');
 
   unwrap(await press.put('price/juice', '0.85 QRT a litre'));
   const price = fromUtf8(unwrap(await cannery.get('price/juice')).versions[0]!.value)!;
   const peeked = await clientOf('grocer', 'cannery').get('price/juice');
 
   const { openDocument } = await import('../../modules/collections/client/document.ts');
-  const [driver, inspector] = [await openDocument('inspection/J-32'), await openDocument('inspection/J-32')];
+  const driver = await openDocument('inspection/J-32');
+  const inspector = await openDocument('inspection/J-32');
   driver.change(content => Object.assign(content, { seal: 'intact' }));
   inspector.change(content => Object.assign(content, { temperature: '4 °C' }));
   unwrap(await driver.sync(press));

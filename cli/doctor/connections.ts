@@ -100,7 +100,7 @@ export function judgeHealth(url: string, health: Readiness | null): Finding {
         'if peers can be reached but do not stay connected, see their ' +
         'logs for the reason: another genesis or protocol version, a key that is not admitted, ' +
         'or this home running twice; ' +
-        'if the logs have none, the line may drop large packets: lower the MTU of this machine'
+        'if the logs have none, the network may drop large packets: lower the MTU of this machine'
       : `"Health" in docs/operations.md says more about ${codes.join(' and ')}`,
   });
 }

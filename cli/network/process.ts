@@ -250,7 +250,8 @@ async function waitUntilGone(home: string, pid: number, timeoutMs: number): Prom
 const HAS_MARKS = process.platform === 'win32';
 
 /** Flags that only Windows has, and Node.js does not name: nobody else can open the file, and closing it removes it. */
-const [EXCLUSIVE, TEMPORARY] = [0x1000_0000, 0x40];
+const EXCLUSIVE = 0x1000_0000;
+const TEMPORARY = 0x40;
 
 const markPath = (home: string, pid: number): string => join(home, `node.${pid}.mark`);
 

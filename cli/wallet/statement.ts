@@ -97,11 +97,13 @@ export async function statementOf(
   /** By token, what all events after the period have changed. */
   const laterChanges = new Map<string, Holding>();
   const { items, height, oldest } = await historyOf(rpc, address, period.since, to, event => {
-    const [token, change] = [tokenOf(event), changeOf(address, event)];
+    const token = tokenOf(event);
+    const change = changeOf(address, event);
     if (change !== null) laterChanges.set(token, add(laterChanges.get(token) ?? NOTHING, 1n, change));
   });
 
-  const [start, end] = [await timeAfter(rpc, Math.max(0, oldest - 1)), await timeAfter(rpc, height)];
+  const start = await timeAfter(rpc, Math.max(0, oldest - 1));
+  const end = await timeAfter(rpc, height);
   if (to <= start && oldest <= 1) {
     const until = new Date(to).toISOString();
     return {
@@ -132,7 +134,8 @@ export async function statementOf(
   const movements: Movement[] = [];
   for (const { events, time, transaction } of items) {
     for (const [event, name] of idempotency.withNames(events).toReversed()) {
-      const [token, change] = [tokenOf(event), changeOf(address, event)];
+      const token = tokenOf(event);
+      const change = changeOf(address, event);
       const holding = held.get(token);
       if (holding === undefined || change === null) continue;
       held.set(token, add(holding, -1n, change));
@@ -145,7 +148,8 @@ export async function statementOf(
               balanceDirection(address, event),
               modules,
             );
-      const [amount, balance] = [change.balance, holding.balance];
+      const amount = change.balance;
+      const balance = holding.balance;
       const counterparty = counterpartyOf(address, event);
       const reference = references.get(event) ?? name ?? '';
       movements.push({ time, amount, token, balance, what, counterparty, reference, transaction });
@@ -153,7 +157,8 @@ export async function statementOf(
   }
   const totals = tokens.map(async token => {
     const { decimals } = unwrap(await rpc.call('token_get', { token }));
-    const [first, last] = [held.get(token)!, closing.get(token)!];
+    const first = held.get(token)!;
+    const last = closing.get(token)!;
     const setAside = { opening: first.setAside, closing: last.setAside };
     const staked = { opening: first.staked, closing: last.staked };
     return { token, decimals, opening: first.balance, closing: last.balance, setAside, staked };

@@ -15,7 +15,8 @@ export async function* readAhead<Item, T>(
   const stopped = new AbortController();
   const ended = signal ? AbortSignal.any([signal, stopped.signal]) : stopped.signal;
   const items = open(ended);
-  let [begun, yielded] = [0, 0];
+  let begun = 0;
+  let yielded = 0;
 
   /** Returns a function that gives the result when it is its turn. A generator serves calls of `next` in order. */
   async function readNext(): Promise<(() => Promise<T>) | null> {

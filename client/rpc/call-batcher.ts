@@ -47,40 +47,54 @@ interface Waiter extends PromiseWithResolvers<Reply> {
   request: { wanted: number; readonly controller: AbortController } | null;
 }
 
-/** Like {@link Post}, for one call. A call whose `signal` is aborted before its batch leaves is not sent. */
-export type Batcher = (call: UnnumberedCall, signal: AbortSignal) => Promise<Reply>;
-
 /** All calls of a batch are answered together, so give a batcher only calls that take about equally long. */
-export function createBatcher(post: Post): Batcher {
-  const queue = new Set<Waiter>();
-  let requests = 0;
-  let isGathering = false;
-  let timer: ReturnType<typeof setTimeout> | undefined;
+export class Batcher {
+  readonly #post: Post;
+  readonly #queue = new Set<Waiter>();
+  #requests = 0;
+  #isGathering = false;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(post: Post) {
+    this.#post = post;
+  }
+
+  /** Like {@link Post}, for one call. A call whose `signal` is aborted before its batch leaves is not sent. */
+  async call(call: UnnumberedCall, signal: AbortSignal): Promise<Reply> {
+    signal.throwIfAborted();
+    const waiter: Waiter = { call, request: null, ...deferred<Reply>() };
+    const onAbort = () => this.#cancel(waiter, signal.reason);
+    signal.addEventListener('abort', onAbort);
+    this.#queue.add(waiter);
+    if (!this.#isGathering) this.#gather();
+    return waiter.promise.finally(() => signal.removeEventListener('abort', onAbort));
+  }
 
   /** Equal calls are sent once. Each of them was made before the request, so its answer is not too old for any. */
-  function takeBatch(): Map<UnnumberedCall, Waiter[]> {
+  #takeBatch(): Map<UnnumberedCall, Waiter[]> {
     const batch = new Map<UnnumberedCall, Waiter[]>();
     let length = 0;
-    for (const waiter of queue) {
+    for (const waiter of this.#queue) {
       const equal = batch.get(waiter.call);
       if (equal === undefined) length += callText(waiter.call, batch.size).length;
       if (batch.size === JOINED_CALLS_MAX || (batch.size > 0 && length > BATCH_LENGTH_MAX)) break;
       if (equal === undefined) batch.set(waiter.call, [waiter]);
       else equal.push(waiter);
-      queue.delete(waiter);
+      this.#queue.delete(waiter);
     }
     return batch;
   }
 
-  async function send(batch: ReadonlyMap<UnnumberedCall, readonly Waiter[]>): Promise<void> {
-    const [calls, groups] = [[...batch.keys()], [...batch.values()]];
+  async #send(batch: ReadonlyMap<UnnumberedCall, readonly Waiter[]>): Promise<void> {
+    const calls = [...batch.keys()];
+    const groups = [...batch.values()];
     const waiters = groups.flat();
     const request = { wanted: waiters.length, controller: new AbortController() };
     for (const waiter of waiters) waiter.request = request;
-    requests++;
+    this.#requests++;
     try {
       const text = calls.length === 1 ? callText(calls[0]!, 0) : batchText(calls);
-      const reply = await post(text, request.controller.signal);
+      const reply = await this.#post(text, request.controller.signal);
       const responseTo = calls.length === 1 ? () => reply.json : responsesIn(reply.json);
       // Callers may change their results.
       for (const [id, group] of groups.entries())
@@ -89,36 +103,26 @@ export function createBatcher(post: Post): Batcher {
     } catch (error) {
       for (const waiter of waiters) waiter.reject(error);
     }
-    requests--;
+    this.#requests--;
     // Browsers delay the timers of hidden pages, so do not rely on the timer once there is no reason to gather.
-    if (requests === 0 || !isGathering) flush();
+    if (this.#requests === 0 || !this.#isGathering) this.#flush();
   }
 
-  function flush(): void {
-    clearTimeout(timer);
-    isGathering = false;
-    while (queue.size > 0 && requests < BATCH_REQUESTS_MAX) void send(takeBatch());
+  #flush(): void {
+    clearTimeout(this.#timer);
+    this.#isGathering = false;
+    while (this.#queue.size > 0 && this.#requests < BATCH_REQUESTS_MAX) void this.#send(this.#takeBatch());
   }
 
-  function gather(): void {
-    isGathering = true;
-    if (requests === 0) queueMicrotask(flush);
-    else timer = setTimeout(flush, gatherMs(requests));
+  #gather(): void {
+    this.#isGathering = true;
+    if (this.#requests === 0) queueMicrotask(() => this.#flush());
+    else this.#timer = setTimeout(() => this.#flush(), gatherMs(this.#requests));
   }
 
-  function cancel(waiter: Waiter, reason: unknown): void {
+  #cancel(waiter: Waiter, reason: unknown): void {
     waiter.reject(reason);
-    if (waiter.request === null) queue.delete(waiter);
+    if (waiter.request === null) this.#queue.delete(waiter);
     else if (--waiter.request.wanted === 0) waiter.request.controller.abort();
   }
-
-  return async (call, signal) => {
-    signal.throwIfAborted();
-    const waiter: Waiter = { call, request: null, ...deferred<Reply>() };
-    const onAbort = () => cancel(waiter, signal.reason);
-    signal.addEventListener('abort', onAbort);
-    queue.add(waiter);
-    if (!isGathering) gather();
-    return waiter.promise.finally(() => signal.removeEventListener('abort', onAbort));
-  };
 }

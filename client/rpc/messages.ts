@@ -5,7 +5,7 @@ import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { ErrorObject, MethodName, Methods } from '../api.ts';
-import { type Batcher, batchText, callText, createBatcher, responsesIn, unnumberedCall } from './call-batcher.ts';
+import { Batcher, batchText, callText, responsesIn, unnumberedCall } from './call-batcher.ts';
 import { staysTrue, subjectOf } from './consistency.ts';
 import type { Post, Reply } from './http-post.ts';
 import { badAnswerFault, faultOf } from './node-faults.ts';
@@ -31,7 +31,7 @@ export function nodeAt(address: NodeUrl, fetch?: typeof globalThis.fetch): Node 
     url: address.url,
     isPlain: address.isPlain === true,
     post,
-    batchers: forEachLane(() => createBatcher(post)),
+    batchers: forEachLane(() => new Batcher(post)),
   };
 }
 
@@ -76,7 +76,8 @@ export function singleCall<M extends MethodName>(method: M, params: unknown): Me
   return {
     isPrivate: isPrivateMethod(method),
     lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null,
-    send: ({ post, batchers }, signal, lane) => (lane ? batchers[lane](call, signal) : post(callText(call, 0), signal)),
+    send: ({ post, batchers }, signal, lane) =>
+      lane ? batchers[lane].call(call, signal) : post(callText(call, 0), signal),
     parse: (url, json) => resultOf(url, method, json),
     staysTrue: (answer, finalHeight) => staysTrue(subjectOf(method, objectOf(params)), finalHeight, answer),
   };

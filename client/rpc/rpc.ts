@@ -110,7 +110,7 @@ const STALE_RETRY_MS_MAX = 2_000;
 /** How long nodes may stay below a height that was seen before the client doubts that height, and doubts it again. */
 const DOUBT_AFTER_MS = 500;
 
-/** Whether a node may have executed the call, and then failed or found no room for the result. */
+/** Whether a node may have executed the call, and then failed or had no capacity for the result. */
 const mayHaveExecuted = ({ code, data }: Fault): boolean =>
   ['INTERNAL_ERROR', 'STORE_DAMAGED', 'STORE_FAILED', 'DISK_FULL'].includes(code) || data?.executed === true;
 

@@ -77,8 +77,9 @@ const QUEUE_LENGTH_MAX = 8 * 1024 * 1024;
  * is missed or repeated, whichever of the nodes at `urls` delivers it. `urls` must not be empty.
  *
  * Throws a {@link FaultError}: BAD_URL; OTHER_NETWORK if a node belongs to another network; PRUNED if no node has
- * blocks that old; NOT_CURRENT if there is no `from` and all nodes are behind; UNREACHABLE if no node has answered for `retryTimeoutMs`; or the error with which a node refused the
- * subscription. Throws the reason of `signal` when that is aborted.
+ * blocks that old; NOT_CURRENT if there is no `from` and all nodes are behind; UNREACHABLE if no node has answered for
+ * `retryTimeoutMs`; or the error with which a node refused the subscription. Throws the reason of `signal` when that is
+ * aborted.
  *
  * In Node, the connection to a frozen node keeps the process alive until the node closes it. Call `process.exit` if the
  * process has to end at once.
@@ -150,60 +151,10 @@ async function* listen<T extends keyof Topics>(
   signal?.throwIfAborted();
   const { url } = node;
   const headers = await credentialsOf(node);
-  const socket = openSocket(url, headers);
-  const queue: string[] = [];
-  let queuedLength = 0;
-  let end: Fault | null | undefined;
-  let hasConnectionError = false;
+  const connection = new Connection(url, headers, idleTimeoutMs, signal);
   let seen: SeenHeight | undefined;
-  let wake = (): void => {};
-  let idleTimer: ReturnType<typeof setTimeout> | undefined;
-
-  function stop(reason: Fault | null): void {
-    if (end === undefined) end = reason;
-    socket.close();
-    wake();
-  }
-  function resetIdleTimer(ms: number): void {
-    clearTimeout(idleTimer);
-    idleTimer = setTimeout(() => stop(unreachableFault(url, `no message for ${ms} ms`)), ms);
-  }
-  const aborted = () => wake();
-
-  const send = (method: string, params: object) =>
-    socket.send(JSON.stringify({ jsonrpc: '2.0', method, params, id: method }));
-
-  socket.onopen = () => send('chain_getStatus', {});
-  socket.onmessage = ({ data }) => {
-    if (end !== undefined) return;
-    resetIdleTimer(idleTimeoutMs);
-    const text = String(data);
-    queue.push(text);
-    queuedLength += text.length;
-    if (queuedLength > QUEUE_LENGTH_MAX) stop(null);
-    else wake();
-  };
-  socket.onerror = () => {
-    // Closing a connection that is not open yet causes an error too.
-    hasConnectionError = end === undefined;
-    stop(unreachableFault(url, 'no connection', browserHint()));
-  };
-  socket.onclose = ({ code }) => stop(unreachableFault(url, `the connection has ended with code ${code}`));
-  signal?.addEventListener('abort', aborted);
-  resetIdleTimer(Math.min(FIRST_RESPONSE_MS, idleTimeoutMs));
-
   try {
-    for (;;) {
-      signal?.throwIfAborted();
-      const text = queue.shift();
-      if (text === undefined) {
-        if (end !== undefined) return hasConnectionError ? ((await accessFaultOf(url, headers)) ?? end) : end;
-        await new Promise<void>(resolve => {
-          wake = resolve;
-        });
-        continue;
-      }
-      queuedLength -= text.length;
+    for (let text = await connection.read(); text !== null; text = await connection.read()) {
       const { id, error, result, params } = objectOf(tryParseJson(text));
       if (typeof error === 'object' && error !== null) {
         const fault = faultOf(error as ErrorObject);
@@ -224,7 +175,7 @@ async function* listen<T extends keyof Topics>(
         )
           return behindFault(url, height, seen.height);
         const from = progress.next === undefined ? {} : { from: progress.next };
-        send('subscribe', { topic, filter, ...from } satisfies SocketMethods['subscribe']['params']);
+        connection.send('subscribe', { topic, filter, ...from } satisfies SocketMethods['subscribe']['params']);
         continue;
       }
       const { next, result: item } = objectOf(params ?? result);
@@ -238,11 +189,91 @@ async function* listen<T extends keyof Topics>(
       if (item !== undefined) yield { item: item as Topics[T], next };
       else if (params !== undefined) onCursor?.(next);
     }
+    return await connection.cause();
   } finally {
-    signal?.removeEventListener('abort', aborted);
-    clearTimeout(idleTimer);
-    end ??= null;
-    socket.close();
+    connection.close();
+  }
+}
+
+/** A WebSocket to a node, whose messages wait in a bounded queue. It begins by asking for the node's status. */
+class Connection {
+  readonly #url: string;
+  readonly #headers: NodeUrl['headers'];
+  readonly #signal: AbortSignal | undefined;
+  readonly #socket: WebSocket;
+  readonly #queue: string[] = [];
+  #queuedLength = 0;
+  /** Why it has ended; undefined while it is open. */
+  #end: Fault | null | undefined;
+  #hasConnectionError = false;
+  #idleTimer: ReturnType<typeof setTimeout> | undefined;
+  #wake = (): void => {};
+  readonly #onAbort = (): void => this.#wake();
+
+  constructor(url: string, headers: NodeUrl['headers'], idleTimeoutMs: number, signal: AbortSignal | undefined) {
+    this.#url = url;
+    this.#headers = headers;
+    this.#signal = signal;
+    this.#socket = openSocket(url, headers);
+    this.#socket.onopen = () => this.send('chain_getStatus', {});
+    this.#socket.onmessage = ({ data }) => this.#receive(String(data), idleTimeoutMs);
+    this.#socket.onerror = () => {
+      // Closing a connection that is not open yet causes an error too.
+      this.#hasConnectionError = this.#end === undefined;
+      this.#stop(unreachableFault(url, 'no connection', browserHint()));
+    };
+    this.#socket.onclose = ({ code }) =>
+      this.#stop(unreachableFault(url, `the connection has ended with code ${code}`));
+    signal?.addEventListener('abort', this.#onAbort);
+    this.#resetIdleTimer(Math.min(FIRST_RESPONSE_MS, idleTimeoutMs));
+  }
+
+  send(method: string, params: object): void {
+    this.#socket.send(JSON.stringify({ jsonrpc: '2.0', method, params, id: method }));
+  }
+
+  /** Returns the next message; null after the last one. Throws the reason of the signal. */
+  async read(): Promise<string | null> {
+    while (this.#queue.length === 0 && this.#end === undefined && !this.#signal?.aborted)
+      await new Promise<void>(resolve => {
+        this.#wake = resolve;
+      });
+    this.#signal?.throwIfAborted();
+    const text = this.#queue.shift() ?? null;
+    this.#queuedLength -= text?.length ?? 0;
+    return text;
+  }
+
+  /** Why the connection has ended; null if its queue was full. */
+  async cause(): Promise<Fault | null> {
+    const refusal = this.#hasConnectionError ? await accessFaultOf(this.#url, this.#headers) : null;
+    return refusal ?? this.#end ?? null;
+  }
+
+  close(): void {
+    this.#signal?.removeEventListener('abort', this.#onAbort);
+    clearTimeout(this.#idleTimer);
+    this.#stop(null);
+  }
+
+  #receive(text: string, idleTimeoutMs: number): void {
+    if (this.#end !== undefined) return;
+    this.#resetIdleTimer(idleTimeoutMs);
+    this.#queue.push(text);
+    this.#queuedLength += text.length;
+    if (this.#queuedLength > QUEUE_LENGTH_MAX) this.#stop(null);
+    else this.#wake();
+  }
+
+  #stop(reason: Fault | null): void {
+    if (this.#end === undefined) this.#end = reason;
+    this.#socket.close();
+    this.#wake();
+  }
+
+  #resetIdleTimer(ms: number): void {
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => this.#stop(unreachableFault(this.#url, `no message for ${ms} ms`)), ms);
   }
 }
 

@@ -15,7 +15,7 @@ const BRIEF_POLLS_MAX = 128;
 const LONG_POLLS_MAX = 256;
 /**
  * The calls of a lane share connections, so up to this many can be under way. That is allowed only while answers take
- * less than {@link PROMPT_MS}, and a quarter of the timeout: on a slow line, so many would all time out together.
+ * less than {@link PROMPT_MS}, and a quarter of the timeout: with little bandwidth, all would time out together.
  */
 const LANE_CALLS_MAX = 1_024;
 const PROMPT_MS = 1_000;

@@ -48,77 +48,98 @@ function subscribe(onChange: () => void): WebSocket {
   return socket;
 }
 
-/** Call it before anything else changes the page. `enhance` is applied to each part that is replaced. */
-export function keepLive(main: HTMLElement, enhance: Enhance): void {
-  const parts = partsOf(document);
-  const rendered = parts.map(part => part.innerHTML);
-  const notice = element('div', { role: 'alert' });
-  const pause = element('button', { type: 'button', className: 'pause' }, 'Pause updates');
-  main.prepend(notice, pause);
-  let socket: WebSocket | null = null;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  let loadedAt = performance.now();
-  let [isPaused, isLoading, isOutdated] = [false, false, false];
-  const isWanted = (): boolean => !isPaused && !document.hidden;
+export class LivePage {
+  readonly #main: HTMLElement;
+  readonly #enhance: Enhance;
+  readonly #parts = partsOf(document);
+  readonly #rendered = this.#parts.map(part => part.innerHTML);
+  readonly #notice = element('div', { role: 'alert' });
+  #socket: WebSocket | null = null;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #loadedAt = performance.now();
+  #isPaused = false;
+  #isLoading = false;
+  #isOutdated = false;
 
-  async function load(): Promise<void> {
+  /** Create it before anything else changes the page. `enhance` is applied to each part that is replaced. */
+  constructor(main: HTMLElement, enhance: Enhance) {
+    this.#main = main;
+    this.#enhance = enhance;
+  }
+
+  start(): void {
+    const pause = element('button', { type: 'button', className: 'pause' }, 'Pause updates');
+    pause.onclick = () => {
+      this.#isPaused = !this.#isPaused;
+      pause.textContent = this.#isPaused ? 'Continue updates' : 'Pause updates';
+      this.#startOrStop();
+    };
+    this.#main.prepend(this.#notice, pause);
+    document.addEventListener('visibilitychange', () => this.#startOrStop());
+    this.#startOrStop();
+  }
+
+  #isWanted(): boolean {
+    return !this.#isPaused && !document.hidden;
+  }
+
+  async #load(): Promise<void> {
     const answer = await fetch('', { signal: AbortSignal.timeout(TIMEOUT_MS) });
     // What the page showed is gone, as a transaction that has expired.
-    if (answer.status === 404 && isWanted()) return location.reload();
+    if (answer.status === 404 && this.#isWanted()) return location.reload();
     if (!answer.ok) throw answer;
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html');
-    if (!isWanted()) return;
+    if (!this.#isWanted()) return;
     const fresh = partsOf(page);
     // Another release of the node renders other parts, and a page that will not change again has none.
-    if (fresh.length !== parts.length || page.querySelector('main[data-live]') === null) return location.reload();
+    if (fresh.length !== this.#parts.length || page.querySelector('main[data-live]') === null) return location.reload();
     for (const [i, { innerHTML }] of fresh.entries()) {
-      if (innerHTML !== rendered[i]) replace(parts[i]!, innerHTML, enhance);
-      rendered[i] = innerHTML;
+      if (innerHTML !== this.#rendered[i]) replace(this.#parts[i]!, innerHTML, this.#enhance);
+      this.#rendered[i] = innerHTML;
     }
     document.title = page.title;
   }
 
-  async function refresh(): Promise<void> {
-    [isLoading, isOutdated] = [true, false];
+  async #refresh(): Promise<void> {
+    this.#isLoading = true;
+    this.#isOutdated = false;
     try {
-      await load();
-      notice.replaceChildren();
-      connect();
+      await this.#load();
+      this.#notice.replaceChildren();
+      this.#connect();
     } catch {
       const lead = element('strong', { className: 'fault' }, 'The node does not respond.');
-      if (!notice.hasChildNodes())
-        notice.append(element('p', { className: 'state' }, lead, ' This page shows its last known state.'));
+      if (!this.#notice.hasChildNodes())
+        this.#notice.append(element('p', { className: 'state' }, lead, ' This page shows its last known state.'));
     }
-    [isLoading, loadedAt] = [false, performance.now()];
-    schedule();
+    this.#isLoading = false;
+    this.#loadedAt = performance.now();
+    this.#schedule();
   }
 
-  function schedule(): void {
-    clearTimeout(timer);
-    if (isLoading || !isWanted()) return;
-    const waitMs = isOutdated ? GAP_MS : socket?.readyState === WebSocket.OPEN ? IDLE_MS : POLL_MS;
-    timer = setTimeout(refresh, loadedAt + waitMs - performance.now());
+  #schedule(): void {
+    clearTimeout(this.#timer);
+    if (this.#isLoading || !this.#isWanted()) return;
+    const waitMs = this.#isOutdated ? GAP_MS : this.#socket?.readyState === WebSocket.OPEN ? IDLE_MS : POLL_MS;
+    this.#timer = setTimeout(() => this.#refresh(), this.#loadedAt + waitMs - performance.now());
   }
 
-  function connect(): void {
-    if (main.dataset.live !== 'subscription' || !isWanted() || (socket && socket.readyState <= WebSocket.OPEN)) return;
-    socket = subscribe(() => {
-      isOutdated = true;
-      schedule();
+  #connect(): void {
+    if (
+      this.#main.dataset.live !== 'subscription' ||
+      !this.#isWanted() ||
+      (this.#socket && this.#socket.readyState <= WebSocket.OPEN)
+    )
+      return;
+    this.#socket = subscribe(() => {
+      this.#isOutdated = true;
+      this.#schedule();
     });
   }
 
-  function startOrStop(): void {
-    if (isWanted()) connect();
-    else socket?.close();
-    schedule();
+  #startOrStop(): void {
+    if (this.#isWanted()) this.#connect();
+    else this.#socket?.close();
+    this.#schedule();
   }
-
-  pause.onclick = () => {
-    isPaused = !isPaused;
-    pause.textContent = isPaused ? 'Continue updates' : 'Pause updates';
-    startOrStop();
-  };
-  document.addEventListener('visibilitychange', startOrStop);
-  startOrStop();
 }

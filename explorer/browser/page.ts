@@ -1,6 +1,6 @@
 /** The script of every page. Pages are complete without it: it adds to what the node has rendered. */
 import { addCopyButtons } from './copy.ts';
-import { keepLive } from './live.ts';
+import { LivePage } from './live.ts';
 import { showLocalTimes } from './local-time.ts';
 
 /** Elements whose code is large, and is loaded only by pages that have them. */
@@ -22,5 +22,5 @@ function enhance(part: Element): void {
 }
 
 const main = document.querySelector('main')!;
-if ('live' in main.dataset) keepLive(main, enhance);
+if ('live' in main.dataset) new LivePage(main, enhance).start();
 enhance(document.body);

@@ -19,7 +19,8 @@ export const migrate = (db: Database, { tables, genesisId, checkHistory }: Migra
     const cursors = new Map(await readCursors(db, tables));
     const outdated = new Map<Table, readonly string[]>();
     for (const table of tables) {
-      const [cursor, columns] = [cursors.get(table.name), await db.columnsOf(table)];
+      const cursor = cursors.get(table.name);
+      const columns = await db.columnsOf(table);
       if (cursor) checkCursor(table, cursor, genesisId);
       else if (columns.length > 0) throw tableExists(table);
       await db.convert(table);

@@ -106,7 +106,8 @@ export function registerDoc(program: Command): void {
         options: PrivateOptions & { asJson?: true },
         command,
       ) => {
-        const [context, value] = [contextOf(command), options.asJson ? parseJson(text) : text];
+        const context = contextOf(command);
+        const value = options.asJson ? parseJson(text) : text;
         if (!/^[^_]/.test(field))
           throw usageError('that is no name of a field', 'it must not be empty, or begin with _');
         const { document, save } = await openCopy(context, name, key, options);
@@ -135,7 +136,8 @@ export function registerDoc(program: Command): void {
           message: `${options.wallet} has no copy of ${key}`,
           hint: 'run quorate doc sync',
         });
-      const [content, unsent] = [document.content(), document.unsent()];
+      const content = document.content();
+      const unsent = document.unsent();
       const conflicts = new Map(
         Object.keys(content)
           .map(field => [field, document.conflicts(field)] as const)

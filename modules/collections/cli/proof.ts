@@ -46,7 +46,8 @@ export function registerProof(group: Command): void {
       async (name: string, key: string, options: PrivateOptions & { id?: string; out: string }, command: Command) => {
         const context = contextOf(command);
         const collection = await openCollection(context, name, options);
-        const [file, text] = [options.out, unwrap(await proofOf(collection, parseKey(key), options.id))];
+        const file = options.out;
+        const text = unwrap(await proofOf(collection, parseKey(key), options.id));
         writeOutputFile(file, text, 0o600);
         context.output.answer(
           { file, bytes: text.length },

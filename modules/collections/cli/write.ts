@@ -69,7 +69,8 @@ export function registerWrites(group: Command): void {
     .addHelpText('after', '\nExample:\n  quorate collection put prices juice 1.85 --wallet org0')
     .action(async (name: string, key: string, text: string | undefined, options: PutOptions, command: Command) => {
       const context = contextOf(command);
-      const [value, payment] = [readValue(text, options.file), await paymentOf(context, options)];
+      const value = readValue(text, options.file);
+      const payment = await paymentOf(context, options);
       const collection = await openCollection(context, name, options);
       const { ttl: ttlMs, writeQuorum } = options;
       const parsed = parseKey(key);
@@ -105,7 +106,8 @@ export function registerWrites(group: Command): void {
     .option(...VERSION_OPTION)
     .addHelpText('after', '\nExample:\n  quorate collection anchor prices juice --wallet org0')
     .action(async (name: string, key: string, given: AnchorOptions & { id?: string }, command: Command) => {
-      const [context, options] = [contextOf(command), { ...given, anchor: true } as const];
+      const context = contextOf(command);
+      const options = { ...given, anchor: true } as const;
       const payment = await paymentOf(context, options);
       const collection = await openCollection(context, name, options);
       const { id, author } = await chooseVersion(collection, parseKey(key), options.id);

@@ -133,62 +133,10 @@ const notAKey = () => badValue('that is not a key', `use ${KEY_FORM}`);
 /** `urls` may have nodes outside the collection: they are sent no key and no value. */
 export function collectionClient(name: string, signer: Signer, options: RpcOptions): CollectionClient {
   const withNode = replicaNodes(name, signer, options);
-  const [session, publicKey] = [randomBytes(SESSION_BYTES), publicKeyOf(signer.key)];
+  const session = randomBytes(SESSION_BYTES);
+  const publicKey = publicKeyOf(signer.key);
   const listings = createListings(name, withNode);
   let lastTime = 0;
-
-  /** Reads all spellings of a key as one. */
-  async function read(node: ReplicaNode, key: string, quorum: Quorum | string | undefined): Answer<Read> {
-    const shown: VersionInfo[] = [];
-    const hidden: VersionInfo[] = [];
-    const spellings: string[] = [];
-    let erasedUntil = 0;
-    let members: readonly string[] | undefined;
-    for (const spelling of spellingsOf(key)) {
-      const params = { access: node.access, key: spelling, ...(quorum !== undefined && { quorum: String(quorum) }) };
-      const got = await node.rpc.call('private_get', params, { longPollMs: QUORUM_WAIT_MS });
-      if (!got.ok) return got;
-      const current = readVersions(node, name, spelling, got.value.versions);
-      if (!current.ok) return current;
-      const ended = readVersions(node, name, spelling, got.value.expired);
-      if (!ended.ok) return ended;
-      const hasValue = current.value.some(({ kind }) => kind !== 'deletion');
-      if (hasValue) spellings.push(spelling);
-      (hasValue ? shown : hidden).push(...current.value);
-      hidden.push(...ended.value);
-      erasedUntil = Math.max(erasedUntil, got.value.erasedUntil);
-      members ??= got.value.members;
-    }
-    if (members === undefined) return notAKey();
-    const dots = contextOf(
-      [...shown, ...hidden.filter(({ time }) => time > erasedUntil)].map(({ signed }) => signed.header),
-    );
-    const versions = shown.sort((a, b) => b.time - a.time);
-    return ok({ versions, context: contextText({ dots, erasedUntil }), erasedUntil, members, dots, spellings });
-  }
-
-  /** What a write replaces, and under which spellings. */
-  async function replacedBy(
-    node: ReplicaNode,
-    key: string,
-    kind: Kind,
-    { context, writeQuorum }: WriteOptions,
-  ): Answer<Seen & Pick<Read, 'spellings'>> {
-    const given = context === undefined ? undefined : parseContext(context);
-    if (given === null) return badValue('that is not a context', 'give the one that a read of the key has returned');
-    if (given && spellingsOf(key).length === 1) return ok({ ...given, spellings: [] });
-    const current = await read(node, key, writeQuorum ?? node.writeQuorum);
-    if (!current.ok)
-      return current.error.code === 'TOO_FEW_REPLICAS'
-        ? err({ ...current.error, hint: `nothing was written: ${current.error.hint}` })
-        : current;
-    const { versions, spellings } = current.value;
-    if (given) return ok({ ...given, spellings });
-    if (kind === 'value' && versions.some(isOfDocument)) return err(documentFault(key));
-    if (versions.length <= 1) return current;
-    const hint = 'read them, and write with the context of that read';
-    return err({ code: 'CONFLICT', message: `${key} has ${versions.length} concurrent versions`, hint });
-  }
 
   function sign(node: ReplicaNode, { dots: context, erasedUntil }: Seen, { key, kind, body, ttlMs }: Change): Signed {
     lastTime = 1 + Math.max(node.now(), lastTime, erasedUntil, ...context.map(dot => dot.time));
@@ -223,7 +171,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     const [composed] = spellingsOf(key);
     if (composed === undefined) return notAKey();
     return send(async node => {
-      const seen = await replacedBy(node, key, kind, given);
+      const seen = await replacedBy(node, name, key, kind, given);
       if (!seen.ok) return seen;
       const [first = composed, ...others] = seen.value.spellings;
       return ok([
@@ -249,9 +197,9 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     return send(async node => {
       const signed: Signed[] = [];
       for (const spelling of spellings.value) {
-        let current = await read(node, spelling, writeQuorum);
+        let current = await read(node, name, spelling, writeQuorum);
         // A purge must begin even if it cannot be completed.
-        if (!current.ok) current = await read(node, spelling, 'one');
+        if (!current.ok) current = await read(node, name, spelling, 'one');
         if (!current.ok) return current;
         signed.push(sign(node, current.value, { key: spelling, kind: 'deletion', body: EMPTY, ttlMs: 'purge' }));
       }
@@ -259,25 +207,13 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     }, writeQuorum);
   }
 
-  async function peek(node: ReplicaNode, key: string, quorum: Quorum | undefined): Answer<Current> {
-    const current = await read(node, key, quorum);
-    if (!current.ok) return current;
-    const { versions, context, erasedUntil, members } = current.value;
-    return ok({ versions, context, erasedUntil, members });
-  }
-
-  async function valueIn(node: ReplicaNode, version: VersionInfo): Answer<Bytes> {
-    const body = await fetchBody(node, version);
-    return body.ok ? ok(body.value.subarray(SALT_BYTES)) : body;
-  }
-
   return {
     name,
     ...listings,
-    peek: (key, { readQuorum } = {}) => withNode(node => peek(node, key, readQuorum)),
+    peek: (key, { readQuorum } = {}) => withNode(node => peek(node, name, key, readQuorum)),
     get: (key, { readQuorum } = {}) =>
       withNode(async node => {
-        const current = await peek(node, key, readQuorum);
+        const current = await peek(node, name, key, readQuorum);
         if (!current.ok) return current;
         const versions: (VersionInfo & { readonly value: Bytes })[] = [];
         for (const version of current.value.versions) {
@@ -302,4 +238,70 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
       sendTransaction(rpcClient(options), signer, [operationOf(anchor, { name, version }), ...operations]),
     proof: version => withNode(node => makeProof(node, version)),
   };
+}
+
+/** Reads all spellings of a key as one. */
+async function read(node: ReplicaNode, name: string, key: string, quorum: Quorum | string | undefined): Answer<Read> {
+  const shown: VersionInfo[] = [];
+  const hidden: VersionInfo[] = [];
+  const spellings: string[] = [];
+  let erasedUntil = 0;
+  let members: readonly string[] | undefined;
+  for (const spelling of spellingsOf(key)) {
+    const params = { access: node.access, key: spelling, ...(quorum !== undefined && { quorum: String(quorum) }) };
+    const got = await node.rpc.call('private_get', params, { longPollMs: QUORUM_WAIT_MS });
+    if (!got.ok) return got;
+    const current = readVersions(node, name, spelling, got.value.versions);
+    if (!current.ok) return current;
+    const ended = readVersions(node, name, spelling, got.value.expired);
+    if (!ended.ok) return ended;
+    const hasValue = current.value.some(({ kind }) => kind !== 'deletion');
+    if (hasValue) spellings.push(spelling);
+    (hasValue ? shown : hidden).push(...current.value);
+    hidden.push(...ended.value);
+    erasedUntil = Math.max(erasedUntil, got.value.erasedUntil);
+    members ??= got.value.members;
+  }
+  if (members === undefined) return notAKey();
+  const dots = contextOf(
+    [...shown, ...hidden.filter(({ time }) => time > erasedUntil)].map(({ signed }) => signed.header),
+  );
+  const versions = shown.sort((a, b) => b.time - a.time);
+  return ok({ versions, context: contextText({ dots, erasedUntil }), erasedUntil, members, dots, spellings });
+}
+
+/** What a write replaces, and under which spellings. */
+async function replacedBy(
+  node: ReplicaNode,
+  name: string,
+  key: string,
+  kind: Kind,
+  { context, writeQuorum }: WriteOptions,
+): Answer<Seen & Pick<Read, 'spellings'>> {
+  const given = context === undefined ? undefined : parseContext(context);
+  if (given === null) return badValue('that is not a context', 'give the one that a read of the key has returned');
+  if (given && spellingsOf(key).length === 1) return ok({ ...given, spellings: [] });
+  const current = await read(node, name, key, writeQuorum ?? node.writeQuorum);
+  if (!current.ok)
+    return current.error.code === 'TOO_FEW_REPLICAS'
+      ? err({ ...current.error, hint: `nothing was written: ${current.error.hint}` })
+      : current;
+  const { versions, spellings } = current.value;
+  if (given) return ok({ ...given, spellings });
+  if (kind === 'value' && versions.some(isOfDocument)) return err(documentFault(key));
+  if (versions.length <= 1) return current;
+  const hint = 'read them, and write with the context of that read';
+  return err({ code: 'CONFLICT', message: `${key} has ${versions.length} concurrent versions`, hint });
+}
+
+async function peek(node: ReplicaNode, name: string, key: string, quorum: Quorum | undefined): Answer<Current> {
+  const current = await read(node, name, key, quorum);
+  if (!current.ok) return current;
+  const { versions, context, erasedUntil, members } = current.value;
+  return ok({ versions, context, erasedUntil, members });
+}
+
+async function valueIn(node: ReplicaNode, version: VersionInfo): Answer<Bytes> {
+  const body = await fetchBody(node, version);
+  return body.ok ? ok(body.value.subarray(SALT_BYTES)) : body;
 }

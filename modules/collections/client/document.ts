@@ -111,7 +111,8 @@ export async function openDocument<T = Record<string, unknown>>(
       });
     erasedUntil = Math.max(erasedUntil ?? 0, current.erasedUntil);
     const received = await receive(collection, { readQuorum });
-    const [sending, { context }] = [unsent.slice(), current];
+    const sending = unsent.slice();
+    const { context } = current;
     if (sending.length > 0)
       merged.add(
         unwrap(await collection.put(key, encode(changeList, sending), { kind: 'changes', context, writeQuorum })).id,

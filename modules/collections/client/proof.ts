@@ -77,7 +77,8 @@ const invalid = (what: string) =>
 
 /** `verified` is what the bundle of the file proves. */
 export function provedVersion(file: ProofFile, { chainId, claim }: VerifiedProof): Result<ProvedVersion, Fault> {
-  const [version, body] = [decode(codec, fromBase64(file.version) ?? EMPTY), fromBase64(file.body)];
+  const version = decode(codec, fromBase64(file.version) ?? EMPTY);
+  const body = fromBase64(file.body);
   if (!version.ok || !isSigned(chainId, version.value)) return invalid('the version is not signed');
   const { header } = version.value;
   if (body === null || !isBodyOf(header, body)) return invalid('the value is not the one that was signed');

@@ -44,9 +44,11 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
       message: `this node does not keep ${collection}: those of ${members.join(', ')} do`,
       hint: 'give the address of one of those, preferably your own; if it is one, see quorate collection confirm',
     });
-  const [nodeKey, nodeTime] = [parsePublicKey(node.key), Date.parse(node.now)];
+  const nodeKey = parsePublicKey(node.key);
+  const nodeTime = Date.parse(node.now);
   if (nodeKey === null) return err(badAnswer('no key'));
-  const [chainId, aheadMs] = [node.chainId as ChainId, nodeTime - Date.now()];
+  const chainId = node.chainId as ChainId;
+  const aheadMs = nodeTime - Date.now();
   const claim = { collection, account: address, node: nodeKey, until: nodeTime + ACCESS_MS_MAX };
   const access = toBase64(signAccess(chainId, claim, key));
   return ok({ rpc, chainId, access, writeQuorum, now: () => Date.now() + aheadMs });

@@ -31,7 +31,8 @@ const UNDECIDED = 'undecided';
 
 async function commitText({ home, rpc }: Context, found: DistributedTransaction): Promise<string> {
   const { id, name, protocol, until, outcome, participants, signers, payments } = found;
-  const [options, unitOf] = [{ accountNames: readAccountNames(home) }, unitsOfNode(rpc)];
+  const options = { accountNames: readAccountNames(home) };
+  const unitOf = unitsOfNode(rpc);
   const paid = await Promise.all(
     payments.map(async ({ from, to, token, amount }) => {
       const unit = await unitOf(token);

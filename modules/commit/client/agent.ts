@@ -41,7 +41,6 @@ export function startAgent(party: Party, { peers = new Map(), onFinished, onFaul
   const { participant, wallet } = party;
   const { journal } = participant;
   const account = wallet.address;
-  const post = createPoster(peers);
   const stopping = new AbortController();
   const reporting = (work: Promise<unknown>): Promise<unknown> => work.catch(error => onFault(faultOf(error)));
 
@@ -50,44 +49,11 @@ export function startAgent(party: Party, { peers = new Map(), onFinished, onFaul
     onFinished?.(entry.id, entry.terms, outcome);
   }
 
-  const memories = new Map<Hash, Memory>();
-  async function stepThreePhase(id: Hash, terms: Terms, message: Heard | null): Promise<void> {
-    const { participants, until } = terms;
-    const site = { self: participants.indexOf(account), count: participants.length, until };
-    const stored = await journal.get({ id, account });
-    const before = stored?.standing ?? WORKING;
-    const { standing, memory, sendTo } = step(site, before, memories.get(id) ?? NO_MEMORY, Date.now(), message);
-    const entry = { id, account, terms, standing };
-    const hasChanged = !isSame(standing, before);
-    // If the application has written meanwhile, the message counts as lost.
-    if (hasChanged && !(await (stored === null ? journal.add(entry) : journal.replace(stored, standing)))) return;
-    memories.delete(id);
-    if (!isDecided(standing.phase)) memories.set(id, memory);
-    // Peers may vote on what no application here ever begins.
-    if (memories.size > 2 * ACTIVE_MAX) memories.delete(memories.keys().next().value!);
-    if (sendTo.length > 0) {
-      const bytes = sealMessage(wallet.key, { terms, from: account, standing });
-      for (const to of sendTo) void reporting(post(participants[to]!, bytes));
-    }
-    if (hasChanged && isDecided(standing.phase)) await finish(entry, standing.phase);
-  }
-
-  /** The steps of one transaction take turns. */
-  const queues = new Map<Hash, Promise<unknown>>();
-  let queued = 0;
-  function enqueue(id: Hash, terms: Terms, message: Heard | null): void {
-    queued++;
-    const turn = reporting(Promise.resolve(queues.get(id)).then(() => stepThreePhase(id, terms, message)));
-    queues.set(id, turn);
-    void turn.then(() => {
-      queued--;
-      if (queues.get(id) === turn) queues.delete(id);
-    });
-  }
+  const threePhase = new ThreePhaseSteps({ party, post: createPoster(peers), reporting, finish });
 
   async function advanceThreePhase(): Promise<void> {
     for (const { id, terms } of await journal.listOpen(account, 'undecided', ACTIVE_MAX))
-      if (terms.protocol === '3pc' && !queues.has(id)) enqueue(id, terms, null);
+      if (terms.protocol === '3pc' && !threePhase.has(id)) threePhase.enqueue(id, terms, null);
   }
 
   /** Also finds work that was prepared after its entry had been closed. */
@@ -125,20 +91,87 @@ export function startAgent(party: Party, { peers = new Map(), onFinished, onFaul
 
   return {
     receive(bytes) {
-      if (queued >= ACTIVE_MAX || stopping.signal.aborted)
+      if (threePhase.isFull() || stopping.signal.aborted)
         return { code: 'BUSY', message: 'the agent takes no more messages now', hint: 'peers repeat them' };
       const admitted = admitMessage(peers, account, bytes);
       if (!admitted.ok) return admitted.error;
       const { terms, from, standing } = admitted.value;
-      enqueue(commitId(terms), terms, { from: terms.participants.indexOf(from), standing });
+      threePhase.enqueue(commitId(terms), terms, { from: terms.participants.indexOf(from), standing });
       return null;
     },
     async stop() {
       stopping.abort();
       await Promise.all(loops);
-      await Promise.all(queues.values());
+      await threePhase.drained();
     },
   };
+}
+
+interface StepPorts {
+  readonly party: Party;
+  readonly post: ReturnType<typeof createPoster>;
+  /** Reports the failure of `work`, and never rejects. */
+  reporting(work: Promise<unknown>): Promise<unknown>;
+  finish(entry: JournalEntry, outcome: Decision): Promise<void>;
+}
+
+/** Takes the steps of `3pc`. Those of one transaction take turns. */
+class ThreePhaseSteps {
+  readonly #ports: StepPorts;
+  readonly #memories = new Map<Hash, Memory>();
+  readonly #queues = new Map<Hash, Promise<unknown>>();
+  #queued = 0;
+
+  constructor(ports: StepPorts) {
+    this.#ports = ports;
+  }
+
+  has(id: Hash): boolean {
+    return this.#queues.has(id);
+  }
+
+  isFull(): boolean {
+    return this.#queued >= ACTIVE_MAX;
+  }
+
+  drained(): Promise<unknown> {
+    return Promise.all(this.#queues.values());
+  }
+
+  enqueue(id: Hash, terms: Terms, message: Heard | null): void {
+    this.#queued++;
+    const previous = Promise.resolve(this.#queues.get(id));
+    const turn = this.#ports.reporting(previous.then(() => this.#step(id, terms, message)));
+    this.#queues.set(id, turn);
+    void turn.then(() => {
+      this.#queued--;
+      if (this.#queues.get(id) === turn) this.#queues.delete(id);
+    });
+  }
+
+  async #step(id: Hash, terms: Terms, message: Heard | null): Promise<void> {
+    const { party, post, reporting, finish } = this.#ports;
+    const { journal } = party.participant;
+    const { address: account, key } = party.wallet;
+    const { participants, until } = terms;
+    const site = { self: participants.indexOf(account), count: participants.length, until };
+    const stored = await journal.get({ id, account });
+    const before = stored?.standing ?? WORKING;
+    const { standing, memory, sendTo } = step(site, before, this.#memories.get(id) ?? NO_MEMORY, Date.now(), message);
+    const entry = { id, account, terms, standing };
+    const hasChanged = !isSame(standing, before);
+    // If the application has written meanwhile, the message counts as lost.
+    if (hasChanged && !(await (stored === null ? journal.add(entry) : journal.replace(stored, standing)))) return;
+    this.#memories.delete(id);
+    if (!isDecided(standing.phase)) this.#memories.set(id, memory);
+    // Peers may vote on what no application here ever begins.
+    if (this.#memories.size > 2 * ACTIVE_MAX) this.#memories.delete(this.#memories.keys().next().value!);
+    if (sendTo.length > 0) {
+      const bytes = sealMessage(key, { terms, from: account, standing });
+      for (const to of sendTo) void reporting(post(participants[to]!, bytes));
+    }
+    if (hasChanged && isDecided(standing.phase)) await finish(entry, standing.phase);
+  }
 }
 
 const notInJournal = (id: Hash): FaultError =>

@@ -49,7 +49,8 @@ const TIMEOUTS = ['statement_timeout', 'idle_in_transaction_session_timeout'];
 const FORBID_COMMIT = `DECLARE quorate_guard CURSOR WITH HOLD FOR
   SELECT ('the work of an atomic commit must not send COMMIT' || left(random()::text, 0))::integer`;
 
-const [IN_FAILED_TRANSACTION, UNKNOWN_CURSOR] = ['25P02', '34000'];
+const IN_FAILED_TRANSACTION = '25P02';
+const UNKNOWN_CURSOR = '34000';
 const UNDEFINED_OBJECT = '42704';
 const OUT_OF_MEMORY = '53200';
 /** Another session is finishing it, as when an application and its agent learn the outcome together. */

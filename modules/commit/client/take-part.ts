@@ -56,7 +56,8 @@ export async function takePart<Work>(
       await participant.prepare(begun, work, terms.until);
       result = 'prepared';
     } catch (error) {
-      [result, cause] = ['aborted', error];
+      result = 'aborted';
+      cause = error;
     }
 
   const giveUpAt = Math.max(terms.until, Date.now()) + graceMs;
@@ -104,7 +105,8 @@ async function checkParty({ rpc, wallet: { address } }: Party, terms: Terms): Pr
     return;
   }
   const [status, account] = await Promise.all([rpc.call('chain_getStatus', {}), rpc.call('account_get', { address })]);
-  const [{ chainId, rulesVersion }, { member, roles, suspended }] = [unwrap(status), unwrap(account)];
+  const { chainId, rulesVersion } = unwrap(status);
+  const { member, roles, suspended } = unwrap(account);
   checkLedger(terms, chainId);
   if (rulesVersion < COMMIT_SINCE)
     throw new FaultError({

@@ -37,7 +37,8 @@ export function createTerms(proposal: Proposal): Terms {
       message: `timeoutMs cannot be ${timeoutMs}`,
       hint: `give a whole number from 1 to ${COMMIT_MS_MAX}`,
     });
-  const [until, salt] = [Date.now() + timeoutMs, toHex(randomBytes(SALT_BYTES))];
+  const until = Date.now() + timeoutMs;
+  const salt = toHex(randomBytes(SALT_BYTES));
   const terms = { ledger: ledger as ChainId, protocol, name, participants, payments, until, salt };
   // This names the field that cannot be encoded.
   operationOf({ kind: 'the proposal', schema: termsCodec }, terms);

@@ -51,7 +51,8 @@ export function registerLocks(group: Command): void {
     .addHelpText('after', '\nExample:\n  quorate coordination holders apps billing/')
     .action(async (name: string, text: string, { limit }: { limit: number }, command: Command) => {
       const { rpc, output } = contextOf(command);
-      const [lock, namespace] = [parseKey(text), await findNamespace(rpc, name)];
+      const lock = parseKey(text);
+      const namespace = await findNamespace(rpc, name);
       const found = await fetchHolder(rpc, { namespace, lock });
       const released = unwrap(
         await firstItems(rpc, 'coordination_getLockHistory', { namespace, lock: nameOf(lock) }, limit),

@@ -42,7 +42,8 @@ async function proveEntry(context: Context, out: string, key: string): Promise<v
 /** The present holder is proven by the state, and a former one by the receipt of its release. */
 async function proveHolder(context: Context, of: Lock, out: string, at: Millis | null): Promise<void> {
   const { rpc, output } = context;
-  const [namespace, lock] = [of.namespace, nameOf(of.lock)];
+  const namespace = of.namespace;
+  const lock = nameOf(of.lock);
   const since = (await fetchHolder(rpc, of))?.since ?? Number.POSITIVE_INFINITY;
   if (at === null || since <= at) return proveEntry(context, out, holders.path(namespace, lock));
   for await (const page of eachPage(rpc, 'coordination_getLockHistory', {
@@ -70,7 +71,8 @@ export function registerProof(group: Command): void {
       if (at !== undefined && !lock)
         throw usageError('--at is for locks', 'add --lock; a value is proven as it is now');
       const context = contextOf(command);
-      const [key, time] = [parseKey(text), at === undefined ? null : parseTimeOption('--at', at)];
+      const key = parseKey(text);
+      const time = at === undefined ? null : parseTimeOption('--at', at);
       if (time !== null && time > Date.now()) throw usageError(`${at} is in the future`, 'leave --at out for now');
       const namespace = await findNamespace(context.rpc, name);
       if (lock) await proveHolder(context, { namespace, lock: key }, out, time);

@@ -173,7 +173,8 @@ async function openDeal(
     const planned = plan(thisLedger.chainId, ...others.map(other => other.chainId));
     const payments = await Promise.all(
       planned.map(async ({ ledger, token, amount, ...parties }) => {
-        const [from, to] = [resolveAddress(context, parties.from), resolveAddress(context, parties.to)];
+        const from = resolveAddress(context, parties.from);
+        const to = resolveAddress(context, parties.to);
         const decimalsOf = decimalsOn([thisLedger, ...others], ledger);
         return { ledger, from, to, token, amount: await parseBaseUnits(amount, token, decimalsOf) };
       }),

@@ -12,8 +12,8 @@ import { checkpoints, REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../rules/
 /** Bytes of a transaction besides its proof: enough for the other fields and a dozen signatures. */
 const OVERHEAD_BYTES = 2 * 1024;
 /**
- * A checkpoint is due when set changes fill this share of the room for a proof. In a bundle, their Merkle paths can
- * more than double that, and the claim needs room too.
+ * A checkpoint is due when set changes fill this share of the maximum size of a proof. In a bundle, their Merkle paths
+ * can more than double that, and the claim must fit too.
  */
 const CHECKPOINT_SHARE = 1 / 4;
 
@@ -31,11 +31,11 @@ export interface FittedProof {
  */
 export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<FittedProof> {
   const { chainId, rulesVersion, limits } = unwrap(await recipient.call('chain_getStatus', {}));
-  const roomBytes = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax - OVERHEAD_BYTES);
+  const bytesMax = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax - OVERHEAD_BYTES);
   const { ledger, proof } = whole;
-  if (proof.length <= roomBytes) return { isCheckpoint: false, remote: whole };
+  if (proof.length <= bytesMax) return { isCheckpoint: false, remote: whole };
   const decoded = decodeTrusted(bundle, proof);
-  const { segments, rest } = splitAtCheckpoints(decoded.changes, CHECKPOINT_SHARE * roomBytes);
+  const { segments, rest } = splitAtCheckpoints(decoded.changes, CHECKPOINT_SHARE * bytesMax);
   const shortened = encode(bundle, { ...decoded, changes: rest });
   // With fewer signatures it may still fit.
   const limitBytes = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax);
@@ -44,7 +44,7 @@ export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<Fitt
     if (proof.length <= limitBytes) return { isCheckpoint: false, remote: whole };
     throw new FaultError({
       code: 'REMOTE_PROOF_TOO_LARGE',
-      message: `a proof of ${ledger} has ${proof.length} bytes, but ${chainId} has room for only ${roomBytes}`,
+      message: `a proof of ${ledger} has ${proof.length} bytes, but ${chainId} accepts at most ${bytesMax}`,
       hint: isShortEnough
         ? `try again once the validators of ${chainId} have adopted version ${CHECKPOINTS_SINCE} of the rules: ` +
           'see "New rules" in docs/operations.md'

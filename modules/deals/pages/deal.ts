@@ -169,7 +169,8 @@ function dealRow(state: DealState, of: string, currentLedger: ChainId, names: Na
       payments.map(payment => paymentAmount(payment, currentLedger, names)),
       ' and ',
     );
-  const [pays, gets] = [payments.filter(payment => payment.from === of), payments.filter(payment => payment.to === of)];
+  const pays = payments.filter(payment => payment.from === of);
+  const gets = payments.filter(payment => payment.to === of);
   const reserved = state.setAside.filter(payment => payment.from === of);
   const until = state.open?.until ?? state.setAside[0]?.until;
   return {

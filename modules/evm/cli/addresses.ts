@@ -22,7 +22,8 @@ export async function withAddresses<T>(
   use: (read: ReadAddress) => T,
 ): Promise<readonly [T, Address[]]> {
   const { hasRightChecksum } = await import('./abi.ts');
-  const [accounts, tokens] = [new Set<Address>(), new Set<string>()];
+  const accounts = new Set<Address>();
+  const tokens = new Set<string>();
   const wallets = new Map(Array.from(readAccountNames(home), ([address, name]) => [name, address as Address]));
   const value = use(text => {
     if (/^0x[\da-fA-F]{40}$/.test(text)) {

@@ -9,14 +9,14 @@ import { isKey } from '../rules/key-value.ts';
 
 /** Marks an encoded name, so that `a b` and `a%20b` are two names. */
 const MARK = 'utf8:';
-/** What a key has room for behind an address. Longer text is more likely a wrong column than a name. */
+/** What fits into a key behind an address. Longer text is more likely a wrong column than a name. */
 export const NAME_LENGTH_MAX = 130;
 const DIGEST_DIGITS = 16;
 
 const percentEncoded = (text: string): string => MARK + text.replace(/[^!-~]|%/gu, encodeURIComponent);
 
 /**
- * Returns the form of `name` in a key that has room for `lengthMax` characters; null if it has none. Names that differ
+ * Returns the form of `name` in a key, of at most `lengthMax` characters; null if it has none. Names that differ
  * only in their spaces, or in how accents are composed, have the same form: editors change both unnoticed.
  */
 export function encodeName(name: string, lengthMax: number): string | null {

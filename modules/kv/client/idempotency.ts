@@ -22,15 +22,15 @@ export const onceValue = (operations: readonly Operation[]): Bytes =>
 
 /** The key that {@link once} writes. Throws a {@link FaultError} with the code BAD_VALUE if the name is invalid. */
 export function onceKey(under: string, name: string): string {
-  const room = KEY_BYTES_MAX - idempotencyKey(under, '').length;
-  const encoded = encodeName(name, room);
+  const lengthMax = KEY_BYTES_MAX - idempotencyKey(under, '').length;
+  const encoded = encodeName(name, lengthMax);
   if (encoded !== null && isKey(idempotencyKey(under, encoded))) return idempotencyKey(under, encoded);
   throw new FaultError({
     code: 'BAD_VALUE',
     message: `${JSON.stringify(name)} is not a valid name for what is to be done once`,
     hint:
       encoded === null
-        ? `use one such as invoice-4711, of 1 to ${Math.min(room, NAME_LENGTH_MAX)} visible characters: ` +
+        ? `use one such as invoice-4711, of 1 to ${Math.min(lengthMax, NAME_LENGTH_MAX)} visible characters: ` +
           `it becomes part of a key of at most ${KEY_BYTES_MAX} bytes`
         : `it is added to ${JSON.stringify(under)}, which must be ${KEY_FORM}`,
   });
@@ -40,7 +40,7 @@ export function onceKey(under: string, name: string): string {
  * Returns an operation that makes a transaction idempotent. Put it in front of `operations`: together they take effect
  * at most once within a year under this `name`, however often they are signed and submitted. The ledger refuses later
  * attempts with CONDITION_FAILED at this operation. Throws a {@link FaultError} with the code BAD_VALUE if the name is
- * invalid, or if no room is left in the transaction.
+ * invalid, or if the transaction is full.
  *
  * `under` must be the address of the account that signs, or the key of a lock if the transaction begins with the
  * `guard` of that lock. Under any other prefix, other accounts could set the key first, or delete it. `name` becomes

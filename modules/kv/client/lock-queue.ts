@@ -42,16 +42,6 @@ export interface Turn {
   readonly hasLateTicket: boolean;
 }
 
-export interface Waiter {
-  /**
-   * Waits until the caller should try to take the lock, as far as a node knows. If that fails, call it again: the
-   * caller keeps its place. Returns the fault of a call or of the ticket's transaction. Throws the reason of `signal`.
-   */
-  waitForTurn(): Promise<Result<Turn, Fault>>;
-  /** Deletes the caller's ticket, if it can within a few seconds. Never rejects. */
-  leave(): Promise<void>;
-}
-
 /** How often a waiter writes its ticket. Without this bound, whoever deletes tickets could make it write for ever. */
 const TICKET_WRITES_MAX = 3;
 /** Pause before the queue is read again. */
@@ -76,28 +66,76 @@ export async function isUncontended(rpc: Rpc, key: string, signal?: AbortSignal)
   return tickets.ok ? ok(!held.ok && tickets.value.items.length === 0) : tickets;
 }
 
-export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Waiter {
-  const { holder, signal, onWaiting } = options;
-  let { urls } = options;
-  let ticket: string | undefined;
-  let writes = 0;
-  let hasLateTicket = false;
-  let writing: Promise<Result<unknown, Fault>> | undefined;
+export class Waiter {
+  readonly #rpc: Rpc;
+  readonly #key: string;
+  readonly #options: WaiterOptions;
+  #urls: readonly string[];
+  #ticket: string | undefined;
+  #writes = 0;
+  #hasLateTicket = false;
+  #writing: Promise<Result<unknown, Fault>> | undefined;
   /** The revision of the last holder that was reported; revisions begin at 1. */
-  let reported = 0;
+  #reported = 0;
 
-  /** Subscriptions begin with the node that has answered. On a silent one, the caller would miss its turn. */
-  function onAnswer(_height: Height, url: string): void {
-    const index = urls.findIndex(given => parseNodeUrl(given)?.url === url);
-    if (index > 0) urls = [...urls.slice(index), ...urls.slice(0, index)];
+  constructor(rpc: Rpc, key: string, options: WaiterOptions) {
+    this.#rpc = rpc;
+    this.#key = key;
+    this.#options = options;
+    this.#urls = options.urls;
   }
 
-  async function writeTicket(name: string): Promise<Result<unknown, Fault>> {
+  /**
+   * Waits until the caller should try to take the lock, as far as a node knows. If that fails, call it again: the
+   * caller keeps its place. Returns the fault of a call or of the ticket's transaction. Throws the reason of `signal`.
+   */
+  async waitForTurn(): Promise<Result<Turn, Fault>> {
+    const { signal, onWaiting } = this.#options;
+    const reading: CallOptions = { onAnswer: (_height, url) => this.#prefer(url), ...(signal && { signal }) };
+    for (let wasHeld = false; ; ) {
+      const queue = await readQueue(this.#rpc, this.#key, reading);
+      if (!queue.ok) return queue;
+      const { lock, height } = queue.value;
+      this.#ticket ??= newTicket(this.#key, height);
+      const place = placeIn(queue.value, this.#key, this.#ticket, performance.now());
+      if (this.#needsTicket(place)) {
+        signal?.throwIfAborted();
+        this.#writing = this.#writeTicket(this.#ticket);
+        const written = await this.#writing;
+        if (!written.ok) return written;
+        continue;
+      }
+      if (lock !== null) {
+        if (lock.createRevision !== this.#reported) onWaiting?.(lock);
+        this.#reported = lock.createRevision;
+        wasHeld = true;
+      }
+      if (isFirst(place) || (await this.#follow(place, height)))
+        return ok({ operations: place.served().map(removalOf), wasHeld, hasLateTicket: this.#hasLateTicket });
+      await pause(REREAD_MS, signal);
+    }
+  }
+
+  /** Deletes the caller's ticket, if it can within a few seconds. Never rejects. */
+  async leave(): Promise<void> {
+    await this.#writing?.catch(() => {});
+    if (this.#writes === 0) return;
+    const removal = removalOf(this.#ticket!);
+    await sendOperations(this.#rpc, this.#options.holder, [removal], { timeoutMs: TICKET_MS }).catch(() => {});
+  }
+
+  /** Subscriptions begin with the node that has answered. On a silent one, the caller would miss its turn. */
+  #prefer(url: string): void {
+    const index = this.#urls.findIndex(given => parseNodeUrl(given)?.url === url);
+    if (index > 0) this.#urls = [...this.#urls.slice(index), ...this.#urls.slice(0, index)];
+  }
+
+  async #writeTicket(name: string): Promise<Result<unknown, Fault>> {
     // Not aborted by the signal: the transaction may still write the ticket, which then has to be deleted.
-    const operation = operationOf(put, { key: name, value: utf8(key), ttlMs: 0, condition: ABSENT });
-    const written = await sendOperations(rpc, holder, [operation], { timeoutMs: TICKET_MS });
-    if (written.ok || ['OUTCOME_UNKNOWN', 'CONDITION_FAILED'].includes(written.error.code)) writes++;
-    hasLateTicket ||= !written.ok && written.error.code === 'OUTCOME_UNKNOWN';
+    const operation = operationOf(put, { key: name, value: utf8(this.#key), ttlMs: 0, condition: ABSENT });
+    const written = await sendOperations(this.#rpc, this.#options.holder, [operation], { timeoutMs: TICKET_MS });
+    if (written.ok || ['OUTCOME_UNKNOWN', 'CONDITION_FAILED'].includes(written.error.code)) this.#writes++;
+    this.#hasLateTicket ||= !written.ok && written.error.code === 'OUTCOME_UNKNOWN';
     return written;
   }
 
@@ -105,25 +143,26 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
    * Follows the events after the block `height`. Returns true when it is the caller's turn as far as they have told,
    * and false when the queue has to be read again.
    */
-  async function follow(place: Place, height: Height): Promise<boolean> {
+  async #follow(place: Place, height: Height): Promise<boolean> {
+    const { signal, authToken } = this.#options;
     const due = new AbortController();
     const recheckAt = performance.now() + RECHECK_MS;
     const leftMs = () =>
       Math.min(place.dueAt, place.isLockFree ? Number.POSITIVE_INFINITY : recheckAt) - performance.now();
     let timer = startTimer(() => due.abort(), leftMs());
-    const events = subscribe(urls, 'events', {
+    const events = subscribe(this.#urls, 'events', {
       // `prefix` rather than `concerns`: there, a node would refuse a key that begins like an address as an invalid
       // address.
-      filter: { prefix: [key, ticketPrefix(key)] },
+      filter: { prefix: [this.#key, ticketPrefix(this.#key)] },
       from: `${height + 1}:0`,
-      authToken: options.authToken,
+      authToken,
       signal: AbortSignal.any([due.signal, ...(signal === undefined ? [] : [signal])]),
       retryTimeoutMs: Number.POSITIVE_INFINITY,
     });
     try {
       for await (const { item } of events) {
         place.apply(item, performance.now());
-        if (needsTicket(place)) return false;
+        if (this.#needsTicket(place)) return false;
         clearTimeout(timer);
         timer = startTimer(() => due.abort(), leftMs());
       }
@@ -139,39 +178,9 @@ export function createWaiter(rpc: Rpc, key: string, options: WaiterOptions): Wai
   }
 
   /** Once even if the lock is free by now: others that have lost the race for it see the same, and would race again. */
-  const needsTicket = (place: Place): boolean => !place.hasTicket && writes < (isFirst(place) ? 1 : TICKET_WRITES_MAX);
-
-  return {
-    async waitForTurn() {
-      for (let wasHeld = false; ; ) {
-        const queue = await readQueue(rpc, key, { onAnswer, ...(signal && { signal }) });
-        if (!queue.ok) return queue;
-        const { lock, height } = queue.value;
-        ticket ??= newTicket(key, height);
-        const place = placeIn(queue.value, key, ticket, performance.now());
-        if (needsTicket(place)) {
-          signal?.throwIfAborted();
-          writing = writeTicket(ticket);
-          const written = await writing;
-          if (!written.ok) return written;
-          continue;
-        }
-        if (lock !== null) {
-          if (lock.createRevision !== reported) onWaiting?.(lock);
-          reported = lock.createRevision;
-          wasHeld = true;
-        }
-        if (isFirst(place) || (await follow(place, height)))
-          return ok({ operations: place.served().map(removalOf), wasHeld, hasLateTicket });
-        await pause(REREAD_MS, signal);
-      }
-    },
-    async leave() {
-      await writing?.catch(() => {});
-      if (writes === 0) return;
-      await sendOperations(rpc, holder, [removalOf(ticket!)], { timeoutMs: TICKET_MS }).catch(() => {});
-    },
-  };
+  #needsTicket(place: Place): boolean {
+    return !place.hasTicket && this.#writes < (isFirst(place) ? 1 : TICKET_WRITES_MAX);
+  }
 }
 
 const isFirst = ({ isLockFree, ahead }: Place): boolean => isLockFree && ahead === 0;

@@ -22,7 +22,7 @@ import { check } from '../rules/check.ts';
 import { remove } from '../rules/delete.ts';
 import { ABSENT, type Condition, type Revision } from '../rules/key-value.ts';
 import { put } from '../rules/put.ts';
-import { createWaiter, isUncontended, type Turn, type Waiter } from './lock-queue.ts';
+import { isUncontended, type Turn, Waiter } from './lock-queue.ts';
 
 export interface LockOptions extends AuthOptions {
   /** URLs of nodes of the network, at least one. */
@@ -104,7 +104,7 @@ export async function acquireLock(key: string, options: LockOptions): Promise<Re
   if (!isFree.ok) return isFree;
   const taken = isFree.value ? await takeNow(rpc, key, options) : null;
   if (taken !== null && (taken.ok || taken.error.code !== 'CONDITION_FAILED')) return taken;
-  const waiter = createWaiter(rpc, key, options);
+  const waiter = new Waiter(rpc, key, options);
   let inTurn: Result<Lock, Fault> | undefined;
   try {
     inTurn = await takeInTurn(rpc, key, options, waiter);

@@ -113,7 +113,9 @@ function registerOrganisations(members: Command): void {
     organisation,
     'update org4 --name "Organisation 4" --roles none --wallet org0',
     async ({ options, output, rpc }, id) => {
-      const [member, name, roles] = [parseMemberId(id), parseDisplayName(options.name), parseRoles(options.roles)];
+      const member = parseMemberId(id);
+      const name = parseDisplayName(options.name);
+      const roles = parseRoles(options.roles);
       if (isChecked(options) && !roles.includes('submit')) await noteLockedTokens(rpc, output, member);
       return operationOf(updateMember, { member, name, roles });
     },
@@ -158,11 +160,9 @@ function registerAccounts(members: Command): void {
         .option(...ANYWAY_OPTION),
     'update-account qr1… --roles submit --suspended --wallet org1',
     async ({ options, rpc }, address) => {
-      const [account, roles, suspended] = [
-        parseAddress(address),
-        parseRoles(options.roles),
-        options.suspended === true,
-      ];
+      const account = parseAddress(address);
+      const roles = parseRoles(options.roles);
+      const suspended = options.suspended === true;
       if (isChecked(options)) await checkLastManager(rpc, account, suspended ? [] : roles);
       return operationOf(updateAccount, { account, roles, suspended });
     },
@@ -179,7 +179,9 @@ function registerAccounts(members: Command): void {
         .option(...ANYWAY_OPTION),
     'move-account qr1… org1 --roles submit --wallet org1',
     async (context, address, id) => {
-      const [account, member, roles] = [parseAddress(address), parseMemberId(id), parseRoles(context.options.roles)];
+      const account = parseAddress(address);
+      const member = parseMemberId(id);
+      const roles = parseRoles(context.options.roles);
       const { options, rpc, chainInfo } = context;
       if (!options.forGood && chainInfo.engine === 'pos') await checkMove(rpc, chainInfo, account, member);
       if (isChecked(options)) await checkLastManager(rpc, account, roles, member);

@@ -158,7 +158,8 @@ ${day('until', 'Before (UTC)')}
 
 function foundRow(event: FoundEvent, names: Names, issuers: Issuers, hasProofs: boolean): Row {
   const { things, thingsCount, orders } = event;
-  const [named, used] = [things.find(thing => thing.role !== 'input'), things.find(thing => thing.role === 'input')];
+  const named = things.find(thing => thing.role !== 'input');
+  const used = things.find(thing => thing.role === 'input');
   const more = thingsCount - [named, used].filter(thing => thing !== undefined).length;
   const isRecall =
     conditionsOf(event).dispositions.some(each => cbvWord(each) === 'recalled') && event.voidedBy === null;

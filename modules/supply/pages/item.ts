@@ -289,7 +289,8 @@ function provenance({ id, things, recalls, upstream, downstream, concerns, maste
       'Made from, and made into',
       renderResult(upstream.ok ? downstream : upstream, () => null),
     );
-  const [before, after] = [upstream.value, downstream.value];
+  const before = upstream.value;
+  const after = downstream.value;
   const isAlone = before.items.length < 2 && after.items.length < 2;
   const isComplete = before.next === null && after.next === null;
   const isContainer = before.items[1]?.relation === 'inside';

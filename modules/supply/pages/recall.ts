@@ -129,7 +129,9 @@ async function overviewOf(
   // Before the sum, which may use up the rate limit.
   const standing = await fetchStanding(call, id, subject.event, PAGE_SIZE);
   const sum = createRecallSum();
-  let [starts, things, unconfirmed] = [0, 0, 0];
+  let starts = 0;
+  let things = 0;
+  let unconfirmed = 0;
   let cursor: string | null = null;
   // The sum needs a walk of its own. A node continues that of `first` only once: for the link to the next page.
   const again = first.next === null ? null : await call('supply_recall', { ...subject, limit: STEPS });

@@ -37,7 +37,8 @@ const formatOf = (date: string): string =>
 
 /** A spreadsheet changes the format and the order, and adds a missing day or year. */
 function isSameDate(one: string, other: string): boolean {
-  const [first, second] = [dateNumbers(one), dateNumbers(other)];
+  const first = dateNumbers(one);
+  const second = dateNumbers(other);
   if (first === null || second === null) return false;
   if (formatOf(one) === formatOf(other)) return first.join() === second.join();
   const [fewer, more] = first.length < second.length ? [first, second] : [second, first];

@@ -243,7 +243,8 @@ function registerForceTransfer(token: Command): void {
     .action(
       sendAction(async (context: SigningContext<ForceOptions>, symbol: string) => {
         const { options, chainInfo } = context;
-        const [from, to] = [resolveAddress(context, options.from), resolveAddress(context, options.to)];
+        const from = resolveAddress(context, options.from);
+        const to = resolveAddress(context, options.to);
         const amount = await parseBaseUnits(options.amount, parseTokenSymbol(symbol), chainInfo.decimalsOf);
         const reason = parseReason(options.reason);
         const operations = [operationOf(forceTransfer, { token: symbol, from, to, amount, reason })];

@@ -130,7 +130,8 @@ function checkReleases(
   version: number,
 ): void {
   const knows = ({ key }: ValidatorState) => (connected.get(key) ?? 0) >= version;
-  const [needed, ready] = [quorum(powerOf(validators)), powerOf(validators.filter(knows))];
+  const needed = quorum(powerOf(validators));
+  const ready = powerOf(validators.filter(knows));
   if (ready >= needed) return;
   const others = validators
     .filter(validator => !knows(validator))

@@ -12,7 +12,8 @@ const rounded = (value: number): number => Number(value.toPrecision(3));
 
 /** Periods without a block are there too: a line from block to block would show work where there was none. */
 function throughput(blocks: Blocks, times: readonly number[]): Part {
-  const [first, last] = [times[0]!, times.at(-1)!];
+  const first = times[0]!;
+  const last = times.at(-1)!;
   const leastMs = (last - first) / POINTS_MAX;
   const periodMs = PERIODS_MS.find(each => each >= leastMs) ?? Math.ceil(leastMs / 86_400_000) * 86_400_000;
   const start = first - (first % periodMs);

@@ -148,7 +148,10 @@ function lines({ steps, sign }: Side, points: ReadonlyMap<TraceStep, Point>): Pa
       const near = id === null ? undefined : byId.get(id);
       if (near === undefined || far === undefined) return null;
       const [from, to] = sign === 1 ? [near, far] : [far, near];
-      const [x1, y1, x2, y2] = [from.x + BOX.width, from.y + BOX.height / 2, to.x, to.y + BOX.height / 2];
+      const x1 = from.x + BOX.width;
+      const y1 = from.y + BOX.height / 2;
+      const x2 = to.x;
+      const y2 = to.y + BOX.height / 2;
       const bend = (x1 + x2) / 2;
       const kind = step.relation === 'lot' || step.void || step.unconfirmed ? 'lot' : 'made';
       return html`<path class="${kind}" d="M${x1} ${y1}C${bend} ${y1} ${bend} ${y2} ${x2} ${y2}"/>`;

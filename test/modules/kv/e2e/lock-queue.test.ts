@@ -8,7 +8,7 @@ import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { acquireLock, type Lock } from '../../../../modules/kv/client/lock.ts';
 import { newTicket, ticketPrefix } from '../../../../modules/kv/client/lock-place.ts';
-import { createWaiter } from '../../../../modules/kv/client/lock-queue.ts';
+import { Waiter } from '../../../../modules/kv/client/lock-queue.ts';
 import { sendOperations } from '../../../../modules/kv/client/send.ts';
 import { remove } from '../../../../modules/kv/rules/delete.ts';
 import { put } from '../../../../modules/kv/rules/put.ts';
@@ -26,7 +26,7 @@ async function startLock(context: TestContext) {
   const take = async () => unwrap(await acquireLock(KEY, options));
   return {
     take,
-    waiterWith: (fetch = globalThis.fetch) => createWaiter(rpcClient({ urls: [url], fetch }), KEY, options),
+    waiterWith: (fetch = globalThis.fetch) => new Waiter(rpcClient({ urls: [url], fetch }), KEY, options),
     /** Resolves once the caller is in line. */
     async getInLine(signal = context.signal): Promise<{ readonly lock: Promise<Lock> }> {
       const { promise: isWaiting, resolve: onWaiting } = Promise.withResolvers<unknown>();
