@@ -171,16 +171,23 @@ export function checkAgainstState(
 /** The `validUntil` of an envelope is a multiple of this. */
 export const envelopeStepMs = ({ windowMs }: Limits): Millis => Math.min(60_000, Math.ceil(windowMs / 4));
 
-/** The operation of a transaction that has the form of an envelope, and its payload. */
-function openEnvelope(rules: Rules, transaction: IdentifiedTransaction) {
+/** A transaction is judged several times between its arrival and its block. */
+const envelopes = new WeakMap<IdentifiedTransaction, Envelope>();
+
+/** Opens a transaction that has no signatures. Returns null if it is no envelope. */
+export function openEnvelope(rules: Rules, transaction: IdentifiedTransaction): Envelope | null {
   const summary = summaryOf(transaction);
-  const { validUntil, after, operationCount, signatureCount } = summary;
-  const isPlain =
-    signatureCount === 0 && operationCount === 1 && after === null && validUntil % envelopeStepMs(rules.limits) === 0;
-  const [only] = isPlain && transaction.body.salt.every(byte => byte === 0) ? summary.operations : [];
-  const operation = only && rules.operations.get(only.kind);
-  const payload = operation?.envelope && decodeInPlace(operation.schema, only!.payload);
-  return payload?.ok ? { envelope: operation!.envelope!, payload: payload.value } : null;
+  const { validUntil, after, operationCount } = summary;
+  if (operationCount !== 1 || after !== null || validUntil % envelopeStepMs(rules.limits) !== 0) return null;
+  const known = envelopes.get(transaction);
+  if (known !== undefined) return known;
+  const { salt, operations } = transaction.body;
+  const operation = rules.operations.get(operations[0]!.kind);
+  if (operation?.openEnvelope === undefined || salt.some(byte => byte !== 0)) return null;
+  const payload = decodeInPlace(operation.schema, operations[0]!.payload);
+  const envelope = payload.ok ? operation.openEnvelope(payload.value, summary) : null;
+  if (envelope !== null) envelopes.set(transaction, envelope);
+  return envelope;
 }
 
 /** Judges a transaction without signatures. */
@@ -188,11 +195,9 @@ function judgeEnvelope(
   rules: Rules,
   { state, time }: AdmissionContext,
   transaction: IdentifiedTransaction,
-): ReturnType<Envelope<unknown>['judge']> {
-  const summary = summaryOf(transaction);
-  const opened = isOffline(rules, summary, time) ? null : openEnvelope(rules, transaction);
-  if (opened === null) return 'WRONG_KEYS';
-  return opened.envelope.judge({ chainId: summary.chainId, state, sender: summary.sender }, opened.payload);
+): ReturnType<Envelope['judge']> | 'WRONG_KEYS' {
+  const envelope = isOffline(rules, summaryOf(transaction), time) ? null : openEnvelope(rules, transaction);
+  return envelope === null ? 'WRONG_KEYS' : envelope.judge(state);
 }
 
 /** The name under which others wait for a transaction, and the name that it waits for itself. */
@@ -204,10 +209,9 @@ export interface Ordering {
 /** The names are ids, except that envelopes follow each other by their sender and nonce. */
 export function orderingOf(rules: Rules, transaction: IdentifiedTransaction): Ordering {
   const { sender, after, signatureCount } = summaryOf(transaction);
-  const opened = signatureCount === 0 ? openEnvelope(rules, transaction) : null;
-  const nonce = opened?.envelope.nonceOf(opened.payload) ?? null;
-  if (nonce === null) return { name: transaction.id, awaited: after };
-  return { name: `${sender}/${nonce}`, awaited: `${sender}/${nonce - 1n}` };
+  const envelope = signatureCount === 0 ? openEnvelope(rules, transaction) : null;
+  if (envelope === null) return { name: transaction.id, awaited: after };
+  return { name: `${sender}/${envelope.nonce}`, awaited: `${sender}/${envelope.nonce - 1n}` };
 }
 
 /**

@@ -185,6 +185,7 @@ export class BlockExecution {
       time,
       height: this.#height,
       transaction: id,
+      isEnvelope: summary.signatureCount === 0,
       limits,
       rulesVersion,
       quorum,

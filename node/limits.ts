@@ -253,8 +253,8 @@ export const HELD_BLOCKS_MAX = 64;
  */
 export const UNSOLICITED_BLOCKS_PER_PEER_MAX = 4;
 /**
- * Share of a node's time for one member's transactions that take long for their size. Without it, a member that repeats
- * such transactions takes most of every node's time.
+ * Share of a node's time for one member's transactions that take long for their size, while others wait. Without it, a
+ * member that repeats such transactions takes most of every node's time from them.
  */
 export const MEMBER_EXECUTION_SHARE = 1 / 10;
 /**

@@ -21,7 +21,6 @@ import type { FinalBlock } from '../ledger/chain.ts';
 import { genesisId } from '../ledger/genesis/genesis.ts';
 import { createMempool } from '../ledger/mempool/mempool.ts';
 import type { Hash, Millis } from '../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../ledger/types/transaction.ts';
 import { MODULE_APIS } from '../modules/api.ts';
 import { openEvidence } from './agreement/evidence.ts';
 import type { BlockTimes } from './agreement/ports.ts';
@@ -41,9 +40,8 @@ import { verificationWorkers } from './home/config.ts';
 import { clearFault, genesisTimeFault, type Home, loadHome, saveFault } from './home/home.ts';
 import { listenFault } from './home/listen-fault.ts';
 import { createFinalityWaiters } from './intake/finality-waiters.ts';
-import { createIntake } from './intake/intake.ts';
+import { Intake } from './intake/intake.ts';
 import { createPacer } from './intake/pacer.ts';
-import { createPeerIntake } from './intake/peer-intake.ts';
 import { startRebroadcast } from './intake/rebroadcast.ts';
 import { createThroughput } from './intake/throughput.ts';
 import { createTransactionBatches } from './intake/transaction-batches.ts';
@@ -254,7 +252,7 @@ async function createConsensus(context: Context, ledger: Ledger, votesLost: bool
     clock,
     fatal,
     seed: randomBytes(8).readBigUInt64BE(),
-    intake: transactions.peerIntake,
+    intake,
     overdueMs,
     answerForService: (question, from) => answerForService(context.services, question, from),
     signerAnswered: metrics.signerAnswered,
@@ -315,28 +313,22 @@ function createTransactionPath(context: Context, { chain, store }: Ledger, parts
     flush: batches.flush,
   });
   const throughput = createThroughput();
-  const intakePorts = {
+  const intake = new Intake({
     rules: chain.rules,
     pool,
     verifier,
     scheduler,
+    pacer,
     now,
     admissionContext: () => createAdmissionContext(chain.final, nextBlockTime(chain.final, clock.now)),
-    arrived: (transactions: readonly IdentifiedTransaction[]) => agreement().transactionsArrived(transactions),
-  };
-  const intake = createIntake({
-    ...intakePorts,
+    arrived: transactions => agreement().transactionsArrived(transactions),
     finalReceipt: id => finalReceipt(store, id),
     blockTimeRange: () => blockTimeRange(store, chain.final),
     isSyncing,
     backlogMax: throughput.backlogMax,
     broadcast: bytes => batches.add(bytes),
-    pacer,
     rejected: metrics.rejected,
-  });
-  const peerIntake = createPeerIntake({
-    ...intakePorts,
-    certificate,
+    trustsMembers: canTrustMembers(certificate),
     isLeader: () => self !== null && agreement().status().leader === self,
     repeated: id => rebroadcast.noteRepeated(id),
   });
@@ -349,13 +341,13 @@ function createTransactionPath(context: Context, { chain, store }: Ledger, parts
       const peer = validatorPeers().find(({ hello }) => hello.validator?.key === leader);
       return peer && canTrustMembers(certificate) ? performance.now() - peer.since : null;
     },
-    verify: transactions => verifyPooled(pool, verifier, transactions, 'peer'),
+    verify: transactions => verifyPooled(pool, verifier, chain.rules, transactions, 'peer'),
     publish: batch => agreement().network.rebroadcast(batch),
     pacer,
     fatal,
   });
   onStop(rebroadcast.stop);
-  return { pool, intake, peerIntake, flush: batches.flush, recordBlock: throughput.recordBlock, stopPacer: pacer.stop };
+  return { pool, intake, flush: batches.flush, recordBlock: throughput.recordBlock, stopPacer: pacer.stop };
 }
 
 function reportBlock({ log, metrics }: Context, { block, failures }: FinalBlock, times: BlockTimes): void {

@@ -51,6 +51,11 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     own: start('ledger/(types|crypto)/'),
     packages: /^(node:(crypto|worker_threads)|@noble\/(curves|hashes)\/.+)$/,
   },
+  {
+    files: start('ledger/crypto/recovery.ts'),
+    own: start('ledger/(types|crypto)/'),
+    packages: /^(node:module|@noble\/.+)$/,
+  },
   { files: start('ledger/crypto/sodium.ts'), own: /^$/, packages: /^(node:module|sodium-native)$/ },
   {
     files: start('ledger/crypto/portable.ts'),
@@ -66,7 +71,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   },
   {
     files: start('modules/evm/machine/'),
-    own: start('ledger/types/', 'modules/evm/(rules|machine)/'),
+    own: start('ledger/(types|crypto)/', 'modules/evm/(rules|machine)/'),
     packages: /^(#crypto|node:\w+|rolldown|@ethereumjs\/\w+|@noble\/.+)$/,
   },
   {
@@ -276,7 +281,7 @@ describe('deterministic files', () => {
   const pure = product.filter(
     path =>
       /^(consensus|ledger|modules\/\w+\/(rules|replication|protocol))\//.test(path) &&
-      !/^ledger\/crypto\/(native|portable|sodium)\.ts$/.test(path),
+      !/^ledger\/crypto\/(native|portable|recovery|sodium)\.ts$/.test(path),
   );
 
   it.each(pure)('%s', path => {

@@ -19,6 +19,13 @@ export interface SignatureClaim {
   readonly signature: Bytes;
 }
 
+/** An ECDSA signature on secp256k1 over the Keccak-256 of `message`, as Ethereum makes them. It yields its signer. */
+export interface RecoverableSignature {
+  readonly message: Bytes;
+  /** r ‖ s ‖ the parity of y. */
+  readonly signature: Bytes;
+}
+
 /**
  * Positions of the parts of a byte array, in ascending order. Part i goes from `spans[2i]`, inclusive, to
  * `spans[2i + 1]`, exclusive.

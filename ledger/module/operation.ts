@@ -3,6 +3,7 @@
  * only its {@link Context}.
  */
 
+import type { RecoverableSignature } from '../crypto/port.ts';
 import { Overlay, type StateReader } from '../state/overlay.ts';
 import type { Address } from '../types/address.ts';
 import type { Bytes } from '../types/bytes.ts';
@@ -69,6 +70,8 @@ export interface Context {
   readonly time: Millis;
   readonly height: Height;
   readonly transaction: TransactionId;
+  /** Whether the transaction is an {@link Envelope}, whose signature has been verified. */
+  readonly isEnvelope?: boolean;
   readonly limits: Limits;
   /** The version of the ledger's rules for this block. An operation behaves as that version says. */
   readonly rulesVersion: number;
@@ -102,14 +105,14 @@ export const refuse = (code: string, concerns = ''): Refusal => ({ ok: false, co
  * For an operation whose payload has a signature and a nonce of its own. A transaction with nothing but that operation
  * then needs no signature. Anyone can make such an envelope, so it can differ only in the minute of its expiry.
  */
-export interface Envelope<P> {
+export interface Envelope {
+  readonly nonce: bigint;
+  /** The address that must have made the signature, if the transaction is from its sender. */
+  readonly signer: Bytes;
+  /** Nodes verify it like the signatures of any transaction, so rules do not. */
+  signature(): RecoverableSignature;
   /** Returns null if the next block may record it. With NONCE_AHEAD, a later one may. */
-  judge(
-    context: { readonly chainId: ChainId; readonly state: StateReader; readonly sender: Address },
-    payload: P,
-  ): 'WRONG_KEYS' | 'NOT_AUTHORISED' | 'NONCE_USED' | 'NONCE_AHEAD' | null;
-  /** For the mempool; null if the payload has none. */
-  nonceOf(payload: P): bigint | null;
+  judge(state: StateReader): 'NOT_AUTHORISED' | 'NONCE_USED' | 'NONCE_AHEAD' | null;
 }
 
 /** An operation. If the type of its payload is not known, only pass payloads that its own schema has decoded. */
@@ -122,7 +125,8 @@ export interface OperationDefinition<P = unknown> {
   readonly verifiesSignatures?: true;
   /** Set if it weighs what it stores itself. The limit on written bytes, which goes by the payload, then does not apply. */
   readonly boundsItsWrites?: true;
-  readonly envelope?: Envelope<P>;
+  /** Returns null if the payload cannot be from that sender on that network. The result is kept while it waits. */
+  openEnvelope?(payload: P, transaction: { readonly chainId: ChainId; readonly sender: Address }): Envelope | null;
   readonly schema: Codec<P>;
   /** The codes with which `apply` can refuse, in the order of its checks. Its module explains them. */
   readonly refusals?: readonly string[];

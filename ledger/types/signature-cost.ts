@@ -14,9 +14,9 @@ export function costOfSignature(key: PublicKey): number {
   return type === '1' ? 1 : type === '2' ? P256_COST : SECP256K1_COST;
 }
 
-/** Returns the cost of the signatures of a transaction. One without any counts as 1, so that it is not free. */
+/** Returns the cost of the signatures of a transaction. One without any is an envelope, with one on secp256k1. */
 export function costOfSignatures(keys: readonly PublicKey[]): number {
   let cost = 0;
   for (const key of keys) cost += costOfSignature(key);
-  return Math.max(1, cost);
+  return cost || SECP256K1_COST;
 }

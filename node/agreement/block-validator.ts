@@ -37,14 +37,18 @@ export function createBlockValidator(
    */
   async function verifySignatures(block: IdentifiedBlock): Promise<boolean | null> {
     if (trustsMembers) return true;
-    const unknown = block.transactions.filter(transaction => !intake.isVerified(transaction));
+    const unknown = block.transactions.filter(transaction => !intake.unverified.isVerified(transaction));
     if (unknown.length === 0) return true;
     const isDecided = () => block.header.height <= chain.final.header.height;
     // Each block has its own share of the queue, which a single block of a dishonest leader can fill.
-    const verdicts = await verifyTransactions(verifier, unknown, 'proposal', isDecided, block.id);
+    const verdicts = await verifyTransactions(verifier, chain.rules, unknown, {
+      priority: 'proposal',
+      caller: block.id,
+      isStale: isDecided,
+    });
     if (verdicts?.includes(false)) return false;
     if (verdicts === null || verdicts.includes(null)) return null;
-    intake.markVerified(unknown);
+    intake.unverified.markVerified(unknown);
     return true;
   }
 

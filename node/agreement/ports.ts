@@ -8,7 +8,7 @@ import type { Hash, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { NetworkClock } from '../clock.ts';
 import type { Home } from '../home/home.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
-import type { PeerIntake } from '../intake/peer-intake.ts';
+import type { Intake } from '../intake/intake.ts';
 import type { Log } from '../log/log.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { Verifier } from '../signatures/verifier.ts';
@@ -46,7 +46,7 @@ export interface AgreementPorts extends Pick<SignerPorts, 'signerAnswered'> {
   readonly seed: bigint;
   readonly votesLost: boolean;
   readonly clock: NetworkClock;
-  readonly intake: PeerIntake;
+  readonly intake: Pick<Intake, 'takeBatch' | 'unverified'>;
   /** Answers a request that is for a module; null for any other. */
   answerForService?(question: Bytes, from: PublicKey): AsyncIterable<Bytes> | null;
   /** For how long the next block has been due. */

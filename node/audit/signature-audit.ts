@@ -3,12 +3,13 @@
  * keep up, and the caller's own thread verifies the rest. So nothing ever waits for a thread, or depends on one.
  */
 import { setImmediate } from 'node:timers/promises';
-import { verifyEach } from '#crypto';
+import type { Rules } from '../../ledger/admission.ts';
 import type { SignatureClaim } from '../../ledger/crypto/port.ts';
 import type { Height, TransactionId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { MIB } from '../limits.ts';
-import { signatureClaims } from '../signatures/client-signatures.ts';
+import { type CheckResult, checkClaims } from '../signatures/claims.ts';
+import { addClaims } from '../signatures/client-signatures.ts';
 import type { VerificationPool } from '../signatures/verification-pool.ts';
 import type { Finding } from './finding.ts';
 
@@ -42,12 +43,15 @@ interface Batch {
 const emptyBatch = (): Batch => ({ claims: [], signed: [], bytes: 0 });
 
 /** `pool` is null if there are no threads. Its owner has to stop it. */
-export function createSignatureAudit(pool: Pick<VerificationPool, 'freeSlots' | 'verify'> | null): SignatureAudit {
+export function createSignatureAudit(
+  rules: Rules,
+  pool: Pick<VerificationPool, 'freeSlots' | 'verify'> | null,
+): SignatureAudit {
   const forged = new Set<Signed>();
   const pending = new Set<Batch>();
   let open = emptyBatch();
 
-  function settle(batch: Batch, verdicts: readonly boolean[]): void {
+  function settle(batch: Batch, verdicts: readonly CheckResult[]): void {
     pending.delete(batch);
     for (const [i, each] of batch.signed.entries()) if (!verdicts[i]) forged.add(each);
   }
@@ -59,24 +63,22 @@ export function createSignatureAudit(pool: Pick<VerificationPool, 'freeSlots' | 
     // Lets the answers of the threads arrive.
     await setImmediate();
     if (pool && pool.freeSlots() > 0) pool.verify(batch.claims, verdicts => settle(batch, verdicts));
-    else settle(batch, verifyEach(batch.claims));
+    else settle(batch, checkClaims(batch.claims));
   }
 
   return {
     async add(height, transactions) {
       for (const [index, transaction] of transactions.entries()) {
         const signed = { height, index, id: transaction.id };
-        for (const claim of signatureClaims([transaction])) {
-          open.claims.push(claim);
-          open.signed.push(signed);
-        }
+        addClaims(open.claims, rules, transaction);
+        while (open.signed.length < open.claims.length) open.signed.push(signed);
         open.bytes += transaction.size;
         if (open.claims.length >= AUDIT_BATCH_SIGNATURES || open.bytes >= AUDIT_BATCH_BYTES) await endBatch();
       }
     },
     found: () => forged.size,
     finish() {
-      for (const batch of [...pending, open]) settle(batch, verifyEach(batch.claims));
+      for (const batch of [...pending, open]) settle(batch, checkClaims(batch.claims));
       return [...forged]
         .sort((a, b) => a.height - b.height || a.index - b.index)
         .map(({ height, id }) => ({ code: 'SIGNATURE_INVALID', height, message: id }));

@@ -6,6 +6,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { engines } from '../../consensus/registry.ts';
+import { rulesOf } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import { MODULES } from '../../modules/rules.ts';
@@ -39,7 +40,8 @@ export async function verifyStore(
     if (store.recovered.final === null && store.recovered.replay.length === 0) throw noData(dataDirectory);
     if (store.oldest > 0) throw pruned(store.oldest);
     const pool = await startThreads();
-    return auditChain(genesis, store, cache, createSignatureAudit(pool), onProgress).finally(pool?.stop);
+    const signatures = createSignatureAudit(rulesOf(genesis, MODULES), pool);
+    return auditChain(genesis, store, cache, signatures, onProgress).finally(pool?.stop);
   });
 }
 

@@ -26,7 +26,7 @@ import type { UplinkCapacity } from '../intake/pacer.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { Network } from '../network/network.ts';
-import { type BuildBudget, createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
+import { createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
 import { type Builder, createBuilder } from '../proposer/builder.ts';
 import { createMiner, type Miner } from '../proposer/miner.ts';
 import { createPendingWork } from '../proposer/pending-work.ts';
@@ -86,7 +86,7 @@ function setUpProposer(
     sync,
     timer,
   }: { engine: Engine; held: HeldBlocks; peers: Peers; sync: Syncing; timer: BlockTimer },
-): { budget: BuildBudget; miner: Miner; builder: Builder } {
+): { miner: Miner; builder: Builder } {
   const { home, module, chain, cache, pool, verifier, log, fatal } = ports;
   const { params } = home.genesis.consensus;
   const { network, exchange } = peers;
@@ -121,7 +121,7 @@ function setUpProposer(
     isStopped,
     fatal,
   });
-  return { budget, miner, builder };
+  return { miner, builder };
 }
 
 /** The parts refer to each other, so functions here use some before they are defined. None runs before the start. */
@@ -129,7 +129,12 @@ function createParts(ports: AgreementPorts) {
   const { home, module, store, chain, cache, pool, verifier, finalityWaiters, clock, log, fatal } = ports;
   const { params } = home.genesis.consensus;
   const held = createHeldBlocks();
-  const compacts = createCompactBlocks(pool, ports.intake.findUnverified, held.isWanted, chain.rules.limits);
+  const compacts = createCompactBlocks(
+    pool,
+    leaf => ports.intake.unverified.find(leaf),
+    held.isWanted,
+    chain.rules.limits,
+  );
   for (const block of store.recovered.pending) held.keep(block);
 
   const engine: Engine = createEngine(ports, held, {
@@ -181,7 +186,7 @@ function createParts(ports: AgreementPorts) {
   });
   const rule = module.spec.certificate;
   const readIndex = rule && setUpReadIndex(rule, { chain, engine, network, claimHeight: sync.claimHeight });
-  const { budget, miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer });
+  const { miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer });
   const complete = createBlockCompletion({ request: network.request, held, compacts, incoming, fatal });
   const blocks = { held, compacts, complete };
   const performer = createPerformer(ports, { engine, blocks, peers, sync, finality, builder, timer });
@@ -210,7 +215,7 @@ function createParts(ports: AgreementPorts) {
       store.recordCatchUp().catch(fatal);
     }
     checkLedgerTime(block.block.header.time);
-    budget.finalised(block.block.header.height, performance.now());
+    builder.finalised(block.block);
     ports.finalised(block, timer.timesOf(block.block));
     readIndex?.finalised();
   }

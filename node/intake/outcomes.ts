@@ -143,7 +143,7 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
   }
 
   function outcomeOf(id: TransactionId, taken: IdentifiedTransaction | null): Admission {
-    // The pool comes first: ids that the store does not have make it rewrite its index.
+    // Ask the pool first: misses trigger compactions in LevelDB.
     if (pool.has(id)) return pendingOutcome(id, taken);
     const final = ports.finalReceipt(id);
     if (final !== null) return { type: 'final', final };

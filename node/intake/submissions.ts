@@ -1,18 +1,17 @@
 /**
- * Decodes what clients submit. Submissions of one transaction each that arrive in the same tick are joined, so that
- * they are hashed, verified and added to the pool like a batch. None waits for others to come.
+ * Joins submissions of one transaction each that arrive in the same tick, so that they are hashed, verified and added
+ * to the pool like a batch. None waits for others to come.
  *
  * Callers whose only waiting transaction is a cheap one share a place in the queues (docs/decisions/fairness.md). All
  * others keep their own, and the transactions of each caller stay in order.
  */
 
-import { packTransactions } from '../../ledger/crypto/ids.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import type { DecodeError } from '../../ledger/types/codec.ts';
-import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
+import { summaryOf } from '../../ledger/types/transaction.ts';
 import type { CallerId } from '../scheduling/caller.ts';
-import type { Quota } from '../scheduling/quota.ts';
 import type { Verifier } from '../signatures/verifier.ts';
+import { decodeBatch, type Entry } from './batch.ts';
+import type { Capacity } from './capacity.ts';
 import type { Admission } from './outcomes.ts';
 import type { Pacer } from './pacer.ts';
 
@@ -20,23 +19,13 @@ const SHARED: CallerId = Symbol('single submissions');
 /** A larger transaction could hold up the others while it is checked or sent on. */
 export const SHARED_BYTES_MAX = 2_048;
 
-/** A submitted transaction, or why it does not decode. */
-export type Candidate = IdentifiedTransaction | DecodeError;
-
-/** Decodes transactions. A malformed one must not keep out the others. */
-function packEach(encodings: readonly Bytes[]): readonly Candidate[] {
-  const packed = packTransactions(encodings);
-  if (packed.ok) return packed.value;
-  return encodings.length === 1 ? [packed.error] : encodings.flatMap(encoding => packEach([encoding]));
-}
-
 export interface SubmissionPorts {
-  /** A single transaction counts here until it is answered. */
-  readonly checking: Quota;
+  /** A single transaction counts in `checking` until it is answered. */
+  readonly capacity: Pick<Capacity, 'checking' | 'whileChecking'>;
   readonly verifier: Pick<Verifier, 'shares'>;
   readonly pacer: Pick<Pacer, 'isFull'>;
   /** Returns an answer for each, in order. `areSingles`: each came in a request of its own. */
-  admit(candidates: readonly Candidate[], caller: CallerId, areSingles: boolean): Promise<readonly Admission[]>;
+  admit(entries: Iterable<Entry>, count: number, caller: CallerId, areSingles: boolean): Promise<readonly Admission[]>;
 }
 
 /** Where the answer to a submission will be. */
@@ -45,15 +34,16 @@ interface Place {
   readonly index: number;
 }
 
-function isCheap(candidate: Candidate): boolean {
-  if ('reason' in candidate || candidate.size > SHARED_BYTES_MAX) return false;
-  const { signatureCount, signatureCost } = summaryOf(candidate);
+function isCheap({ transaction }: Entry): boolean {
+  if (transaction === null || transaction.size > SHARED_BYTES_MAX) return false;
+  const { signatureCount, signatureCost } = summaryOf(transaction);
   return signatureCount === 1 && signatureCost === 1;
 }
 
 export type Submit = (transactions: readonly Bytes[], caller: CallerId) => Promise<readonly Admission[]>;
 
-export function joinSubmissions({ checking, verifier, pacer, admit }: SubmissionPorts): Submit {
+export function joinSubmissions({ capacity, verifier, pacer, admit }: SubmissionPorts): Submit {
+  const { checking } = capacity;
   const gathered: { readonly transaction: Bytes; readonly caller: CallerId }[] = [];
   let placed = Promise.withResolvers<readonly Place[]>();
   /** The answers that each caller in the shared queue waits for. */
@@ -63,27 +53,24 @@ export function joinSubmissions({ checking, verifier, pacer, admit }: Submission
     checking.usedBy(caller) === 1 && verifier.shares.client.usedBy(caller) === 0;
 
   /** A caller's transactions must not overtake the one that it has in the shared queue. */
-  async function admitInOrder(candidates: readonly Candidate[], caller: CallerId, areSingles: boolean) {
-    if (sharing.has(caller)) {
-      checking.add(caller, candidates.length);
-      await Promise.allSettled([sharing.get(caller)]);
-      checking.add(caller, -candidates.length);
-    }
-    return admit(candidates, caller, areSingles);
-  }
+  const admitInOrder: SubmissionPorts['admit'] = async (entries, count, caller, areSingles) => {
+    if (sharing.has(caller))
+      await capacity.whileChecking({ type: 'client', caller }, count, Promise.allSettled([sharing.get(caller)]));
+    return admit(entries, count, caller, areSingles);
+  };
 
   function admitGathered(): Place[] {
     const submissions = gathered.splice(0);
-    const candidates = packEach(submissions.map(({ transaction }) => transaction));
+    const entries = [...decodeBatch(submissions.map(({ transaction }) => transaction))];
     const mayShare = !pacer.isFull();
     const groups = Map.groupBy(submissions.keys(), at => {
       const { caller } = submissions[at]!;
-      return mayShare && hasNoOther(caller) && isCheap(candidates[at]!) ? SHARED : caller;
+      return mayShare && hasNoOther(caller) && isCheap(entries[at]!) ? SHARED : caller;
     });
     const places = new Array<Place>(submissions.length);
     for (const [caller, positions] of groups) {
-      const members = positions.map(at => candidates[at]!);
-      const answers = admitInOrder(members, caller, true);
+      const members = positions.map(at => entries[at]!);
+      const answers = admitInOrder(members, members.length, caller, true);
       for (const [index, at] of positions.entries()) {
         places[at] = { answers, index };
         if (caller === SHARED) sharing.set(submissions[at]!.caller, answers);
@@ -119,6 +106,6 @@ export function joinSubmissions({ checking, verifier, pacer, admit }: Submission
     if (transactions.length === 1) return submitSingle(transactions[0]!, caller);
     // An earlier transaction of this caller may be among them.
     flush();
-    return admitInOrder(packEach(transactions), caller, false);
+    return admitInOrder(decodeBatch(transactions), transactions.length, caller, false);
   };
 }

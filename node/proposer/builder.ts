@@ -4,7 +4,7 @@
  * verifies those that this node has not verified yet. Each job ends with exactly one `built` event, unless it is
  * cancelled.
  */
-import type { CoreModule, Event, JobId, Params } from '../../consensus/core.ts';
+import type { CoreModule, Effect, Event, JobId, Params } from '../../consensus/core.ts';
 import {
   type BuildRequest,
   type BuiltBlock,
@@ -16,8 +16,6 @@ import type { Chain } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId, Millis } from '../../ledger/types/ids.ts';
-import type { HostEffect } from '../agreement/driver.ts';
-import type { HeldBlocks } from '../agreement/held-blocks.ts';
 import { nextBlockTime } from '../clock.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
 import type { Log } from '../log/log.ts';
@@ -28,24 +26,22 @@ import type { Verifier } from '../signatures/verifier.ts';
 import type { Signer } from '../signer/signer.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import { type BuildBudget, buildTimeRule } from './build-budget.ts';
-import { executionQuotaRule } from './execution-quota.ts';
 import { createLateBlocks } from './late-blocks.ts';
-import { longTransactionsRule } from './long-transactions.ts';
+import { MemberTime } from './member-time.ts';
 import type { Miner } from './miner.ts';
 import { select } from './selection.ts';
 import { signatureBudgetRule } from './signature-budget.ts';
-import { createTimeShare } from './time-share.ts';
 import { createWorkTimer } from './work-timer.ts';
 
 /**
- * Delay before an empty block while transactions wait, all of members over their execution quota. Without it, the
- * leader produces empty blocks without a pause. Must stay well below the view timeout.
+ * Delay before an empty block while transactions wait that it cannot have. Without it, the leader produces empty blocks
+ * without a pause. Must stay well below the view timeout.
  */
 export const EMPTY_BLOCK_DELAY_MS = 250;
-/** During that delay, new transactions cause another attempt at most this often. They may be over the quota too. */
+/** During that delay, new transactions cause another attempt at most this often. They may have to wait too. */
 const POOL_POLL_MS = 10;
 
-type BuildEffect = Extract<HostEffect<never>, { type: 'build' }>;
+type BuildEffect = Extract<Effect<never>, { type: 'build' }>;
 
 export interface BuilderPorts {
   readonly module: Pick<CoreModule<unknown>, 'spec'>;
@@ -55,7 +51,7 @@ export interface BuilderPorts {
   readonly chain: Chain;
   readonly cache: Pick<StateCache, 'reads'>;
   readonly pool: Mempool;
-  readonly held: Pick<HeldBlocks, 'keep'>;
+  readonly held: { keep(block: IdentifiedBlock): void };
   readonly verifier: Verifier;
   readonly miner: Miner;
   readonly budget: BuildBudget;
@@ -71,6 +67,8 @@ export interface BuilderPorts {
 export interface Builder {
   build(effect: BuildEffect): void;
   cancel(job: JobId): void;
+  /** A block has become final, whoever has built it. */
+  finalised(block: IdentifiedBlock): void;
 }
 
 export function createBuilder(ports: BuilderPorts): Builder {
@@ -87,8 +85,7 @@ export function createBuilder(ports: BuilderPorts): Builder {
   const share = () => MEMBER_EXECUTION_SHARE / builders();
   const timer = createWorkTimer(cache);
   const lateBlocks = createLateBlocks(params.viewTimeoutMs);
-  const executionQuota = executionQuotaRule(chain, share, lateBlocks.isRepeated);
-  const longTransactions = longTransactionsRule(createTimeShare(chain, share), lateBlocks.isRepeated);
+  const memberTime = new MemberTime(chain, share, lateBlocks);
 
   /** `emptyFrom`: the time from which the block may be empty although transactions are waiting. */
   function build(effect: BuildEffect, emptyFrom = performance.now() + EMPTY_BLOCK_DELAY_MS): void {
@@ -102,12 +99,14 @@ export function createBuilder(ports: BuilderPorts): Builder {
     pending.add(job);
     const since = performance.now();
     const { ready } = pool;
+    const hadSpareTime = memberTime.hasSpareTime();
+    const mayFindMore = (): boolean => pool.ready !== ready || (!hadSpareTime && memberTime.hasSpareTime());
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
         const signatureBudget = signatureBudgetRule(pool, { params, certificate });
         const buildTime = buildTimeRule(budget.ms(), pool.memberOf);
-        const rules = [signatureBudget, executionQuota, longTransactions, lateBlocks.ruleFor(parent), buildTime];
+        const rules = [signatureBudget, memberTime, lateBlocks.ruleFor(parent), buildTime];
         isFull = yield* buildTime.limit(select(pool, rules, timer, take));
       },
     };
@@ -121,7 +120,7 @@ export function createBuilder(ports: BuilderPorts): Builder {
         if (built === null) return answerBuilt(job, null);
         const { block } = built;
         if (since < emptyFrom && block.transactions.length === 0 && pool.oldestWaitingSince() !== null)
-          return retry(effect, emptyFrom, ready);
+          return retry(effect, emptyFrom, mayFindMore);
         ports.executed(block.id, durationMs);
         budget.built(block.header.height, since, isFull);
         if (work) mine(job, block, work.target).catch(ports.fatal);
@@ -132,10 +131,10 @@ export function createBuilder(ports: BuilderPorts): Builder {
     }).catch(ports.fatal);
   }
 
-  /** Builds again at `emptyFrom`, or as soon as the number of ready transactions is no longer `ready`. */
-  function retry(effect: BuildEffect, emptyFrom: Millis, ready: number): void {
+  /** Builds again at `emptyFrom`, or as soon as another attempt may find transactions. */
+  function retry(effect: BuildEffect, emptyFrom: Millis, mayFindMore: () => boolean): void {
     setTimeout(() => {
-      if (pool.ready === ready && performance.now() < emptyFrom) retry(effect, emptyFrom, ready);
+      if (!mayFindMore() && performance.now() < emptyFrom) retry(effect, emptyFrom, mayFindMore);
       else if (pending.delete(effect.job)) build(effect, emptyFrom);
     }, POOL_POLL_MS).unref();
   }
@@ -146,7 +145,7 @@ export function createBuilder(ports: BuilderPorts): Builder {
    * transactions.
    */
   async function verifyBuilt(job: JobId, block: IdentifiedBlock, request: BuildRequest): Promise<void> {
-    const falsified = await verifyPooled(pool, verifier, block.transactions, 'proposal');
+    const falsified = await verifyPooled(pool, verifier, chain.rules, block.transactions, 'proposal');
     // The engine has cancelled the job.
     if (!pending.has(job)) return;
     if (falsified === null) return answerBuilt(job, null);
@@ -172,6 +171,10 @@ export function createBuilder(ports: BuilderPorts): Builder {
 
   return {
     build,
+    finalised({ header, transactions }) {
+      budget.finalised(header.height, performance.now());
+      memberTime.finalised(transactions);
+    },
     cancel(job) {
       pending.delete(job);
       miner.cancel(job);

@@ -23,6 +23,8 @@ export interface LateBlocks {
   ruleFor(parent: BlockId): SelectionRule;
   /** Whether that block may have the transaction although its member is over its share. It must be charged again. */
   isRepeated(transaction: IdentifiedTransaction): boolean;
+  /** Whether slow blocks have failed so often at this height that the next must do without their transactions. */
+  hasGivenUp(): boolean;
 }
 
 export function createLateBlocks(viewTimeoutMs: Millis): LateBlocks {
@@ -45,6 +47,7 @@ export function createLateBlocks(viewTimeoutMs: Millis): LateBlocks {
         },
       };
     },
+    hasGivenUp: () => (slow?.count ?? 0) > REPEATS_MAX,
     isRepeated: ({ id }) => repeated.has(id),
   };
 }

@@ -16,8 +16,8 @@ export interface SelectionRule {
   choose(transaction: IdentifiedTransaction): Choice;
   /** All rules have taken the transaction, and it was executed. It may have turned out invalid. */
   executed(transaction: IdentifiedTransaction, result: SelectionResult, usedMs: Millis): void;
-  /** Whether what it postpones still gets a block that would be empty otherwise. */
-  readonly yieldsEmptyBlocks?: boolean;
+  /** Whether what it has postponed may have a block that would be empty otherwise. The rule is then left out. */
+  hasSpareTime?(): boolean;
 }
 
 const POSTPONED: SelectionResult = { type: 'postponed' };
@@ -31,12 +31,12 @@ export function* select(
   execute: (transaction: IdentifiedTransaction) => SelectionResult,
 ): Coroutine<void> {
   let isEmpty = true;
-  let hasSecondChoice = false;
+  const postponing = new Set<SelectionRule>();
   yield* source.selectTransactions(transaction => {
     for (const rule of rules) {
       const choice = rule.choose(transaction);
       if (choice === 'take') continue;
-      if (rule.yieldsEmptyBlocks) hasSecondChoice = true;
+      postponing.add(rule);
       return choice === 'stop' ? FULL : POSTPONED;
     }
     timer.start();
@@ -46,11 +46,7 @@ export function* select(
     if (result.type === 'taken') isEmpty = false;
     return result;
   });
-  if (isEmpty && hasSecondChoice)
-    yield* select(
-      source,
-      rules.filter(rule => !rule.yieldsEmptyBlocks),
-      timer,
-      execute,
-    );
+  if (!isEmpty) return;
+  const binding = rules.filter(rule => !(postponing.has(rule) && rule.hasSpareTime?.()));
+  if (binding.length < rules.length) yield* select(source, binding, timer, execute);
 }

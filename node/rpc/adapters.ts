@@ -26,7 +26,7 @@ import { fault } from '../errors.ts';
 import type { FinalityWaiters, FinalReceipt } from '../intake/finality-waiters.ts';
 import type { Intake } from '../intake/intake.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
-import { createExecutionQuota } from '../proposer/execution-quota.ts';
+import { createExecutionQuota } from '../proposer/member-time.ts';
 import { createWorkTimer } from '../proposer/work-timer.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { OpenStateIndex, StateIndex } from '../state/ordered/state-index.ts';
@@ -239,21 +239,23 @@ export function submitter({ rules, chain, cache, pool, intake, waiters, schedule
     // A simulation does not update the state tree.
     const work = () => ({ ...execution.lastWork(), changes: 0 });
     const recorded = executionQuota.runMetered(transaction, metered => execution.applyTransaction(metered), work);
-    return recorded.ok ? recorded : err(intake.explain(transaction, recorded.error));
+    return recorded.ok ? recorded : err(intake.outcomes.explain(transaction, recorded.error));
   }
 
   return {
-    submit: intake.submit,
+    submit: (transactions, caller) => intake.submit(transactions, caller),
+    recoverSigner: (signature, caller) => intake.recoverSigner(signature, caller),
+    submitRecovered: (envelope, caller) => intake.submitRecovered(envelope, caller),
     async wait(id, timeoutMs, signal, caller) {
       const pooled = pool.get(id);
-      const current = intake.outcomeOf(id, pooled);
+      const current = intake.outcomes.outcomeOf(id, pooled);
       if (current.type !== 'admitted') return current;
       const outcome = await waiters.waitForTransaction(id, timeoutMs, signal, caller);
       if (outcome === 'busy')
         return { type: 'refused', fault: fault('BUSY', 'too many calls wait already', { data: { id } }) };
       if (outcome !== 'timeout') return { type: 'final', final: outcome };
       // One block can drop thousands of transactions, each of which is then looked up in the database.
-      return scheduler.runStep('call', () => intake.outcomeOf(id, pooled), { caller });
+      return scheduler.runStep('call', () => intake.outcomes.outcomeOf(id, pooled), { caller });
     },
     async simulate(bytes, caller) {
       const checked = await intake.check(bytes, caller);

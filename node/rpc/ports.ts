@@ -17,6 +17,7 @@ import type { SuccessionSummary } from '../../ledger/types/succession.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { UnreadyReason } from '../agreement/readiness.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
+import type { Intake } from '../intake/intake.ts';
 import type { Admission } from '../intake/outcomes.ts';
 import type { MemberRecord } from '../membership/membership.ts';
 import type { CallerId } from '../scheduling/caller.ts';
@@ -151,7 +152,7 @@ export interface ChainReader {
  * Submits transactions. `caller` identifies the client: the capacity for verification and waiting is shared fairly
  * between callers.
  */
-export interface Submitter {
+export interface Submitter extends Pick<Intake, 'recoverSigner' | 'submitRecovered'> {
   /**
    * Submits transactions, and returns the outcome of each in order. If the node is over capacity, it refuses them with
    * BUSY and `data.retryAfterMs` before it decodes anything or verifies any signature.

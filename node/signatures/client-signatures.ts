@@ -4,6 +4,7 @@
  * from a client verifies it, the leader verifies what others have passed on before it builds a block, and nobody
  * verifies it again.
  */
+import { openEnvelope, type Rules } from '../../ledger/admission.ts';
 import { scratchSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -12,6 +13,7 @@ import type { PublicKey, TransactionId } from '../../ledger/types/ids.ts';
 import { retainHiddenClass } from '../../ledger/types/support/hidden-class.ts';
 import { type IdentifiedTransaction, type KeySignature, summaryOf } from '../../ledger/types/transaction.ts';
 import type { CallerId } from '../scheduling/caller.ts';
+import { recoveryClaim } from './claims.ts';
 import type { Priority, SignatureClaim, SignatureVerdict, Verifier } from './verifier.ts';
 
 /**
@@ -62,16 +64,31 @@ class TransactionClaim implements SignatureClaim {
 
 retainHiddenClass(new TransactionClaim({} as never, null, neverStale));
 
-/** Returns a claim for each signature of the transactions, in order. */
-export function signatureClaims(
-  transactions: readonly IdentifiedTransaction[],
+/** Adds a claim for each signature of a transaction. That of an envelope is in its payload. */
+export function addClaims(
+  claims: SignatureClaim[],
+  rules: Rules,
+  transaction: IdentifiedTransaction,
   isStale: StaleTest = neverStale,
-): SignatureClaim[] {
-  const claims: SignatureClaim[] = [];
-  for (const transaction of transactions)
-    if (summaryOf(transaction).soleKey !== null) claims.push(new TransactionClaim(transaction, null, isStale));
-    else for (const signed of transaction.signatures) claims.push(new TransactionClaim(transaction, signed, isStale));
-  return claims;
+): void {
+  const { soleKey, signatureCount } = summaryOf(transaction);
+  if (soleKey !== null) claims.push(new TransactionClaim(transaction, null, isStale));
+  else for (const signed of transaction.signatures) claims.push(new TransactionClaim(transaction, signed, isStale));
+  // Admission refuses a transaction without signatures that is no envelope.
+  const envelope = signatureCount === 0 ? openEnvelope(rules, transaction) : null;
+  if (envelope === null) return;
+  claims.push({
+    ...recoveryClaim(envelope.signature(), envelope.signer),
+    get isStale() {
+      return isStale(transaction);
+    },
+  });
+}
+
+export interface Verification {
+  readonly priority: Priority;
+  readonly caller?: CallerId;
+  readonly isStale?: StaleTest;
 }
 
 /**
@@ -80,18 +97,21 @@ export function signatureClaims(
  */
 export async function verifyTransactions(
   verifier: Verifier,
+  rules: Rules,
   transactions: readonly IdentifiedTransaction[],
-  priority: Priority,
-  isStale?: StaleTest,
-  caller?: CallerId,
+  { priority, caller, isStale }: Verification,
 ): Promise<readonly SignatureVerdict[] | null> {
-  const verdicts = await verifier.verify(signatureClaims(transactions, isStale), priority, caller);
+  const claims: SignatureClaim[] = [];
+  const ends = transactions.map(transaction => {
+    addClaims(claims, rules, transaction, isStale);
+    return claims.length;
+  });
+  const verdicts = await verifier.verify(claims, priority, caller);
   if (verdicts === null) return null;
   let at = 0;
-  return transactions.map(transaction => {
-    const { signatureCount } = summaryOf(transaction);
+  return ends.map(end => {
     let combined: SignatureVerdict = true;
-    for (let i = 0; i < signatureCount; i++) {
+    while (at < end) {
       const verdict = verdicts[at++]!;
       // One invalid signature makes the transaction invalid, whatever the other verdicts are.
       if (combined !== false && verdict !== true) combined = verdict;
@@ -107,11 +127,12 @@ export async function verifyTransactions(
 export async function verifyPooled(
   pool: Mempool,
   verifier: Verifier,
+  rules: Rules,
   transactions: readonly IdentifiedTransaction[],
   priority: Priority,
 ): Promise<ReadonlySet<TransactionId> | null> {
   const unverified = transactions.filter(transaction => !pool.hasVerified(transaction));
-  const verdicts = await verifyTransactions(verifier, unverified, priority);
+  const verdicts = await verifyTransactions(verifier, rules, unverified, { priority });
   if (verdicts === null) return null;
   const invalid = new Set<TransactionId>();
   for (const [i, transaction] of unverified.entries()) {

@@ -16,7 +16,7 @@ import type { Answer, Batch } from './verification-worker.ts';
  */
 export const VERIFY_BATCHES_PER_WORKER = 4;
 
-type VerdictCallback = (verdicts: readonly boolean[]) => void;
+type VerdictCallback = (verdicts: Answer) => void;
 
 export interface VerificationPool {
   /** Number of threads. */

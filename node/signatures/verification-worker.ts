@@ -1,8 +1,8 @@
 /** The code of a verification thread: answers each batch in order, with one message. */
 import { parentPort } from 'node:worker_threads';
-import { verifyEach } from '#crypto';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
+import { type CheckResult, checkClaims } from './claims.ts';
 
 /** A batch of claims, in a form that is cheap to copy between threads. */
 export interface Batch {
@@ -15,7 +15,7 @@ export interface Batch {
 }
 
 /** A verdict for each claim of a batch, in order. The first answer is empty and says that the thread is ready. */
-export type Answer = readonly boolean[];
+export type Answer = readonly CheckResult[];
 
 function verdictsOn({ keys, bytes, lengths }: Batch): Answer {
   let at = 0;
@@ -23,7 +23,7 @@ function verdictsOn({ keys, bytes, lengths }: Batch): Answer {
     at += length;
     return bytes.subarray(at - length, at);
   };
-  return verifyEach(
+  return checkClaims(
     keys.map((key, i) => ({ key, message: cut(lengths[2 * i]!), signature: cut(lengths[2 * i + 1]!) })),
   );
 }

@@ -10,15 +10,16 @@
  * In slices and queues a signature counts with its cost, which is 1 for ed25519 (`ledger/types/signature-cost.ts`).
  */
 
-import { verifyEach as verifySignatures } from '#crypto';
-import type { SignatureClaim as Claim } from '../../ledger/crypto/port.ts';
+import type { SignatureClaim as Claim, RecoverableSignature } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { costOfSignature } from '../../ledger/types/signature-cost.ts';
 import { lowerBound } from '../../ledger/types/support/lower-bound.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 import { Quota } from '../scheduling/quota.ts';
 import { noteShortStep } from '../scheduling/scheduler.ts';
+import { type CheckResult, checkClaims, recoveryClaim } from './claims.ts';
 import type { VerificationPool } from './verification-pool.ts';
 
 /** Signatures verified before the event loop runs again while many wait: some 1.7 ms. */
@@ -77,6 +78,9 @@ export interface SignatureClaim extends Claim {
 /** Whether a signature is valid; null if it was not checked because the claim was stale or has waited too long. */
 export type SignatureVerdict = boolean | null;
 
+/** null if a claim was not checked. */
+type CheckResults = readonly (CheckResult | null)[];
+
 interface Job {
   readonly priority: Priority;
   readonly caller: CallerId;
@@ -86,10 +90,10 @@ interface Job {
   readonly due: number;
   /** Number of claims that are checked or being checked. */
   taken: number;
-  readonly verdicts: SignatureVerdict[];
+  readonly verdicts: (CheckResult | null)[];
   /** The cost of the claims whose verdicts are still missing. */
   left: number;
-  resolve(verdicts: readonly SignatureVerdict[] | null): void;
+  resolve(verdicts: CheckResults | null): void;
 }
 
 /** The claim of a job at the index `at`, whose turn has come. */
@@ -186,7 +190,7 @@ function createJobQueues() {
     return taken;
   }
 
-  function settle({ job, at, cost }: Taken, verdict: SignatureVerdict): void {
+  function settle({ job, at, cost }: Taken, verdict: CheckResult | null): void {
     job.verdicts[at] = verdict;
     job.left -= cost;
     shares[job.priority].add(job.caller, -cost);
@@ -196,11 +200,7 @@ function createJobQueues() {
     job.resolve(job.verdicts);
   }
 
-  function enqueue(
-    { claims, cost }: Piece,
-    priority: Priority,
-    caller: CallerId,
-  ): Promise<readonly SignatureVerdict[] | null> {
+  function enqueue({ claims, cost }: Piece, priority: Priority, caller: CallerId): Promise<CheckResults | null> {
     const queue = queues[priority];
     shares[priority].add(caller, cost);
     const earliest = newest[priority].get(caller)?.due ?? 0;
@@ -208,7 +208,7 @@ function createJobQueues() {
     // A new proposal goes to the front: what an earlier leader proposed may be anything, and must not delay the current
     // proposal.
     const position = priority === 'proposal' ? 0 : lowerBound(queue.length, at => queue[at]!.due <= due);
-    const { promise, resolve } = Promise.withResolvers<readonly SignatureVerdict[] | null>();
+    const { promise, resolve } = Promise.withResolvers<CheckResults | null>();
     const job = {
       priority,
       caller,
@@ -264,6 +264,8 @@ export interface Verifier {
     priority: Priority,
     caller?: CallerId,
   ): Promise<readonly SignatureVerdict[] | null>;
+  /** Returns the signer of a client's signature: false if it is invalid, and null if the client has to try later. */
+  recover(signature: RecoverableSignature, caller: CallerId): Promise<Bytes | false | null>;
   /** How the waiting claims of each priority are shared among callers. */
   readonly shares: Readonly<Record<Priority, Pick<Quota, 'availableTo' | 'availableToNewcomer' | 'usedBy'>>>;
   /** The cost of the signatures that are waiting for a verdict, of one priority or of all. */
@@ -281,13 +283,13 @@ export interface VerifierOptions {
    */
   readonly pool?: VerificationPool | null;
   /** Verifies signatures on this thread. */
-  readonly verifyEach?: typeof verifySignatures;
+  readonly verifyEach?: typeof checkClaims;
 }
 
 export function createVerifier({
   uncheckedTransactions = false,
   pool = null,
-  verifyEach = verifySignatures,
+  verifyEach = checkClaims,
 }: VerifierOptions = {}): Verifier {
   const { shares, hasWaiting, waitingIn, enqueue, take, settle, clear } = createJobQueues();
   const localPriorities: readonly Priority[] = pool ? ['vote'] : PRIORITIES;
@@ -328,20 +330,32 @@ export function createVerifier({
     if (hasWaiting(localPriorities)) slice();
   }
 
+  function check(
+    claims: readonly SignatureClaim[],
+    priority: Priority,
+    caller: CallerId,
+  ): Promise<CheckResults | null> {
+    if (claims.length === 0) return Promise.resolve([]);
+    const pieces = split(claims, priority === 'proposal' ? Number.POSITIVE_INFINITY : VERIFY_JOB_COST);
+    const cost = pieces.reduce((sum, piece) => sum + piece.cost, 0);
+    if (stopped || cost > shares[priority].availableTo(caller, VERIFY_QUEUE_MAX)) return Promise.resolve(null);
+    const answers = pieces.map(piece => enqueue(piece, priority, caller));
+    // Claims for the threads wait until the end of this turn, to go in one batch with others.
+    if (pooledPriorities.includes(priority)) scheduled ??= setImmediate(next);
+    else if (!scheduled) slice();
+    if (answers.length === 1) return answers[0]!;
+    return Promise.all(answers).then(all => (all.every(verdicts => verdicts !== null) ? all.flat() : null));
+  }
+
   return {
     shares,
     verify(claims, priority, caller = null) {
       if (uncheckedTransactions && priority !== 'vote') return Promise.resolve(stopped ? null : claims.map(() => true));
-      if (claims.length === 0) return Promise.resolve([]);
-      const pieces = split(claims, priority === 'proposal' ? Number.POSITIVE_INFINITY : VERIFY_JOB_COST);
-      const cost = pieces.reduce((sum, piece) => sum + piece.cost, 0);
-      if (stopped || cost > shares[priority].availableTo(caller, VERIFY_QUEUE_MAX)) return Promise.resolve(null);
-      const answers = pieces.map(piece => enqueue(piece, priority, caller));
-      // Claims for the threads wait until the end of this turn, to go in one batch with others.
-      if (pooledPriorities.includes(priority)) scheduled ??= setImmediate(next);
-      else if (!scheduled) slice();
-      if (answers.length === 1) return answers[0]!;
-      return Promise.all(answers).then(all => (all.every(verdicts => verdicts !== null) ? all.flat() : null));
+      return check(claims, priority, caller) as Promise<readonly SignatureVerdict[] | null>;
+    },
+    async recover(signature, caller) {
+      const results = await check([recoveryClaim(signature)], 'client', caller);
+      return results && (results[0] as Bytes | false | null);
     },
     waiting: priority => waitingIn(priority ? [priority] : PRIORITIES),
     stop() {

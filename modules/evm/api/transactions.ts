@@ -1,9 +1,10 @@
 /** Takes Ethereum transactions, and finds them again. */
+
+import { machine } from '#evm';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { encodeTransaction } from '../../../ledger/types/transaction.ts';
 import { type CallContext, type Method, method, nullable, runInTurn, runSteps } from '../../../node/module.ts';
 import { blocksWith, runIndex } from '../indexes/runs.ts';
-import { bytesOf } from '../rules/addresses.ts';
+import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import { envelopeOf } from '../rules/envelope.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { memberOf, nonceOf, senders } from '../rules/state.ts';
@@ -21,7 +22,8 @@ const refusal = (what: string, hint: string): Fault => evmFault(`${what}; ${hint
 
 export function transactionMethods({ chain, state, submitter, pending, viewAt }: EvmPorts): Method[] {
   function refusalOf(transaction: EthereumTransaction): Fault | null {
-    const [{ from, nonce }, newest] = [transaction, state.newest()];
+    const { from, nonce } = transaction;
+    const newest = state.newest();
     if (chain.status().rulesVersion < transact.since!)
       return refusal(
         'contracts need version 6 of the rules',
@@ -36,16 +38,21 @@ export function transactionMethods({ chain, state, submitter, pending, viewAt }:
   }
 
   async function send(raw: Hex, { caller }: CallContext): Promise<Result<Hex, Fault>> {
-    const [status, bytes] = [chain.status(), bytesOf(raw)];
+    const status = chain.status();
+    const bytes = bytesOf(raw);
     if (bytes.length > status.limits.transactionBytesMax - ENVELOPE_BYTES) return err(evmFault('oversized data'));
-    const transaction = readTransaction(status.chainId, bytes);
-    if (typeof transaction === 'string') return err(evmFault(transaction));
+    const unattributed = readTransaction(status.chainId, bytes, ZERO_ADDRESS);
+    if (typeof unattributed === 'string') return err(evmFault(unattributed));
+    if (pending.withHash(unattributed.hash)) return ok(unattributed.hash);
+    const signer = await submitter.recoverSigner(machine.signatureIn(bytes), caller);
+    if (!signer.ok) return signer;
+    if (signer.value === null) return err(evmFault('invalid sender'));
+    const transaction = { ...unattributed, from: hexOf(signer.value) };
     const refused = refusalOf(transaction);
     if (refused) return err(refused);
-    if (pending.withHash(transaction.hash)) return ok(transaction.hash);
     const envelope = envelopeOf(status, transaction.from, bytes);
-    const [admission] = await submitter.submit([encodeTransaction(envelope)], caller);
-    if (admission!.type === 'refused') return err(refusalOf(transaction) ?? admission!.fault);
+    const admission = await submitter.submitRecovered(envelope, caller);
+    if (admission.type === 'refused') return err(refusalOf(transaction) ?? admission.fault);
     pending.add(transaction, envelope.id);
     return ok(transaction.hash);
   }

@@ -3,12 +3,12 @@
  * So it runs in a context with its own queue of microtasks, which evaluating any script there drains.
  */
 import { constants, createContext, Script } from 'node:vm';
+import { recover, recoverSigner } from '../../../ledger/crypto/recovery.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Log, Machine, World } from '../rules/port.ts';
 import type { Job } from './context/main.ts';
-import { recover } from './recover.ts';
 import { machineScript } from './script.ts';
-import { decodeTransaction } from './transaction.ts';
+import { decodeTransaction, signatureIn } from './transaction.ts';
 
 /** Never a refusal: another node would not have failed, and the two would disagree. */
 const machineFault = (error: unknown): FaultError =>
@@ -58,6 +58,8 @@ const ownLog = (log: Log): Log =>
 
 export const machine: Machine = {
   decodeTransaction,
+  signatureIn,
+  recoverSigner,
   run(world, environment, message, gas) {
     const thrown: unknown[] = [];
     const job: Job = {

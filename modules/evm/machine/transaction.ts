@@ -3,13 +3,10 @@
 import { type NestedUint8Array, RLP } from '@ethereumjs/rlp';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
-import { sha256Binary } from '#crypto';
 import { type Bytes, concatBytes, EMPTY, equalBytes } from '../../../ledger/types/bytes.ts';
-import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import { bytesOf, hexOf } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import type { EthereumTransaction, Hex, Machine } from '../rules/port.ts';
-import { recover } from './recover.ts';
 import { isNestedLikeTransaction } from './rlp-nesting.ts';
 
 type Item = Uint8Array | NestedUint8Array | undefined;
@@ -56,22 +53,39 @@ const accessListIn = (item: Item): EthereumTransaction['accessList'] =>
     return { address: hexOf(bytesIn(address, 20)), storageKeys: listIn(keys).map(key => hexOf(bytesIn(key, 32))) };
   });
 
-function senderOf(signed: Bytes, parity: bigint, { r, s }: EthereumTransaction['signature']): Hex {
-  check(parity <= 1n && s <= secp256k1.Point.Fn.ORDER / 2n, 'invalid transaction v, r, s values');
-  const key = recover(keccak_256(signed), concatBytes(bytesOf(wordOf(r)), bytesOf(wordOf(s))), Number(parity) as 0 | 1);
-  check(key !== null, 'invalid sender');
-  return hexOf(keccak_256(key).subarray(12));
+/** The parts of a transaction that its signature is made of. */
+interface Parts {
+  readonly type: 0 | 1 | 2;
+  readonly prefix: Bytes;
+  readonly fields: NestedUint8Array;
+  readonly signature: EthereumTransaction['signature'];
 }
 
-function decode(raw: Bytes, knownSender?: Hex): EthereumTransaction {
+function partsOf(raw: Bytes): Parts {
   const type = raw[0]! >= 0xc0 ? 0 : raw[0];
   check(raw[0] !== 0 && (type === 0 || type === 1 || type === 2), 'transaction type not supported');
   const prefix = raw.subarray(0, type === 0 ? 0 : 1);
   const fields = fieldsIn(raw.subarray(prefix.length), [9, 11, 12][type]!);
-  const unsigned = fields.slice(0, -3);
   const [v, r, s] = fields.slice(-3).map(field => numberIn(field)) as [bigint, bigint, bigint];
   check(type !== 0 || v >= 35n, 'only replay-protected (EIP-155) transactions allowed');
-  const rest = [...unsigned];
+  return { type, prefix, fields, signature: { v, r, s } };
+}
+
+export const signatureIn: Machine['signatureIn'] = raw => {
+  const { type, prefix, fields, signature } = partsOf(raw);
+  const { v, r, s } = signature;
+  const unsigned = fields.slice(0, -3);
+  const parity = type === 0 ? (v - 35n) % 2n : v;
+  return {
+    message: concatBytes(prefix, RLP.encode(type === 0 ? [...unsigned, (v - 35n) / 2n, EMPTY, EMPTY] : unsigned)),
+    signature: concatBytes(bytesOf(wordOf(r)), bytesOf(wordOf(s)), Uint8Array.of(Number(parity))),
+  };
+};
+
+function decode(raw: Bytes, from: Hex): EthereumTransaction {
+  const { type, prefix, fields, signature } = partsOf(raw);
+  const { v, s } = signature;
+  const rest = fields.slice(0, -3);
   const chainId = type === 0 ? (v - 35n) / 2n : numberIn(rest.shift());
   const nonce = numberIn(rest.shift(), 8);
   const fees = rest
@@ -89,32 +103,19 @@ function decode(raw: Bytes, knownSender?: Hex): EthereumTransaction {
     value: numberIn(value),
     data: bytesIn(data).slice(),
     accessList: type === 0 ? [] : accessListIn(accessList),
-    signature: { v, r, s },
+    signature,
   } as const;
   // A second encoding would give the transaction another hash.
   check(equalBytes(concatBytes(prefix, RLP.encode(fields)), raw), 'rlp: the encoding is not canonical');
-  const signed = concatBytes(prefix, RLP.encode(type === 0 ? [...unsigned, chainId, EMPTY, EMPTY] : unsigned));
-  const from = knownSender ?? senderOf(signed, type === 0 ? (v - 35n) % 2n : v, checked.signature);
+  check((type === 0 || v <= 1n) && s <= secp256k1.Point.Fn.ORDER / 2n, 'invalid transaction v, r, s values');
   return { ...checked, from, hash: hexOf(keccak_256(raw)) };
 }
 
-/** A node judges each transaction several times between its arrival and its block. */
-const recentSmall = new BoundedMap<string, EthereumTransaction | string>(16_384);
-const recentLarge = new BoundedMap<string, EthereumTransaction | string>(128);
-const SMALL_BYTES_MAX = 1_024;
-
-function attempt(raw: Bytes, knownSender?: Hex): EthereumTransaction | string {
+export const decodeTransaction: Machine['decodeTransaction'] = (raw, from) => {
   try {
-    return decode(raw, knownSender);
+    return decode(raw, from);
   } catch (error) {
     if (error instanceof Invalid) return error.message;
     throw error;
   }
-}
-
-export const decodeTransaction: Machine['decodeTransaction'] = (raw, knownSender) => {
-  if (knownSender !== undefined) return attempt(raw, knownSender);
-  const [key, recent] = [sha256Binary(raw), raw.length <= SMALL_BYTES_MAX ? recentSmall : recentLarge];
-  if (recent.get(key) === undefined) recent.set(key, attempt(raw));
-  return recent.get(key)!;
 };

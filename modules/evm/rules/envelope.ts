@@ -7,7 +7,7 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, SALT_BYTES } from '../../../ledger/types/transaction.ts';
-import { keylessAccountOf, ZERO_ADDRESS } from './addresses.ts';
+import { evmAddressOf, keylessAccountOf, ZERO_ADDRESS } from './addresses.ts';
 import type { EthereumTransaction, Hex } from './port.ts';
 import { transact } from './transact.ts';
 
@@ -31,9 +31,12 @@ export function envelopeOf(
 
 /** For an envelope that was admitted. */
 export const decodeEnvelope = ({ body }: IdentifiedTransaction): EthereumTransaction =>
-  machine.decodeTransaction(decodeTrusted(transact.schema, body.operations[0]!.payload).raw) as EthereumTransaction;
+  machine.decodeTransaction(
+    decodeTrusted(transact.schema, body.operations[0]!.payload).raw,
+    evmAddressOf(body.sender),
+  ) as EthereumTransaction;
 
-/** What an Ethereum transaction asks for, without the work of recovering its sender; null if it is malformed. */
+/** What an Ethereum transaction asks for, whoever has sent it; null if it is malformed. */
 export function messageIn(raw: Bytes): Pick<EthereumTransaction, 'to' | 'data'> | null {
   const transaction = machine.decodeTransaction(raw, ZERO_ADDRESS);
   return typeof transaction === 'string' ? null : transaction;

@@ -2,6 +2,7 @@
  * What the rules need of an Ethereum Virtual Machine. Import it from `#evm`. All of it is synchronous, and depends on
  * nothing but its arguments.
  */
+import type { RecoverableSignature } from '../../../ledger/crypto/port.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 
 /** In lower case: an address of 20 bytes, or a hash or topic of 32. */
@@ -103,6 +104,9 @@ export interface EthereumTransaction extends Message {
 export interface Machine {
   /** Increases the sender's nonce, and runs a message with `gas`. A failure of the machine is a `FaultError`. */
   run(world: World, environment: Environment, message: Message, gas: number): Run;
-  /** Decodes a transaction, and recovers its sender unless that is known. Otherwise says what is wrong with it. */
-  decodeTransaction(raw: Bytes, from?: Hex): EthereumTransaction | string;
+  /** Decodes a transaction, or says what is wrong with it. It does not check that `from` has signed it. */
+  decodeTransaction(raw: Bytes, from: Hex): EthereumTransaction | string;
+  /** For a transaction that decodes. */
+  signatureIn(raw: Bytes): RecoverableSignature;
+  recoverSigner(signature: RecoverableSignature): Bytes | null;
 }

@@ -3,9 +3,9 @@ import { secp256k1 } from '@noble/curves/secp256k1.js';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { machine } from '#evm';
+import { recover, recoverPortably } from '../../../ledger/crypto/recovery.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
-import { recover, recoverPortably } from '../../../modules/evm/machine/recover.ts';
-import { bytesOf, ZERO_ADDRESS, ZERO_HASH } from '../../../modules/evm/rules/addresses.ts';
+import { bytesOf, hexOf, ZERO_ADDRESS, ZERO_HASH } from '../../../modules/evm/rules/addresses.ts';
 import { execute } from '../../../modules/evm/rules/execute.ts';
 import { wordOf } from '../../../modules/evm/rules/native/abi.ts';
 import type { Hex } from '../../../modules/evm/rules/port.ts';
@@ -18,6 +18,12 @@ const messageOf = (code: Hex) =>
   ({ from: SIGNER, to: null, data: bytesOf(code), value: 0n, gasLimit: 2 ** 24, accessList: [] }) as const;
 const run = (state: Overlay, code: Hex) =>
   execute({ state, chainId: '1', height: 1, time: 1 } as never, messageOf(code));
+
+function signerOf(raw: Uint8Array) {
+  if (typeof machine.decodeTransaction(raw, SIGNER) === 'string') return null;
+  const signer = machine.recoverSigner(machine.signatureIn(raw));
+  return signer && hexOf(signer);
+}
 
 describe('the machine', () => {
   it('recovers the same key, or none, with both libraries', () => {
@@ -39,15 +45,14 @@ describe('the machine', () => {
 
   it('never takes a changed transaction for one of the same sender', async () => {
     const raw = bytesOf(await signer.signTransaction({ type: 'eip1559', chainId: 1, gas: 21_000n, to: SIGNER }));
-    expect(machine.decodeTransaction(raw)).toMatchObject({ from: SIGNER });
+    expect(signerOf(raw)).toBe(SIGNER);
     const changed = [...raw.keys()].flatMap(at => [raw.with(at, raw[at]! ^ 1), raw.subarray(0, at)]);
-    for (const bytes of [...changed, Uint8Array.of(...raw, 0)])
-      expect(Object(machine.decodeTransaction(bytes)).from).not.toBe(SIGNER);
+    for (const bytes of [...changed, Uint8Array.of(...raw, 0)]) expect(signerOf(bytes)).not.toBe(SIGNER);
   });
 
   it('refuses lists that no transaction has before it decodes them', async () => {
     const nested = (depth: number): Input => (depth === 0 ? [] : [nested(depth - 1)]);
-    const refusalOf = (fields: Input) => machine.decodeTransaction(Uint8Array.of(2, ...RLP.encode(fields)));
+    const refusalOf = (fields: Input) => machine.decodeTransaction(Uint8Array.of(2, ...RLP.encode(fields)), SIGNER);
     for (const fields of [nested(4), nested(500), ['0x01', new Uint8Array(300), nested(3)], Array(1_000).fill([])])
       expect(refusalOf(fields)).toContain('nested too deeply, or have too many items');
     expect(refusalOf(nested(3))).toBe('rlp: a list is malformed');
@@ -56,7 +61,8 @@ describe('the machine', () => {
       { address: SIGNER, storageKeys: [ZERO_HASH] },
     ];
     const raw = await signer.signTransaction({ type: 'eip1559', chainId: 1, gas: 21_000n, accessList });
-    expect(machine.decodeTransaction(bytesOf(raw))).toMatchObject({ from: SIGNER, accessList });
+    expect(machine.decodeTransaction(bytesOf(raw), SIGNER)).toMatchObject({ accessList });
+    expect(signerOf(bytesOf(raw))).toBe(SIGNER);
   });
 
   it('stops at a depth of 1,024, without using the stack of the host', () => {

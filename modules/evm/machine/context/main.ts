@@ -1,8 +1,8 @@
 /** The script that runs in the machine's own context. See ../machine.ts. */
 import { EVMError } from '@ethereumjs/evm';
 import { bytesToHex, createAddressFromString, hexToBytes } from '@ethereumjs/util';
+import type { Recover } from '../../../../ledger/crypto/recovery.ts';
 import type { Environment, Message, Run, World } from '../../rules/port.ts';
-import type { Recover } from '../recover.ts';
 import { MeteredEvm, nativeLogs } from './metered-evm.ts';
 
 export interface Job {

@@ -14,8 +14,8 @@ import {
 } from '@ethereumjs/evm';
 import { type Address, concatBytes, hexToBytes } from '@ethereumjs/util';
 import { keccak_256 } from '@noble/hashes/sha3.js';
+import type { Recover } from '../../../../ledger/crypto/recovery.ts';
 import type { Environment, Log, World } from '../../rules/port.ts';
-import type { Recover } from '../recover.ts';
 import { stateManagerOf } from './state-adapter.ts';
 import {
   frameWeight,

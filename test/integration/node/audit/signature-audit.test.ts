@@ -7,7 +7,7 @@ import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { AUDIT_BATCH_SIGNATURES, createSignatureAudit } from '../../../../node/audit/signature-audit.ts';
 import { startVerificationPool, type VerificationPool } from '../../../../node/signatures/verification-pool.ts';
 import { TOKEN } from '../../../support/funded-network.ts';
-import { alice, bob, op, transaction } from '../../../unit/ledger/fixtures.ts';
+import { alice, bob, createTestLedger, op, transaction } from '../../../unit/ledger/fixtures.ts';
 import { secretOf } from '../../../unit/node/network/nodes.ts';
 
 const ONE_KEY = [secretOf('first')];
@@ -43,7 +43,7 @@ it.each([
   ['with a thread that never answers', () => startThread('null')],
   ['with a thread that ends', () => startThread('process.exit(0)')],
 ])('finds each forged transaction once and in order, %s', async (_, start) => {
-  const audit = createSignatureAudit(await start());
+  const audit = createSignatureAudit(createTestLedger().rules, await start());
   for (const [height, transactions] of BLOCKS.entries()) await audit.add(height, transactions);
   expect(invalid).toHaveLength(3);
   expect(audit.finish()).toMatchObject(
@@ -55,7 +55,7 @@ it.each([
 
 it('leaves a full batch to a thread, and counts its forgeries when it answers', async () => {
   const verify = vi.fn<VerificationPool['verify']>();
-  const audit = createSignatureAudit({ freeSlots: () => 1, verify });
+  const audit = createSignatureAudit(createTestLedger().rules, { freeSlots: () => 1, verify });
   await audit.add(1, new Array(AUDIT_BATCH_SIGNATURES).fill(KINDS[0]).with(7, KINDS[1]));
   expect(audit.found()).toBe(0);
   const [claims, done] = verify.mock.lastCall!;

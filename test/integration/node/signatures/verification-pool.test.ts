@@ -23,7 +23,7 @@ import {
   type Verifier,
 } from '../../../../node/signatures/verifier.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
-import { alice, bob, op, transaction } from '../../../unit/ledger/fixtures.ts';
+import { alice, bob, createTestLedger, op, transaction } from '../../../unit/ledger/fixtures.ts';
 import { keyOf, secretOf } from '../../../unit/node/network/nodes.ts';
 
 const WORKERS = 2;
@@ -115,7 +115,9 @@ describe.each([
       return identify({ body, signatures: [{ key: alice.keys[0]!, signature }] });
     });
     const swapped = payments.with(5, identify({ ...payments[5]!, signatures: payments[6]!.signatures }));
-    expect(await verifyTransactions(create(), swapped, 'peer')).toEqual(swapped.map((_, i) => i !== 5));
+    expect(await verifyTransactions(create(), createTestLedger().rules, swapped, { priority: 'peer' })).toEqual(
+      swapped.map((_, i) => i !== 5),
+    );
   });
 
   it('returns null while its queue is full', async () => {

@@ -10,7 +10,7 @@ import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledge
 import { createFinality, type FinalityPorts } from '../../../../node/agreement/finality.ts';
 import { nextBlockTime } from '../../../../node/clock.ts';
 import { createFinalityWaiters, type FinalReceipt } from '../../../../node/intake/finality-waiters.ts';
-import { createIntake, type IntakePorts } from '../../../../node/intake/intake.ts';
+import { Intake, type IntakePorts } from '../../../../node/intake/intake.ts';
 import type { Admission } from '../../../../node/intake/outcomes.ts';
 import { blockTimeRange, type SubmitterPorts, submitter } from '../../../../node/rpc/adapters.ts';
 import { createVerifier } from '../../../../node/signatures/verifier.ts';
@@ -31,7 +31,7 @@ function node(ports: Partial<IntakePorts> = {}, at?: Millis) {
   const late = transaction(alice, [op(transfer, { token: 'QRT', to: bob.address, amount: 1n })], { validUntil });
   const now = () => at ?? validUntil + 1;
   const pool = createMempool(rules);
-  const intake = createIntake({
+  const intake = new Intake({
     scheduler: testScheduler(),
     ...{
       rules,

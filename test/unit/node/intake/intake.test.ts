@@ -10,11 +10,12 @@ import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
-import { createIntake, SLICE_BYTES } from '../../../../node/intake/intake.ts';
+import { Intake } from '../../../../node/intake/intake.ts';
 import { type OutcomePorts, RECEIPTS_LENGTH_MAX } from '../../../../node/intake/outcomes.ts';
-import { createPeerIntake } from '../../../../node/intake/peer-intake.ts';
+import { SLICE_BYTES } from '../../../../node/intake/pipeline.ts';
 import { SHARED_BYTES_MAX } from '../../../../node/intake/submissions.ts';
 import { transactionBatch } from '../../../../node/intake/transaction-batches.ts';
+import { canTrustMembers } from '../../../../node/signatures/client-signatures.ts';
 import { createVerifier } from '../../../../node/signatures/verifier.ts';
 import { callSlices, testScheduler } from '../../../support/scheduler.ts';
 import {
@@ -50,7 +51,10 @@ function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () =
     arrived() {},
   };
   const pacer = unpaced();
-  const clients = createIntake({
+  const clients = new Intake({
+    trustsMembers: canTrustMembers(engines.get(engine)!.spec.certificate),
+    isLeader: () => false,
+    repeated() {},
     scheduler: testScheduler(),
     ...ports,
     backlogMax: () => 1_000,
@@ -61,14 +65,6 @@ function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () =
     blockTimeRange: () => ({ from: 0, until: state.header.time }),
     broadcast: bytes => broadcasts.push(bytes),
   });
-  const { certificate } = engines.get(engine)!.spec;
-  const peers = createPeerIntake({
-    scheduler: testScheduler(),
-    ...ports,
-    certificate,
-    isLeader: () => false,
-    repeated() {},
-  });
   return {
     pool,
     broadcasts,
@@ -77,7 +73,7 @@ function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () =
     verifier: ports.verifier,
     submit: (...all: IdentifiedTransaction[]) => clients.submit(all.map(encodeTransaction)),
     takeBatch: (each: IdentifiedTransaction) =>
-      peers.takeBatch(encode(transactionBatch, [encodeTransaction(each)]), key(200)),
+      clients.takeBatch(encode(transactionBatch, [encodeTransaction(each)]), key(200)),
     /** Returns the ids that the pool drops. */
     record(each: IdentifiedTransaction) {
       ({ state } = applyTransactions(rules, state, [each]));

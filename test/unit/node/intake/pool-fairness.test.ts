@@ -9,7 +9,7 @@ import { updateAccount } from '../../../../ledger/system/members/update-account.
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
 import { URGENT_COST_MAX } from '../../../../node/intake/capacity.ts';
-import { createIntake } from '../../../../node/intake/intake.ts';
+import { Intake } from '../../../../node/intake/intake.ts';
 import { createVerifier } from '../../../../node/signatures/verifier.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
 import {
@@ -54,7 +54,7 @@ const times = (count: number, sender: TestAccount) => Array.from({ length: count
 function node(waiting: readonly TestAccount[]) {
   const pool = createMempool(rules, { ...MEMPOOL_LIMITS, senderBacklogMax: SENDER_CROWD_MAX });
   for (const sender of waiting) pool.admit(0, context, pay(sender));
-  const intake = createIntake({
+  const intake = new Intake({
     scheduler: testScheduler(),
     rules,
     pool,

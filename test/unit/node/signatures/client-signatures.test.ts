@@ -28,8 +28,9 @@ import {
 } from '../../../../ledger/types/transaction.ts';
 import { createCompactBlocks } from '../../../../node/agreement/compact-blocks.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
-import { createIntake } from '../../../../node/intake/intake.ts';
-import { BATCH_SLICE, createPeerIntake, PEER_SIGNATURES_WAITING_MAX } from '../../../../node/intake/peer-intake.ts';
+import { BATCH_SLICE } from '../../../../node/intake/batch.ts';
+import { PEER_SIGNATURES_WAITING_MAX } from '../../../../node/intake/capacity.ts';
+import { Intake } from '../../../../node/intake/intake.ts';
 import { REBROADCAST_MS, startRebroadcast } from '../../../../node/intake/rebroadcast.ts';
 import { transactionBatch } from '../../../../node/intake/transaction-batches.ts';
 import { toBase64 } from '../../../../node/json.ts';
@@ -38,14 +39,15 @@ import type { Log } from '../../../../node/log/log.ts';
 import { createBuildBudget } from '../../../../node/proposer/build-budget.ts';
 import { createMiner } from '../../../../node/proposer/miner.ts';
 import {
+  addClaims,
   canTrustMembers,
-  signatureClaims,
   verifyPooled,
   verifyTransactions,
 } from '../../../../node/signatures/client-signatures.ts';
 import {
   CLIENT_WAIT_MS_MAX,
   createVerifier,
+  type SignatureClaim,
   VERIFY_BACKLOG,
   VERIFY_SLICE,
   VERIFY_SLICE_SHORT,
@@ -91,6 +93,14 @@ const idsOf = (transactions: readonly IdentifiedTransaction[]) => transactions.m
 const BACKLOG_MAX = 300;
 const NOW = createTestLedger().start.header.time + 1_000;
 
+const RULES = createTestLedger().rules;
+
+function signatureClaims([only]: readonly IdentifiedTransaction[]) {
+  const claims: SignatureClaim[] = [];
+  addClaims(claims, RULES, only!);
+  return claims;
+}
+
 /** Nodes of org0 and org1. */
 const [NODE0, NODE1] = [key(200), key(201)] as const;
 
@@ -107,39 +117,34 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
     },
   });
   const broadcasts: Bytes[] = [];
-  const sharedPorts = {
+  const repeated: TransactionId[] = [];
+  const real = new Intake({
     rules,
     pool,
     verifier,
+    pacer,
+    scheduler: testScheduler(),
     now: () => NOW,
     admissionContext: () => createAdmissionContext(chain.final, NOW),
     arrived() {},
-  };
-  const repeated: TransactionId[] = [];
-  const peers = createPeerIntake({
-    scheduler: testScheduler(),
-    ...sharedPorts,
-    certificate: module.spec.certificate,
+    trustsMembers: canTrustMembers(module.spec.certificate),
     isLeader: () => isLeader,
     repeated: id => repeated.push(id),
+    backlogMax: () => BACKLOG_MAX,
+    isSyncing: () => false,
+    finalReceipt: () => null,
+    blockTimeRange: () => ({ from: 0, until: NOW }),
+    broadcast: bytes => broadcasts.push(bytes),
+    rejected() {},
   });
   const intake = {
-    ...createIntake({
-      scheduler: testScheduler(),
-      ...sharedPorts,
-      backlogMax: () => BACKLOG_MAX,
-      isSyncing: () => false,
-      finalReceipt: () => null,
-      blockTimeRange: () => ({ from: 0, until: NOW }),
-      broadcast: bytes => broadcasts.push(bytes),
-      pacer,
-      rejected() {},
-    }),
-    ...peers,
-    takeBatch: (batch: Bytes, from = NODE0) => peers.takeBatch(batch, from),
+    unverified: real.unverified,
+    submit: real.submit.bind(real),
+    check: real.check.bind(real),
+    takeBatch: (batch: Bytes, from = NODE0) => real.takeBatch(batch, from),
   };
   const held = createHeldBlocks();
-  const compacts = createCompactBlocks(pool, intake.findUnverified, held.isWanted, chain.rules.limits);
+  const compacts = createCompactBlocks(pool, leaf => intake.unverified.find(leaf), held.isWanted, chain.rules.limits);
   const posted: Event<unknown>[] = [];
   let stopped = false;
   function stop(): void {
@@ -233,7 +238,11 @@ test('a transaction is valid only if all its signatures are', async () => {
   const signedBy = (one: TestAccount, other: TestAccount) =>
     identify({ body, signatures: [signature(first, one), signature(second, other)] });
   const transactions = [signedBy(first, second), signedBy(first, clerk), signedBy(clerk, second)];
-  expect(await verifyTransactions(createVerifier(), transactions, 'client')).toEqual([true, false, false]);
+  expect(await verifyTransactions(createVerifier(), RULES, transactions, { priority: 'client' })).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });
 
 describe('a node that stops', () => {
@@ -566,7 +575,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
 
   it('finds the transactions that a proposal names, and verifies them first and only once', async () => {
     const { intake, pool, compacts, verdictOn, checks } = node('pbft');
-    const verified = vi.spyOn(intake, 'markVerified');
+    const verified = vi.spyOn(intake.unverified, 'markVerified');
     const waiting = many(4 * VERIFY_SLICE_SHORT);
     const batch = intake.takeBatch(batchOf(...waiting));
     const named = waiting.slice(-2);
@@ -577,7 +586,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
     expect(await batch).toBe('accept');
     expect(waiting.every(pool.hasVerified)).toBe(true);
     expect(checks()).toBe(waiting.length);
-    expect(intake.findUnverified(waiting[0]!.id + waiting[0]!.signaturesHash)).toBeNull();
+    expect(intake.unverified.find(waiting[0]!.id + waiting[0]!.signaturesHash)).toBeNull();
   });
 
   it('relays a batch of which a part was verified for a block that has become final', async () => {
@@ -626,7 +635,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
     expect(await verdictOn(block)).toBe(false);
     expect(warnings).toMatchObject([{ code: 'BAD_SIGNATURE' }]);
     expect(await batch).toBe('reject');
-    expect([pool.has(forged.id), intake.findUnverified(forged.id + forged.signaturesHash)]).toEqual([false, null]);
+    expect([pool.has(forged.id), intake.unverified.find(forged.id + forged.signaturesHash)]).toEqual([false, null]);
   });
 
   it('neither verifies nor admits transactions that were recorded meanwhile', async () => {
@@ -736,7 +745,7 @@ it('a waiting transaction with an invalid signature is dropped instead of being 
     now: () => NOW + REBROADCAST_MS,
     connectionAges: () => [],
     leaderConnectionAge: () => null,
-    verify: each => verifyPooled(pool, verifier, each, 'peer'),
+    verify: each => verifyPooled(pool, verifier, RULES, each, 'peer'),
     publish: batch => published.push(batch),
     fatal: error => expect.fail(String(error)),
   });

@@ -1,6 +1,5 @@
 /** The quota for members whose transactions take long to execute for their size. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Event } from '../../../../consensus/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
@@ -16,7 +15,8 @@ import type { IdentifiedTransaction } from '../../../../ledger/types/transaction
 import { capture } from '../../../../modules/supply/rules/capture.ts';
 import { createHeldBlocks } from '../../../../node/agreement/held-blocks.ts';
 import { createBuildBudget } from '../../../../node/proposer/build-budget.ts';
-import { EMPTY_BLOCK_DELAY_MS } from '../../../../node/proposer/builder.ts';
+import { type BuilderPorts, createBuilder, EMPTY_BLOCK_DELAY_MS } from '../../../../node/proposer/builder.ts';
+import { QUIET_MS } from '../../../../node/proposer/member-time.ts';
 import { createMiner } from '../../../../node/proposer/miner.ts';
 import { type SubmitterPorts, submitter } from '../../../../node/rpc/adapters.ts';
 import { pack, receive, transform } from '../../../modules/supply/rules/event-builders.ts';
@@ -34,7 +34,6 @@ import {
   type TestAccount,
   transaction,
 } from '../../ledger/fixtures.ts';
-import { type PerformerPorts, performerOf } from '../agreement/performer.ts';
 
 const SLOW_MS = 200;
 let clock = 0;
@@ -68,7 +67,7 @@ function builder(params = { ...ENGINE_PARAMS_DEFAULT, viewTimeoutMs: 60_000 }) {
   const held = createHeldBlocks();
   const posted: Event<unknown>[] = [];
   const now = start.header.time + 1_000;
-  const ports: PerformerPorts = {
+  const ports: BuilderPorts = {
     module: engines.get('pbft')!,
     chain,
     cache,
@@ -84,7 +83,7 @@ function builder(params = { ...ENGINE_PARAMS_DEFAULT, viewTimeoutMs: 60_000 }) {
     isStopped: () => false,
     fatal: error => expect.fail(String(error)),
   };
-  const performer = performerOf(ports);
+  const proposer = createBuilder(ports);
   function admit(...waiting: IdentifiedTransaction[]): void {
     for (const each of waiting) expect(pool.admit(now, createAdmissionContext(start, now), each).ok).toBe(true);
   }
@@ -92,13 +91,13 @@ function builder(params = { ...ENGINE_PARAMS_DEFAULT, viewTimeoutMs: 60_000 }) {
   async function built(...waiting: IdentifiedTransaction[]): Promise<readonly string[]> {
     admit(...waiting);
     posted.length = 0;
-    performer.perform({ type: 'build', job: `${clock}`, parent: start.id, seal: EMPTY, work: null });
+    proposer.build({ type: 'build', job: `${clock}`, parent: start.id, seal: EMPTY, work: null });
     await waitUntil(() => posted.length > 0);
     const [event] = posted;
     const block = event?.type === 'built' && event.block ? held.get(event.block.id)! : null;
     return block!.transactions.map(each => each.id);
   }
-  return { admit, built };
+  return { admit, built, finalised: (...transactions) => proposer.finalised({ header: start.header, transactions }) };
 }
 
 test('a validator skips transactions of a member over its quota, and no others', async () => {
@@ -224,25 +223,49 @@ test('the quota covers all accounts of a member', async () => {
   expect(await built(same, other)).toEqual([other.id]);
 });
 
-test('a block stays empty if only a member over its quota sends more during the delay', async () => {
-  const { admit, built } = builder();
-  await built(pay(alice, 2n));
-  const next = built();
-  for (const amount of [3n, 4n]) {
-    await sleep(EMPTY_BLOCK_DELAY_MS / 5);
-    clock += EMPTY_BLOCK_DELAY_MS / 2;
-    admit(pay(alice, amount));
+test('a member over its share gets the blocks that nobody else wants, at no charge', async () => {
+  const { built, finalised } = builder();
+  const slow = pay(alice, 2n);
+  await built(slow);
+  for (let i = 0; i < 10; i++) {
+    expect(await built()).toEqual([slow.id]);
+    finalised(slow);
   }
-  expect(await next).toEqual([]);
+  const fast = pay(clerk, 1n);
+  expect(await built(fast)).toEqual([fast.id]);
+  // Enough to pay for the first attempt.
+  clock += 3_000;
+  expect(await built()).toContain(slow.id);
 });
 
-test('an empty block is delayed until a transaction of another member arrives', async () => {
-  const { admit, built } = builder();
-  const [slow, fast] = [pay(alice, 2n), pay(clerk, 1n)];
-  await built(slow);
+test('just after a block with the transaction of another member, the next waits for more of those', async () => {
+  const { admit, built, finalised } = builder();
+  await built(pay(alice, 2n));
+  finalised(pay(clerk, 1n));
   const next = built();
-  setTimeout(() => admit(fast), EMPTY_BLOCK_DELAY_MS / 5);
+  const fast = pay(clerk, 3n);
+  admit(fast);
   expect(await next).toEqual([fast.id]);
+});
+
+test('if no more of those come, the time is spare again', async () => {
+  const { built, finalised } = builder();
+  const slow = pay(alice, 2n);
+  await built(slow);
+  finalised(pay(clerk, 1n));
+  const next = built();
+  clock += QUIET_MS;
+  expect(await next).toEqual([slow.id]);
+});
+
+test('a transaction that fits into no view gets no spare time', async () => {
+  const { built } = builder(ENGINE_PARAMS_DEFAULT);
+  const slow = pay(alice, 2n);
+  expect(await built(slow)).toEqual([slow.id]);
+  expect(await built()).toEqual([slow.id]);
+  const next = built();
+  clock += EMPTY_BLOCK_DELAY_MS;
+  expect(await next).toEqual([]);
 });
 
 test('simulations of a member over its quota are refused, and no others', async () => {

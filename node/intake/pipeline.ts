@@ -1,0 +1,226 @@
+/**
+ * The way into the pool, for the transactions of clients and of peers: decode, check, verify, pace, pool. A transaction
+ * that cannot be recorded is refused before its signatures are verified, because anyone can create keys and sign any
+ * number of useless ones.
+ */
+import {
+  type AdmissionContext,
+  checkAgainstState,
+  checkForm,
+  isDuplicate,
+  type Rules,
+  refreshContext,
+} from '../../ledger/admission.ts';
+import type { Mempool } from '../../ledger/mempool/mempool.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
+import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
+import { encodeTransaction, type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
+import type { Scheduler } from '../scheduling/scheduler.ts';
+import { verifyTransactions } from '../signatures/client-signatures.ts';
+import type { Verifier } from '../signatures/verifier.ts';
+import { BATCH_SLICE, type Candidate, type Decision, type Entry, type Source, undecided } from './batch.ts';
+import type { Capacity } from './capacity.ts';
+import type { Outcomes } from './outcomes.ts';
+import type { Pacer } from './pacer.ts';
+import type { Unverified } from './unverified.ts';
+
+/** Bytes of payloads that are decoded before other work gets its turn: 40 ms at worst, for which nobody needs a key. */
+export const SLICE_BYTES = 512 * 1024;
+/** A sender that is not in memory takes two reads from the disk, so a slice of a fixed size could take seconds. */
+const SLICE_MS_MAX = 50;
+const TRANSACTIONS_PER_CLOCK_READING = 16;
+
+const ADMITTED: Decision = { type: 'admitted' };
+const WAITING: Decision = { type: 'waiting' };
+const FORGED: Decision = { type: 'forged' };
+const UNCHECKED: Decision = { type: 'busy', bottleneck: 'signatures' };
+const UNSENT: Decision = { type: 'busy', bottleneck: 'line' };
+
+export interface PipelinePorts extends Pick<Outcomes, 'forgottenDependency'> {
+  readonly rules: Rules;
+  readonly pool: Mempool;
+  readonly capacity: Capacity;
+  readonly verifier: Verifier;
+  readonly unverified: Unverified;
+  readonly pacer: Pacer;
+  readonly scheduler: Scheduler;
+  now(): Millis;
+  /** The state and time at which a transaction would be recorded now. */
+  admissionContext(): AdmissionContext;
+  /** Sends a client's transaction to the other nodes. */
+  broadcast(bytes: Bytes): void;
+  /** Called with transactions that may now be found in the pool, or among the unverified ones. */
+  arrived(transactions: readonly IdentifiedTransaction[]): void;
+}
+
+const transactionsOf = (candidates: readonly Candidate[]): IdentifiedTransaction[] =>
+  candidates.map(({ transaction }) => transaction);
+
+/** Call the result once for each transaction. It returns true from the time at which a slice has taken too long. */
+function watchOverrun(): () => boolean {
+  const until = performance.now() + SLICE_MS_MAX;
+  let count = 0;
+  let isOverrun = false;
+  return () => {
+    isOverrun ||= ++count % TRANSACTIONS_PER_CLOCK_READING === 0 && performance.now() > until;
+    return isOverrun;
+  };
+}
+
+export class Pipeline {
+  readonly #ports: PipelinePorts;
+
+  constructor(ports: PipelinePorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Takes `count` entries through all stages, and returns them with their decisions. Unless it has to pause, their
+   * signatures are in the verifier's queue when it returns its promise, where the next check of capacity finds them.
+   */
+  async admit(source: Source, entries: Iterable<Entry>, count: number): Promise<readonly Entry[]> {
+    const checkedIn = this.#ports.admissionContext();
+    const batch: Entry[] = [];
+    const paused = this.run(source, count, this.#check(source, entries, checkedIn, batch));
+    if (paused !== null) await paused;
+    await this.#verify(source, undecided(batch), checkedIn);
+    if (source.type === 'peer') this.#addToPool(source, undecided(batch), checkedIn);
+    else {
+      await this.run(source, count, this.#checkDependencies(undecided(batch)));
+      await this.#pace(source, undecided(batch), checkedIn);
+    }
+    return batch;
+  }
+
+  /** Runs a stage, and lets other work run where it yields. Returns null if it has ended without a pause. */
+  run(source: Source, count: number, stage: Coroutine<void>): Promise<void> | null {
+    const { scheduler, capacity } = this.#ports;
+    const slices = scheduler.slicesOf(source.type === 'client' ? 'call' : 'peerBatch');
+    function mustPause(): boolean {
+      while (!stage.next().done) if (slices.shouldYield()) return true;
+      return false;
+    }
+    async function finish(): Promise<void> {
+      do {
+        do await capacity.whileChecking(source, count, slices.nextSlice({ caller: source.caller }));
+        while (slices.shouldYield());
+      } while (mustPause());
+    }
+    return mustPause() ? finish() : null;
+  }
+
+  /** Moves the entries into `batch`, and decides all that can be decided without their signatures. */
+  *#check(source: Source, entries: Iterable<Entry>, context: AdmissionContext, batch: Entry[]): Coroutine<void> {
+    let isOverrun = watchOverrun();
+    let extraCost = 0;
+    let sliceBytes = 0;
+    for (const entry of entries) {
+      batch.push(entry);
+      if (entry.transaction === null) {
+        yield;
+        continue;
+      }
+      const { transaction } = entry;
+      // The check of capacity has assumed a cost of 1 for each.
+      entry.decision = extraCost < source.backlogMax ? this.#decide(source, transaction, context) : UNCHECKED;
+      if (entry.decision === null) extraCost += summaryOf(transaction).signatureCost - 1;
+      sliceBytes += transaction.size;
+      // Votes come over the same connections as the batches of peers, and must not wait for whole ones.
+      if (sliceBytes >= SLICE_BYTES || (source.type === 'peer' && batch.length % BATCH_SLICE === 0)) {
+        yield;
+        sliceBytes = 0;
+        isOverrun = watchOverrun();
+      } else if (isOverrun()) yield;
+    }
+  }
+
+  /** Returns null if only the signatures are left to check. */
+  #decide(source: Source, transaction: IdentifiedTransaction, context: AdmissionContext): Decision | null {
+    const { rules, pool, capacity } = this.#ports;
+    const isFromPeer = source.type === 'peer';
+    const pooled = pool.get(transaction.id);
+    if (pooled !== null) {
+      const isRepeated = isFromPeer && pooled.signaturesHash === transaction.signaturesHash;
+      if (isRepeated || pool.isSigned(context, transaction.id)) return WAITING;
+    }
+    const sender = checkAgainstState(rules, context, transaction);
+    // Only clients are told the reason, for which the form comes first. Checking it decodes the payloads.
+    if (!sender.ok && isFromPeer) return { type: 'refused', refusal: sender.error };
+    const form = checkForm(rules, transaction);
+    if (!form.ok) return { type: 'refused', refusal: form.error };
+    if (!sender.ok) return { type: 'refused', refusal: sender.error };
+    return capacity.refusalOf(source, transaction, sender.value, context);
+  }
+
+  async #verify(source: Source, candidates: readonly Candidate[], checkedIn: AdmissionContext): Promise<void> {
+    const { rules, pool, verifier, unverified, admissionContext, arrived } = this.#ports;
+    // Other signatures for a transaction in the pool are always verified, so that valid ones replace invalid ones.
+    const due = candidates.filter(each => !each.isVerified && (!source.isTrusted || pool.has(each.transaction.id)));
+    if (due.length === 0) return;
+    const transactions = transactionsOf(due);
+    const isFromPeer = source.type === 'peer';
+    // Without this, a node that has fallen behind spends its time on what blocks have recorded, and stays behind.
+    function isStale(transaction: IdentifiedTransaction): boolean {
+      if (unverified.isVerified(transaction)) return true;
+      const context = refreshContext(checkedIn, admissionContext());
+      return context !== checkedIn && isDuplicate(rules, context, transaction);
+    }
+    if (isFromPeer) {
+      unverified.add(transactions);
+      arrived(transactions);
+    }
+    const job = { priority: source.type, caller: source.caller, ...(isFromPeer && { isStale }) };
+    const verdicts = await verifyTransactions(verifier, rules, transactions, job);
+    if (isFromPeer) unverified.delete(transactions);
+    for (const [at, candidate] of due.entries()) {
+      const verdict = verdicts?.[at] ?? null;
+      candidate.isVerified = verdict ?? unverified.isVerified(candidate.transaction);
+      if (!candidate.isVerified) candidate.decision = verdict === null ? UNCHECKED : FORGED;
+    }
+  }
+
+  *#checkDependencies(candidates: readonly Candidate[]): Coroutine<void> {
+    const isOverrun = watchOverrun();
+    let previous: IdentifiedTransaction | null = null;
+    for (const candidate of candidates) {
+      const { transaction } = candidate;
+      // A chain names transactions that are not in the pool yet. Do not look those up: misses trigger compactions.
+      const isInChain: boolean = summaryOf(transaction).after === previous?.id;
+      const fault = isInChain ? null : this.#ports.forgottenDependency(transaction);
+      if (fault === null) previous = transaction;
+      else candidate.decision = { type: 'orphaned', fault };
+      if (fault !== null || isOverrun()) yield;
+    }
+  }
+
+  /** Adds a client's transactions to the pool as fast as they can be sent on. */
+  async #pace(source: Source, candidates: Candidate[], checkedIn: AdmissionContext): Promise<void> {
+    const { pacer } = this.#ports;
+    const since = performance.now();
+    while (candidates.length > 0) {
+      const transactions = transactionsOf(candidates);
+      const count = pacer.fitting(transactions) || (await pacer.waitForCapacity(source.caller, transactions, since));
+      if (count === 0) break;
+      this.#addToPool(source, candidates.splice(0, count), checkedIn);
+    }
+    for (const candidate of candidates) candidate.decision = UNSENT;
+  }
+
+  #addToPool(source: Source, candidates: readonly Candidate[], checkedIn: AdmissionContext): void {
+    if (candidates.length === 0) return;
+    const { pool, broadcast, arrived } = this.#ports;
+    const now = this.#ports.now();
+    // Blocks may have become final since the check.
+    const context = refreshContext(checkedIn, this.#ports.admissionContext());
+    for (const candidate of candidates) {
+      const { transaction } = candidate;
+      const add = candidate.isVerified ? pool.admit : pool.admitUnverified;
+      const added = add(now, context, transaction, checkedIn);
+      if (added.ok && source.type === 'client') broadcast(encodeTransaction(transaction));
+      const isInPool = added.ok || added.error.code === 'ALREADY_WAITING';
+      candidate.decision = isInPool ? ADMITTED : { type: 'refused', refusal: added.error };
+    }
+    arrived(transactionsOf(candidates));
+  }
+}
