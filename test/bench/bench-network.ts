@@ -11,6 +11,7 @@ import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { createFundedNetwork, type Sender } from '../support/funded-network.ts';
+import { withNodeOption } from '../support/node-option.ts';
 import { addObserver } from '../support/observers.ts';
 import { type PeerProxy, startPeerProxy } from '../support/peer-proxy.ts';
 import { type Line, slowLines } from '../support/slow-lines.ts';
@@ -90,8 +91,7 @@ export async function startBenchNetwork({
     if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
     if (line.delayMs || line.megabits || observers.some(each => each < validators))
       proxy = await startPeerProxy(homes, slowLines(line));
-    const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${nodeOption}`;
-    if (!isStopped) await networkUpWith(directory, { NODE_OPTIONS });
+    if (!isStopped) await withNodeOption(nodeOption, () => networkUp(directory));
     const nodes = nodeHomes(directory).map(({ name, home, rpcUrl }) => ({
       name,
       home,
@@ -102,17 +102,6 @@ export async function startBenchNetwork({
   } catch (error) {
     await close();
     throw error;
-  }
-}
-
-/** Starts the nodes of a network with more variables in their environment. */
-async function networkUpWith(directory: string, variables: Readonly<Record<string, string>>): Promise<void> {
-  const before = process.env;
-  process.env = { ...before, ...variables };
-  try {
-    await networkUp(directory);
-  } finally {
-    process.env = before;
   }
 }
 

@@ -1,4 +1,5 @@
 /** A network of real nodes with an adversary among its validators, a background load and a progress monitor. */
+import { afterAll } from 'vitest';
 import { start } from '../e2e/network.ts';
 import { eventually } from '../support/wait-until.ts';
 import { type Adversary, type AdversaryOptions, isConnected, startAdversary } from './adversary.ts';
@@ -11,9 +12,9 @@ export interface AttackHarness {
   readonly adversary: Adversary;
   readonly load: BackgroundLoad;
   readonly monitor: ProgressMonitor;
-  close(): Promise<void>;
 }
 
+/** Call it at the top level of a test file. Everything is stopped after the tests of that file. */
 export async function startAttackHarness(chainId: string, options?: AdversaryOptions): Promise<AttackHarness> {
   const cluster = await createCluster(chainId);
   let adversary: Adversary | undefined;
@@ -30,7 +31,9 @@ export async function startAttackHarness(chainId: string, options?: AdversaryOpt
     );
     const load = startBackgroundLoad(cluster);
     await eventually('the chain grows', () => running.chain.final.header.height >= 8);
-    return { cluster, adversary, load, monitor: await startProgressMonitor(cluster, load), close };
+    const monitor = await startProgressMonitor(cluster, load);
+    afterAll(close);
+    return { cluster, adversary, load, monitor };
   } catch (error) {
     await close();
     throw error;

@@ -7,25 +7,15 @@ import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import { type CertifiedBlock, certifiedBlock, syncQuestion } from '../../node/sync/messages.ts';
 import { isHealthy, start } from '../e2e/network.ts';
-import { activeTimeMs } from '../support/active-time.ts';
 import { eventually } from '../support/wait-until.ts';
 import { type Adversary, isConnected, startAdversary } from './adversary.ts';
 import { currentTransfer, startBackgroundLoad } from './background-load.ts';
 import { type Cluster, createCluster, dialOnly, expectHealthy, type Node, statusOf } from './cluster.ts';
 import type { SyncAttack } from './sync-attacks.ts';
 
-/** Durations are in active time of the test process. */
-export interface CatchUpResult {
-  /** Time until the victim had started. */
-  readonly startMs: number;
-  /** Time from then on until it had caught up with the other nodes. */
-  readonly catchUpMs: number;
-  /** Number of requests that it sent to the adversary. */
-  readonly requests: number;
-}
-
 export interface CatchUpScenario {
-  run(answer: SyncAttack): Promise<CatchUpResult>;
+  /** Resolves once the victim has caught up, although it has asked the adversary first. */
+  run(answer: SyncAttack): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -65,7 +55,7 @@ async function prepareScenario(cluster: Cluster, blocksBehind: number): Promise<
     for (const { home } of peers) process.kill(runningPid(home)!, signal);
   };
 
-  async function run(answer: SyncAttack): Promise<CatchUpResult> {
+  async function run(answer: SyncAttack): Promise<void> {
     await stopNode(victim.home);
     // Delete only the database. Restoring an old copy of everything would also lose votes, and the victim would not
     // vote.
@@ -90,21 +80,16 @@ async function prepareScenario(cluster: Cluster, blocksBehind: number): Promise<
         return chain.length > 0;
       });
       signalOthers('SIGSTOP');
-      const startedAt = activeTimeMs();
       await start(victim, 'live');
-      const startMs = activeTimeMs() - startedAt;
       await eventually('the victim sends a request to the adversary', () => requests > 0).finally(() =>
         signalOthers('SIGCONT'),
       );
-      const syncStartedAt = activeTimeMs();
       const hasCaughtUp = async () => (await statusOf(victim)).finalHeight >= chain.length - 1;
       await eventually('the victim has caught up', hasCaughtUp);
-      const catchUpMs = activeTimeMs() - syncStartedAt;
       const transaction = await currentTransfer(cluster, victim, cluster.senders[7]!);
       const final = await submitUntilFinal(victim.rpc, transaction);
       expect(final).toMatchObject({ ok: true, value: { succeeded: true } });
       await expectHealthy(cluster.nodes);
-      return { startMs, catchUpMs, requests };
     } finally {
       await adversary.stop();
     }

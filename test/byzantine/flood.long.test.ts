@@ -1,5 +1,5 @@
 /** A member that floods the network with valid-looking messages, or sends them to selected nodes. */
-import { afterAll, beforeAll, describe, it } from 'vitest';
+import { describe, it } from 'vitest';
 import { pause } from '../../client/rpc/timer.ts';
 import { randomBytes } from '../../client/wallet/entropy.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
@@ -7,26 +7,13 @@ import { encode } from '../../ledger/types/codec.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { transactionBatch } from '../../node/intake/transaction-batches.ts';
 import { sealed } from '../support/sealed.ts';
-import type { Adversary } from './adversary.ts';
-import { type AttackHarness, startAttackHarness } from './attack-harness.ts';
-import { type BackgroundLoad, transferOf } from './background-load.ts';
-import type { Cluster, Node } from './cluster.ts';
-import type { ProgressMonitor } from './progress.ts';
+import { startAttackHarness } from './attack-harness.ts';
+import { transferOf } from './background-load.ts';
+import type { Node } from './cluster.ts';
 
 const ATTACK_MS = 4_000;
 
-let harness: AttackHarness | undefined;
-let cluster: Cluster;
-let adversary: Adversary;
-let load: BackgroundLoad;
-let monitor: ProgressMonitor;
-
-beforeAll(async () => {
-  harness = await startAttackHarness('byzantine-flood');
-  ({ cluster, adversary, load, monitor } = harness);
-});
-
-afterAll(() => harness?.close());
+const { cluster, adversary, load, monitor } = await startAttackHarness('byzantine-flood');
 
 /**
  * Repeats `step` every few milliseconds for the duration of the attack, and expects that the network makes progress.

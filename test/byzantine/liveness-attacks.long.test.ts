@@ -1,5 +1,5 @@
 /** A validator that tries to stop the others: with useless signatures to verify, or with a block that it withholds. */
-import { afterAll, beforeAll, describe, it } from 'vitest';
+import { describe, it } from 'vitest';
 import { publicKeyOf, sign } from '#crypto';
 import { pause } from '../../client/rpc/timer.ts';
 import { type Message, TAGS } from '../../consensus/bft/messages.ts';
@@ -15,11 +15,9 @@ import { votePayload } from '../../ledger/types/certificate.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';
 import type { BlockId, PublicKey } from '../../ledger/types/ids.ts';
 import { certifiedBlockBytes, syncQuestion } from '../../node/sync/messages.ts';
-import type { Adversary } from './adversary.ts';
-import { type AttackHarness, startAttackHarness } from './attack-harness.ts';
+import { startAttackHarness } from './attack-harness.ts';
 import { transferOf } from './background-load.ts';
-import type { Cluster, Node } from './cluster.ts';
-import type { ProgressMonitor } from './progress.ts';
+import type { Node } from './cluster.ts';
 
 const ATTACK_MS = 10_000;
 const UNKNOWN_KEYS: readonly SecretKey[] = Array.from({ length: 128 }, (_, i) => ({
@@ -27,10 +25,6 @@ const UNKNOWN_KEYS: readonly SecretKey[] = Array.from({ length: 128 }, (_, i) =>
   secret: new Uint8Array(32).fill(i + 1),
 }));
 
-let harness: AttackHarness | undefined;
-let cluster: Cluster;
-let adversary: Adversary;
-let monitor: ProgressMonitor;
 const publishedBlocks = new Map<BlockId, Block>();
 /** The peer whose requests the adversary never answers. */
 let ignoredPeer: PublicKey | null = null;
@@ -43,12 +37,7 @@ async function* answer(question: Bytes, from: PublicKey, signal: AbortSignal): A
   else await pause(60_000, signal).catch(() => {});
 }
 
-beforeAll(async () => {
-  harness = await startAttackHarness('byzantine-standstill', { answer });
-  ({ cluster, adversary, monitor } = harness);
-});
-
-afterAll(() => harness?.close());
+const { cluster, adversary, monitor } = await startAttackHarness('byzantine-standstill', { answer });
 
 /**
  * Proposes a block in view 0 whenever the adversary is the leader, and sends its own prepare to `witnesses`. Expects

@@ -2,7 +2,7 @@
  * A Byzantine validator that signs its messages correctly but sends wrong content: messages for the current height with
  * one wrong field, blocks with one wrong header field or transaction, and conflicting statements for one slot.
  */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { verify } from '#crypto';
 import { pause } from '../../client/rpc/timer.ts';
 import { fromBase64 } from '../../client/transactions/transaction-file.ts';
@@ -15,13 +15,10 @@ import type { BlockId, NodeId } from '../../ledger/types/ids.ts';
 import { verifyEvidence } from '../support/evidence.ts';
 import { WAIT_TIMEOUT_MS } from '../support/timeouts.ts';
 import { eventually } from '../support/wait-until.ts';
-import type { Adversary } from './adversary.ts';
-import { type AttackHarness, startAttackHarness } from './attack-harness.ts';
-import type { BackgroundLoad } from './background-load.ts';
-import { type Cluster, expectHealthy, logOf, type Node } from './cluster.ts';
+import { startAttackHarness } from './attack-harness.ts';
+import { expectHealthy, logOf, type Node } from './cluster.ts';
 import { MUTATED_BLOCKS } from './mutated-blocks.ts';
 import { currentSlot, FORGED_MESSAGES, MUTATED_VOTES } from './mutated-votes.ts';
-import type { ProgressMonitor } from './progress.ts';
 
 const ATTACK_MS_MIN = 3_000;
 /** An attack ends after this time, even if its goal is not reached. */
@@ -33,18 +30,7 @@ const STEP_MS = 4;
  */
 const STEPS_APART = 5;
 
-let harness: AttackHarness | undefined;
-let cluster: Cluster;
-let adversary: Adversary;
-let load: BackgroundLoad;
-let monitor: ProgressMonitor;
-
-beforeAll(async () => {
-  harness = await startAttackHarness('byzantine-messages');
-  ({ cluster, adversary, load, monitor } = harness);
-});
-
-afterAll(() => harness?.close());
+const { cluster, adversary, load, monitor } = await startAttackHarness('byzantine-messages');
 
 /** Repeats `step` until `done`, but for a minimum time, and expects that the network makes progress. */
 async function campaign(title: string, step: () => void, done: () => boolean): Promise<void> {

@@ -1,14 +1,13 @@
-/** Compares the throughput of a network during an attack with its throughput without one. */
+/** Checks that a network goes on recording the transactions of honest clients during an attack. */
 import { expect } from 'vitest';
 import { pause } from '../../client/rpc/timer.ts';
+import { percentile } from '../bench/result.ts';
+import { sized } from '../support/long.ts';
 import type { BackgroundLoad, Progress } from './background-load.ts';
 import { type Cluster, expectHealthy, logOf, type Node, residentMb } from './cluster.ts';
 
 const BASELINE_MS = 3_000;
-/**
- * A measurement is repeated until this many transactions are final, because fewer are not significant, but at most
- * REPEATS_MAX times.
- */
+/** An attack is repeated until this many transactions have become final during it, at most REPEATS_MAX times. */
 const FINAL_MIN = 15;
 const REPEATS_MAX = 20;
 /**
@@ -17,28 +16,29 @@ const REPEATS_MAX = 20;
  */
 const PROGRESS_MIN = 0.5;
 /**
- * A shared machine can stall for seconds, whatever the attack. A slow round is therefore repeated, with a new baseline.
- * An attack that really slows the network does so in every round.
+ * Rounds of a baseline and an attack, whose median ratio counts. Only the long run compares rates: it has the machine
+ * to itself.
  */
-const ROUNDS_MAX = 5;
+const COMPARED_ROUNDS = sized(0, 3);
 const GROWTH_MB_MAX = 150;
 
 export interface ProgressMonitor {
   /**
    * Runs `attack` and expects that the network makes progress, that memory use stays bounded and that all nodes stay
-   * healthy. Repeats the attack if the network was slow.
+   * healthy.
    */
   expectProgressUnder(title: string, attack: () => Promise<void>): Promise<void>;
 }
 
-/** Measures the baseline and returns the monitor. */
 export async function startProgressMonitor(cluster: Cluster, load: BackgroundLoad): Promise<ProgressMonitor> {
   const measureBaseline = (): Promise<Progress> => measure(load, () => pause(BASELINE_MS));
-  let baseline = await measureBaseline();
+  // The memory of a node grows during its first seconds under load.
+  await measureBaseline();
   const initialMb = new Map(cluster.nodes.map(each => [each, residentMb(each)]));
   const growthMb = (node: Node): number => Math.round(residentMb(node) - initialMb.get(node)!);
 
   async function measureRatio(title: string, attack: () => Promise<void>): Promise<number> {
+    const baseline = await measureBaseline();
     const progress = await measure(load, attack);
     const ratio = perSecond(progress) / perSecond(baseline);
     const { p50, max } = progress.latencyMs;
@@ -49,17 +49,17 @@ export async function startProgressMonitor(cluster: Cluster, load: BackgroundLoa
     return ratio;
   }
 
+  async function expectThroughput(title: string, attack: () => Promise<void>): Promise<void> {
+    const ratios: number[] = [];
+    while (ratios.length < COMPARED_ROUNDS) ratios.push(await measureRatio(title, attack));
+    expect(percentile(ratios, 0.5), `throughput relative to the baseline: ${ratios}`).toBeGreaterThan(PROGRESS_MIN);
+  }
+
   return {
     async expectProgressUnder(title, attack) {
       const since = new Map(cluster.nodes.map(each => [each, logOf(each).length]));
-      const ratios = [await measureRatio(title, attack)];
-      while (ratios.at(-1)! <= PROGRESS_MIN && ratios.length < ROUNDS_MAX) {
-        baseline = await measureBaseline();
-        ratios.push(await measureRatio(title, attack));
-      }
-      expect(ratios.at(-1), `throughput relative to the baseline, in each round: ${ratios}`).toBeGreaterThan(
-        PROGRESS_MIN,
-      );
+      if (COMPARED_ROUNDS === 0) await measure(load, attack);
+      else await expectThroughput(title, attack);
       for (const node of cluster.nodes) expect(growthMb(node)).toBeLessThan(GROWTH_MB_MAX);
       await expectHealthy(cluster.nodes, since);
     },
@@ -69,6 +69,7 @@ export async function startProgressMonitor(cluster: Cluster, load: BackgroundLoa
 async function measure(load: BackgroundLoad, act: () => Promise<void>): Promise<Progress> {
   load.takeProgress();
   for (let i = 0; i < REPEATS_MAX && (i === 0 || load.final < FINAL_MIN); i++) await act();
+  expect(load.final, 'transactions that became final').toBeGreaterThanOrEqual(FINAL_MIN);
   return load.takeProgress();
 }
 

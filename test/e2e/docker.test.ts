@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { choosePorts, type NodePorts } from '../../cli/network/ports.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { WAIT_TIMEOUT_MS } from '../support/timeouts.ts';
+import { eventually } from '../support/wait-until.ts';
 import { parseDockerfile, parseYaml } from './container-files.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -274,8 +275,7 @@ it('creates a network once, and starts four validators that find each other by n
     const peers = (): readonly unknown[] =>
       JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8', env: ownEnvironment })).peers;
     // A node is healthy as soon as it reaches a quorum. The remaining connections follow.
-    for (const deadline = Date.now() + WAIT_TIMEOUT_MS; peers().length < names.length - 1; await sleep(250))
-      expect(Date.now(), `${name} is connected to all others in time`).toBeLessThan(deadline);
+    await eventually(`${name} is connected to all others`, () => peers().length >= names.length - 1);
     expect(await statusForHost(rpc, name)).toBe(200);
     expect(await statusForHost(rpc, 'elsewhere.example')).toBe(403);
   }

@@ -21,18 +21,6 @@ const SENDERS = 6;
 /** Interval between transfers. */
 const EVERY_MS = 40;
 
-export interface KillFigures {
-  readonly rounds: number;
-  readonly transactions: number;
-  readonly blocks: number;
-  /** Longest time between two consecutive blocks under load. */
-  readonly largestGapMs: number;
-  /** Longest time from a kill until the other nodes have new blocks. */
-  readonly longestRecoveryMs: number;
-  /** Longest time from the restart of a killed node until it is ready. */
-  readonly longestRestartMs: number;
-}
-
 /**
  * In each round, kills and restarts the leader, then another node. Afterwards checks that no transfer was lost or
  * repeated, that all nodes have the same chain, and that their stores are intact.
@@ -41,26 +29,21 @@ export async function killRounds(
   context: TestContext,
   rounds: number,
   options: Omit<NetworkOptions, 'senders'> = {},
-): Promise<KillFigures> {
+): Promise<void> {
   const network = await startTestNetwork(context, { senders: SENDERS, ...options });
   const { nodes } = network;
-  const recoveries: number[] = [];
-  const restarts: number[] = [];
   const load = startLoad(network, EVERY_MS);
-  const startedAt = Date.now();
 
   async function killAndRestart(victim: TestNode): Promise<void> {
     const witness = nodes.find(each => each !== victim)!;
-    const killedAt = performance.now();
     await kill(victim);
     const height = await finalHeight(witness);
     // The next block may have been decided before the kill, so wait for the one after it.
     await waitPastHeight(witness, height + 1);
-    recoveries.push(performance.now() - killedAt);
     // Wait for this before the restart: on a fast machine, the restart takes less time than an election.
     const { acknowledged } = load;
     await eventually('transactions are acknowledged without it', async () => load.acknowledged > acknowledged);
-    restarts.push(await start(victim));
+    await start(victim);
     await waitPastHeight(victim, height + 1);
   }
 
@@ -71,33 +54,18 @@ export async function killRounds(
     const others = nodes.filter(each => each !== leader);
     await killAndRestart(others[round % others.length]!);
   }
-  const endedAt = Date.now();
   const sent = await load.finish();
 
   const chain = await expectApplied(network, sent);
   await expectNoEvidence(nodes);
   await stopAll(network);
   for (const { home } of nodes) await expectVerified(home, chain);
-
-  return {
-    rounds,
-    transactions: sent.length,
-    blocks: chain.length,
-    largestGapMs: largestGap(chain, startedAt, endedAt),
-    longestRecoveryMs: Math.round(Math.max(...recoveries)),
-    longestRestartMs: Math.round(Math.max(...restarts)),
-  };
 }
 
 /** Returns the current leader, or the first node if the leader is unknown. */
 async function leaderOf(nodes: readonly TestNode[]): Promise<TestNode> {
   const { consensus } = await callNode(nodes[0]!, 'node_getInfo', {});
   return nodes.find(each => each.validatorKey === consensus.leader) ?? nodes[0]!;
-}
-
-function largestGap(chain: readonly Block[], startedAt: number, endedAt: number): number {
-  const times = chain.map(block => Date.parse(block.header.time)).filter(time => time >= startedAt && time <= endedAt);
-  return Math.max(...times.slice(1).map((time, i) => time - times[i]!));
 }
 
 /** Runs `quorate node verify` on a stopped node. Its store must be intact and contain `chain`. */

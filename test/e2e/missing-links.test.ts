@@ -7,17 +7,15 @@ import { eventually } from '../support/wait-until.ts';
 import { makePayment } from './load.ts';
 import {
   callNode,
-  createTestNetwork,
   expectSameChain,
   finalHeight,
   isHealthy,
   kill,
-  startAll,
   type TestNetwork,
   type TestNode,
   waitForSameHead,
 } from './network.ts';
-import { startPartitionProxy } from './partition-proxy.ts';
+import { startProxiedNetwork } from './partition-proxy.ts';
 
 const PAYMENTS = 3;
 
@@ -27,9 +25,7 @@ const peerCounts = (nodes: readonly TestNode[]): Promise<number[]> =>
 it.for(['pbft', ...longCases('raft')])(
   '%s: validators agree even if they are only connected through others, which forward messages',
   async (engine, context) => {
-    const network = await createTestNetwork(context, { senders: 2, engine });
-    const proxy = await startPartitionProxy(context, network);
-    await startAll(network);
+    const { network, proxy } = await startProxiedNetwork(context, { senders: 2, engine });
     const { nodes } = network;
     proxy.connectNeighbours();
     await eventually('every node has closed its blocked connections', async () =>
@@ -53,9 +49,7 @@ it.for(['pbft', ...longCases('raft')])(
 );
 
 it('validators agree before they notice that each of them has lost a connection', LONG, async context => {
-  const network = await createTestNetwork(context, { senders: 2 });
-  const proxy = await startPartitionProxy(context, network);
-  await startAll(network);
+  const { network, proxy } = await startProxiedNetwork(context, { senders: 2 });
   const { nodes } = network;
   await eventually('all nodes are connected', async () => (await peerCounts(nodes)).every(peers => peers === 3));
   proxy.silence([
@@ -79,9 +73,7 @@ it.for(['pbft', 'raft'])(
   '%s: nodes gossip for a validator that others can reach, but not for one that is down',
   LONG,
   async (engine, context) => {
-    const network = await createTestNetwork(context, { senders: 2, engine });
-    const proxy = await startPartitionProxy(context, network);
-    await startAll(network);
+    const { network, proxy } = await startProxiedNetwork(context, { senders: 2, engine });
     const { nodes } = network;
     await eventually('all nodes are connected', async () => (await peerCounts(nodes)).every(peers => peers === 3));
     proxy.disconnect(0, 1);

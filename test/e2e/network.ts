@@ -16,7 +16,9 @@ import { unwrap } from '../../ledger/types/errors.ts';
 import { loadConfig } from '../../node/home/config.ts';
 import { loadKey } from '../../node/home/keys.ts';
 import { createFundedNetwork, type Sender } from '../support/funded-network.ts';
+import { withNodeOption } from '../support/node-option.ts';
 import { addObserver } from '../support/observers.ts';
+import { SNAPSHOT_PATIENCE_OPTION } from '../support/snapshot-patience.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { eventually } from '../support/wait-until.ts';
 
@@ -153,15 +155,13 @@ export async function kill({ home, name }: TestNode): Promise<void> {
 }
 
 /**
- * Starts a node with `options` for `node start`, and waits until `/health/ready` or `/health/live` succeeds. Returns
- * how many ms that took.
+ * Starts a node with `options` for `node start`, and waits until `/health/ready` or `/health/live` succeeds.
  */
 export async function start(
   { home, name, url }: Pick<TestNode, 'home' | 'name' | 'url'>,
   health: 'ready' | 'live' = 'ready',
   ...options: readonly string[]
-): Promise<number> {
-  const startedAt = performance.now();
+): Promise<void> {
   let child = spawnNode(home, ...options);
   await eventually(`${name} is ${health}`, () => {
     if (child.exitCode === null) return isHealthy(url, health);
@@ -171,8 +171,11 @@ export async function start(
     child = spawnNode(home, ...options);
     return false;
   });
-  return performance.now() - startedAt;
 }
+
+/** Starts a node that is far behind. It waits for a snapshot, however long its peers take to create one. */
+export const startFromSnapshot = (node: TestNode): Promise<void> =>
+  withNodeOption(SNAPSHOT_PATIENCE_OPTION, () => start(node, 'live'));
 
 export async function isHealthy(url: string, health: 'ready' | 'live'): Promise<boolean> {
   try {

@@ -9,6 +9,7 @@ import { walletFromMnemonic } from '../../client/wallet/wallet.ts';
 import { packedLibraries } from '../../scripts/compile.ts';
 import { lostFrom, RELEASED_SURFACES } from '../compat/surface.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { eventually } from '../support/wait-until.ts';
 import { runCli } from '../unit/cli/run.ts';
 import { runNode } from './documented-code.ts';
 
@@ -179,13 +180,13 @@ describe('the command line', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
-  it('runs a node with its verification and mining threads, which the library can call', () => {
+  it('runs a node with its verification and mining threads, which the library can call', async () => {
     const network = join(work, 'network');
     quorate(['network', 'create', '--out', network, '--validators', '1', '--base-port', '0', '--engine', 'pow']);
     try {
       quorate(['network', 'up', network]);
       const heights = () => JSON.parse(quorate(['network', 'status', network, '--json'])).nodes[0].status.height;
-      for (let tries = 0; heights() === 0; tries++) expect(tries).toBeLessThan(100);
+      await eventually('the node has mined a block', () => heights() > 0);
       const { rpcUrl } = JSON.parse(quorate(['network', 'status', network, '--json'])).nodes[0];
       const asUnderNode20 = `delete Promise.withResolvers;
         const { rpcClient, unwrap } = await import('quorate');

@@ -1,7 +1,7 @@
 /** Simulates partitions by blocking connections between the nodes of a network. */
 import type { TestContext } from 'vitest';
 import { startPeerProxy } from '../support/peer-proxy.ts';
-import type { TestNetwork } from './network.ts';
+import { createTestNetwork, type NetworkOptions, startAll, type TestNetwork } from './network.ts';
 
 export interface PartitionProxy {
   /**
@@ -21,6 +21,17 @@ export interface PartitionProxy {
   connectOnly(isLinked: (a: number, b: number) => boolean): void;
   /** Lets all traffic pass again, including the data held back. */
   heal(): void;
+}
+
+/** Creates a network whose nodes connect through a proxy, starts them and waits until each is ready. */
+export async function startProxiedNetwork(
+  context: TestContext,
+  options: NetworkOptions,
+): Promise<{ readonly network: TestNetwork; readonly proxy: PartitionProxy }> {
+  const network = await createTestNetwork(context, options);
+  const proxy = await startPartitionProxy(context, network);
+  await startAll(network);
+  return { network, proxy };
 }
 
 /**

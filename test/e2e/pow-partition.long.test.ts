@@ -8,23 +8,14 @@ import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { TOKEN } from '../support/funded-network.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectApplied, type Sent, signTransfer } from './load.ts';
-import {
-  callNode,
-  createTestNetwork,
-  SENDER_BASE_UNITS,
-  startAll,
-  type TestNetwork,
-  type TestNode,
-} from './network.ts';
-import { startPartitionProxy } from './partition-proxy.ts';
+import { callNode, SENDER_BASE_UNITS, type TestNetwork, type TestNode } from './network.ts';
+import { startProxiedNetwork } from './partition-proxy.ts';
 
 const SENDERS = 4;
 const AMOUNT = 5n;
 
 it('after a partition, miners agree on one chain again, and every payment is applied exactly once', async context => {
-  const network = await createTestNetwork(context, { senders: SENDERS, engine: 'pow' });
-  const proxy = await startPartitionProxy(context, network);
-  await startAll(network);
+  const { network, proxy } = await startProxiedNetwork(context, { senders: SENDERS, engine: 'pow' });
   const { nodes } = network;
   const [first, , last] = nodes as [TestNode, TestNode, TestNode, TestNode];
 

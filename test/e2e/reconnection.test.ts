@@ -7,8 +7,8 @@ import { packTransfers } from '../bench/packed-transfers.ts';
 import { LONG } from '../support/long.ts';
 import { WAIT_TIMEOUT_MS } from '../support/timeouts.ts';
 import { eventually } from '../support/wait-until.ts';
-import { callNode, createTestNetwork, startAll, type TestNode, waitPastHeight } from './network.ts';
-import { startPartitionProxy } from './partition-proxy.ts';
+import { callNode, type TestNode, waitPastHeight } from './network.ts';
+import { startProxiedNetwork } from './partition-proxy.ts';
 
 /** Fourteen batches. */
 const TRANSFERS = 3_900;
@@ -17,10 +17,13 @@ const peerCount = async (node: TestNode) => (await callNode(node, 'node_getPeers
 
 /** Starts three validators, and observers behind them. `leader` and `follower` are indexes of `nodes`. */
 async function startRaft(context: TestContext, observers: readonly number[] = []) {
-  const network = await createTestNetwork(context, { engine: 'raft', validators: 3, observers, senders: 50 });
+  const { network, proxy } = await startProxiedNetwork(context, {
+    engine: 'raft',
+    validators: 3,
+    observers,
+    senders: 50,
+  });
   const { nodes, genesis, senders } = network;
-  const proxy = await startPartitionProxy(context, network);
-  await startAll(network);
   const pay = async (node: TestNode) => {
     const [transfer] = signTransfers(genesis.chainId, senders, 1);
     return unwrap(await submitUntilFinal(node.rpc, transfer!, { timeoutMs: WAIT_TIMEOUT_MS }));

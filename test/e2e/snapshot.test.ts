@@ -21,6 +21,7 @@ import {
   isVoting,
   kill,
   start,
+  startFromSnapshot,
   startTestNetwork,
   stopAll,
   type TestNode,
@@ -55,20 +56,10 @@ it('a node that is far behind starts from a snapshot, then votes and serves like
   const caughtUp = async () => (await height(fresh)) >= (await finalHeight(others[0]!));
   const data = join(fresh.home, 'data');
 
-  /**
-   * Starts the node with the data that `prepareData` puts in place, until it syncs from a snapshot. On a slow machine
-   * the other nodes may not have a snapshot in time. Then the node replays blocks instead, and has to start again.
-   */
-  async function startFromSnapshot(prepareData: () => void): Promise<void> {
-    for (let tries = 1; ; tries++) {
-      rmSync(data, { recursive: true });
-      prepareData();
-      await start(fresh, 'live');
-      await eventually(`${fresh.name} has caught up`, caughtUp);
-      if ((await oldestHeight(fresh)) > BLOCKS) return;
-      expect(tries, 'starts without a snapshot').toBeLessThan(5);
-      expect(await stopNode(fresh.home)).toBe('stopped');
-    }
+  async function expectSyncFromSnapshot(): Promise<void> {
+    await startFromSnapshot(fresh);
+    await eventually(`${fresh.name} has caught up`, caughtUp);
+    expect(await oldestHeight(fresh)).toBeGreaterThan(BLOCKS);
   }
 
   // A node that has been up to date replays all blocks, because a snapshot would replace those that it has.
@@ -84,16 +75,17 @@ it('a node that is far behind starts from a snapshot, then votes and serves like
 
   // Then without its database, but with its log, whose votes are below the snapshot. No node has made a snapshot before
   // this point. An older one would be so low that the node replayed the blocks.
-  await startFromSnapshot(() => {
-    cpSync(stored, data, { recursive: true });
-    rmSync(join(data, 'level'), { recursive: true });
-  });
+  rmSync(data, { recursive: true });
+  cpSync(stored, data, { recursive: true });
+  rmSync(join(data, 'level'), { recursive: true });
+  await expectSyncFromSnapshot();
   await waitForSameHead(network.nodes);
 
   // Finally without any data.
   expect(await stopNode(fresh.home)).toBe('stopped');
   await pay();
-  await startFromSnapshot(() => {});
+  rmSync(data, { recursive: true });
+  await expectSyncFromSnapshot();
   expect(existsSync(join(data, 'level.ready'))).toBe(false);
   const firstBlock = await fresh.rpc.call('chain_getBlock', { height: 1 });
   expect(firstBlock).toMatchObject({ ok: false, error: { code: 'PRUNED' } });

@@ -5,6 +5,8 @@ import { json } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { runClients } from '../../bench/clients.ts';
 import { pack } from '../../bench/packed-transactions.ts';
+import { holdTimeouts, stopClock } from '../../support/timers.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 /** Has one client submit two transactions to a node that gives the `answers`, and reports success from then on. */
 async function submitTwo(...answers: object[]) {
@@ -22,9 +24,13 @@ async function submitTwo(...answers: object[]) {
 }
 
 it('a client sends the same again to a busy node, and counts the pause', async () => {
-  const run = await submitTwo({ error: { data: { code: 'BUSY', retryAfterMs: 100 } } });
-  expect(run).toMatchObject({ received: ['AA==', 'AA==', 'AQ=='], busyAnswers: 1 });
-  expect(run.maxMs).toBeGreaterThan(90);
+  const clock = stopClock();
+  const pauses = holdTimeouts(ms => ms === 123);
+  const running = submitTwo({ error: { data: { code: 'BUSY', retryAfterMs: 123 } } });
+  await waitUntil(() => pauses.delays().length > 0);
+  clock.advance(123);
+  pauses.fire();
+  expect(await running).toMatchObject({ received: ['AA==', 'AA==', 'AQ=='], busyAnswers: 1, maxMs: 123 });
 });
 
 it.each([{ result: { succeeded: false } }, { error: { data: { code: 'EXPIRED' } } }])('%j ends the run', answer =>

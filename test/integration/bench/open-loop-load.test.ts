@@ -14,6 +14,7 @@ import { finalityPercentiles, offerLoad } from '../../bench/open-loop-load.ts';
 import { pack } from '../../bench/packed-transactions.ts';
 import { packTransfers } from '../../bench/packed-transfers.ts';
 import type { Sender } from '../../support/funded-network.ts';
+import { stopClock } from '../../support/timers.ts';
 
 const senders = [1, 2, 3].map((seed): Sender => {
   const key = { type: 'ed25519', secret: new Uint8Array(32).fill(seed) } as const;
@@ -131,8 +132,9 @@ describe('an open-loop load', () => {
 
   test('counts the time for which a sample was overdue', async () => {
     const { node } = await fakeNode(acceptAll);
+    const clock = stopClock();
     const offering = offerLoad([node], packed(10), { perSecond: 25, seconds: 0.05 });
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+    clock.advance(500);
     const { samples } = await (await offering).waitForAnswers();
     expect(samples[0]!.ms).toBeGreaterThan(400);
   });

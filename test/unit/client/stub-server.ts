@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { onTestFinished, vi } from 'vitest';
 
 /** How a stub node answers a call: with a result, an error, any text, a dropped connection, or not at all. */
 export type StubAnswer =
@@ -49,16 +50,18 @@ function completed(method: string, answer: StubAnswer): StubAnswer {
   return defaults && result !== null ? { result: { ...defaults, ...(result as object) } } : answer;
 }
 
-/**
- * Starts an HTTP server on loopback that answers JSON-RPC calls with what `respond` returns. `count` is the number of
- * calls of that method so far, from 1. A `tx_submitAndWait` becomes a call of `tx_submit` and one of `tx_wait`.
- */
-export async function startStubServer(
-  respond: (method: string, params: Record<string, unknown>, count: number) => StubAnswer | Promise<StubAnswer>,
-): Promise<StubServer> {
-  const calls: StubServer['calls'] = [];
-  const server = createServer((request, response) => void handle(request, response));
+/** `count` is the number of calls of that method so far, from 1. */
+export type Respond = (
+  method: string,
+  params: Record<string, unknown>,
+  count: number,
+) => StubAnswer | Promise<StubAnswer>;
 
+/**
+ * Returns a function that answers the text of a request, and adds its calls to `calls`. A `tx_submitAndWait` becomes a
+ * call of `tx_submit` and one of `tx_wait`.
+ */
+function answering(respond: Respond, calls: StubServer['calls']) {
   async function answerTo(method: string, params: Record<string, unknown>): Promise<StubAnswer> {
     if (method === 'tx_submitAndWait') return submitAndWait(params);
     calls.push({ method, params });
@@ -79,22 +82,35 @@ export async function startStubServer(
       : failure('NOT_FINAL_YET', -32011, { id: sent.result, included });
   }
 
-  async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // An attempt to open a WebSocket, which is not supported.
-    if (request.method !== 'POST') return void response.writeHead(404).end();
-    const body = JSON.parse(await text(request));
+  return async (request: string): Promise<'drop' | 'hang' | { readonly raw: string } | { readonly json: string }> => {
+    const body = JSON.parse(request);
     const answers: unknown[] = [];
     for (const { method, params, id } of Array.isArray(body) ? body : [body]) {
       const answer = await answerTo(method, params);
-      if (answer === 'drop') return void request.socket.destroy();
-      if (answer === 'hang') return;
-      if ('raw' in answer) return void response.end(answer.raw);
+      if (typeof answer === 'string' || 'raw' in answer) return answer;
       answers.push({ jsonrpc: '2.0', id, ...answer });
     }
+    // In another order than the calls, as the specification allows.
+    return { json: JSON.stringify(Array.isArray(body) ? answers.reverse() : answers[0]) };
+  };
+}
+
+/** Starts an HTTP server on loopback that answers JSON-RPC calls with what `respond` returns. */
+export async function startStubServer(respond: Respond): Promise<StubServer> {
+  const calls: StubServer['calls'] = [];
+  const answerTo = answering(respond, calls);
+  const server = createServer((request, response) => void handle(request, response));
+
+  async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    // An attempt to open a WebSocket, which is not supported.
+    if (request.method !== 'POST') return void response.writeHead(404).end();
+    const answer = await answerTo(await text(request));
+    if (answer === 'drop') return void request.socket.destroy();
+    if (answer === 'hang') return;
+    if ('raw' in answer) return void response.end(answer.raw);
     if (node.finalHeight !== null) response.setHeader('quorate-final-height', node.finalHeight);
     if (node.genesisId !== undefined) response.setHeader('quorate-genesis', node.genesisId);
-    // In another order than the calls, as the specification allows.
-    response.end(JSON.stringify(Array.isArray(body) ? answers.reverse() : answers[0]));
+    response.end(answer.json);
   }
 
   server.listen(0, '127.0.0.1');
@@ -117,4 +133,34 @@ export async function deadUrl(): Promise<string> {
   const node = await startStubServer(() => 'drop');
   await node.close();
   return node.url;
+}
+
+/**
+ * Replaces the clocks and `fetch` until the test ends, and returns the URL of a stub node without a socket for each of
+ * `responders`. Nothing then takes time, except what the test passes with `vi.advanceTimersByTimeAsync`.
+ */
+export function stubNodesInVirtualTime(...responders: readonly Respond[]): string[] {
+  const nodes = new Map(responders.map((respond, i) => [`http://node${i}.invalid/`, answering(respond, [])]));
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
+  const requests = vi.spyOn(globalThis, 'fetch').mockImplementation(
+    (url, init) =>
+      new Promise((resolve, reject) => {
+        init?.signal?.addEventListener('abort', () => reject(init.signal?.reason));
+        void nodes.get(new URL(String(url)).href)!(String(init?.body)).then(answer => {
+          if (answer === 'drop') reject(new TypeError('fetch failed'));
+          else if (answer !== 'hang') resolve(new Response('raw' in answer ? answer.raw : answer.json));
+        });
+      }),
+  );
+  onTestFinished(() => {
+    requests.mockRestore();
+    vi.useRealTimers();
+  });
+  return [...nodes.keys()];
+}
+
+/** Lets `ms` of virtual time pass, and returns the result that `work` has by then, if any. */
+export async function resultAfter<T>(ms: number, work: Promise<T>): Promise<T | 'pending'> {
+  await vi.advanceTimersByTimeAsync(ms);
+  return Promise.race([work, Promise.resolve('pending' as const)]);
 }

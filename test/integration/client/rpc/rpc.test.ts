@@ -14,9 +14,11 @@ import { spawnCli } from '../../../unit/cli/run.ts';
 import {
   deadUrl,
   failure,
+  resultAfter,
   type StubAnswer,
   type StubServer,
   startStubServer,
+  stubNodesInVirtualTime,
 } from '../../../unit/client/stub-server.ts';
 
 const nodes: StubServer[] = [];
@@ -199,12 +201,12 @@ describe('a call', () => {
   });
 
   it('retries a busy node after retryAfterMs, no earlier', async () => {
-    const busy = await startNode((_method, _params, count) =>
-      count < 3 ? failure('POOL_FULL', -32006, { retryAfterMs: 60 }) : { result: 'yes' },
+    const urls = stubNodesInVirtualTime((_method, _params, count) =>
+      count < 3 ? failure('POOL_FULL', -32006, { retryAfterMs: 600 }) : { result: 'yes' },
     );
-    const began = performance.now();
-    expect(await rpcClient({ urls: [busy.url] }).call('tx_submit', { tx: '' })).toEqual({ ok: true, value: 'yes' });
-    expect(performance.now() - began).toBeGreaterThanOrEqual(115);
+    const answer = rpcClient({ urls }).call('tx_submit', { tx: '' });
+    expect(await resultAfter(1_199, answer)).toBe('pending');
+    expect(await resultAfter(1_200, answer)).toEqual({ ok: true, value: 'yes' });
   });
 
   it('stops retrying after retryTimeoutMs if a node never answers', async () => {

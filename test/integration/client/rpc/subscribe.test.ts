@@ -6,8 +6,8 @@ import { type SubscribeOptions, type SubscriptionItem, subscribe } from '../../.
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { keysTopic } from '../../../../modules/kv/api/topic.ts';
 import { followKeys } from '../../../../modules/kv/client/key-stream.ts';
-import { REAL_DEADLINES } from '../../../support/active-time.ts';
 import { LONG } from '../../../support/long.ts';
+import { holdTimeouts } from '../../../support/timers.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 import { deadUrl } from '../../../unit/client/stub-server.ts';
 import { rpcServer } from '../../../unit/node/rpc/harness.ts';
@@ -135,17 +135,19 @@ test('switches to another node if one is dead or silent', async () => {
   expect(await first(1, urls, 'blocks', options)).toMatchObject([{ next: '1:1' }]);
 });
 
-test('tries every node before it gives up, however long the first ones are silent', REAL_DEADLINES, async () => {
-  const urls = [await listenWith(() => {}), await listenWith(() => {}), node.url];
-  const began = performance.now();
-  expect(await first(1, urls, 'blocks', { from: '1:0', idleTimeoutMs: 200, retryTimeoutMs: 100 })).toHaveLength(1);
-  // A silent node gets no further requests.
-  expect(performance.now() - began).toBeLessThan(2_000);
-  await expect(first(1, urls.slice(0, 2), 'blocks', { idleTimeoutMs: 200, retryTimeoutMs: 100 })).rejects.toMatchObject(
-    {
-      code: 'UNREACHABLE',
-    },
-  );
+test('tries every node before it gives up, however long the first ones are silent', async () => {
+  const options = { from: '1:0', idleTimeoutMs: 1_234, retryTimeoutMs: 0 };
+  const idleTimeouts = holdTimeouts(ms => ms === options.idleTimeoutMs);
+  let requests = 0;
+  const staySilent = (socket: Socket) =>
+    socket.once('data', () => {
+      requests++;
+      idleTimeouts.fire();
+    });
+  const silent = [await listenWith(staySilent), await listenWith(staySilent)];
+  expect(await first(1, [...silent, node.url], 'blocks', options)).toHaveLength(1);
+  expect(requests, 'a silent node gets no further requests').toBe(2);
+  await expect(first(1, silent, 'blocks', options)).rejects.toMatchObject({ code: 'UNREACHABLE' });
 });
 
 test('switches to another node if one reports that it is cut off from its network', async () => {

@@ -12,15 +12,16 @@ import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { ok } from '../../../../ledger/types/errors.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
-import { REAL_DEADLINES } from '../../../support/active-time.ts';
 import { LONG, sized } from '../../../support/long.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 import {
   deadUrl,
   failure,
+  resultAfter,
   type StubAnswer,
   type StubServer,
   startStubServer,
+  stubNodesInVirtualTime,
 } from '../../../unit/client/stub-server.ts';
 
 const key = { type: 'ed25519', secret: new Uint8Array(32).fill(7) } as const;
@@ -269,21 +270,17 @@ describe('submitUntilFinal', () => {
     expect(await submitUntilFinal(rpc, tx, { timeoutMs: 100 })).toMatchObject(fault('OUTCOME_UNKNOWN'));
   });
 
-  it('respects timeoutMs with dead and frozen nodes, and asks each node within it', REAL_DEADLINES, async () => {
-    const submitWithin = async (urls: readonly string[], timeoutMs: number) => {
-      const began = performance.now();
-      const outcome = await submitUntilFinal(rpcClient({ urls }), tx, { timeoutMs });
-      expect(performance.now() - began).toBeLessThan(timeoutMs + 300);
-      return outcome;
-    };
-    await clientOf(
+  it('respects timeoutMs with dead and frozen nodes, and asks each node within it', async () => {
+    const submitWithin = (urls: readonly string[], timeoutMs: number) =>
+      resultAfter(timeoutMs + 300, submitUntilFinal(rpcClient({ urls }), tx, { timeoutMs }));
+    const [dead, frozen, good, freezing, frozenToo] = stubNodesInVirtualTime(
+      () => 'drop',
       () => 'hang',
       script([admitted], [final]),
       script([admitted], ['hang']),
       () => 'hang',
     );
-    const [frozen, good, freezing, frozenToo] = nodes.map(each => each.url);
-    expect(await submitWithin([await deadUrl()], 300)).toMatchObject(fault('OUTCOME_UNKNOWN'));
+    expect(await submitWithin([dead!], 300)).toMatchObject(fault('OUTCOME_UNKNOWN'));
     expect(await submitWithin([frozen!], 300)).toMatchObject(fault('OUTCOME_UNKNOWN'));
     expect(await submitWithin([frozen!, good!], 1_000)).toMatchObject(succeeded(5));
     expect(await submitWithin([freezing!, good!], 1_000)).toMatchObject(succeeded(5));

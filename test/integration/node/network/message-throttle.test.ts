@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { DIRECT_MESSAGE_BYTES_MAX } from '../../../../node/limits.ts';
 import {
   createMessageThrottle,
@@ -10,6 +10,7 @@ import {
 } from '../../../../node/network/message-throttle.ts';
 import { DIRECT_BODY_BYTES_PER_TOKEN } from '../../../../node/network/session.ts';
 import { TokenBucket } from '../../../../node/scheduling/limiter.ts';
+import { stopClock } from '../../../support/timers.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { connected, keyOf, startNode, stopAll, wait } from '../../../unit/node/network/nodes.ts';
 
@@ -109,8 +110,7 @@ describe('the message throttle', () => {
   });
 
   it('gives the nodes of a member one rate, and its validator another', async () => {
-    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-    onTestFinished(() => clock.mockRestore());
+    const clock = stopClock();
     const peerGroupOf = () => ({ name: 'member', reserved: 0 });
     const a = await startNode('a', { network: { peerGroupOf, validators: () => [keyOf('d validator')] } });
     const [b, c, d] = await Promise.all(['b', 'c', 'd'].map(name => startNode(name, { peers: [a.address] })));
@@ -123,7 +123,7 @@ describe('the message throttle', () => {
     await vi.waitFor(() => expect(a.network.counters.bytesReceived).toBeGreaterThan(received + 100), 10_000);
     d!.network.sendTo(a.key, 'vote', new Uint8Array(100));
     await vi.waitFor(() => expect(senders()).toEqual([b!.key, d!.key]), 10_000);
-    clock.mockRestore();
+    clock.resume();
     await eventually('the message that waited is processed', () => senders().includes(c!.key));
     await stopAll();
   });
@@ -151,25 +151,21 @@ describe('the message throttle', () => {
     await eventually('connected', () => connected(a, b));
     const size = DIRECT_MESSAGE_BYTES_MAX;
     const atOnce = Math.ceil((DIRECT_BURST_MAX * DIRECT_BODY_BYTES_PER_TOKEN) / size);
-    const since = performance.now();
-    for (let i = 0; i < atOnce + 4; i++) {
+    const clock = stopClock();
+    const before = a.network.counters.bytesReceived;
+    for (let sent = 1; sent <= atOnce + 1; sent++) {
       b.network.sendTo(a.key, channel, new Uint8Array(size));
-      await eventually(
-        'the message is processed, or the limit is reached',
-        () => a.direct.length === Math.min(i + 1, atOnce),
-      );
+      await eventually('the message has arrived', () => a.network.counters.bytesReceived - before >= sent * size);
     }
-    await eventually('all messages are processed', () => a.direct.length === atOnce + 4);
-    expect(performance.now() - since).toBeGreaterThan(
-      (3 * size * 1_000) / DIRECT_BODY_BYTES_PER_TOKEN / DIRECT_MESSAGES_PER_SECOND_MAX,
-    );
+    await wait(30);
+    expect(a.direct.length).toBe(atOnce);
+    clock.resume();
+    await eventually('the message that waited is processed', () => a.direct.length === atOnce + 1);
     await stopAll();
   });
 
   it('takes more bytes from a trusted validator', async () => {
-    // No tokens are added while the clock stands still.
-    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-    onTestFinished(() => clock.mockRestore());
+    stopClock();
     const a = await startNode('a', withValidator('b', true));
     const b = await startNode('b', { peers: [a.address] });
     await eventually('connected', () => connected(a, b));
@@ -186,17 +182,20 @@ describe('the message throttle', () => {
     const b = await startNode('b', { peers: [a.address] });
     await eventually('connected', () => connected(a, b));
     const count = DIRECT_BURST_MAX + DIRECT_MESSAGES_PER_SECOND_MAX;
-    const since = performance.now();
+    const clock = stopClock();
     for (let i = 0; i < count; i++) {
       b.network.sendTo(a.key, 'vote', Uint8Array.of(i >> 8, i));
       // Send in several chunks, so that the stream can be paused between them.
       if (i % 50 === 0) await wait(1);
     }
+    await eventually('the burst has arrived', () => a.direct.length >= DIRECT_BURST_MAX);
+    await wait(30);
+    expect(a.direct.length).toBe(DIRECT_BURST_MAX);
+    clock.resume();
     await eventually('all have arrived', () => a.direct.length === count);
     expect(a.direct.map(({ bytes }) => (bytes[0]! << 8) | bytes[1]!)).toEqual(
       Array.from({ length: count }, (_, i) => i),
     );
-    expect(performance.now() - since).toBeGreaterThan(800);
     await stopAll();
   });
 });

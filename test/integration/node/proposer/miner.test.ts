@@ -100,13 +100,9 @@ describe('the miner', () => {
   it('does not block the event loop', async () => {
     miner = createMiner();
     const search = miner.search('1/0', template, IMPOSSIBLE);
-    // A single measurement can include the collection of the garbage of earlier tests.
-    await eventually('another thread does most of the work', async () => {
-      const [all, own] = [process.cpuUsage(), process.threadCpuUsage()];
-      // Measure processor time, not elapsed time: on a busy machine the search gets less of it.
-      while (process.cpuUsage(all).user < 300_000) await sleep(10);
-      return process.threadCpuUsage(own).user < 100_000;
-    });
+    const otherThreadsMicroseconds = () => process.cpuUsage().user - process.threadCpuUsage().user;
+    const before = otherThreadsMicroseconds();
+    await eventually('another thread does the work', () => otherThreadsMicroseconds() - before > 500_000);
     miner.cancel('1/0');
     await search;
   });

@@ -1,5 +1,5 @@
 /** viem and ethers, signing locally, on four validators. */
-import { appendFileSync, rmSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   Contract,
@@ -15,7 +15,6 @@ import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts';
 import { expect, it, type TestContext } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
-import { stopNode } from '../../../../cli/network/process.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import {
@@ -23,6 +22,7 @@ import {
   createTestNetwork,
   finalHeight,
   start,
+  startFromSnapshot,
   type TestNode,
   waitForSameHead,
 } from '../../../e2e/network.ts';
@@ -179,18 +179,11 @@ it('viem and ethers use standard contracts, and a fifth node joins by snapshot',
   await useEthers(validators[2]!, allow);
 
   appendFileSync(join(observer.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 4\n');
-  // On a slow machine the others may not have a snapshot in time, and the node replays the blocks.
-  for (let tries = 1; ; tries++) {
-    await start(observer, 'live');
-    await eventually(
-      'it has caught up',
-      async () => (await finalHeight(observer).catch(() => 0)) >= (await finalHeight(validators[0]!)),
-    );
-    if (!(await observer.rpc.call('chain_getBlock', { height: 1 })).ok) break;
-    expect(tries).toBeLessThan(5);
-    await stopNode(observer.home);
-    rmSync(join(observer.home, 'data'), { recursive: true });
-  }
+  await startFromSnapshot(observer);
+  await eventually(
+    'it has caught up',
+    async () => (await finalHeight(observer).catch(() => 0)) >= (await finalHeight(validators[0]!)),
+  );
   const joined = viemAt(observer);
   await allow(joined.address);
   await waitForSameHead([...validators, observer]);

@@ -5,16 +5,14 @@
 import { expect, type TestContext } from 'vitest';
 import { isolateNode, killNode, pauseNode } from '../../../e2e/nemesis.ts';
 import {
-  createTestNetwork,
   expectSameChain,
   finalHeight,
   type NetworkOptions,
-  startAll,
   type TestNetwork,
   waitForSameHead,
   waitPastHeight,
 } from '../../../e2e/network.ts';
-import { startPartitionProxy } from '../../../e2e/partition-proxy.ts';
+import { startProxiedNetwork } from '../../../e2e/partition-proxy.ts';
 import type { History } from '../../../linearizability/history.ts';
 import {
   applyInput,
@@ -48,10 +46,8 @@ export async function checkKvUnderFaults(
   rounds: number,
   options: Omit<NetworkOptions, 'senders'>,
 ): Promise<void> {
-  const network = await createTestNetwork(context, { senders: SENDERS, ...options });
+  const { network, proxy } = await startProxiedNetwork(context, { senders: SENDERS, ...options });
   const { nodes } = network;
-  const proxy = await startPartitionProxy(context, network);
-  await startAll(network);
   const events: HistoryEvent[] = [];
   const clients = startKvWorkload(network, rounds, events);
   const fenced = startLockHolders(context, network, events, {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
-import { createTestNetwork, startAll, startTestNetwork, type TestNode, waitForSameHead } from '../../../e2e/network.ts';
-import { startPartitionProxy } from '../../../e2e/partition-proxy.ts';
+import { startTestNetwork, type TestNode, waitForSameHead } from '../../../e2e/network.ts';
+import { startProxiedNetwork } from '../../../e2e/partition-proxy.ts';
 import { checkKvHistory } from '../../../linearizability/kv-model.ts';
 import { longCases, sized } from '../../../support/long.ts';
 import { WAIT_TIMEOUT_MS } from '../../../support/timeouts.ts';
@@ -17,9 +17,7 @@ it.for([['pbft', 4], ...longCases(['pos', 4], ['raft', 3], ['paxos', 3])] as con
   '%s: under partitions, linearizable reads are linearizable and make no block; plain reads are not',
   async ([engine, validators], context) => {
     const params = { viewTimeoutMs: 500, heartbeatMs: 600_000 };
-    const network = await createTestNetwork(context, { senders: 2, engine, validators, params });
-    const proxy = await startPartitionProxy(context, network);
-    await startAll(network);
+    const { network, proxy } = await startProxiedNetwork(context, { senders: 2, engine, validators, params });
     const { nodes, genesis, senders } = network;
     const writes: HistoryEvent[] = [];
     const reads = { local: [] as HistoryEvent[], linearizable: [] as HistoryEvent[] };

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -9,12 +10,13 @@ import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../../../client/transactions/transaction.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { acquireLock, type LockOptions, tryAcquireLock } from '../../../../modules/kv/client/lock.ts';
+import { acquireLock, type Lock, type LockOptions, tryAcquireLock } from '../../../../modules/kv/client/lock.ts';
 import { ticketPrefix } from '../../../../modules/kv/client/lock-place.ts';
 import { runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { kill, start, startTestNetwork } from '../../../e2e/network.ts';
 import { type Sender, TOKEN } from '../../../support/funded-network.ts';
 import { LONG } from '../../../support/long.ts';
+import { holdTimeouts, timeoutsOf } from '../../../support/timers.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { openTerminal, PROGRAM, spawnCli } from '../../../unit/cli/run.ts';
 import { failure, startStubServer } from '../../../unit/client/stub-server.ts';
@@ -47,20 +49,17 @@ it('a lock has one holder at a time, fences its transactions, and notifies a hol
   expect(await lockAt(second.height - 1)).not.toMatchObject({ value: { createRevision: second.fencingToken } });
   expect(await pay(first.guard)).toMatchObject({ succeeded: false, code: 'CONDITION_FAILED', operation: 0 });
 
-  // The next holder learns of a release at once. On a busy machine, that can take several attempts.
-  await eventually('a released lock is taken in less than 200 ms', async () => {
-    const options = { urls: [node!.url], ttlMs: TTL_MS };
-    const held = unwrap(await acquireLock('jobs/brief', { ...options, holder: alice }));
-    const { promise: isWaiting, resolve: onWaiting } = Promise.withResolvers<unknown>();
-    const waiting = acquireLock('jobs/brief', { ...options, holder: bob, onWaiting });
-    await isWaiting;
-    const releasedAt = performance.now();
-    await held.release();
-    const taken = unwrap(await waiting);
-    const handoverMs = performance.now() - releasedAt;
-    await taken.release();
-    return handoverMs < 200;
-  });
+  // The next holder learns of a release from an event, and not by asking again after a pause.
+  const isWaiter = new AsyncLocalStorage<true>();
+  holdTimeouts(ms => ms >= 200 && isWaiter.getStore() === true);
+  const brief = { urls: [node!.url], ttlMs: 60_000 };
+  const held = unwrap(await acquireLock('jobs/brief', { ...brief, holder: alice }));
+  const { promise: isWaiting, resolve: onWaiting } = Promise.withResolvers<unknown>();
+  const waiting = isWaiter.run(true, () => acquireLock('jobs/brief', { ...brief, holder: bob, onWaiting }));
+  await isWaiting;
+  await held.release();
+  await unwrap(await waiting).release();
+  isWaiter.disable();
 
   // The client extends the lock, which would have expired by now.
   const { revision: changed } = unwrap(await node!.rpc.call('kv_get', { key: 'jobs/nightly' }));
@@ -166,26 +165,27 @@ it('wrong clocks and false responses never yield a lock that the caller does not
   // Without a quorum, release() does not wait until the lock is released, because the lock expires anyway.
   const unreleasable = unwrap(await take('unreleasable', { ttlMs: 60_000 }));
   hasNoQuorum = true;
-  const releasedAt = performance.now();
-  await unreleasable.release();
-  expect(performance.now() - releasedAt).toBeLessThan(20_000);
+  const releasing = await timeoutsOf(() => unreleasable.release());
+  expect(Math.max(...releasing.started)).toBeLessThan(20_000);
   hasNoQuorum = false;
 
   hidden = true;
   submitted.clear();
   const misled = new AbortController();
-  const misledAt = performance.now();
-  const retrying = take('long', { signal: misled.signal });
-  // One attempt at once, the ticket, and five attempts in turn with pauses of 0.25, 0.5, 1 and 2 seconds between them.
-  await eventually('the caller has tried again and again', () => submitted.size >= 7);
-  expect(performance.now() - misledAt).toBeGreaterThan(3_700);
-  misled.abort(new Error('enough'));
-  await expect(retrying).rejects.toThrow('enough');
+  const { started } = await timeoutsOf(async () => {
+    const retrying = take('long', { signal: misled.signal });
+    // One attempt at once, the ticket, and five attempts in turn with growing pauses between them.
+    await eventually('the caller has tried again and again', () => submitted.size >= 7);
+    misled.abort(new Error('enough'));
+    await expect(retrying).rejects.toThrow('enough');
+  });
+  expect(started).toEqual(expect.arrayContaining([250, 500, 1_000, 2_000]));
   expect(long.lost.aborted).toBe(false);
 
   clockOffsetMs = -60_000;
-  const startedAt = performance.now();
-  const behind = unwrap(await take('behind'));
+  let behind!: Lock;
+  const holding = await timeoutsOf(async () => (behind = unwrap(await take('behind'))));
+  expect(Math.max(...holding.uncleared), 'the time until the lock counts as lost').toBeLessThanOrEqual(TTL_MS);
   hidden = false;
   let waits = false;
   const controller = new AbortController();
@@ -193,7 +193,6 @@ it('wrong clocks and false responses never yield a lock that the caller does not
   await eventually('another caller waits', () => waits);
   await kill(node!);
   await eventually('the holder is notified', () => behind.lost.aborted);
-  expect(performance.now() - startedAt).toBeLessThan(30_000);
   controller.abort(new Error('enough'));
   await expect(waiting).rejects.toThrow('enough');
 });

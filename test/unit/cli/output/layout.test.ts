@@ -31,10 +31,9 @@ it('writes piped tables in full, with one line for each row', () => {
 });
 
 it('lays out long tables in linear time, and aligns wide characters', () => {
+  // Quadratic work for so many rows would outlast the timeout of the test.
   const rows = Array.from({ length: 30_000 }, (_, i) => ['苹果 🍎', 'e\u0301', String(i)]);
-  const began = performance.now();
   const lines = table(['what', 'who', 'n'], rows, { columns: 0 }).split('\n');
-  expect(performance.now() - began).toBeLessThan(5_000);
   expect([lines[0], lines[1], lines.length]).toEqual(['what     who  n', '苹果 🍎  e\u0301    0', 30_001]);
 });
 

@@ -8,6 +8,7 @@ import { WEBSOCKET_MESSAGE_BYTES_MAX } from '../../../../../node/rpc/http/websoc
 import { SUBSCRIPTIONS_MAX } from '../../../../../node/rpc/subscriptions/subscriber.ts';
 import { TOPICS } from '../../../../../node/rpc/subscriptions/topics.ts';
 import { callSlices } from '../../../../support/scheduler.ts';
+import { holdTimeouts, stopClock } from '../../../../support/timers.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 import { type Json, rpcServer } from '../../../../unit/node/rpc/harness.ts';
 import { addressOf, CHAIN, validators, WAITERS_MAX } from '../../../../unit/node/rpc/ledger.ts';
@@ -367,23 +368,32 @@ test('a block that is sent in parts arrives completely, in order and once', asyn
   socket.close();
 });
 
+/** Stops the clock, and holds all but the shortest pauses that subscriptions make for their rate limit. */
+function holdPauses() {
+  stopClock();
+  return holdTimeouts(ms => ms > 100 && new Error().stack!.includes('pauseForDebt'));
+}
+
 test('a subscription waits for its rate limit, also if it is made again, and does not use up that of calls', async () => {
   const harness = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
   longChain(harness.ledger, 300, 0);
   const { call, notifications, socket } = await openSocket(harness.url);
-  const began = performance.now();
+  const pauses = holdPauses();
+  const headers = () => notifications.filter(each => each.result).length;
   await call('subscribe', ['blocks', {}, '0:0']);
-  await waitUntil(() => notifications.filter(each => each.result).length >= 150);
+  // A hundred headers are free, and a hundred more each second. It pauses after every fifty.
+  await waitUntil(() => pauses.delays().length > 0);
+  expect(pauses.delays()[0]).toBeGreaterThan(450);
   await harness.call('chain_getStatus');
+  expect(headers()).toBeLessThan(160);
   await call('unsubscribe', [1]);
   await call('subscribe', ['blocks', {}, '150:0']);
-  const msUntil = (height: number) =>
-    waitUntil(() => notifications.some(each => each.result?.header.height === height)).then(
-      () => performance.now() - began,
-    );
-  // A hundred headers are free, and a hundred more each second. It pauses after every fifty.
-  expect(await msUntil(160)).toBeGreaterThan(450);
-  expect(await msUntil(300)).toBeGreaterThan(1_450);
+  await waitUntil(() => pauses.delays().length > 0);
+  expect(pauses.delays()[0]).toBeGreaterThan(450);
+  expect(headers()).toBeLessThan(160);
+  pauses.fire();
+  await waitUntil(() => pauses.delays().length > 0);
+  expect(pauses.delays()[0], 'the debt grows while the clock stands still').toBeGreaterThan(950);
   socket.close();
 });
 
@@ -409,14 +419,15 @@ test.each([
   const harness = await rpcServer({ limitLoopback: true, callsPerSecond: 10 });
   const { chain } = harness.ledger;
   longChain(harness.ledger, height, 0);
-  const began = performance.now();
+  const pauses = holdPauses();
   const [receipt] = chain.receipts(1)!;
   const costly = Array.from({ length }, () => ({ ...receipt!, events }));
   vi.spyOn(chain, 'receipts').mockImplementation(at => (at === 1 ? costly : [receipt!]));
   const { call, notifications, socket } = await openSocket(harness.url);
   await call('subscribe', ['events', {}, '1:0']);
-  await waitUntil(() => notifications.length > events.length);
-  expect(performance.now() - began, 'the pause for ten calls too many').toBeGreaterThan(950);
+  await waitUntil(() => pauses.delays().length > 0);
+  expect(pauses.delays()[0], 'the pause for ten calls too many').toBeGreaterThanOrEqual(1_000);
+  expect(notifications.length).toBeLessThanOrEqual(events.length);
   socket.close();
 });
 
@@ -428,10 +439,11 @@ test('what an idle subscription reads before its first item counts against the r
   const { call, notifications, socket } = await openSocket(url);
   await call('subscribe', ['events', { kind: receipt.events[0]!.kind }]);
   await waitUntil(() => ledger.condition.waits.waiting === 1);
-  const began = performance.now();
+  const pauses = holdPauses();
   for (const _ of [3, 4]) ledger.record();
-  await waitUntil(() => notifications.some(each => each.result?.height === 4));
-  expect(performance.now() - began, 'the pause for ten calls too many').toBeGreaterThan(500);
+  await waitUntil(() => pauses.delays().length > 0);
+  expect(pauses.delays()[0], 'the pause for ten calls too many').toBeGreaterThan(500);
+  expect(notifications.filter(each => each.result?.height === 4)).toEqual([]);
   socket.close();
 });
 

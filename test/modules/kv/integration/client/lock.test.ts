@@ -5,20 +5,26 @@ import { parseTransactionFile } from '../../../../../client/transactions/transac
 import { accountAddress } from '../../../../../ledger/crypto/keys.ts';
 import { unwrap } from '../../../../../ledger/types/errors.ts';
 import { acquireLock } from '../../../../../modules/kv/client/lock.ts';
-import { REAL_DEADLINES } from '../../../../support/active-time.ts';
 import { LONG } from '../../../../support/long.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
-import { failure, type StubAnswer, startStubServer } from '../../../../unit/client/stub-server.ts';
+import {
+  failure,
+  type Respond,
+  resultAfter,
+  type StubAnswer,
+  startStubServer,
+  stubNodesInVirtualTime,
+} from '../../../../unit/client/stub-server.ts';
 
 const key = { type: 'ed25519', secret: new Uint8Array(32).fill(7) } as const;
 const holder = { address: accountAddress(1, [publicKeyOf(key)]), key };
 
 const ttlMs = 5_000;
 
-/** Starts a node that grants every lease. It awaits `delay` before it tells its status for the `count`th time. */
-async function startGrantingNode(driftMs: number, delay: (count: number) => Promise<void> | null = () => null) {
+/** A node that grants every lease. It awaits `delay` before it tells its status for the `count`th time. */
+function granting(driftMs: number, delay: (count: number) => Promise<void> | null = () => null): Respond {
   let id = '';
-  const node = await startStubServer(async (method, { tx }, count): Promise<StubAnswer> => {
+  return async (method, { tx }, count): Promise<StubAnswer> => {
     const now = Date.now();
     if (method === 'chain_getStatus') {
       await delay(count);
@@ -30,27 +36,35 @@ async function startGrantingNode(driftMs: number, delay: (count: number) => Prom
     const events = [{ kind: 'kv.changed', attributes: { created: '1', until: String(now + ttlMs) } }];
     const receipt = { transaction: id, height: 1, index: 0, succeeded: true, operation: null, code: null };
     return { result: method === 'tx_submit' ? id : { ...receipt, concerns: null, events } };
-  });
-  onTestFinished(() => node.close());
-  return node;
+  };
 }
 
-it('renews the shortest lock on a second node if the first one freezes', REAL_DEADLINES, async () => {
-  const frozen = await startGrantingNode(500, count => (count === 1 ? null : new Promise(() => {})));
-  const { url } = await startGrantingNode(500);
-  const lock = unwrap(await acquireLock('job', { urls: [frozen.url, url], holder, ttlMs }));
-  await pause(ttlMs);
-  expect(lock.lost.aborted).toBe(false);
-  await lock.release();
+/** Takes the lock in virtual time, and returns whether it is lost `afterMs` after the request. */
+async function isLostAfter(afterMs: number, ...nodes: readonly Respond[]): Promise<boolean> {
+  const taken = await resultAfter(
+    afterMs,
+    acquireLock('job', { urls: stubNodesInVirtualTime(...nodes), holder, ttlMs }),
+  );
+  if (taken === 'pending') throw new Error('the lock was not granted');
+  const lock = unwrap(taken);
+  const isLost = lock.lost.aborted;
+  await resultAfter(ttlMs, lock.release());
+  return isLost;
+}
+
+const freezing = (): Respond => granting(500, count => (count === 1 ? null : new Promise(() => {})));
+
+it('loses the lock if its only node freezes', async () => {
+  expect(await isLostAfter(ttlMs, freezing())).toBe(true);
 });
 
-it('renews a lock in time that a slow node has granted late', { ...REAL_DEADLINES, ...LONG }, async () => {
-  const slowMs = 3_500;
-  const node = await startGrantingNode(0, count => (count === 1 ? pause(slowMs) : null));
-  const lock = unwrap(await acquireLock('job', { urls: [node.url], holder, ttlMs }));
-  await pause(ttlMs - slowMs + 500);
-  expect(lock.lost.aborted).toBe(false);
-  await lock.release();
+it('renews the shortest lock on a second node if the first one freezes', async () => {
+  expect(await isLostAfter(ttlMs, freezing(), granting(500))).toBe(false);
+});
+
+it('renews a lock in time that a slow node has granted late', async () => {
+  const slow = granting(0, count => (count === 1 ? pause(3_500) : null));
+  expect(await isLostAfter(ttlMs + 500, slow)).toBe(false);
 });
 
 it(
