@@ -310,7 +310,7 @@ const definitions = {
   quorate_ledger_supply_index_memory_bytes: {
     type: 'gauge',
     help: 'Estimate of the memory that the ordered keys of the supply chain take',
-    read: ({ cache }) => cache.keyPages.bytes,
+    read: ({ cache }) => cache.keys.bytes,
   },
   quorate_ledger_state_pages: {
     type: 'gauge',
