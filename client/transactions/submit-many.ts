@@ -136,7 +136,7 @@ async function* batchesOf(
   const source = (async function* () {
     yield* transactions;
   })();
-  /** A read that the last batch could not wait for, or had no room for. */
+  /** A read that the last batch could not wait for, or had no capacity for. */
   let next: ReturnType<typeof source.next> | null = null;
 
   async function batchFrom(first: IdentifiedTransaction): Promise<IdentifiedTransaction[]> {

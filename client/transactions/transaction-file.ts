@@ -18,7 +18,7 @@ import { formatTimestamp } from '../text/timestamp.ts';
 
 const VERSION = 1;
 /**
- * Without this bound, a wrong file could fill the memory. The base64 of the longest transaction fits with room to
+ * Without this bound, a wrong file could fill the memory. The base64 of the longest transaction fits with bytes to
  * spare.
  */
 const FILE_LENGTH_MAX = 2 * TRANSACTION_BYTES_MAX;

@@ -24,9 +24,8 @@ import { capturedHashes } from '../rules/queries/captured-events.ts';
 import { adaptiveBatchSize } from './batch-size.ts';
 import { commissioningWarnings } from './commissioning-checks.ts';
 import { createCorrectionLookup, type DeclaredError, declaredErrorIn } from './corrections.ts';
-import { chunkCostlyEvent } from './costly-events.ts';
 import { UNCONVERTED } from './documents/epcis-xml.ts';
-import { chunkEvent } from './documents/event-chunks.ts';
+import { chunkCostlyEvent, chunkEvent } from './documents/event-chunks.ts';
 import { type ReadOptions, readDocument } from './documents/read-document.ts';
 import { fetchEarlierRecords } from './earlier-records.ts';
 import { supplyHint } from './hints.ts';
@@ -193,8 +192,10 @@ export async function captureDocuments(
     return error === null;
   });
   // Events are recorded in order. So after an interruption, the ledger has the first ones.
-  for (let [from, count] = [0, LOOKUP_COUNT]; from < others.length; [from, count] = [from + count, 2 * count])
+  for (let from = 0, count = LOOKUP_COUNT; from < others.length; count *= 2) {
     if ((await finishRepeated(others.slice(from, from + count))) === 0) break;
+    from += count;
+  }
   const withdrawn = new Set(declared.filter(part => outcomeOf(part) !== 'refused').map(part => part.event.hash));
   for (const [part, result] of await refuseTakenIds(others, withdrawn, ports))
     if (!results.has(part.index)) finish(part, result);

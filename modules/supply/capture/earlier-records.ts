@@ -70,7 +70,8 @@ export async function* fetchEarlierRecords<T extends RepeatedEvent>(
     const { hash } = event.event;
     const record = decodeEntry(eventRecords, value, hash);
     if (record === null) continue;
-    const [first, second] = [ownEventId({ alias: record.alias, hash }), ownEventId(event.event)];
+    const first = ownEventId({ alias: record.alias, hash });
+    const second = ownEventId(event.event);
     const isOwn = account.ok && record.member === account.value.member;
     const conflictingId = isOwn && second !== null && first !== second ? first : null;
     const { height, transaction } = record;

@@ -58,7 +58,9 @@ async function* linesOf(chunks: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
   for await (let chunk of chunks) {
     for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED)) {
       yield Buffer.concat([...parts, chunk.subarray(0, end)]);
-      [parts, length, chunk] = [[], 0, chunk.subarray(end + 1)];
+      parts = [];
+      length = 0;
+      chunk = chunk.subarray(end + 1);
     }
     if (length <= DOCUMENT_BYTES_MAX) parts.push(chunk);
     length += chunk.length;

@@ -102,7 +102,8 @@ const conditionsOf = ({ disposition, persistentDisposition: { set, unset } }: Fo
 export function foundEventRow(event: FoundEvent, names = NO_NAMES): string[] {
   const { eventTime, type, action, bizStep, things, thingsCount, readPoint, bizLocation, member } = event;
   const step = word(bizStep) || [type, action].filter(part => part !== null).join(' ');
-  const [named, used] = [things.find(thing => thing.role !== 'input'), things.find(thing => thing.role === 'input')];
+  const named = things.find(thing => thing.role !== 'input');
+  const used = things.find(thing => thing.role === 'input');
   const text = (thing: NamedThing) => `${namedId(names, thing.id)} ${quantityText(thing)}`.trimEnd();
   const shown = [...(named ? [text(named)] : []), ...(used ? [`from ${text(used)}`] : [])];
   const more = thingsCount - shown.length;

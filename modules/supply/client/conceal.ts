@@ -282,7 +282,8 @@ function takerOf(disclosures: readonly string[]): (name: string, value: Json) =>
     return { text, name: lastPart(name), json: writeJson(value) };
   });
   return (name, value) => {
-    const [wanted, json] = [lastPart(name), writeJson(value)];
+    const wanted = lastPart(name);
+    const json = writeJson(value);
     const same = left.findIndex(candidate => candidate.name === wanted && candidate.json === json);
     const at = same < 0 ? left.findIndex(candidate => candidate.name === wanted) : same;
     return at < 0 ? undefined : left.splice(at, 1)[0]!.text;

@@ -197,6 +197,7 @@ function plainValue(json: Json): unknown {
   if (isJsonArray(json)) return json.map(plainValue);
   if (isJsonObject(json)) return Object.fromEntries([...json].map(([name, value]) => [name, plainValue(value)]));
   if (!isJsonNumber(json)) return json;
-  const [number, exact] = [Number(json.decimal), canonicalDecimal(json.decimal)];
+  const number = Number(json.decimal);
+  const exact = canonicalDecimal(json.decimal);
   return exact !== null && canonicalDecimal(String(number)) === exact ? number : json.decimal;
 }

@@ -17,6 +17,7 @@ import { FaultError } from '../../../ledger/types/errors.ts';
  */
 const NAME = /^(\d{13})-([\w-]+)(?:\.(\d+))?(\.rollback)?\.jsonld$/;
 const DRAFT = '.draft';
+const REFUSED = 'refused';
 /** Documents that are written at the same time. Each has a file open meanwhile. */
 const WRITES_MAX = 64;
 /** The latest refused documents, which are removed when there are more, so that they do not fill the disk. */
@@ -66,44 +67,45 @@ function readIntact(path: string, checksum: string | undefined): Bytes {
   });
 }
 
+/** Returns null if there is no document of this name. */
+function documentAt(folder: string, name: string, onRefused: (length: number) => void): AcceptedDocument | null {
+  const [, time, captureID, checksum, rollback] = NAME.exec(name) ?? [];
+  if (captureID === undefined) return null;
+  const path = join(folder, name);
+  const file = statSync(path);
+  if (!file.isFile()) return null;
+  return {
+    captureID,
+    behaviour: rollback === undefined ? 'proceed' : 'rollback',
+    createdAt: new Date(Number(time)).toISOString(),
+    length: file.size,
+    read() {
+      if (statSync(path, { throwIfNoEntry: false })) return readIntact(path, checksum);
+      throw new FaultError({
+        code: 'WITHDRAWN',
+        message: 'the document was withdrawn: its file was deleted',
+        hint: 'if that was a mistake, send the document again',
+      });
+    },
+    remove: () => rm(path, { force: true }),
+    refuse() {
+      const target = join(folder, REFUSED, name);
+      renameSync(path, target);
+      onRefused(file.size);
+      return target;
+    },
+  };
+}
+
 export function openAcceptedDocuments(folder: string): AcceptedDocuments {
-  const refused = join(folder, 'refused');
+  const refused = join(folder, REFUSED);
   mkdirSync(refused, { recursive: true, mode: 0o700 });
   const onRefused = createPruner(refused);
-  const fromName = (name: string): readonly AcceptedDocument[] => {
-    const [, time, captureID, checksum, rollback] = NAME.exec(name) ?? [];
-    if (captureID === undefined) return [];
-    const path = join(folder, name);
-    const file = statSync(path);
-    if (!file.isFile()) return [];
-    return [
-      {
-        captureID,
-        behaviour: rollback === undefined ? 'proceed' : 'rollback',
-        createdAt: new Date(Number(time)).toISOString(),
-        length: file.size,
-        read() {
-          if (statSync(path, { throwIfNoEntry: false })) return readIntact(path, checksum);
-          throw new FaultError({
-            code: 'WITHDRAWN',
-            message: 'the document was withdrawn: its file was deleted',
-            hint: 'if that was a mistake, send the document again',
-          });
-        },
-        remove: () => rm(path, { force: true }),
-        refuse() {
-          const target = join(refused, name);
-          renameSync(path, target);
-          onRefused(file.size);
-          return target;
-        },
-      },
-    ];
-  };
+  const fromName = (name: string) => documentAt(folder, name, onRefused);
   const names = readdirSync(folder).sort();
   // Their senders got no answer.
   for (const name of names) if (name.endsWith(DRAFT)) rmSync(join(folder, name), { force: true });
-  const left = names.flatMap(fromName);
+  const left = names.flatMap(name => fromName(name) ?? []);
   let newest = Date.parse(left.at(-1)?.createdAt ?? '') || 0;
   const waiting: Waiting[] = [];
   let last = Promise.resolve();
@@ -129,7 +131,7 @@ export function openAcceptedDocuments(folder: string): AcceptedDocuments {
     const written = group.map(write);
     const synced = Promise.allSettled(written).then(() => syncToDisk(folder));
     for (const [i, { added }] of group.entries())
-      await synced.then(async () => added.resolve(fromName(await written[i]!)[0]!)).catch(added.reject);
+      await synced.then(async () => added.resolve(fromName(await written[i]!)!)).catch(added.reject);
   }
 
   return {
@@ -148,13 +150,15 @@ export function openAcceptedDocuments(folder: string): AcceptedDocuments {
  * time, and then now and again. It keeps no list of them, because people change and delete those that they repair.
  */
 function createPruner(folder: string): (length: number) => void {
-  let [filesLeft, bytesLeft] = [0, 0];
+  let filesLeft = 0;
+  let bytesLeft = 0;
   return length => {
     filesLeft -= 1;
     bytesLeft -= length;
     if (filesLeft > 0 && bytesLeft > 0) return;
     removeOldest(folder);
-    [filesLeft, bytesLeft] = [REFUSED_EXCESS_RATIO * REFUSED_KEPT, REFUSED_EXCESS_RATIO * REFUSED_BYTES_KEPT];
+    filesLeft = REFUSED_EXCESS_RATIO * REFUSED_KEPT;
+    bytesLeft = REFUSED_EXCESS_RATIO * REFUSED_BYTES_KEPT;
   };
 }
 

@@ -20,7 +20,7 @@ import {
   type OnResult,
   type Queued,
 } from './job-records.ts';
-import { createRetries } from './retries.ts';
+import { Retries } from './retries.ts';
 
 /** Thrown by `capture` for a single document, to end its job. After any other fault it is tried again. */
 export class DocumentRefused extends FaultError {}
@@ -46,26 +46,6 @@ export interface JobPorts {
   readonly delayMs?: number;
 }
 
-export interface CaptureJobs {
-  /**
-   * Reserves space for a document while it is being received; `release` gives it back. Returns false if there is no
-   * space.
-   */
-  reserve(bytes: number): boolean;
-  release(bytes: number): void;
-  /**
-   * Adds a received document to the queue, and returns once it is on the disk. Reserve space for the document until
-   * then. `notices` is what was left out of it before.
-   */
-  add(document: Bytes, notices?: readonly string[], behaviour?: ErrorBehaviour): Promise<CaptureJob>;
-  get(captureID: string): CaptureJob | null;
-  /** Returns the jobs, the last one first. */
-  list(): readonly CaptureJob[];
-  readonly ended: JobRecords['ended'];
-  /** Stops capturing. Returns how many documents are left for the next time. */
-  stop(): Promise<number>;
-}
-
 /** Of the queue on the disk, where each document stays until it is captured. */
 const QUEUE_BYTES_MAX = 256 * 1024 * 1024;
 /**
@@ -79,116 +59,137 @@ const ACCOUNT_REFUSED: ReadonlySet<string | null> = new Set(['UNKNOWN_SENDER', '
 /** Whether a transaction that failed with this code says nothing against its document. */
 export const mayPass = (code: string | null): boolean => NOT_IN_TIME.has(code) || ACCOUNT_REFUSED.has(code);
 
-export function createCaptureJobs(ports: JobPorts): CaptureJobs {
-  const { documents, parse, capture, statesOf, onResult, onDelay, delayMs = DELAY_MS } = ports;
-  const jobs = createJobRecords(onResult);
-  const queue: Queued[] = [];
+export class CaptureJobs {
+  readonly #ports: JobPorts;
+  readonly #jobs: JobRecords;
+  readonly #retries: Retries;
+  readonly #queue: Queued[] = [];
+  readonly #stopped = new AbortController();
   /** How many documents are captured together. Fewer after an attempt that did not capture all. */
-  let countMax = TOGETHER_MAX;
-  const stopped = new AbortController();
-  const { signal } = stopped;
-  const retries = createRetries({ jobs, statesOf, enqueue, delayMs, signal });
+  #countMax = TOGETHER_MAX;
   /** Both include documents that are still being received. */
-  let [documentsHeld, bytesHeld] = [0, 0];
-  let capturing = Promise.resolve();
+  #documentsHeld = 0;
+  #bytesHeld = 0;
+  #capturing = Promise.resolve();
 
-  function hold(bytes: number): void {
-    documentsHeld += 1;
-    bytesHeld += bytes;
+  constructor(ports: JobPorts) {
+    const { documents, statesOf, onResult, delayMs = DELAY_MS } = ports;
+    this.#ports = ports;
+    this.#jobs = createJobRecords(onResult);
+    const enqueue = (queued: Queued): void => this.#enqueue(queued);
+    this.#retries = new Retries({ jobs: this.#jobs, statesOf, enqueue, delayMs, signal: this.#stopped.signal });
+    for (const document of documents.left) this.#accept(document, []);
   }
 
-  function release(bytes: number): void {
-    documentsHeld -= 1;
-    bytesHeld -= bytes;
+  /** Reserves capacity for a document that is being received, until {@link release}. Returns false if there is none. */
+  reserve(bytes: number): boolean {
+    if (this.#bytesHeld + bytes > QUEUE_BYTES_MAX || this.#documentsHeld >= QUEUE_MAX) return false;
+    this.#hold(bytes);
+    return true;
   }
 
-  async function captureWaiting(): Promise<void> {
+  release(bytes: number): void {
+    this.#documentsHeld -= 1;
+    this.#bytesHeld -= bytes;
+  }
+
+  /**
+   * Adds a received document to the queue, and returns once it is on the disk. Reserve capacity for the document until
+   * then. `notices` is what was left out of it before.
+   */
+  async add(document: Bytes, notices: readonly string[] = [], behaviour?: ErrorBehaviour): Promise<CaptureJob> {
+    return this.#accept(await this.#ports.documents.add(document, behaviour), notices);
+  }
+
+  readonly get: JobRecords['get'] = captureID => this.#jobs.get(captureID);
+  /** Returns the jobs, the last one first. */
+  readonly list: JobRecords['list'] = () => this.#jobs.list();
+  readonly ended: JobRecords['ended'] = captureID => this.#jobs.ended(captureID);
+
+  /** Stops capturing. Returns how many documents are left for the next time. */
+  async stop(): Promise<number> {
+    this.#stopped.abort();
+    await this.#capturing;
+    await this.#jobs.removed();
+    return this.#documentsHeld + this.#retries.count;
+  }
+
+  #hold(bytes: number): void {
+    this.#documentsHeld += 1;
+    this.#bytesHeld += bytes;
+  }
+
+  async #captureWaiting(): Promise<void> {
+    const { delayMs = DELAY_MS } = this.#ports;
+    const { signal } = this.#stopped;
     let isLate = false;
-    while (queue.length > 0 && !signal.aborted) {
-      isLate = await captureNext(isLate);
+    while (this.#queue.length > 0 && !signal.aborted) {
+      isLate = await this.#captureNext(isLate);
       // It rejects when the queue is stopped.
       if (isLate) await pause(delayMs, signal).catch(() => {});
     }
   }
 
   /** Returns whether no node accepts the document that is now the first, or not all of it was recorded in time. */
-  async function captureNext(wasLate: boolean): Promise<boolean> {
+  async #captureNext(wasLate: boolean): Promise<boolean> {
+    const { parse, capture, statesOf, onDelay } = this.#ports;
+    const { signal } = this.#stopped;
     let read: readonly SplitDocument[] = [];
     let results: readonly CaptureResult[];
     try {
       // Ask for a node first: reading a long document takes seconds, in which no request is answered.
       if (wasLate) await statesOf([]);
-      const first = queue.slice(0, countMax);
+      const first = this.#queue.slice(0, this.#countMax);
       const alone = first.findIndex(({ document }) => document.behaviour === 'rollback');
-      read = await readFirst(alone < 0 ? first : first.slice(0, alone || 1), parse, fail);
+      read = await readFirst(alone < 0 ? first : first.slice(0, alone || 1), parse, error => this.#fail(error));
       if (read.length === 0) return false;
       results = await capture(read, signal, first[0]!.document.behaviour);
     } catch (error) {
       if (signal.aborted) return true;
       const isTemporary = !(error instanceof DocumentRefused) && (error instanceof FaultError || isSystemError(error));
       if (isTemporary) onDelay(faultOf(error));
-      else if (read.length === 1) fail(error);
-      else countMax = 1;
+      else if (read.length === 1) this.#fail(error);
+      else this.#countMax = 1;
       return isTemporary;
     }
-    countMax = results.length < read.length ? results.length : Math.min(2 * countMax, TOGETHER_MAX);
-    for (const [i, result] of results.entries()) queue[i] = withEvents(queue[i]!, result);
+    this.#countMax = results.length < read.length ? results.length : Math.min(2 * this.#countMax, TOGETHER_MAX);
+    for (const [i, result] of results.entries()) this.#queue[i] = withEvents(this.#queue[i]!, result);
     for (const result of results) {
-      const { events } = queue[0]!;
+      const { events } = this.#queue[0]!;
       const delay = delayOf({ ...result, events });
       if (delay !== null) {
         onDelay(delay);
         return true;
       }
-      retries.settle(takeFirst(), { ...result, events });
+      this.#retries.settle(this.#takeFirst(), { ...result, events });
     }
     return false;
   }
 
-  function fail(error: unknown): void {
-    const queued = takeFirst();
+  #fail(error: unknown): void {
+    const queued = this.#takeFirst();
     const { message, hint } = faultOf(error);
     const exception = error instanceof DocumentRefused ? 'Validation' : 'Implementation';
     const errors = [{ type: `epcisException:${exception}Exception`, title: message, detail: hint }];
-    jobs.end({ ...queued, job: { ...queued.job, success: false, errors } }, null);
+    this.#jobs.end({ ...queued, job: { ...queued.job, success: false, errors } }, null);
   }
 
-  function takeFirst(): Queued {
-    const queued = queue.shift()!;
-    release(queued.document.length);
+  #takeFirst(): Queued {
+    const queued = this.#queue.shift()!;
+    this.release(queued.document.length);
     return queued;
   }
 
-  function enqueue(queued: Queued): void {
-    hold(queued.document.length);
-    if (queue.push(queued) === 1) capturing = capturing.then(captureWaiting);
+  #enqueue(queued: Queued): void {
+    this.#hold(queued.document.length);
+    if (this.#queue.push(queued) === 1) this.#capturing = this.#capturing.then(() => this.#captureWaiting());
   }
 
-  function accept(document: AcceptedDocument, notices: readonly string[]): CaptureJob {
-    const job = jobs.begin(document);
-    enqueue({ job, document, notices, events: [], states: null });
+  #accept(document: AcceptedDocument, notices: readonly string[]): CaptureJob {
+    const job = this.#jobs.begin(document);
+    this.#enqueue({ job, document, notices, events: [], states: null });
     return job;
   }
-
-  for (const document of documents.left) accept(document, []);
-  return {
-    reserve(bytes) {
-      if (bytesHeld + bytes > QUEUE_BYTES_MAX || documentsHeld >= QUEUE_MAX) return false;
-      hold(bytes);
-      return true;
-    },
-    release,
-    add: async (document, notices = [], behaviour) => accept(await documents.add(document, behaviour), notices),
-    get: jobs.get,
-    list: jobs.list,
-    ended: jobs.ended,
-    async stop() {
-      stopped.abort();
-      await capturing;
-      await jobs.removed();
-      return documentsHeld + retries.count();
-    },
-  };
 }
 
 /** Reads as many documents as are captured together. Calls `fail` if the first one is invalid or withdrawn. */

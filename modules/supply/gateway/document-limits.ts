@@ -104,7 +104,7 @@ export const ROLLBACK_HINT =
   'only one transaction can be rolled back: divide the document, or send it to /capture with ' +
   'GS1-Capture-Error-Behaviour: proceed';
 
-/** Throws CAPTURE_LIMIT_EXCEEDED if no transaction of any network has room for a document. */
+/** Throws CAPTURE_LIMIT_EXCEEDED if no transaction of any network has the capacity for a document. */
 export function checkRollback({ events }: SplitDocument): void {
   if (events.length > OPERATIONS_MAX)
     throw exceeded(`the document has more than ${OPERATIONS_MAX} events`, ROLLBACK_HINT);

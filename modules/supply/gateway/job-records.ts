@@ -129,7 +129,8 @@ export function keptWarnings(job: CaptureJob, captured: CaptureResult): Pick<Cap
 
 export function createJobRecords(onResult: OnResult): JobRecords {
   const jobs = new Map<string, CaptureJob>();
-  const [succeeded, failed]: [string[], string[]] = [[], []];
+  const succeeded: string[] = [];
+  const failed: string[] = [];
   const waiters = new Map<string, (ended: EndedJob) => void>();
   let removing = Promise.resolve();
 

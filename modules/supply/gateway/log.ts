@@ -23,11 +23,11 @@ export function createGatewayLog(output: Output, unreadBytes: () => number): Gat
   let dropped = 0;
 
   function admitEntry(): boolean {
-    const hasRoom = unreadBytes() <= UNREAD_BYTES_MAX;
-    if (hasRoom && dropped > 0)
+    const hasCapacity = unreadBytes() <= UNREAD_BYTES_MAX;
+    if (hasCapacity && dropped > 0)
       output.answerLine({ dropped }, () => `entries dropped while the log was not read: ${dropped}`);
-    dropped = hasRoom ? 0 : dropped + 1;
-    return hasRoom;
+    dropped = hasCapacity ? 0 : dropped + 1;
+    return hasCapacity;
   }
 
   return {

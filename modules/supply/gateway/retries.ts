@@ -2,8 +2,11 @@
  * Message queues do not always keep the order. So a document with events that were refused for the lack of others is
  * kept, and captured again when somebody has recorded something about the same things.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { pause } from '../../../client/rpc/timer.ts';
+import { FaultError } from '../../../ledger/types/errors.ts';
 import type { CaptureResult } from '../capture/capture.ts';
 import type { RefusalCode } from '../rules/refusals.ts';
 import { type JobRecords, keptWarnings, problemsOf, type Queued } from './job-records.ts';
@@ -66,6 +69,19 @@ const thingsMissing = ({ events }: CaptureResult): readonly string[] =>
     ),
   ].slice(0, THINGS_MAX);
 
+/** Answers about something that is not recorded, and about what is no id of a thing, such as the hash of an event. */
+const STATELESS: readonly string[] = ['NOT_FOUND', 'BAD_ID'];
+
+/** Returns what is recorded about each thing, as a text that changes when the thing moves or some of it is added. */
+export async function thingStates(rpc: Rpc, things: readonly string[]): Promise<readonly string[]> {
+  const params = things.map(epc => ({ epc }));
+  return (await rpc.callMany('supply_getItem', params)).map(answer => {
+    if (answer.ok) return JSON.stringify(answer.value);
+    if (STATELESS.includes(answer.error.code)) return answer.error.code;
+    throw new FaultError(answer.error);
+  });
+}
+
 interface RetryPorts {
   readonly jobs: JobRecords;
   statesOf(things: readonly string[]): Promise<readonly string[]>;
@@ -74,19 +90,24 @@ interface RetryPorts {
   readonly signal: AbortSignal;
 }
 
-interface Retries {
-  /** Ends the job of a document that was captured, unless other documents can cure its errors. */
-  settle(queued: Queued, done: CaptureResult): void;
-  /** How many documents wait for others. */
-  count(): number;
-}
-
-export function createRetries({ jobs, statesOf, enqueue, delayMs, signal }: RetryPorts): Retries {
+export class Retries {
+  readonly #ports: RetryPorts;
   /** Those that were captured longest ago come first. */
-  const refused = new Set<Refused>();
-  let isWatching = false;
+  readonly #refused = new Set<Refused>();
+  #isWatching = false;
 
-  function settle(queued: Queued, done: CaptureResult): void {
+  constructor(ports: RetryPorts) {
+    this.#ports = ports;
+  }
+
+  /** How many documents wait for others. */
+  get count(): number {
+    return this.#refused.size;
+  }
+
+  /** Ends the job of a document that was captured, unless other documents can cure its errors. */
+  settle(queued: Queued, done: CaptureResult): void {
+    const { jobs, delayMs } = this.#ports;
     const { job } = queued;
     const errors = problemsOf(done);
     const captured = { ...done, notices: [...queued.notices, ...done.notices] };
@@ -104,46 +125,46 @@ export function createRetries({ jobs, statesOf, enqueue, delayMs, signal }: Retr
     jobs.update(waiting, captured);
     // What was recorded of it need not be reported again.
     const rest = { ...captured, events: [], notices: [] };
-    keep({ ...tried, job: waiting, events: [], captured: rest, things, firstTriedAt, lastTriedAt });
+    this.#keep({ ...tried, job: waiting, events: [], captured: rest, things, firstTriedAt, lastTriedAt });
   }
 
-  function giveUp(waiting: Refused): void {
-    refused.delete(waiting);
-    jobs.end(waiting, waiting.captured);
+  #giveUp(waiting: Refused): void {
+    this.#refused.delete(waiting);
+    this.#ports.jobs.end(waiting, waiting.captured);
   }
 
-  function keep(waiting: Refused): void {
-    refused.add(waiting);
-    const bytes = [...refused].reduce((sum, { document }) => sum + document.length, 0);
-    if (refused.size > REFUSED_MAX || bytes > REFUSED_BYTES_MAX) giveUp(refused.values().next().value!);
-    if (!isWatching)
-      watch().catch(error => {
-        if (!signal.aborted) throw error;
+  #keep(waiting: Refused): void {
+    this.#refused.add(waiting);
+    const bytes = [...this.#refused].reduce((sum, { document }) => sum + document.length, 0);
+    if (this.#refused.size > REFUSED_MAX || bytes > REFUSED_BYTES_MAX)
+      this.#giveUp(this.#refused.values().next().value!);
+    if (!this.#isWatching)
+      this.#watch().catch(error => {
+        if (!this.#ports.signal.aborted) throw error;
       });
   }
 
   /** Captures refused documents again when what they lacked may have been recorded, until none is left. */
-  async function watch(): Promise<void> {
-    isWatching = true;
-    while (refused.size > 0) {
-      await pause(Math.max(delayMs, refused.size * PAUSE_PER_DOCUMENT_MS), signal);
-      const watched = [...refused];
+  async #watch(): Promise<void> {
+    const { statesOf, enqueue, delayMs, signal } = this.#ports;
+    this.#isWatching = true;
+    while (this.#refused.size > 0) {
+      await pause(Math.max(delayMs, this.#refused.size * PAUSE_PER_DOCUMENT_MS), signal);
+      const watched = [...this.#refused];
       const things = [...new Set(watched.flatMap(({ things }) => things))];
       const found = await statesOf(things).catch(() => null);
       const stateOf = new Map(found?.map((state, i) => [things[i]!, state]));
-      for (const waiting of watched.filter(earlier => refused.has(earlier))) {
+      for (const waiting of watched.filter(earlier => this.#refused.has(earlier))) {
         const states = found && waiting.things.map(thing => stateOf.get(thing)!);
         const hasChanged = states !== null && !isDeepStrictEqual(states, waiting.states);
         const pauseMs = hasChanged ? RETRY_PAUSE_RATIO * (waiting.lastTriedAt - waiting.firstTriedAt) : RETRY_ANYWAY_MS;
         const isOver = Date.now() >= Date.parse(waiting.job.retriedUntil!);
         if (Date.now() >= waiting.lastTriedAt + pauseMs || (isOver && (hasChanged || states === null))) {
-          refused.delete(waiting);
+          this.#refused.delete(waiting);
           enqueue({ ...waiting, states });
-        } else if (isOver) giveUp(waiting);
+        } else if (isOver) this.#giveUp(waiting);
       }
     }
-    isWatching = false;
+    this.#isWatching = false;
   }
-
-  return { settle, count: () => refused.size };
 }

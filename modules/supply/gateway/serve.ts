@@ -16,9 +16,8 @@ import type { LocalContexts } from '../capture/documents/local-contexts.ts';
 import { checkCanFlag } from '../capture/options.ts';
 import { parseDocument } from '../client/epcis.ts';
 import { lockFolder, openAcceptedDocuments } from './accepted-documents.ts';
-import { createCaptureJobs } from './capture-jobs.ts';
-import { captureRoutes } from './capture-routes.ts';
-import { createEvent } from './create-event.ts';
+import { CaptureJobs } from './capture-jobs.ts';
+import { captureRoutes, createEvent } from './capture-routes.ts';
 import { type Access, startGateway } from './gateway.ts';
 import { createPages } from './http/pages.ts';
 import { createGatewayLog } from './log.ts';
@@ -27,11 +26,11 @@ import { followLedger } from './queries/follow.ts';
 import { queryRoutes } from './queries/query-routes.ts';
 import { Repository } from './queries/repository.ts';
 import { resourceRoutes } from './queries/resource-routes.ts';
+import { thingStates } from './retries.ts';
 import { captureAllOrNone } from './rollback.ts';
 import { openStore } from './store.ts';
 import type { AllowedHosts } from './subscriptions/allowed-hosts.ts';
 import { startSubscriptions } from './subscriptions/subscriptions.ts';
-import { thingStates } from './thing-states.ts';
 
 interface Settings {
   readonly walletName: string;
@@ -55,7 +54,7 @@ export async function serve(settings: Settings, context: Context): Promise<void>
   process.stdout.removeAllListeners('error').on('error', () => {});
   const repository = new Repository(context.urls);
   const store = openStore(folder);
-  const jobs = createCaptureJobs({
+  const jobs = new CaptureJobs({
     documents: openAcceptedDocuments(folder),
     // Documents that were left may have come when nothing was to be concealed yet.
     parse: async document => unwrap(parseDocument(conceal === null ? document : (await conceal(document)).document)),
@@ -92,11 +91,9 @@ export async function serve(settings: Settings, context: Context): Promise<void>
       stopped,
       ...log,
     });
-    const [intake, pages, catalogue] = [
-      { jobs, conceal, contexts },
-      createPages(),
-      createCatalogue(store, ledger, stopped),
-    ];
+    const intake = { jobs, conceal, contexts };
+    const pages = createPages();
+    const catalogue = createCatalogue(store, ledger, stopped);
     const routes = [
       ...captureRoutes(intake, pages),
       ...resourceRoutes({ repository, catalogue, pages, createEvent: createEvent(intake, repository) }),

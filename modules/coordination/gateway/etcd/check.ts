@@ -71,7 +71,8 @@ function checkOverlaps(steps: readonly Step[]): Writes {
   for (const { key, range_end: end } of steps.flatMap(step => step.request_delete_range ?? []))
     writes.deletions.push([textOf(key), textOf(end) || `${textOf(key)}\0`]);
   for (const { success, failure } of steps.flatMap(step => step.request_txn ?? [])) {
-    const [yes, no] = [checkOverlaps(success), checkOverlaps(failure)];
+    const yes = checkOverlaps(success);
+    const no = checkOverlaps(failure);
     for (const key of new Set([...yes.puts, ...no.puts])) addPut(key);
     writes.deletions.push(...yes.deletions, ...no.deletions);
   }

@@ -15,7 +15,8 @@ import type { Step, TxnRequest } from './schema.ts';
 
 /** In seconds, for a request that names no lease. */
 const DEFAULT_TTL = '60';
-const [EQUAL, CREATE] = [0, 1];
+const EQUAL = 0;
+const CREATE = 1;
 
 interface Campaign {
   readonly name: Bytes;

@@ -47,7 +47,8 @@ export function grpcServer(
     return { code, details };
   };
   for (const method of methods) {
-    const [request, response] = [messageType(method.request), messageType(method.response)];
+    const request = messageType(method.request);
+    const response = messageType(method.response);
     const encode = (message: object): Buffer => response.encode(response.fromObject(message)).finish() as Buffer;
     const decode = (bytes: Buffer): never => decodeRequest(request, bytes) as never;
     if ('unary' in method) {

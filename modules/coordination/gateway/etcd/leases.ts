@@ -18,7 +18,8 @@ interface OfLease {
 }
 
 export async function grantLease(backend: Backend, request: { readonly ID: string; readonly TTL: string }) {
-  const [id, TTL] = [leaseIdOf(request.ID) ?? randomId(), Math.max(TTL_MIN, Number(request.TTL))];
+  const id = leaseIdOf(request.ID) ?? randomId();
+  const TTL = Math.max(TTL_MIN, Number(request.TTL));
   if (TTL * 1_000 > TTL_MS_MAX) throw etcdError('TTL_TOO_LARGE');
   const { revision } = applied(await backend.keeper.grant(id, TTL * 1_000, null));
   return { header: headerAt(revision), ID: leaseNumberOf(id), TTL };
@@ -61,7 +62,8 @@ export async function keepLeasesAlive(backend: Backend, stream: Stream<OfLease>)
 export async function timeToLive({ keeper, namespace }: Backend, { ID, keys }: OfLease): Promise<object> {
   await namespace.follower.sync();
   const id = leaseIdOf(ID) ?? '';
-  const [lease, header] = [keeper.lease(id), headerOf(namespace)];
+  const lease = keeper.lease(id);
+  const header = headerOf(namespace);
   if (lease === null) return { header, ID, TTL: -1 };
   const attached = keys
     ? namespace.replica
@@ -69,7 +71,8 @@ export async function timeToLive({ keeper, namespace }: Backend, { ID, keys }: O
         .between(EMPTY, null)
         .filter(record => record.lease === id)
     : [];
-  const [TTL, grantedTTL] = [keeper.remainingMs(lease), lease.ttlMs].map(ms => Math.floor(ms / 1_000));
+  const TTL = Math.floor(keeper.remainingMs(lease) / 1_000);
+  const grantedTTL = Math.floor(lease.ttlMs / 1_000);
   return { header, ID, TTL, grantedTTL, keys: attached.map(({ key }) => key) };
 }
 

@@ -13,7 +13,8 @@ const PREFACE = 'PR';
 export const serveEtcd: Serve = async backend => {
   const methods = methodsOf(backend, await joinCluster(backend));
   const explain = (error: unknown) => toEtcdError(error, backend.onError);
-  const [toGrpc, toJson] = [grpcServer(methods, explain), jsonServer(backend, methods, explain)];
+  const toGrpc = grpcServer(methods, explain);
+  const toJson = jsonServer(backend, methods, explain);
   return socket => {
     const timer = setTimeout(() => socket.destroy(), GREETING_MS).unref();
     socket.on('readable', function choose() {

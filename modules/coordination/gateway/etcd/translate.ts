@@ -12,7 +12,8 @@ const NUMBERS = [
   ['created', 'create_revision'],
   ['modified', 'mod_revision'],
 ] as const;
-const [VALUE, LEASE] = [3, 4];
+const VALUE = 3;
+const LEASE = 4;
 
 /** The ledger declines a request that comes to this step. */
 const FAILING: TxnStep = { type: 'delete', key: EMPTY, end: EMPTY };

@@ -18,7 +18,8 @@ const EVENT_BYTES = 64;
 const PROGRESS_MS = 5_000;
 const NO_WATCHER = -1;
 const SMALLEST_KEY = Uint8Array.of(0);
-const [PUT, DELETE] = [0, 1];
+const PUT = 0;
+const DELETE = 1;
 
 interface Creation extends Keys {
   readonly start_revision: string;
@@ -143,14 +144,17 @@ class Watchers {
       return;
     }
     const events: object[] = [];
-    let [through, last, bytes] = [replica.head.revision, 0, 0];
+    let through = replica.head.revision;
+    let last = 0;
+    let bytes = 0;
     for (const entry of replica.historyFrom(next)) {
       if (bytes >= RESPONSE_BYTES && entry.revision > last) {
         through = entry.revision - 1;
         break;
       }
       if (!isOfKey(entry) || !isIn(range, keyOf(entry.change))) continue;
-      const [key, record] = [keyOf(entry.change), recordOf(entry)];
+      const key = keyOf(entry.change);
+      const record = recordOf(entry);
       // Kubernetes tells by a missing previous value that the revision before is compacted.
       const hasEarlier = creation.prev_kv && entry.revision > replica.head.compacted && record?.version !== 1;
       const earlier = hasEarlier ? recordAt(entry, entry.revision - 1) : null;

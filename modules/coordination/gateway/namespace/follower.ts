@@ -164,7 +164,8 @@ export class Follower extends EventEmitter<Events> {
       if (applied.length > 0) this.emit('changes', applied);
     } else if (replica.received < last) this.emit('progress', replica.received, last);
     else {
-      [this.replica, this.#loading] = [replica, null];
+      this.replica = replica;
+      this.#loading = null;
       this.emit('load');
     }
     if (replica === this.replica) this.emit('update');

@@ -62,7 +62,8 @@ export async function runGateway(
   function onFault(fault: Fault): void {
     if (isDue(fault.code)) output.warn(faultLine(fault).replace(/^error/, 'warning'));
   }
-  const [listener, stop] = [await listen(options, onFault), new AbortController()];
+  const listener = await listen(options, onFault);
+  const stop = new AbortController();
   try {
     const wallet = await openWallet(home, options.wallet, options);
     let showProgress: ((done: number) => void) | undefined;
@@ -71,7 +72,8 @@ export async function runGateway(
       showProgress(done);
     };
     const onRecovery = (): void => output.warn('the gateway is up to date again');
-    const [rpc, wanted] = [rpcClient({ urls }), accessOf(options)];
+    const rpc = rpcClient({ urls });
+    const wanted = accessOf(options);
     const namespace = await openNamespace({
       rpc,
       wallet,

@@ -1,12 +1,12 @@
 /** Receives the keep-alives of this gateway's leases, and ends the leases of clients and of gateways that have failed. */
 
 import { randomBytes } from 'node:crypto';
-import type { Hash } from '../../../../ledger/types/ids.ts';
+import { fetchEntry } from '../../../../client/reading/state-reader.ts';
+import type { Hash, Millis } from '../../../../ledger/types/ids.ts';
 import { adopt, expire, grant, renew, revoke } from '../../rules/leases.ts';
 import type { KeeperId, Lease, LeaseId } from '../../rules/records.ts';
-import { GRACE_MS } from '../../rules/state.ts';
+import { GRACE_MS, guaranteedUntil, keepers } from '../../rules/state.ts';
 import type { Namespace } from './namespace.ts';
-import { OtherKeepers } from './other-keepers.ts';
 import type { Outcome, SendOptions } from './writer.ts';
 
 const TICK_MS = 100;
@@ -143,9 +143,11 @@ export class Keeper {
   }
 
   #renewIfDue(): void {
-    const [renewal, now] = [this.#renewal, performance.now()];
+    const renewal = this.#renewal;
+    const now = performance.now();
     if (renewal === null || now < renewal.dueAt) return;
-    [renewal.dueAt, this.#lastSent] = [Number.POSITIVE_INFINITY, now];
+    renewal.dueAt = Number.POSITIVE_INFINITY;
+    this.#lastSent = now;
     this.#namespace
       .send(renew, { keeper: this.id }, { isUrgent: true })
       .finally(() => {
@@ -158,7 +160,9 @@ export class Keeper {
   }
 
   #tick(): void {
-    const [now, last, time] = [performance.now(), this.#lastTick, this.#namespace.follower.now()];
+    const now = performance.now();
+    const last = this.#lastTick;
+    const time = this.#namespace.follower.now();
     this.#lastTick = now;
     this.#renewIfDue();
     // After a stall of this process, read the keep-alives that have come meanwhile first.
@@ -183,5 +187,46 @@ export class Keeper {
       timing.retryAt = performance.now() + RETRY_MS;
     };
     this.#namespace.send(expire, { id, keeper: this.id }, { isUrgent: true }).then(retry, retry);
+  }
+}
+
+const KNOWN_MAX = 10_000;
+
+interface Known {
+  renewed: Millis;
+  /** When that was looked up. */
+  asOf: Millis;
+  isFetching: boolean;
+}
+
+/** Finds the leases of gateways that have failed. Renewals are not in the log, so they are looked up when one is due. */
+class OtherKeepers {
+  readonly #namespace: Namespace;
+  readonly #known = new Map<string, Known>();
+
+  constructor(namespace: Namespace) {
+    this.#namespace = namespace;
+  }
+
+  /** False while the answer is being fetched: ask again. */
+  hasAbandoned(lease: Lease, time: Millis): boolean {
+    const name = lease.keeper + lease.member;
+    const known = this.#known.get(name) ?? { renewed: 0, asOf: 0, isFetching: false };
+    const until = guaranteedUntil(lease, known.renewed);
+    if (time <= until) return false;
+    if (!known.isFetching) {
+      if (this.#known.size >= KNOWN_MAX) this.#known.clear();
+      this.#known.set(name, known);
+      void this.#fetch(lease, known, time);
+    }
+    return known.asOf > until;
+  }
+
+  async #fetch({ member, keeper }: Lease, known: Known, time: Millis): Promise<void> {
+    const { rpc, name } = this.#namespace;
+    known.isFetching = true;
+    // The follower reports a node that does not answer.
+    const found = await fetchEntry(rpc, keepers, name, member, keeper).catch(() => null);
+    Object.assign(known, { isFetching: false }, found && { renewed: found.renewed, asOf: time });
   }
 }

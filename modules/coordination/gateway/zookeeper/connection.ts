@@ -19,7 +19,8 @@ const WRITES_AT_ONCE = 1_000;
 const UNREAD_BYTES_MAX = 32 * 1024 * 1024;
 /** A client gives up on a silent server after two thirds of its timeout. Its session must outlast that. */
 const SLACK = 1 / 3;
-const [EVENT_XID, CONNECTED] = [-1, 3];
+const EVENT_XID = -1;
+const CONNECTED = 3;
 
 /** By the type in checkWatches and removeWatches. */
 const KINDS: readonly (readonly WatchKind[])[] = [
@@ -120,7 +121,8 @@ export class Connection implements Watcher {
   }
 
   #answer(request: Exclude<Request, Write | { op: 'multi' }>): Reply {
-    const [view, watches] = [this.#backend.namespace.replica.at(), this.#watches];
+    const view = this.#backend.namespace.replica.at();
+    const watches = this.#watches;
     switch (request.op) {
       case 'ping':
       case 'closeSession':

@@ -20,7 +20,8 @@ export function reapRegularly({ namespace, keeper }: Backend): void {
     for (const record of entries.map(recordOf)) if (record?.key[0] === 0) candidates.add(pathOf(record.key));
   });
   namespace.every(INTERVAL_MS, async () => {
-    const [view, time] = [namespace.replica.at(), namespace.follower.now()];
+    const view = namespace.replica.at();
+    const time = namespace.follower.now();
     const spent: string[] = [];
     for (const path of candidates) {
       const node = nodeAt(view, path);

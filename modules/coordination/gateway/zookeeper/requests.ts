@@ -14,7 +14,10 @@ export interface Connect {
 export function decodeConnect(frame: Buffer): Connect {
   const reader = new JuteReader(frame);
   if (reader.int() !== 0) throw new MalformedError();
-  const [lastZxid, timeoutMs, session, password] = [reader.long(), reader.int(), reader.id(), reader.buffer()];
+  const lastZxid = reader.long();
+  const timeoutMs = reader.int();
+  const session = reader.id();
+  const password = reader.buffer();
   return { lastZxid, timeoutMs, session: /^0+$/.test(session) ? null : session, password: password ?? Buffer.of() };
 }
 
@@ -74,7 +77,10 @@ function decodeWith<D extends Decoders>(decoders: D, opcode: number, reader: Jut
 function stepsOf<D extends Decoders>(decoders: D, reader: JuteReader): Decoded<D>[] {
   const steps: Decoded<D>[] = [];
   for (;;) {
-    const [opcode, isDone] = [reader.int(), reader.bool(), reader.int()];
+    const opcode = reader.int();
+    const isDone = reader.bool();
+    // The error code, which only an answer uses.
+    reader.int();
     if (isDone) return steps;
     const step = decodeWith(decoders, opcode, reader);
     if (step === null) throw new MalformedError();

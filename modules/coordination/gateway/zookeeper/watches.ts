@@ -47,7 +47,8 @@ export class Watches {
 
   /** Closes a connection that has too many: the protocol has no error for that. */
   add(watcher: Watcher, kind: WatchKind, path: string): void {
-    const [name, own] = [nameOf(kind, path), this.#byWatcher.get(watcher) ?? new Set<string>()];
+    const name = nameOf(kind, path);
+    const own = this.#byWatcher.get(watcher) ?? new Set<string>();
     if (own.has(name)) return;
     if (own.size >= OWN_WATCHES_MAX || this.count >= WATCHES_MAX) {
       watcher.close();
@@ -103,7 +104,8 @@ export class Watches {
   #trigger(entry: Logged): void {
     // The other keys have the details of nodes.
     if (!isOfKey(entry) || keyOf(entry.change)[0] === 0) return;
-    const [path, record] = [pathOf(keyOf(entry.change)), recordOf(entry)];
+    const path = pathOf(keyOf(entry.change));
+    const record = recordOf(entry);
     if (path === CONFIG_PATH) return;
     const event = record === null ? 'deleted' : record.version === 1 ? 'created' : 'dataChanged';
     this.#fire(event, path, entry.revision);

@@ -142,7 +142,8 @@ function schemesIn(element: XmlElement, found = new Set<string>()): ReadonlySet<
 function createNames(schemes: ReadonlySet<string>) {
   const prefixes = new Map<string, string>();
   const context = new Map<string, string>();
-  let [usesXmlNamespace, hasPlainNames] = [false, false];
+  let usesXmlNamespace = false;
+  let hasPlainNames = false;
   const isAllowed = (prefix: string, iri: string): boolean =>
     !context.has(prefix) &&
     !schemes.has(prefix) &&
@@ -172,7 +173,8 @@ function createNames(schemes: ReadonlySet<string>) {
 
   /** The hash of an event with plain names depends on how it has the namespace of master data. */
   function withOwnContext(convert: () => JsonObject): JsonObject {
-    [usesXmlNamespace, hasPlainNames] = [false, false];
+    usesXmlNamespace = false;
+    hasPlainNames = false;
     const event = convert();
     const own: Json = [new Map([['cbvmda', MASTER_DATA_OF_XML]])];
     return usesXmlNamespace && hasPlainNames ? new Map([['@context', own], ...event]) : event;
@@ -277,7 +279,8 @@ export function convertXml(bytes: Bytes, charset?: string, keepsGoing = false): 
 
   function vocabularyElementOf(element: XmlElement): JsonObject {
     const [id, rest] = split(element, 'id');
-    const [attributes, children]: [Json[], Json[]] = [[], []];
+    const attributes: Json[] = [];
+    const children: Json[] = [];
     for (const member of membersOf(rest)) {
       if (isStandard(member) && member.name === 'children') {
         for (const { uri } of items(member, 'id')) children.push(uri);

@@ -5,11 +5,17 @@
  * is captured again, and an error declaration takes back exactly these parts.
  */
 
+import { fetchEntries } from '../../../../client/reading/state-reader.ts';
+import { transactionText } from '../../../../client/transactions/transaction-file.ts';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import { isJsonArray, isJsonObject, type JsonObject, parseJson, writeJson } from '../../../../ledger/types/json.ts';
 import { DIGESTS } from '../../client/concealed-event.ts';
+import { EVENT_BYTES_MAX } from '../../rules/capture.ts';
 import type { SplitEvent } from '../../rules/epcis/document.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
+import { readEvent } from '../../rules/epcis/event.ts';
+import { eventRecords } from '../../rules/record.ts';
+import { type CapturePorts, captureOperation, signWith } from '../ports.ts';
 
 /** Numbers of items per part to try, in this order, until all parts are short enough. */
 const ITEMS_PER_PART = [1_000, 250, 50];
@@ -41,7 +47,7 @@ export const chunkEvent = (event: SplitEvent, bytesMax: number): readonly SplitE
   event.json.length <= bytesMax ? [event] : divide(event, bytesMax, bare => bytesOf(bare).length > bytesMax);
 
 /** Like {@link chunkEvent}, but divides any event that has more items than a part may have. */
-export const chunkLongList = (event: SplitEvent, bytesMax: number): readonly SplitEvent[] =>
+const chunkLongList = (event: SplitEvent, bytesMax: number): readonly SplitEvent[] =>
   event.json.length <= ITEMS_PER_PART[0]! * ITEM_BYTES_MIN
     ? [event]
     : divide(event, bytesMax, (_, itemCount) => itemCount > ITEMS_PER_PART[0]!);
@@ -80,4 +86,23 @@ function divide(
     }));
   }
   return [event];
+}
+
+/**
+ * Divides an event that is short enough for a transaction, but takes more work than one may. That depends on the state,
+ * so a node is asked. Any other event stays whole, and keeps its hash. Throws the fault of a node that cannot tell what
+ * is recorded.
+ */
+export async function chunkCostlyEvent(event: SplitEvent, ports: CapturePorts): Promise<readonly SplitEvent[]> {
+  const rpc = ports.nodes[0]!;
+  const parts = chunkLongList(event, ports.chainInfo.limits.eventBytesMax);
+  if (parts.length === 1) return parts;
+  const read = parts.map(({ json, ignoreFields }) => readEvent(json, ignoreFields, EVENT_BYTES_MAX));
+  const hashes = read.flatMap(event => (event.ok ? event.value.hash : []));
+  // Once divided, it must be divided again: when it is captured again, and when it is declared an error.
+  const records = await fetchEntries(rpc, eventRecords, hashes);
+  if ([...records.values()].some(record => record !== null)) return parts;
+  const tx = transactionText(signWith(ports, [captureOperation(event, ports)]));
+  const trial = await rpc.call('tx_simulate', { tx });
+  return trial.ok && trial.value.code === 'TOO_MUCH_WORK' ? parts : [event];
 }

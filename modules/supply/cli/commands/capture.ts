@@ -190,7 +190,8 @@ const sumOf = (results: readonly MasterDataResult[]): MasterDataResult =>
 
 /** Shows nothing if everything is done within {@link PROGRESS_AFTER_MS}. */
 function lateProgress(output: Output) {
-  let [done, total] = [0, 0];
+  let done = 0;
+  let total = 0;
   let showDone = (_done: number): void => {};
   const timer = setTimeout(() => {
     output.note(`waiting for the network: ${done} of ${total} events are done`);
@@ -199,7 +200,8 @@ function lateProgress(output: Output) {
   }, PROGRESS_AFTER_MS);
   return {
     update(value: number, of: number) {
-      [done, total] = [value, of];
+      done = value;
+      total = of;
       showDone(done);
     },
     stop: () => clearTimeout(timer),

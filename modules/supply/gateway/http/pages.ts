@@ -40,7 +40,8 @@ export function createPages(): Pages {
   const invalidated = new Set<string>();
 
   function requestOf({ params }: Call, perPageDefault = PER_PAGE_DEFAULT): PageRequest {
-    const [count, token] = [params.get('perPage'), params.get('nextPageToken')];
+    const count = params.get('perPage');
+    const token = params.get('nextPageToken');
     if (count !== null && !/^0*[1-9]\d{0,8}$/.test(count))
       throw badParameter('perPage must be a number of at least 1', 'write a whole number');
     const perPage = count === null ? perPageDefault : Math.min(Number(count), PER_PAGE_MAX);

@@ -25,7 +25,8 @@ export async function answerEvents(
   call: Call,
   { path, params, extensions, ...named }: EventQuery,
 ): Promise<Answer> {
-  const [epcFormat, cbvFormat] = [epcFormatOf(call.request), cbvFormatOf(call.request)];
+  const epcFormat = epcFormatOf(call.request);
+  const cbvFormat = cbvFormatOf(call.request);
   const { perPage, position } = pages.requestOf(call);
   const first = new URLSearchParams(params);
   first.delete('nextPageToken');

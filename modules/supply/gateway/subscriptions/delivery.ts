@@ -2,12 +2,12 @@
  * Serves one subscription. The ledger is its queue: a subscription is only a record time, which advances when the
  * subscriber has taken all events before it. So each event arrives at least once, and in the order of the ledger.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs, pause } from '../../../../client/rpc/timer.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import { Refusal } from '../http/answer.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
-import { type Batch, type Ledger, recordTimeOf } from '../queries/follow.ts';
+import { type Batch, type Ledger, recordTimeOf, type StandingQuery } from '../queries/follow.ts';
 import { type NamedQuery, paramsOf } from '../queries/named-query.ts';
 import { resultsOf } from '../queries/results.ts';
 import { type Controls, nextRun } from './controls.ts';
@@ -39,7 +39,8 @@ export interface DeliveryPorts {
 }
 
 const EVENTS_PER_REQUEST = 100;
-const [RETRY_MS_MIN, RETRY_MS_MAX] = [500, 60_000];
+const RETRY_MS_MIN = 500;
+const RETRY_MS_MAX = 60_000;
 /** The clock may be corrected during a long wait. */
 const WAIT_MS_MAX = 60_000;
 
@@ -55,90 +56,116 @@ const lostEvents = (from: Millis, { recordedSince }: Batch): Refusal =>
 export const startOf = ({ initialRecordTime }: Controls): Millis | null =>
   initialRecordTime === null ? null : Math.max(0, Date.parse(initialRecordTime));
 
-/** Resolves when the signal is aborted. */
-export async function deliver(subscription: Subscription, ports: DeliveryPorts): Promise<void> {
-  const { ledger, send, onProgress, onError, signal } = ports;
-  const { subscriptionID, query, epcFormat, schedule, reportIfEmpty } = subscription;
-  const params = paramsOf(query);
-  params.delete('orderBy');
-  params.delete('orderDirection');
-  params.set('perPage', String(EVENTS_PER_REQUEST));
-  let { minRecordTime, dueAt, lastNotifiedAt } = subscription;
-  const initialTime = startOf(subscription);
-  let failures = 0;
+class Delivery {
+  readonly #subscription: Subscription;
+  readonly #ports: DeliveryPorts;
+  readonly #query: StandingQuery;
+  #minRecordTime: Millis;
+  #dueAt: Millis | null;
+  #lastNotifiedAt: Millis | null;
+  #failures = 0;
   /** The length of the shortest text with several events that was too large for the subscriber. */
-  let refusedLength = Number.POSITIVE_INFINITY;
+  #refusedLength = Number.POSITIVE_INFINITY;
+
+  constructor(subscription: Subscription, ports: DeliveryPorts) {
+    const params = paramsOf(subscription.query);
+    params.delete('orderBy');
+    params.delete('orderDirection');
+    params.set('perPage', String(EVENTS_PER_REQUEST));
+    this.#subscription = subscription;
+    this.#ports = ports;
+    this.#query = { params, extensions: subscription.query.extensions };
+    this.#minRecordTime = subscription.minRecordTime;
+    this.#dueAt = subscription.dueAt;
+    this.#lastNotifiedAt = subscription.lastNotifiedAt;
+  }
+
+  async serve(): Promise<void> {
+    const { signal } = this.#ports;
+    try {
+      while (!signal.aborted) await this.#persist(() => this.#run());
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
 
   /** Returns false if the batch has to be divided. A single event cannot be, and is never left out. */
-  async function offer(batch: Batch): Promise<boolean> {
+  async #offer(batch: Batch): Promise<boolean> {
+    const { epcFormat, query, subscriptionID } = this.#subscription;
     const text = writeJson(resultsOf(batch, { epcFormat, queryName: query.name, subscriptionID }));
     const isDivisible = batch.events.length > 1;
-    if (isDivisible && text.length >= refusedLength) return false;
+    if (isDivisible && text.length >= this.#refusedLength) return false;
     try {
-      await send(text);
+      await this.#ports.send(text);
     } catch (error) {
       if (!(error instanceof TooLarge)) throw error;
       if (!isDivisible)
         throw new Error(`${error.message}; let it take ${Buffer.byteLength(text)} bytes, which cannot be divided`);
-      refusedLength = text.length;
+      this.#refusedLength = text.length;
       return false;
     }
-    lastNotifiedAt = Date.now();
+    this.#lastNotifiedAt = Date.now();
     return true;
   }
 
-  async function notify(batch: Batch): Promise<void> {
-    if (await persist(() => offer(batch))) return;
+  async #notify(batch: Batch): Promise<void> {
+    if (await this.#persist(() => this.#offer(batch))) return;
     const middle = Math.ceil(batch.events.length / 2);
-    await notify({ ...batch, events: batch.events.slice(0, middle) });
-    minRecordTime = recordTimeOf(batch.events[middle - 1]!);
-    advance();
-    await notify({ ...batch, events: batch.events.slice(middle) });
+    await this.#notify({ ...batch, events: batch.events.slice(0, middle) });
+    this.#minRecordTime = recordTimeOf(batch.events[middle - 1]!);
+    this.#advance();
+    await this.#notify({ ...batch, events: batch.events.slice(middle) });
   }
 
-  function advance(): void {
+  #advance(): void {
+    const { onProgress, onError, signal } = this.#ports;
     signal.throwIfAborted();
-    onProgress({ minRecordTime, dueAt, lastNotifiedAt });
-    failures = 0;
+    onProgress({ minRecordTime: this.#minRecordTime, dueAt: this.#dueAt, lastNotifiedAt: this.#lastNotifiedAt });
+    this.#failures = 0;
     onError(null);
   }
 
   /** The same text is sent until it is taken, so that a failure repeats nothing else. */
-  async function persist<T>(attempt: () => Promise<T>): Promise<T> {
+  async #persist<T>(attempt: () => Promise<T>): Promise<T> {
+    const { onError, signal } = this.#ports;
     for (;;)
       try {
         return await attempt();
       } catch (error) {
         signal.throwIfAborted();
         onError(error instanceof Refusal ? `${error.message}; ${error.problem.detail}` : (error as Error).message);
-        await sleep(Math.min(RETRY_MS_MIN * 2 ** failures++, RETRY_MS_MAX), undefined, { signal });
+        await pause(backoffMs(this.#failures++, RETRY_MS_MIN, RETRY_MS_MAX), signal);
       }
   }
 
-  async function run(): Promise<void> {
-    if (dueAt === null) await ledger.waitPast(minRecordTime);
-    else while (Date.now() < dueAt) await sleep(Math.min(dueAt - Date.now(), WAIT_MS_MAX), undefined, { signal });
+  async #run(): Promise<void> {
+    const { ledger, send, signal } = this.#ports;
+    const { schedule, reportIfEmpty } = this.#subscription;
+    if (this.#dueAt === null) await ledger.waitPast(this.#minRecordTime);
+    else while (Date.now() < this.#dueAt) await pause(Math.min(this.#dueAt - Date.now(), WAIT_MS_MAX), signal);
     const until = await ledger.horizon();
-    if (dueAt === null && until <= minRecordTime) return advance();
+    if (this.#dueAt === null && until <= this.#minRecordTime) return this.#advance();
     // Who asks for events since long ago wants all that there are. Only a position that was reached can be lost.
-    let mayHaveGap = minRecordTime !== initialTime;
-    let [last, count]: [Batch | null, number] = [null, 0];
-    for await (const batch of ledger.batches({ params, extensions: query.extensions }, minRecordTime, until, signal)) {
-      if (mayHaveGap && Date.parse(batch.recordedSince) > minRecordTime)
-        await persist(() => send(JSON.stringify(lostEvents(minRecordTime, batch).problem)));
-      if (batch.events.length > 0) await notify(batch);
-      [last, count, minRecordTime, mayHaveGap] = [batch, count + batch.events.length, batch.resumeAt, false];
-      advance();
+    let mayHaveGap = this.#minRecordTime !== startOf(this.#subscription);
+    let last: Batch | null = null;
+    let count = 0;
+    for await (const batch of ledger.batches(this.#query, this.#minRecordTime, until, signal)) {
+      if (mayHaveGap && Date.parse(batch.recordedSince) > this.#minRecordTime)
+        await this.#persist(() => send(JSON.stringify(lostEvents(this.#minRecordTime, batch).problem)));
+      if (batch.events.length > 0) await this.#notify(batch);
+      last = batch;
+      count += batch.events.length;
+      this.#minRecordTime = batch.resumeAt;
+      mayHaveGap = false;
+      this.#advance();
     }
     if (schedule === null) return;
-    if (count === 0 && reportIfEmpty) await notify(last!);
-    dueAt = nextRun(schedule, Math.max(Date.now(), dueAt!));
-    advance();
-  }
-
-  try {
-    while (!signal.aborted) await persist(run);
-  } catch (error) {
-    if (!signal.aborted) throw error;
+    if (count === 0 && reportIfEmpty) await this.#notify(last!);
+    this.#dueAt = nextRun(schedule, Math.max(Date.now(), this.#dueAt!));
+    this.#advance();
   }
 }
+
+/** Resolves when the signal is aborted. */
+export const deliver = (subscription: Subscription, ports: DeliveryPorts): Promise<void> =>
+  new Delivery(subscription, ports).serve();

@@ -2,8 +2,12 @@
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
-import { framesOf } from '../../../../../modules/coordination/gateway/zookeeper/frames.ts';
-import { type Jute, JuteReader, juteFrame } from '../../../../../modules/coordination/gateway/zookeeper/jute.ts';
+import {
+  framesOf,
+  type Jute,
+  JuteReader,
+  juteFrame,
+} from '../../../../../modules/coordination/gateway/zookeeper/jute.ts';
 import { OPCODES, type OpName } from '../../../../../modules/coordination/gateway/zookeeper/protocol.ts';
 
 export interface WatchEvent {

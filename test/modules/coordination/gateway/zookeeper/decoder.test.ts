@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { framesOf } from '../../../../../modules/coordination/gateway/zookeeper/frames.ts';
 import {
+  framesOf,
   type Jute,
   juteFrame,
   juteList,

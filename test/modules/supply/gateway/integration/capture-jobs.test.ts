@@ -20,11 +20,7 @@ import type { TransactionId } from '../../../../../ledger/types/ids.ts';
 import type { CaptureResult, EventResult } from '../../../../../modules/supply/capture/capture.ts';
 import { parseDocument } from '../../../../../modules/supply/client/epcis.ts';
 import { lockFolder, openAcceptedDocuments } from '../../../../../modules/supply/gateway/accepted-documents.ts';
-import {
-  createCaptureJobs,
-  DocumentRefused,
-  type JobPorts,
-} from '../../../../../modules/supply/gateway/capture-jobs.ts';
+import { CaptureJobs, DocumentRefused, type JobPorts } from '../../../../../modules/supply/gateway/capture-jobs.ts';
 import type { CaptureJob } from '../../../../../modules/supply/gateway/job-records.ts';
 import { createGatewayLog } from '../../../../../modules/supply/gateway/log.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
@@ -54,7 +50,7 @@ async function run(
   const jobs: CaptureJob[] = [];
   const results: (CaptureResult | null)[] = [];
   const delays: string[] = [];
-  const queue = createCaptureJobs({
+  const queue = new CaptureJobs({
     documents: openAcceptedDocuments(folder),
     parse,
     capture: async documents => documents.map(capture),
@@ -164,7 +160,7 @@ it('accepts a hundred thousand documents at once, with those that were left', ()
   const folder = join(root, 'many');
   mkdirSync(folder);
   for (let i = 0; i < 10; i++) writeFileSync(join(folder, `${1_766_000_000_000 + i}-left.jsonld`), '');
-  const queue = createCaptureJobs({
+  const queue = new CaptureJobs({
     documents: openAcceptedDocuments(folder),
     parse,
     capture: () => Promise.withResolvers<readonly CaptureResult[]>().promise,
@@ -266,7 +262,7 @@ it('captures documents together, and finds the one that makes this fail', async 
   const added = await Promise.all(Array.from({ length: 8 }, (_, i) => documents.add(new Uint8Array(i))));
   const attempts: number[] = [];
   const jobs: CaptureJob[] = [];
-  const queue = createCaptureJobs({
+  const queue = new CaptureJobs({
     documents: { ...documents, left: added },
     parse: async ({ length }) => ({ events: [], notices: [String(length)] }),
     async capture(taken) {
@@ -337,7 +333,7 @@ it('refuses a document that nothing has cured within a day, also if the gateway 
   mkdirSync(folder);
   writeFileSync(join(folder, '1766000000000-old.jsonld'), '[1]');
   const jobs: CaptureJob[] = [];
-  const queue = createCaptureJobs({
+  const queue = new CaptureJobs({
     documents: openAcceptedDocuments(folder),
     parse,
     capture: async documents => documents.map(() => refusedFor('NOT_SHIPPED')),

@@ -9,7 +9,7 @@ import type { CaptureResult } from '../../../../../modules/supply/capture/captur
 import type { Conceal } from '../../../../../modules/supply/capture/disclosures.ts';
 import { parseDocument } from '../../../../../modules/supply/client/epcis.ts';
 import { openAcceptedDocuments } from '../../../../../modules/supply/gateway/accepted-documents.ts';
-import { type CaptureJobs, createCaptureJobs } from '../../../../../modules/supply/gateway/capture-jobs.ts';
+import { CaptureJobs } from '../../../../../modules/supply/gateway/capture-jobs.ts';
 import { captureRoutes } from '../../../../../modules/supply/gateway/capture-routes.ts';
 import { startGateway } from '../../../../../modules/supply/gateway/gateway.ts';
 import { createPages } from '../../../../../modules/supply/gateway/http/pages.ts';
@@ -194,7 +194,7 @@ it('does not read short documents together whose events are long', async () => {
   const none = { events: [], notices: [], firstUnrecorded: [] } as unknown as CaptureResult;
   const together: number[] = [];
   let ended = 0;
-  const jobs = createCaptureJobs({
+  const jobs = new CaptureJobs({
     documents: { ...documents, left },
     parse: async document => unwrap(parseDocument(document)),
     async capture(read) {

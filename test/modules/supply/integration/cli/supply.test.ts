@@ -38,12 +38,12 @@ import { parseDocument } from '../../../../../modules/supply/client/epcis.ts';
 import { summarizeRecall } from '../../../../../modules/supply/client/recall-summary.ts';
 import { revealFields } from '../../../../../modules/supply/client/reveal.ts';
 import { openAcceptedDocuments } from '../../../../../modules/supply/gateway/accepted-documents.ts';
-import { createCaptureJobs, type JobPorts } from '../../../../../modules/supply/gateway/capture-jobs.ts';
+import { CaptureJobs, type JobPorts } from '../../../../../modules/supply/gateway/capture-jobs.ts';
 import { captureRoutes } from '../../../../../modules/supply/gateway/capture-routes.ts';
 import { startGateway } from '../../../../../modules/supply/gateway/gateway.ts';
 import { createPages } from '../../../../../modules/supply/gateway/http/pages.ts';
 import type { CaptureJob } from '../../../../../modules/supply/gateway/job-records.ts';
-import { thingStates } from '../../../../../modules/supply/gateway/thing-states.ts';
+import { thingStates } from '../../../../../modules/supply/gateway/retries.ts';
 import { eventIndex } from '../../../../../modules/supply/indexes/event-index.ts';
 import type { SplitDocument } from '../../../../../modules/supply/rules/epcis/document.ts';
 import { verifyStore } from '../../../../../node/audit/store-verification.ts';
@@ -453,7 +453,7 @@ describe('capture', () => {
   it('accepts documents through the EPCIS capture interface, and waits for an unreachable node', async () => {
     const delays: string[] = [];
     const notices: string[] = [];
-    const jobs = createCaptureJobs({
+    const jobs = new CaptureJobs({
       documents: openAcceptedDocuments(join(root, 'accepted')),
       parse,
       async capture(documents) {
@@ -593,7 +593,7 @@ describe('capture', () => {
   });
 
   it('conceals what arrives at the gateway before it is accepted', async () => {
-    const jobs = createCaptureJobs({
+    const jobs = new CaptureJobs({
       documents: openAcceptedDocuments(join(root, 'concealing', 'accepted')),
       parse,
       capture: documents => captureAll(documents),
@@ -631,7 +631,7 @@ describe('capture', () => {
   it('captures accepted documents after a restart, in the order in which they came', async () => {
     const captured: string[] = [];
     const begin = (capture: JobPorts['capture']) =>
-      createCaptureJobs({
+      new CaptureJobs({
         documents: openAcceptedDocuments(join(root, 'left')),
         parse: async ({ length }) => ({ events: [], notices: [String(length)] }),
         capture,
@@ -669,7 +669,7 @@ describe('capture', () => {
     const { limits } = await chainInfoFromNode(rpc);
     const misled = { limits: { ...limits, transactionBytesMax: 1e6 }, validUntil: () => 1 };
     const ended = Promise.withResolvers<CaptureJob>();
-    const jobs = createCaptureJobs({
+    const jobs = new CaptureJobs({
       documents: openAcceptedDocuments(join(root, 'accepted')),
       parse,
       capture: documents => captureAll(documents, key, misled),
