@@ -1,5 +1,6 @@
 /** What the shared parts of the client library need from a module. modules/client.ts lists these declarations. */
 
+import type { Height } from '../ledger/types/ids.ts';
 import type { Receipt } from '../ledger/types/receipt.ts';
 import type { Meaning } from '../ledger/types/shape.ts';
 import type { MethodName } from './api.ts';
@@ -10,12 +11,33 @@ export interface ModuleClient {
   readonly resultChecks?: Partial<Record<MethodName, Check>>;
   /** Methods whose simultaneous calls share a request. They must be quick, and their answers small. */
   readonly sharedReads?: readonly MethodName[];
+  readonly ownMethods?: OwnMethods;
   /** By kind, how its events change what accounts have. */
   readonly holdingChanges?: Readonly<Record<string, readonly HoldingChange[]>>;
   /** By `module.field`, what fields stand for that its rules do not describe, as their codec is written by hand. */
   readonly meanings?: Readonly<Record<string, Meaning>>;
   /** Why a transaction had no effect, if the module knows more than the receipt's `code` says; otherwise null. */
   readonly failureIn?: (receipt: RecordedOutcome) => Failure | null;
+}
+
+/**
+ * What a call asks about: the `present`; the ledger up to a height; a `record`, which never changes once it exists; or
+ * `nothing` that later blocks would make untrue.
+ */
+export type Subject = 'present' | Height | 'record' | 'nothing';
+
+export type NamedParams = Readonly<Record<string, unknown>>;
+
+/** Methods with rules of their own in place of the parameter `consistency`. Nodes and clients both follow these. */
+export interface OwnMethods {
+  readonly names: RegExp;
+  subjectOf(method: string, params: NamedParams): Subject;
+  /** Whether a `record` that one of them has returned is not final yet. */
+  isPending?(record: NamedParams): boolean;
+  /** Set if their parameters or results are secret, and must not travel over plain HTTP. */
+  readonly arePrivate?: true;
+  /** Reads the `data` of an error that has not the usual form; null for any other error. */
+  errorDataOf?(error: { readonly code: number; readonly data: unknown }): NamedParams | null;
 }
 
 export type RecordedOutcome = Pick<Receipt, 'succeeded' | 'code' | 'concerns' | 'events'>;

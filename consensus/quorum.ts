@@ -2,8 +2,10 @@
  * Functions that add up voting power. The quorum thresholds are defined in `ledger/types/validator.ts`, because
  * certificates need them too.
  */
+
+import type { CertificateRule } from '../ledger/types/certificate.ts';
 import type { NodeId } from '../ledger/types/ids.ts';
-import { byzantineQuorum, crashQuorum, type ValidatorSet } from '../ledger/types/validator.ts';
+import { byzantineQuorum, crashQuorum, totalPower, type ValidatorSet } from '../ledger/types/validator.ts';
 
 export { byzantineQuorum, crashQuorum };
 
@@ -46,3 +48,7 @@ export function highestReachedBy(
   }
   return null;
 }
+
+/** Whether the vote of `self` alone decides a block. */
+export const isQuorumAlone = (self: NodeId, validators: ValidatorSet, rule: CertificateRule | null): boolean =>
+  rule !== null && powerOf(validators, key => key === self) >= rule.quorum(totalPower(validators));

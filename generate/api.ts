@@ -3,6 +3,7 @@
 import type * as v from 'valibot';
 import { assert } from '../ledger/types/assert.ts';
 import { MODULE_APIS } from '../modules/api.ts';
+import { MODULES } from '../modules/rules.ts';
 import { type Method, unwrapOptional } from '../node/rpc/method.ts';
 import { type MethodPorts, methods } from '../node/rpc/methods/methods.ts';
 import type { ModuleMethodPorts } from '../node/rpc/module-api.ts';
@@ -11,7 +12,10 @@ import { annotationsOf } from '../node/rpc/schemas.ts';
 import { topicsOf } from '../node/rpc/subscriptions/subscription.ts';
 
 /** Definitions only pass their ports on. This stands for any of them, and for whatever is taken from one. */
-const unused: unknown = new Proxy(() => {}, { get: () => unused, apply: () => unused });
+const unused: unknown = new Proxy(() => {}, {
+  get: (_, name) => (name === 'ledgerModules' ? MODULES : unused),
+  apply: () => unused,
+});
 const PORTS = unused as MethodPorts & ModuleMethodPorts;
 
 export const METHODS = methods(PORTS, MODULE_APIS);

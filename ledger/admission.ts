@@ -79,6 +79,9 @@ export interface TransactionRefusal {
   readonly concerns: string;
 }
 
+/** Whether a refusal concerns the `validUntil` of the transaction. */
+export const concernsValidity = (code: string): boolean => code === 'EXPIRED' || code === 'BEYOND_WINDOW';
+
 const refusal = (code: RefusalCode, concerns: string | number): Result<never, TransactionRefusal> =>
   err({ code, concerns: String(concerns) });
 

@@ -1,5 +1,6 @@
 /** The list of the modules' rules, and look-ups in what they declare. */
 
+import { concernsValidity } from '../ledger/admission.ts';
 import {
   COMMON_REFUSALS,
   type LedgerModule,
@@ -42,9 +43,6 @@ export const EVENT_KINDS: readonly string[] = MODULES.flatMap(module => Object.k
 export const findOperation = (kind: string): OperationDefinition | null => operations.get(kind) ?? null;
 export const findRefusal = (code: string): RefusalDefinition | null => refusals.get(code) ?? null;
 
-/** Refusals of a transaction as a whole that concern its `validUntil`. */
-const OF_VALIDITY: readonly string[] = ['BEYOND_WINDOW', 'EXPIRED'];
-
 /** Whether the text that the ledger gives with the code of a refusal is a time. */
 export const concernsTime = (code: string, concerns: string): boolean =>
-  (OF_VALIDITY.includes(code) || findRefusal(code)?.meaning === 'time') && /^\d{1,16}$/.test(concerns);
+  (concernsValidity(code) || findRefusal(code)?.meaning === 'time') && /^\d{1,16}$/.test(concerns);

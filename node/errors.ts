@@ -1,14 +1,15 @@
 /**
- * All errors that clients can get: the code word with its JSON-RPC number, its HTTP status, and what to do next. Codes
+ * The errors that clients can get: the code word with its JSON-RPC number, its HTTP status, and what to do next. Codes
  * never change. A code that is not listed here is a refusal by a rule of the ledger; it is sent with the number −32010
  * and its word in `data.code`.
  */
 
+import { concernsValidity } from '../ledger/admission.ts';
+import { assert } from '../ledger/types/assert.ts';
 import { err, type Fault, FaultError, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
-import { concernsTime } from '../modules/rules.ts';
+import type { FinalReceipt } from '../ledger/types/receipt.ts';
 import { isDatabaseFault } from './home/disk-faults.ts';
-import type { FinalReceipt } from './intake/finality-waiters.ts';
 import { formatTimestamp, presentFinalReceipt } from './json.ts';
 
 interface ErrorRow {
@@ -20,9 +21,11 @@ interface ErrorRow {
    */
   readonly status: number;
   readonly hint: string;
+  /** For the errors of another protocol: what takes the place of the usual `data`. */
+  dataOf?(fault: Fault): unknown;
 }
 
-const LEDGER_REFUSAL = -32010;
+export const LEDGER_REFUSAL = -32010;
 const BUSY = -32006;
 const NO_ACCESS = -32012;
 /** Default of `data.retryAfterMs` in BUSY errors. */
@@ -211,28 +214,6 @@ export const ERRORS = {
     hint: 'send the earlier nonces first, or use eth_sendRawTransaction',
   },
 
-  EXECUTION_REVERTED: { number: 3, status: 400, hint: 'decode data with the ABI of the contract' },
-  EVM_REFUSED: { number: -32000, status: 400, hint: 'modules/evm/README.md says what differs from Ethereum' },
-
-  ACCESS_REFUSED: {
-    number: LEDGER_REFUSAL,
-    status: 403,
-    hint: 'use an account of a member of the collection that signs with one key, and check the clock',
-  },
-  NOT_A_REPLICA: { number: LEDGER_REFUSAL, status: 421, hint: 'call a node of a member of the collection' },
-  TOO_FEW_REPLICAS: {
-    number: LEDGER_REFUSAL,
-    status: 503,
-    hint: 'try again when more members are connected, or with a lower quorum',
-  },
-  TOO_MANY_SIBLINGS: { number: LEDGER_REFUSAL, status: 409, hint: 'read the key, and write with its context' },
-  VERSION_ERASED: { number: LEDGER_REFUSAL, status: 410, hint: 'the key was purged, or has expired: read it again' },
-  MEMBER_STORAGE_FULL: {
-    number: LEDGER_REFUSAL,
-    status: 507,
-    hint: 'purge keys, or have collections.memberMb raised on the nodes',
-  },
-
   NOT_FINAL_YET: {
     number: -32011,
     status: 504,
@@ -274,12 +255,28 @@ export const ERRORS = {
 
 export type ErrorCode = keyof typeof ERRORS;
 
-const rows: ReadonlyMap<string, ErrorRow> = new Map(Object.entries(ERRORS));
+const rows = new Map<string, ErrorRow>(Object.entries(ERRORS));
+
+/** The errors of the node, and those of the modules that are loaded. */
+export const KNOWN_ERRORS: ReadonlyMap<string, ErrorRow> = rows;
+
+type Details = Partial<Pick<Fault, 'hint' | 'data'>>;
+
+/** Declares the errors of a module's methods. Returns the function that creates their faults, like {@link fault}. */
+export function moduleErrors<Code extends string>(
+  declared: Readonly<Record<Code, ErrorRow>>,
+): (code: Code, message: string, more?: Details) => Fault {
+  for (const [code, row] of Object.entries<ErrorRow>(declared)) {
+    assert(!rows.has(code), `the error ${code} is declared twice`);
+    rows.set(code, row);
+  }
+  return (code, message, more) => ({ code, message, hint: declared[code].hint, ...more });
+}
 
 /**
  * Creates a fault with a code of {@link ERRORS}. Pass a `hint` only if there is a better one than that of the table.
  */
-export function fault(code: ErrorCode, message: string, more: Partial<Pick<Fault, 'hint' | 'data'>> = {}): Fault {
+export function fault(code: ErrorCode, message: string, more: Details = {}): Fault {
   return { code, message, hint: ERRORS[code].hint, ...more };
 }
 
@@ -336,7 +333,7 @@ export interface LedgerRefusal {
 
 /** Converts a refusal by a rule of the ledger to a fault. */
 export function refusalFault({ code, concerns: raw }: LedgerRefusal): Fault {
-  const concerns = concernsTime(code, raw) ? formatTimestamp(Number(raw)) : raw;
+  const concerns = concernsValidity(code) ? formatTimestamp(Number(raw)) : raw;
   const message = concerns === '' ? `refused: ${code}` : `refused: ${code} (${concerns})`;
   return { code, message, hint: hintOf(code), data: { concerns } };
 }
@@ -353,10 +350,11 @@ export interface ErrorObject {
   readonly data: { readonly code: string; readonly hint: string } & Readonly<Record<string, unknown>>;
 }
 
-export function errorObject({ code, message, hint, data }: Fault): ErrorObject {
-  const number = rows.get(code)?.number ?? LEDGER_REFUSAL;
-  // Ethereum's tools expect nothing but the bytes there.
-  if (code === 'EXECUTION_REVERTED') return { code: number, message, data: data?.output as never };
+export function errorObject(reason: Fault): ErrorObject {
+  const { code, message, hint, data } = reason;
+  const row = rows.get(code);
+  const number = row?.number ?? LEDGER_REFUSAL;
+  if (row?.dataOf) return { code: number, message, data: row.dataOf(reason) as never };
   const retry = number === BUSY ? { retryAfterMs: RETRY_MS_DEFAULT } : {};
   return { code: number, message, data: { ...retry, ...data, code, hint: hint === '' ? hintOf(code) : hint } };
 }

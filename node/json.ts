@@ -2,7 +2,7 @@
 import { outcomeOf } from '../client/transactions/outcome.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Millis } from '../ledger/types/ids.ts';
-import type { FinalReceipt } from './intake/finality-waiters.ts';
+import type { FinalReceipt } from '../ledger/types/receipt.ts';
 
 export function toBase64(bytes: Bytes): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');

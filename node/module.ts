@@ -10,6 +10,8 @@ export {
   errorObject,
   fault,
   invalidValue,
+  LEDGER_REFUSAL,
+  moduleErrors,
   notFinalYet,
   parameterError,
   refusalFault,
@@ -116,12 +118,13 @@ export type { Service, ServicePorts } from './rpc/services.ts';
 export { transactionsWithText } from './rpc/subscriptions/event-texts.ts';
 export type { Frame } from './rpc/subscriptions/subscriber.ts';
 export { needsWebSocket, tooManySubscriptions } from './rpc/subscriptions/subscription.ts';
-export { runInTurn, runSteps, runWork, type WorkClass } from './rpc/work.ts';
+export { runInTurn, runSteps, runWork } from './rpc/work.ts';
 export type { CallerId } from './scheduling/caller.ts';
 export { TokenBucket } from './scheduling/limiter.ts';
 export { Quota } from './scheduling/quota.ts';
 export { createPermits } from './scheduling/scheduler.ts';
 export { sleep } from './scheduling/sleep.ts';
+export type { ModuleWork } from './scheduling/work.ts';
 export { PageTooLarge } from './storage/level/checked-page.ts';
 export { hasDatabase, type Level, openLevel } from './storage/level/level.ts';
 export { recentValues } from './storage/recent-blocks.ts';

@@ -36,6 +36,7 @@ const importsOf = (path: string) => imports.get(path) ?? [];
 
 const isOwn = (specifier: string) =>
   /^(consensus|ledger|modules|gateways|node|client|cli|test|explorer)\//.test(specifier);
+const isOfModules = (specifier: string) => specifier.startsWith('modules/');
 const isBuiltin = (specifier: string) => specifier.startsWith('node:') || builtinModules.includes(specifier);
 
 /** The pure rules, and the parts of the library that applications import. */
@@ -100,12 +101,13 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     own: start('explorer/', 'modules/(\\w+/)?pages', 'modules/rules.ts', LIBRARY),
     packages: /^$/,
   },
+  { files: start('modules/(\\w+/)?settings.ts'), own: start('modules/\\w+/settings.ts'), packages: /^$/ },
   {
     files: start('node/', 'modules/(\\w+/)?(api|indexes)'),
     own: start(
       '(node|consensus|ledger|explorer)/',
       'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency)).ts',
-      'modules/(\\w+/)?(rules|api|indexes|replication)',
+      'modules/(\\w+/)?(rules|api|indexes|replication|settings)',
     ),
     packages: /./,
   },
@@ -214,6 +216,33 @@ describe('imports', () => {
     }
   });
 
+  /** From the ground up. Within a floor, each part imports only those before it. */
+  const FLOORS = [
+    'version limits engines json log clock lifecycle home errors scheduling',
+    'signatures storage state network',
+    'intake sync feed membership',
+    'signer standby read-index proposer agreement',
+    'rpc monitoring audit backup module',
+    'composition node',
+  ].flatMap(floor => floor.split(' '));
+
+  it('lets no import in the node run upward', () => {
+    const rankOf = (path: string) => FLOORS.indexOf(/^node\/([\w-]+)/.exec(path)![1]!);
+    const ofNode = (paths: readonly string[]) => paths.filter(path => path.startsWith('node/'));
+    expect(ofNode(product).filter(path => rankOf(path) < 0)).toEqual([]);
+    const upward = ofNode(product).flatMap(path =>
+      ofNode(importsOf(path)).flatMap(imported => (rankOf(imported) > rankOf(path) ? `${path} ${imported}` : [])),
+    );
+    expect(upward).toEqual([]);
+  });
+
+  it('lets only the composition of the node, and its settings, import the lists of modules', () => {
+    const importers = product.filter(path => path.startsWith('node/') && importsOf(path).some(isOfModules));
+    expect(importers.filter(path => !/^node\/(node\.ts|composition\/|audit\/)/.test(path))).toEqual([
+      'node/home/settings.ts',
+    ]);
+  });
+
   it('lets modules import only the interfaces that are made for them', () => {
     const doors = ['node/module.ts', 'cli/module.ts', 'cli/module-server.ts', 'explorer/module.ts'];
     const imported = product.filter(path => /^modules\/\w+\//.test(path)).flatMap(importsOf);
@@ -221,7 +250,7 @@ describe('imports', () => {
   });
 
   it.each([
-    ['modules/api.ts', /^node\/(node\.ts|audit\/)/],
+    ['modules/api.ts', /^node\//],
     ['modules/cli.ts', /^cli\/main\.ts/],
     ['modules/pages.ts', /^explorer\/routes\.ts/],
     ['node/network/libp2p/', /^node\/network\/(libp2p\/|network\.ts)/],

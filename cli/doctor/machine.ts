@@ -2,18 +2,15 @@
 
 import {
   type Disk,
-  freeSpaceText,
   measureDisk,
-  memoryFault,
-  memoryText,
   openFilesFault,
   openFilesLimit,
   openFilesNeeded,
   sodiumFault,
-  spaceFault,
   tlsFault,
 } from '../../node/composition/preflight.ts';
 import type { Config } from '../../node/home/config.ts';
+import { freeSpaceText, memoryFault, memoryText, spaceFault } from '../../node/home/resources.ts';
 import { type Finding, fine, runCheck, unknown, warning } from './finding.ts';
 
 /**

@@ -6,10 +6,10 @@ import type { Height } from '../../ledger/types/ids.ts';
 import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { ErrorObject, MethodName, Methods } from '../api.ts';
 import { Batcher, batchText, callText, responsesIn, unnumberedCall } from './call-batcher.ts';
-import { staysTrue, subjectOf } from './consistency.ts';
+import { isPrivateMethod, staysTrue, subjectOf } from './consistency.ts';
 import type { Post, Reply } from './http-post.ts';
 import { badAnswerFault, faultOf } from './node-faults.ts';
-import { isPrivateMethod, type NodeUrl } from './node-url.ts';
+import type { NodeUrl } from './node-url.ts';
 import { isResultOf } from './result-check.ts';
 import { objectOf } from './untrusted-json.ts';
 

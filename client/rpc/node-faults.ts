@@ -1,5 +1,7 @@
 /** Faults for what a node answers, or fails to answer. */
+
 import { type Fault, FaultError, type Result } from '../../ledger/types/errors.ts';
+import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { ErrorObject } from '../api.ts';
 import { objectOf } from './untrusted-json.ts';
 
@@ -8,10 +10,10 @@ export const ORIGIN_HINT =
   'check that a node runs there, and that its rpc.origins in config.toml names the origin of this page';
 
 /** Converts the error object of a JSON-RPC response to a fault. Its number becomes `data.number`. */
-export function faultOf({ code: number, message, data }: ErrorObject): Fault {
-  const { code, hint, ...rest } = objectOf(
-    typeof data === 'string' && number === 3 ? { code: 'EXECUTION_REVERTED', output: data } : data,
-  );
+export function faultOf(error: ErrorObject): Fault {
+  const { code: number, message, data } = error;
+  const [foreign] = MODULE_CLIENTS.flatMap(({ ownMethods }) => ownMethods?.errorDataOf?.(error) ?? []);
+  const { code, hint, ...rest } = objectOf(foreign ?? data);
   return {
     code: typeof code === 'string' ? code : 'RPC_ERROR',
     message: String(message),

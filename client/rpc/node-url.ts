@@ -32,9 +32,6 @@ export const URL_HINT = 'write it like http://127.0.0.1:7401, or with IPv6 like 
 /** Whether a host of a URL or of the header `Host` is this machine, whatever a name server says. */
 export const isLoopbackName = (host: string): boolean => /^(localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1?\]?)$/.test(host);
 
-/** Whether the parameters or the result of a method hold values of a private collection, or the right to read them. */
-export const isPrivateMethod = (method: string): boolean => method.startsWith('private_');
-
 export const tlsNeededFault = (url: string, secret: string): Fault => ({
   code: 'TLS_NEEDED',
   message: `${secret} would travel to ${url} unencrypted`,

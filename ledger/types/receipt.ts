@@ -1,5 +1,6 @@
 import { assert } from './assert.ts';
 import { bool, type Codec, list, struct, text, uint } from './codec.ts';
+import type { Height } from './ids.ts';
 import { HASH_LENGTH, hash, type TransactionId } from './ids.ts';
 import type { Reader } from './reader.ts';
 
@@ -103,4 +104,11 @@ export function skipReceipt(reader: Reader): void {
     reader.skipSized(); // kind
     for (let left = 2 * reader.varint(); left > 0; left--) reader.skipSized(); // name and value of each attribute
   }
+}
+
+/** A receipt and its position in the ledger. */
+export interface FinalReceipt {
+  readonly receipt: Receipt;
+  readonly height: Height;
+  readonly index: number;
 }

@@ -1,6 +1,7 @@
 /** Hosts the consensus engine: its clock, its driver, and the signer and the record of its votes. */
 
 import type { Event, Records, Resume, Status } from '../../consensus/core.ts';
+import { isQuorumAlone } from '../../consensus/quorum.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { createMonotonicClock } from '../clock.ts';
@@ -14,7 +15,6 @@ import { detectForgottenVotes, type ForgottenVotes } from './forgotten-votes.ts'
 import type { HeldBlocks } from './held-blocks.ts';
 import { createOwnVotes } from './own-votes.ts';
 import type { AgreementPorts } from './ports.ts';
-import { isQuorumAlone } from './readiness.ts';
 import { configOf } from './registered-validators.ts';
 
 export interface Engine<M = unknown> {

@@ -2,14 +2,19 @@
 import { isValidator } from '../../consensus/state.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { NodeId, PublicKey } from '../../ledger/types/ids.ts';
-import type { Peers } from '../composition/peers.ts';
 import type { Network } from '../network/network.ts';
 import type { HostEffect } from './driver.ts';
 import type { Engine } from './engine.ts';
+import type { Outages } from './outages.ts';
 import type { AgreementPorts } from './ports.ts';
 import { createVoteRelay } from './vote-relay.ts';
 
 type Send<M> = Extract<HostEffect<M>, { readonly type: 'send' }>;
+
+export interface Peers {
+  readonly network: Network;
+  readonly outages: Outages;
+}
 
 /** The connected nodes of validators. */
 export const nodesOf = (network: Network, validators: readonly NodeId[]): PublicKey[] =>
@@ -18,7 +23,7 @@ export const nodesOf = (network: Network, validators: readonly NodeId[]): Public
 export function createMessageSender<M>(
   { chain, clock }: Pick<AgreementPorts, 'chain' | 'clock'>,
   { envelopes, signer, post, isStopped }: Engine<M>,
-  { network, outages }: Pick<Peers, 'network' | 'outages'>,
+  { network, outages }: Peers,
 ): (effect: Send<M>) => void {
   const isGossiped = createVoteRelay(() => clock.now());
 

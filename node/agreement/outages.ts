@@ -26,7 +26,7 @@ export interface OutagePorts {
   /** The validator that this node acts for. */
   self(): NodeId | null;
   validators(): ValidatorSet;
-  peers(): readonly Pick<Peer, 'hello' | 'hasMembership'>[];
+  peers(): readonly Pick<Peer, 'hello'>[];
   reachedValidators(): ReadonlySet<NodeId>;
   now(): Millis;
   /** Informs the engine. */
@@ -53,13 +53,6 @@ export function createOutages({ rule, self, validators, peers, reachedValidators
     return validators().flatMap(({ key }) => (connected.has(key) ? [] : key));
   }
 
-  /** A validator that takes no part in membership may be the only path to one that is alive. */
-  const isTableComplete = (): boolean =>
-    peers().every(
-      ({ hello, hasMembership }) =>
-        hasMembership || !isValidator({ validators: validators() }, hello.validator?.key ?? null),
-    );
-
   function suspectIfGone(validator: NodeId): void {
     if (unconnected()?.includes(validator)) post({ type: 'suspected', validator });
   }
@@ -77,7 +70,7 @@ export function createOutages({ rule, self, validators, peers, reachedValidators
 
   return {
     areUnconnectedDown() {
-      if (now() < uncertainUntil || !isTableComplete()) return false;
+      if (now() < uncertainUntil) return false;
       const reached = reachedValidators();
       return unconnected()?.every(key => !reached.has(key)) ?? false;
     },

@@ -7,23 +7,23 @@ import { unreachable } from '../../ledger/types/assert.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
-import type { Peers } from '../composition/peers.ts';
-import type { Syncing } from '../composition/sync.ts';
 import type { Builder } from '../proposer/builder.ts';
+import type { NetworkHeight } from '../sync/network-height.ts';
+import type { SnapshotSync } from '../sync/snapshot/sync.ts';
 import { createBlockFetcher, type PendingBlocks } from './block-fetcher.ts';
 import type { BlockTimer } from './block-times.ts';
 import { createBlockValidator } from './block-validator.ts';
 import type { HostEffect } from './driver.ts';
 import type { Engine } from './engine.ts';
 import type { Finality } from './finality.ts';
-import { createMessageSender, nodesOf } from './message-sender.ts';
+import { createMessageSender, nodesOf, type Peers } from './message-sender.ts';
 import type { AgreementPorts } from './ports.ts';
 
 export interface PerformParts<M> {
   readonly engine: Engine<M>;
   readonly blocks: PendingBlocks;
-  readonly peers: Pick<Peers, 'network' | 'outages'>;
-  readonly sync: Pick<Syncing, 'client' | 'networkHeight'>;
+  readonly peers: Peers;
+  readonly sync: { readonly client: SnapshotSync; readonly networkHeight: NetworkHeight };
   readonly finality: Finality;
   readonly builder: Builder;
   readonly timer: Pick<BlockTimer, 'executed'>;

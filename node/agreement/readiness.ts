@@ -1,6 +1,7 @@
 /** Decides whether a node is ready: able to do its part in the network and to serve clients. */
+
 import type { Status } from '../../consensus/core.ts';
-import { powerOf } from '../../consensus/quorum.ts';
+import { isQuorumAlone, powerOf } from '../../consensus/quorum.ts';
 import { STARTING } from '../../consensus/state-machine.ts';
 import type { RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
@@ -198,10 +199,6 @@ function silenceReason(self: NodeId, input: ReadinessInput): UnreadyReason {
 
 const namesOf = ({ registered }: ReadinessInput, isNamed: (key: NodeId) => boolean): string =>
   describeValidators(registered().filter(({ key }) => isNamed(key)));
-
-/** Whether the vote of `self` alone decides a block. */
-export const isQuorumAlone = (self: NodeId, validators: ValidatorSet, rule: CertificateRule | null): boolean =>
-  rule !== null && powerOf(validators, key => key === self) >= rule.quorum(totalPower(validators));
 
 export function describeValidators(validators: readonly RegisteredValidator[]): string {
   const names = validators.slice(0, NAMED_MAX).map(({ name, member }) => `${name} of ${member}`);

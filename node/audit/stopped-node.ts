@@ -1,8 +1,8 @@
 /** Access to the files of a stopped node, for commands that read or check them. */
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import { MODULE_APIS } from '../../modules/api.ts';
-import { stateCacheMb } from '../composition/preflight.ts';
 import type { Home } from '../home/home.ts';
+import { stateCacheMb } from '../home/resources.ts';
 import { MIB } from '../limits.ts';
 import { indexesOf } from '../rpc/module-api.ts';
 import { openStateCache, type StateCache } from '../state/state-cache.ts';

@@ -1,15 +1,13 @@
 /**
  * Connects the consensus engine to the rest of the node: network, block and snapshot sync, ledger, store and mempool.
- * The other files of this folder each do one part of that. This file creates the parts and wires them together.
+ * The files of `node/agreement/` each do one part of that.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Status } from '../../consensus/core.ts';
 import { powerOf } from '../../consensus/quorum.ts';
 import type { FinalBlock } from '../../ledger/chain.ts';
-import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
-import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
+import type { Agreement } from '../agreement/agreement.ts';
 import { createBlockCompletion } from '../agreement/block-completion.ts';
 import { type BlockTimer, createBlockTimer } from '../agreement/block-times.ts';
 import { createCompactBlocks } from '../agreement/compact-blocks.ts';
@@ -22,16 +20,11 @@ import { createPerformer } from '../agreement/perform.ts';
 import type { AgreementPorts } from '../agreement/ports.ts';
 import { configOf, otherValidators } from '../agreement/registered-validators.ts';
 import { capacityOfValidators, trackAbsent } from '../agreement/validator-capacity.ts';
-import type { UplinkCapacity } from '../intake/pacer.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
-import type { Membership } from '../membership/membership.ts';
-import type { Network } from '../network/network.ts';
 import { createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
 import { type Builder, createBuilder } from '../proposer/builder.ts';
 import { createMiner, type Miner } from '../proposer/miner.ts';
 import { createPendingWork } from '../proposer/pending-work.ts';
-import type { ReadIndex } from '../read-index/read-index.ts';
-import type { Standby } from '../standby/standby.ts';
 import { executeNextSuccession } from '../state/resume.ts';
 import { type Peers, setUpPeers } from './peers.ts';
 import { setUpReadIndex } from './read-index.ts';
@@ -39,42 +32,6 @@ import { type Syncing, setUpSync } from './sync.ts';
 
 /** Closing a connection discards what it has not sent, such as the news that this node leaves. */
 const FAREWELL_MS = 20;
-
-export interface Agreement {
-  readonly network: Network;
-  readonly membership: Pick<Membership, 'members' | 'reachedValidators' | 'knownValidators'>;
-  /** null if the engine makes no certificates. */
-  readonly readIndex: ReadIndex | null;
-  /** null unless this node is one of a standby pair. */
-  readonly standby: Standby | null;
-  /** The status of the consensus engine. A validator whose signer does not sign is not `voting`. */
-  status(): Status;
-  /** The engine's clock, which never decreases. */
-  now(): Millis;
-  /** The number of blocks that are known to be final on other nodes but are not final here. */
-  blocksBehind(): number;
-  /** The height that a connected peer has claimed last; null if the peer is not connected. */
-  heightOf(peer: PublicKey): Height | null;
-  /** How often this node has asked a peer for its height, because it may have missed blocks. */
-  polls(): number;
-  /**
-   * A description of the fork if other nodes seem to have continued on another chain; null if there is no sign of that.
-   */
-  forkReason(): string | null;
-  /** Why the signer of this validator does not sign; null if it does, or if the key is here. */
-  signerFault(): string | null;
-  /** See {@link capacityOfValidators}. */
-  capacity(): UplinkCapacity;
-  /** Starts the network, then the engine. */
-  start(): Promise<void>;
-  /**
-   * New transactions are in the pool or being verified. Completes the blocks that lacked them and informs the engine of
-   * pending work.
-   */
-  transactionsArrived(transactions: readonly IdentifiedTransaction[]): void;
-  /** May be called during {@link start}. The engine then never runs. */
-  stop(): Promise<void>;
-}
 
 /** Creates what builds this node's blocks. */
 function setUpProposer(

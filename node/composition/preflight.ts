@@ -2,20 +2,21 @@
  * Checks for problems that would stop a node from starting. They leave nothing behind and do not disturb a running
  * node.
  */
+
 import { once } from 'node:events';
 import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { rm, statfs } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
-import { getHeapStatistics } from 'node:v8';
 import { sodiumFailure } from '../../ledger/crypto/sodium.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../ledger/types/ids.ts';
 import { diskFault } from '../home/disk-faults.ts';
 import { listenFault } from '../home/listen-fault.ts';
 import { userName } from '../home/owner.ts';
+import { type DiskSpace, diskSpace } from '../home/resources.ts';
 import type { Config, Endpoint } from '../home/settings.ts';
-import { CONNECTIONS_MAX, CONNECTIONS_PENDING_MAX, MIB } from '../limits.ts';
+import { CONNECTIONS_MAX, CONNECTIONS_PENDING_MAX } from '../limits.ts';
 import { createLogFile } from '../storage/log/file.ts';
 import { hasLog } from '../storage/log/write-ahead-log.ts';
 
@@ -137,65 +138,6 @@ export function sodiumFault(): Fault | null {
       `libsodium does not load (${sodiumFailure}), so this node signs, verifies and encrypts in JavaScript: ` +
       'verifying a signature takes some 20 times as long, which limits the transactions a second',
     hint: 'for full speed, run it on Linux with glibc 2.33 or newer, or in the image of docker/Dockerfile',
-  };
-}
-
-const STATE_CACHE_MB_MAX = 1_024;
-/** The heap has to hold the cache, and about twice as much garbage before it is collected. */
-const HEAP_PER_CACHE = 3;
-
-/** The memory that V8 lets this process use for objects, in MiB. It respects the limit of a container. */
-const heapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MIB);
-
-/** Returns the size of the state cache in MiB. */
-export function stateCacheMb({ storage }: Config): number {
-  if (storage.stateCacheMb !== 'auto') return storage.stateCacheMb;
-  return Math.max(1, Math.min(STATE_CACHE_MB_MAX, Math.floor(heapMb() / HEAP_PER_CACHE)));
-}
-
-export const memoryText = (config: Config): string => `${heapMb()} MB for a cache of ${stateCacheMb(config)} MB`;
-
-/** Returns a fault if the state cache, once it is full, would not fit into the memory of this process. */
-export function memoryFault(config: Config): Fault | null {
-  const [cache, heap] = [stateCacheMb(config), heapMb()];
-  const needed = HEAP_PER_CACHE * cache;
-  if (needed <= heap) return null;
-  return {
-    code: 'MEMORY_SHORT',
-    message: `a full cache of ${cache} MB needs ${needed} MB, and Node gives this process ${heap}`,
-    hint:
-      `remove storage.stateCacheMb from the settings, or set it to ${Math.floor(heap / HEAP_PER_CACHE)}; ` +
-      `or, if the machine has that much memory, set NODE_OPTIONS=--max-old-space-size=${needed}`,
-  };
-}
-
-export interface DiskSpace {
-  readonly freeBytes: number;
-  readonly totalBytes: number;
-}
-
-/** The same threshold as the alert in docker/alerts.yml. */
-const FREE_SHARE_MIN = 1 / 10;
-const GIB = 1024 * MIB;
-
-/** Measures the disk that holds `directory`. Free space is what an unprivileged process may still write. */
-export async function diskSpace(directory: string): Promise<DiskSpace> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
-}
-
-export const freeSpaceText = ({ freeBytes }: DiskSpace): string =>
-  freeBytes < GIB ? `${Math.floor(freeBytes / MIB)} MB free` : `${(freeBytes / GIB).toFixed(1)} GB free`;
-
-/**
- * Returns a fault if the disk that holds `directory` is nearly full, so that a node with its data there may soon stop.
- */
-export function spaceFault(directory: string, space: DiskSpace): Fault | null {
-  if (!(space.freeBytes < space.totalBytes * FREE_SHARE_MIN)) return null;
-  return {
-    code: 'DISK_NEARLY_FULL',
-    message: `${freeSpaceText(space)} at ${directory}, less than a tenth of the disk`,
-    hint: 'make room, or keep old blocks for less long with storage.retention: a node stops on a full disk',
   };
 }
 

@@ -9,6 +9,7 @@ import { assert } from '../../ledger/types/assert.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { AgreementPorts } from '../agreement/ports.ts';
+import { diskSpace } from '../home/resources.ts';
 import { SNAPSHOT_AGE_MS_MAX, SNAPSHOT_CLAIM_PAUSE_MS, SNAPSHOT_PAUSE_MS_MAX } from '../limits.ts';
 import { createProgressLog } from '../log/progress-log.ts';
 import type { Network } from '../network/network.ts';
@@ -22,7 +23,6 @@ import {
   type SnapshotSync,
   type SnapshotSyncPorts,
 } from '../sync/snapshot/sync.ts';
-import { diskSpace } from './preflight.ts';
 
 /** Disk space that a snapshot leaves free. Without it, a peer's request could fill the disk, which stops the node. */
 export const SNAPSHOT_DISK_FREE_BYTES = 1024 * 1024 * 1024;

@@ -8,7 +8,7 @@ import { configText } from '../home/config.ts';
 import { syncDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
 import { createKey } from '../home/keys.ts';
-import { endpointText } from '../home/settings.ts';
+import { endpointText, moduleValuesOf } from '../home/settings.ts';
 import { peerAddress } from '../network/multiaddr.ts';
 import { inheritAccess } from '../rpc/auth/related-homes.ts';
 import { beginRecord } from '../signer/server.ts';
@@ -46,7 +46,7 @@ export interface StandbyHome {
 /** The standby dials the primary and its peers, and admits the same callers. Returns its node key. */
 export function writeStandbyHome(directory: string, primary: Home, { signer, ports }: StandbyHome): PublicKey {
   const { listen, announce, peers, tls, dissemination } = primary.config.network;
-  const { rpc, metrics, collections } = primary.config;
+  const { rpc, metrics } = primary.config;
   const { host, port } = announce ?? listen;
   const config = configText({
     network: {
@@ -59,7 +59,7 @@ export function writeStandbyHome(directory: string, primary: Home, { signer, por
     rpc: { ...rpc, listen: `127.0.0.1:${ports.rpc}`, open: false, plainHttp: false },
     ...inheritAccess(primary.path, primary.config, directory),
     metrics: { enabled: metrics.enabled, listen: `127.0.0.1:${ports.metrics}` },
-    collections,
+    ...moduleValuesOf(primary.config),
     validator: { signer, standby: true },
   });
   writeFileSync(join(directory, 'config.toml'), config);

@@ -93,7 +93,7 @@ export function setUpSync(ports: AgreementPorts, { network, outages, finality, e
   const importBlock = createBlockImport({
     chain,
     rule,
-    finality,
+    adopt: finality.adopt,
     scheduler: ports.scheduler,
     executed: timer.executed,
     isStopped: engine.isStopped,

@@ -161,9 +161,7 @@ export function createFeed(ports: FeedPorts): Feed {
     isMissing() {
       if (subscribedAt === null) return false;
       const settledBefore = performance.now() - SETTLE_MS;
-      return (
-        subscribedAt > settledBefore || network.peers().some(peer => !peer.hasMembership || peer.since > settledBefore)
-      );
+      return subscribedAt > settledBefore || network.peers().some(peer => peer.since > settledBefore);
     },
     stop() {
       clearInterval(timer);

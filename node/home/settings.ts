@@ -3,10 +3,12 @@
  * of {@link Config}, the checks of `config.toml`, the names of the environment variables and
  * docs/reference/settings.md.
  */
+
 import { isIP, isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
 import { keyTypeOf, parsePublicKey } from '../../ledger/crypto/keys.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
+import { MODULE_SETTINGS, type ModuleSettings } from '../../modules/settings.ts';
 
 /** A host and a port. An IPv6 address is written in brackets in the text form, without them here. */
 export interface Endpoint {
@@ -51,6 +53,25 @@ function integerOrAuto(min: number, max: number, summary: string): Setting<numbe
     read: value => (value === 'auto' ? { value } : number.read(value)),
     fromText: text => (text === 'auto' ? text : number.fromText(text)),
   };
+}
+
+type ModuleSections = {
+  readonly [S in keyof typeof MODULE_SETTINGS]: Record<keyof (typeof MODULE_SETTINGS)[S], Setting<number>>;
+};
+
+function moduleSections(): ModuleSections {
+  const sectionOf = (declared: ModuleSettings): Record<string, Setting<number>> =>
+    Object.fromEntries(
+      Object.entries(declared).map(([key, { initial, min, max, summary }]) => [
+        key,
+        integer(initial, min, max, summary),
+      ]),
+    );
+  const entries = Object.entries<ModuleSettings>(MODULE_SETTINGS).map(([name, declared]) => [
+    name,
+    sectionOf(declared),
+  ]);
+  return Object.fromEntries(entries);
 }
 
 function flag(initial: boolean, summary: string): Setting<boolean> {
@@ -388,16 +409,7 @@ export const settings = {
         'kv_getHistory; once turned on again, it covers the blocks from then on',
     ),
   },
-  collections: {
-    memberMb: integer(
-      10_240,
-      1,
-      100_000_000,
-      'megabytes that the versions of one member may take in the private collections of this node; give all nodes ' +
-        'of a collection the same',
-    ),
-    repairMegabits: integer(80, 1, 100_000, 'how fast this node fetches the versions that it has missed, in Mbit/s'),
-  },
+  ...moduleSections(),
   bench: {
     uncheckedSignatures: flag(
       false,
@@ -431,6 +443,10 @@ export const sections: ReadonlyMap<string, ReadonlyMap<string, Setting<unknown>>
     new Map(Object.entries(section as Record<string, Setting<unknown>>)),
   ]),
 );
+
+/** The sections of the modules in a configuration. */
+export const moduleValuesOf = (config: Config): ConfigValues =>
+  Object.fromEntries(Object.entries(config).filter(([section]) => section in MODULE_SETTINGS));
 
 /** `rpc.callsPerSecond` → `QUORATE_RPC_CALLS_PER_SECOND`. */
 export function environmentName(section: string, key: string): string {

@@ -2,18 +2,12 @@
  * Calls that wait for a transaction or a block to become final. The answer "final" acknowledges a client's transaction.
  * After any other answer the client can ask again or submit the same bytes again, which is always safe.
  */
+
 import type { Height, TransactionId } from '../../ledger/types/ids.ts';
-import type { Receipt } from '../../ledger/types/receipt.ts';
+import type { FinalReceipt, Receipt } from '../../ledger/types/receipt.ts';
 import { onAbort } from '../../ledger/types/support/on-abort.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 import { Quota } from '../scheduling/quota.ts';
-
-/** A receipt and its position in the ledger. */
-export interface FinalReceipt {
-  readonly receipt: Receipt;
-  readonly height: Height;
-  readonly index: number;
-}
 
 /** `timeout`: not final yet. `busy`: too many calls wait already. */
 type AnswerOf<A> = A | 'timeout' | 'busy';

@@ -7,10 +7,10 @@ import { type AdmissionContext, checkAgainstState, type Rules, wasRecorded } fro
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
+import type { FinalReceipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { duplicateFault, fault, type LedgerRefusal, refusalFault } from '../errors.ts';
 import { createPageLimiter, formatTimestamp } from '../json.ts';
-import type { FinalReceipt } from './finality-waiters.ts';
 
 export type Admission =
   /**

@@ -4,15 +4,15 @@
  * ports, so the simulator runs this file too.
  */
 import type { Params } from '../../consensus/core.ts';
+import { isQuorumAlone } from '../../consensus/quorum.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { type Millis, millis, type NodeId } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
-import { PROCESS_TIMERS, type Timers } from '../agreement/driver.ts';
-import { isQuorumAlone } from '../agreement/readiness.ts';
 import type { ClockReading, NetworkClock } from '../clock.ts';
 import type { Network } from '../network/network.ts';
 import type { Peer } from '../network/ports.ts';
+import { PROCESS_TIMERS, type Timers } from '../scheduling/timers.ts';
 import { askOnce } from '../sync/client.ts';
 
 /**

@@ -83,16 +83,6 @@ function seenOf({ state, signed, clockAheadMs }: Member): Seen {
   };
 }
 
-/** A node of a release without membership counts as alive while it is connected. */
-const seenOfSilent = ({ hello }: Peer): Seen => ({
-  state: 'alive',
-  validatorKey: hello.validator?.key ?? null,
-  lastSeen: Date.now(),
-  height: null,
-  version: null,
-  clockAheadMs: null,
-});
-
 export function createMembership(ports: MembershipPorts): Membership {
   const { chainId, nodeKey, registry, network } = ports;
   const self = publicKeyOf(nodeKey);
@@ -123,8 +113,7 @@ export function createMembership(ports: MembershipPorts): Membership {
       return validator && isReached(member) ? [[node, validator.key] as const] : [];
     });
 
-  function seen(node: PublicKey, peer: Peer | undefined): Seen {
-    if (peer && !peer.hasMembership) return seenOfSilent(peer);
+  function seen(node: PublicKey): Seen {
     if (node !== self) return seenOf(swim.members.get(node)!);
     const { validator, ...said } = describe();
     return { ...said, state: 'alive', validatorKey: validator?.key ?? null, lastSeen: Date.now(), clockAheadMs: 0 };
@@ -146,27 +135,22 @@ export function createMembership(ports: MembershipPorts): Membership {
       if (decoded.ok) post({ type: 'message', from, message: decoded.value });
       return decoded.ok ? 'accept' : 'reject';
     },
-    peerUp({ key, hasMembership }) {
-      if (hasMembership) post({ type: 'linked', node: key });
-    },
+    peerUp: ({ key }) => post({ type: 'linked', node: key }),
     peerDown: ({ key }) => post({ type: 'unlinked', node: key }),
     finalised(changes) {
       if (registry.apply(changes)) register();
     },
     bindingChanged: () => post({ type: 'changed' }),
     reachedValidators: (promptly = false) =>
-      new Set([
-        ...reached().flatMap(([node, validator]) => (promptly && swim.isLate(node) ? [] : validator)),
-        ...network.peers().flatMap(({ hello, hasMembership }) => (hasMembership ? [] : (hello.validator?.key ?? []))),
-      ]),
+      new Set(reached().flatMap(([node, validator]) => (promptly && swim.isLate(node) ? [] : validator))),
     knownValidators: () =>
       new Set([...swim.members.values()].flatMap(({ signed }) => signed?.statement.validator?.key ?? [])),
     probeValidators: () => post({ type: 'probe', nodes: reached().map(([node]) => node) }),
     members() {
-      const peers = new Map(network.peers().map(peer => [peer.key, peer]));
+      const peers = new Set(network.peers().map(peer => peer.key));
       return [...registry.watched()].map(([key, node]) => ({
         ...node,
-        ...seen(key, peers.get(key)),
+        ...seen(key),
         nodeKey: key,
         isConnected: peers.has(key),
       }));

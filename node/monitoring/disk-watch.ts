@@ -3,7 +3,7 @@
  * to free some.
  */
 
-import { type DiskSpace, diskSpace, spaceFault } from '../composition/preflight.ts';
+import { type DiskSpace, diskSpace, spaceFault } from '../home/resources.ts';
 import type { Log } from '../log/log.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
 

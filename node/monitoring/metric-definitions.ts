@@ -6,9 +6,9 @@ import type { Chain } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import { treeSize } from '../../ledger/state/tree.ts';
 import type { Height, Millis, NodeId } from '../../ledger/types/ids.ts';
+import type { Agreement } from '../agreement/agreement.ts';
 import { forkReasonOf, UNREADY_CODES, type UnreadyReason } from '../agreement/readiness.ts';
 import type { NetworkClock } from '../clock.ts';
-import type { Agreement } from '../composition/agreement.ts';
 import { BOTTLENECKS } from '../intake/bottleneck.ts';
 import { type ChainReader, CONNECTION_LIMITS, QUOTA_LIMITS } from '../rpc/ports.ts';
 import type { VerificationPool } from '../signatures/verification-pool.ts';
@@ -309,7 +309,7 @@ const definitions = {
   },
   quorate_ledger_supply_index_memory_bytes: {
     type: 'gauge',
-    help: 'Estimate of the memory that the ordered keys of the supply chain take',
+    help: 'Estimate of the memory that the modules’ ordered indexes of the state take',
     read: ({ cache }) => cache.keys.bytes,
   },
   quorate_ledger_state_pages: {
@@ -327,7 +327,7 @@ const definitions = {
     help: 'Parts of the state read from the disk',
     read: ({ cache }) => cache.reads,
     alarm:
-      'Grows by more than the number of transactions: the part of the state or of the supply index that is in use ' +
+      'Grows by more than the number of transactions: the part of the state or of its indexes that is in use ' +
       'exceeds `storage.stateCacheMb`, or has values of 445 bytes or more, which stay on the disk once they were ' +
       'moved there. Add memory.',
   },

@@ -71,7 +71,6 @@ export function createLinks(
           direction: connection.direction,
           hello: received,
           since: performance.now(),
-          hasMembership: session.isOpen('members'),
           capacity: session.capacity,
           roundTripMs: session.roundTripMs,
         };

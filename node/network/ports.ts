@@ -19,8 +19,6 @@ export interface Peer {
   readonly hello: Hello;
   /** When the hello was accepted, by the monotonic clock. */
   readonly since: Millis;
-  /** False for release 0.1.0, which takes no part in membership and feeds no observers. */
-  readonly hasMembership: boolean;
   /** See {@link Session.capacity}. */
   capacity(): number;
   /** See {@link Session.roundTripMs}. */

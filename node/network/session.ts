@@ -45,8 +45,6 @@ export const HELLO_PROTOCOL = '/quorate/hello/1';
  */
 export type Channel = 'vote' | 'transactions' | 'blocks' | 'members';
 export const CHANNELS: readonly Channel[] = ['vote', 'transactions', 'blocks', 'members'];
-/** Release 0.1.0 does not accept this one. */
-const OPTIONAL_CHANNEL: Channel = 'members';
 export const channelProtocol = (channel: Channel): string => `/quorate/${channel}/1`;
 
 export type DisconnectReason =
@@ -108,7 +106,6 @@ export interface Session {
   readonly ready: Promise<Hello | null>;
   /** Takes a stream that the peer has opened. `protocol`: {@link HELLO_PROTOCOL} or a {@link channelProtocol}. */
   acceptStream(protocol: string, stream: Stream): void;
-  isOpen(channel: Channel): boolean;
   /** Queues a message. Returns false if the channel is not open. */
   send(channel: Channel, message: Bytes): boolean;
   /** The bytes of transactions that would be sent at once. Negative if some are waiting. */
@@ -232,8 +229,7 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
 
   /** Opens the channels before it reports the peer as ready, so that messages can be sent to it from then on. */
   async function start(peerHello: Hello): Promise<void> {
-    for (const channel of CHANNELS)
-      if (!closed && !(await openChannel(channel)) && channel !== OPTIONAL_CHANNEL) close('STREAM_LOST');
+    for (const channel of CHANNELS) if (!closed && !(await openChannel(channel))) close('STREAM_LOST');
     if (closed) return;
     events.ready(peerHello);
     resolveReady(peerHello);
@@ -273,7 +269,6 @@ export function createSession(connection: Connection, ownHello: () => Hello, eve
     connection,
     ready,
     acceptStream,
-    isOpen: channel => outboxes.has(channel),
     send(channel, message) {
       const outbox = outboxes.get(channel);
       if (closed || !outbox) return false;

@@ -6,12 +6,12 @@
 
 import { isGeneratorFunction } from 'node:util/types';
 import * as v from 'valibot';
-import { isPrivateMethod } from '../../client/rpc/node-url.ts';
+import { isPrivateMethod } from '../../client/rpc/consistency.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
-import { type ErrorCode, fault } from '../errors.ts';
+import { fault, KNOWN_ERRORS } from '../errors.ts';
 import { type Scope, scopeFault } from './auth/scopes.ts';
 import type { CallContext } from './call-context.ts';
 import type { Awaitable } from './ports.ts';
@@ -73,8 +73,8 @@ export interface MethodDefinition<P extends v.ObjectEntries, R extends v.Generic
    */
   readonly positions?: readonly (keyof P & string)[][];
   readonly result: R;
-  /** Error codes other than those that every method can return. */
-  readonly errors?: readonly ErrorCode[];
+  /** Error codes other than those that every method can return, of the node or of the module. */
+  readonly errors?: readonly string[];
   /**
    * The class of work of the whole handler, which then waits for a permit of that class. A handler that is a generator
    * needs one, and runs in its slices.
@@ -95,7 +95,7 @@ export interface Method extends MethodDescription {
   readonly params: ParamsSchema;
   readonly positions: readonly (readonly string[])[];
   readonly result: v.GenericSchema;
-  readonly errors: readonly ErrorCode[];
+  readonly errors: readonly string[];
   /** The same method without the check that this node is up to date, for callers that warn of old state themselves. */
   readonly local?: Method;
   /** Checks the scope and the parameters of a call, then runs the handler. */
@@ -126,6 +126,7 @@ export function method<const P extends v.ObjectEntries, const R extends v.Generi
   const names = Object.keys(definition.params);
   const positions = definition.positions ?? names.map(parameter => [parameter]);
   assert(positions.flat().length === names.length, `${name}: a parameter has no position, or two`);
+  for (const code of errors) assert(KNOWN_ERRORS.has(code), `${name}: the error ${code} is not declared`);
   const parse = createParser(params, positions);
   const isPrivate = isPrivateMethod(name);
   return {

@@ -2,6 +2,8 @@
  * Converts values of the ledger to the JSON of the API: hashes to hex, bytes to base64, large integers to decimal
  * strings, and times to RFC 3339 in UTC with milliseconds.
  */
+
+import type { Rules } from '../../ledger/admission.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode } from '../../ledger/types/codec.ts';
@@ -9,7 +11,6 @@ import type { Header } from '../../ledger/types/header.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import { mapLeaves, type Shape, shapeOf } from '../../ledger/types/shape.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
-import { findOperation } from '../../modules/rules.ts';
 import { formatTimestamp, toBase64 } from '../json.ts';
 import type { certificateObject, headerObject, operationObject, transactionObject, ValueOf } from './schemas.ts';
 
@@ -37,13 +38,19 @@ function presentLeaf(value: unknown, { type, meaning }: Shape): unknown {
 /** Converts a value of a codec to JSON. */
 export const presentValue = <T>(codec: Codec<T>, value: T): unknown => mapLeaves(shapeOf(codec), value, presentLeaf);
 
-function presentOperation({ kind, payload }: Operation): ValueOf<typeof operationObject> {
-  const schema = findOperation(kind)?.schema;
+/** The operations that the node knows, by kind. */
+export type KnownOperations = Rules['operations'];
+
+function presentOperation({ kind, payload }: Operation, known: KnownOperations): ValueOf<typeof operationObject> {
+  const schema = known.get(kind)?.schema;
   const decoded = schema && decode(schema, payload);
   return { kind, payload: schema && decoded?.ok ? presentValue(schema, decoded.value) : null };
 }
 
-export function presentTransaction(transaction: IdentifiedTransaction): ValueOf<typeof transactionObject> {
+export function presentTransaction(
+  transaction: IdentifiedTransaction,
+  known: KnownOperations,
+): ValueOf<typeof transactionObject> {
   const { body, signatures, id, size } = transaction;
   return {
     id,
@@ -52,7 +59,7 @@ export function presentTransaction(transaction: IdentifiedTransaction): ValueOf<
     validUntil: formatTimestamp(body.validUntil),
     salt: toBase64(body.salt),
     after: body.after,
-    operations: body.operations.map(presentOperation),
+    operations: body.operations.map(operation => presentOperation(operation, known)),
     signatures: signatures.map(({ key, signature }) => ({
       key: publicKeyText(key),
       signature: toBase64(signature),

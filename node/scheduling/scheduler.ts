@@ -229,12 +229,19 @@ export function createScheduler(): Scheduler {
     peerBatches: createSlices(),
     import: createSlices(),
   };
-  const slicesOf = (work: WorkClass): Slices => all[WORK[work].slices];
+  const slicesOf = (work: WorkClass): Slices => all[typeof work === 'string' ? WORK[work].slices : 'clients'];
   const permits = new Map<string, Permits>();
   for (const [work, row] of Object.entries(WORK)) if ('total' in row) permits.set(work, createPermits(row));
+
+  function permitsOf(work: WorkClass): Permits | undefined {
+    if (typeof work === 'string') return permits.get(work);
+    if (!permits.has(work.name)) permits.set(work.name, createPermits(work));
+    return permits.get(work.name);
+  }
+
   return {
     slicesOf,
-    withPermit: (work, requester, task) => permits.get(work)?.(requester, task) ?? task(),
+    withPermit: (work, requester, task) => permitsOf(work)?.(requester, task) ?? task(),
     async run(work, steps, waiter) {
       const slices = slicesOf(work);
       for (;;) {

@@ -23,20 +23,12 @@ export const WORK = {
   history: { slices: 'clients', total: 8, perCaller: 2 },
   /** A search through blocks, which keeps the transactions of one and what it has parsed of them. */
   search: { slices: 'clients', total: 8, perCaller: 2 },
-  /** Walks along links, each of which can find a million things. One kind does not wait for another. */
-  backwardWalk: { slices: 'clients', total: 1, perCaller: 1 },
-  forwardWalk: { slices: 'clients', total: 1, perCaller: 1 },
-  wideWalk: { slices: 'clients', total: 1, perCaller: 1 },
-  /** A walk that checks given things. It takes as long for a list of them as a full answer about one. */
-  check: { slices: 'clients', total: 1, perCaller: 1 },
   /** A block with its transactions and receipts, which can take some 50 MB. */
   fullBlock: { slices: 'clients', total: 1, perCaller: 1 },
   /** A proof of work, which holds all headers. */
   workProof: { slices: 'clients', total: 1, perCaller: 1 },
   /** Rebuilding an earlier state, which can take 256 MiB. */
   rebuild: { slices: 'clients', total: 1, perCaller: 1 },
-  /** Running a contract for a client, which cannot be interrupted. */
-  contractRun: { slices: 'clients', total: 1, perCaller: 1 },
   /** Verifying a bearer token, on the threads that the log needs too. It can wait for the keys of a provider. */
   token: { slices: 'clients', total: 4, perCaller: 1 },
   /** Parsing what clients send. Behind long calls, the pieces of a large body would wait until it times out. */
@@ -51,7 +43,12 @@ export const WORK = {
   blockImport: { slices: 'import' },
 } as const satisfies Record<string, { readonly slices: SlicesName } & Partial<Bounds>>;
 
-export type WorkClass = keyof typeof WORK;
+/** A class of work that a module declares. It runs in the slices of clients. Its name is unique on a node. */
+export interface ModuleWork extends Bounds {
+  readonly name: string;
+}
+
+export type WorkClass = keyof typeof WORK | ModuleWork;
 
 /** Bounds on work that takes no slices. Each database or connection has its own permits. */
 export const LOCAL_WORK = {

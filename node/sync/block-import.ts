@@ -12,7 +12,6 @@ import type { Certificate, CertificateRule } from '../../ledger/types/certificat
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
-import type { Finality } from '../agreement/finality.ts';
 import { runInSlices, type Scheduler } from '../scheduling/scheduler.ts';
 import type { CertifiedBlock } from './messages.ts';
 import type { ApplyVerdict } from './state.ts';
@@ -70,7 +69,8 @@ export function* validateCertifiedBlock(
 export interface BlockImportPorts {
   readonly chain: Chain;
   readonly rule: CertificateRule | null;
-  readonly finality: Finality;
+  /** Makes a block final. Resolves when the store can take more. */
+  adopt(block: BlockId, height: Height, certificate: Certificate | null): Promise<void>;
   readonly scheduler: Scheduler;
   /** The peer has sent a succession block that genesis.json does not name. */
   unknownSuccession(peer: PublicKey, height: Height, block: BlockId): void;
@@ -88,7 +88,7 @@ export interface BlockImportPorts {
 export function createBlockImport({
   chain,
   rule,
-  finality,
+  adopt,
   ...ports
 }: BlockImportPorts): (certified: CertifiedBlock, from: PublicKey) => Promise<ApplyVerdict> {
   async function finish(result: ImportResult, height: Height, from: PublicKey): Promise<ApplyVerdict> {
@@ -97,7 +97,7 @@ export function createBlockImport({
       return 'outdated';
     }
     if (result.verdict === 'bad' && result.succession) ports.unknownSuccession(from, height, result.succession);
-    if (result.verdict === 'ok') await finality.adopt(result.id, height, result.certificate);
+    if (result.verdict === 'ok') await adopt(result.id, height, result.certificate);
     return result.verdict;
   }
 

@@ -1,4 +1,5 @@
 /** The test vectors in docs/vectors.json. `vitest run test/docs -u` writes them. */
+
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { publicKeyOf } from '#crypto';
@@ -6,13 +7,14 @@ import { operationOf, signTransaction } from '../../client/transactions/transact
 import { transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
+import { operationsByKind } from '../../ledger/module/module.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { toHex, utf8 } from '../../ledger/types/bytes.ts';
 import { type Codec, decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import type { ChainId, TransactionId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { put } from '../../modules/kv/rules/put.ts';
-import { findOperation } from '../../modules/rules.ts';
+import { findOperation, MODULES } from '../../modules/rules.ts';
 import { presentTransaction, presentValue } from '../../node/rpc/presentation.ts';
 import { WORDS } from '../unit/explorer/operation-words.ts';
 
@@ -55,7 +57,7 @@ function signedTransaction() {
   const transaction = signTransaction(body, keys);
   return {
     secretKeys: keys.map(({ type, secret }) => `${type}:${toHex(secret)}`),
-    transaction: presentTransaction(transaction),
+    transaction: presentTransaction(transaction, operationsByKind(MODULES)),
     signedBytes: toHex(transactionSigningBytes(body.chainId, transaction.id)),
     encoded: toHex(encodeTransaction(transaction)),
   };

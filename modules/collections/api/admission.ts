@@ -1,4 +1,5 @@
 /** Who may read and write a collection on this node. No setting changes that. */
+
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { accounts, senderOf } from '../../../ledger/system/members/account.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -8,6 +9,7 @@ import type { MemberId, PublicKey } from '../../../ledger/types/ids.ts';
 import { fault, fromBase64, type ModulePorts } from '../../../node/module.ts';
 import { ACCESS_MS_MAX, readAccess } from '../rules/access.ts';
 import { type Collection, collections } from '../rules/collection.ts';
+import { collectionFault } from './errors.ts';
 import type { Host } from './host.ts';
 import type { Readers } from './readers.ts';
 
@@ -22,7 +24,7 @@ export interface Admitted extends Collection {
 export const unknownCollection = (name: string): Fault =>
   fault('NOT_FOUND', `there is no collection ${name}`, { hint: 'see quorate collection list' });
 
-const refused = (why: string) => err(fault('ACCESS_REFUSED', why));
+const refused = (why: string) => err(collectionFault('ACCESS_REFUSED', why));
 
 const confirmHint = (member: MemberId, subject: string): string =>
   `if it is theirs, a manager of ${member} runs quorate collection confirm ${subject}`;
@@ -31,7 +33,7 @@ const confirmHint = (member: MemberId, subject: string): string =>
 async function asReplica(host: Host, name: string, { members }: Collection): Promise<Result<Readers, Fault>> {
   const member = host.member();
   if (member === null || !members.includes(member))
-    return err(fault('NOT_A_REPLICA', `this node does not keep ${name}: those of ${members.join(', ')} do`));
+    return err(collectionFault('NOT_A_REPLICA', `this node does not keep ${name}: those of ${members.join(', ')} do`));
   const readers = await host.readers(name);
   if (!readers.knows(name))
     return err(
@@ -39,13 +41,17 @@ async function asReplica(host: Host, name: string, { members }: Collection): Pro
     );
   if (!readers.membersOf(name).includes(member))
     return err(
-      fault('NOT_A_REPLICA', `${member} has joined ${name} with the consent of a manager that is not confirmed`, {
-        hint: `the other members remove ${member}, and add it again if they want it`,
-      }),
+      collectionFault(
+        'NOT_A_REPLICA',
+        `${member} has joined ${name} with the consent of a manager that is not confirmed`,
+        {
+          hint: `the other members remove ${member}, and add it again if they want it`,
+        },
+      ),
     );
   if (readers.isConfirmed(name, host.nodeKey, member)) return ok(readers);
   const hint = confirmHint(member, publicKeyText(host.nodeKey));
-  return err(fault('NOT_A_REPLICA', `${member} has not confirmed this node as its own`, { hint }));
+  return err(collectionFault('NOT_A_REPLICA', `${member} has not confirmed this node as its own`, { hint }));
 }
 
 /** For an account whose signature by `key` is valid. */
@@ -70,7 +76,7 @@ export async function admit(
   if (!readers.ok) return readers;
   if (readers.value.isConfirmed(name, address, member)) return ok({ ...collection, members, name });
   const hint = confirmHint(member, address);
-  return err(fault('ACCESS_REFUSED', `${member} has not confirmed ${address} as its own account`, { hint }));
+  return err(collectionFault('ACCESS_REFUSED', `${member} has not confirmed ${address} as its own account`, { hint }));
 }
 
 export async function admitReader(ports: CollectionPorts, access: string): Promise<Result<Admitted, Fault>> {

@@ -6,7 +6,6 @@ import type { Hash } from '../../../ledger/types/ids.ts';
 import {
   base64Text,
   countNumber,
-  fault,
   hashText,
   type Method,
   method,
@@ -24,6 +23,7 @@ import { versionAt } from '../replication/store.ts';
 import { partKey, STORED_PART_BYTES } from '../replication/tables.ts';
 import { PART_BYTES, version } from '../rules/version.ts';
 import { type Admitted, admitReader, type CollectionPorts } from './admission.ts';
+import { collectionFault } from './errors.ts';
 import {
   ACCESS_ERRORS,
   accessText as access,
@@ -91,7 +91,8 @@ export function readMethods(ports: CollectionPorts): Method[] {
         reading(access, function* (replica, { name }) {
           yield* expire(replica);
           const stored = versionAt(replica.store, name, id as Hash);
-          if (!stored?.hasBody) return err(fault('VERSION_ERASED', `this node has no body of the version ${id}`));
+          if (!stored?.hasBody)
+            return err(collectionFault('VERSION_ERASED', `this node has no body of the version ${id}`));
           const count = PART_BYTES / STORED_PART_BYTES;
           const keys = Array.from({ length: count }, (_, at) =>
             partKey(name, stored.version.header.key, id as Hash, part * count + at),

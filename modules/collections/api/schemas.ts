@@ -23,6 +23,7 @@ import { partsOf } from '../replication/store.ts';
 import { NAME_FORM, NAME_PATTERN, QUORUM_PATTERN, quorumSize } from '../rules/collection.ts';
 import { isKey, KEY_FORM, version } from '../rules/version.ts';
 import type { Admitted } from './admission.ts';
+import { collectionFault } from './errors.ts';
 
 /** Longer bodies are read in parts. */
 const INLINE_BYTES_MAX = 16 * 1024;
@@ -74,7 +75,7 @@ export function neededMembers(
 }
 
 export const tooFew = (answered: readonly MemberId[], needed: number, what: string, data: object = {}): Fault =>
-  fault(
+  collectionFault(
     'TOO_FEW_REPLICAS',
     `${answered.length} of the ${needed} members that are needed ${what}: ${answered.join(', ')}`,
     {

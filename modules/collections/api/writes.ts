@@ -9,6 +9,7 @@ import { check } from '../replication/exchange.ts';
 import { SIBLINGS_MAX, write } from '../replication/quorum.ts';
 import { idOf, isPurge, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
 import { admit, type CollectionPorts } from './admission.ts';
+import { collectionFault } from './errors.ts';
 import { ACCESS_ERRORS, memberList, neededMembers, quorumText, tooFew } from './schemas.ts';
 
 /** Bodies that arrive in parts are kept in memory, so that nothing incomplete ever has to be erased from a disk. */
@@ -19,9 +20,10 @@ const invalid = (parameter: string, what: string): Fault =>
   fault('INVALID_PARAMS', `parameter ${parameter} is wrong: ${what}`, { data: { parameter } });
 
 const REFUSALS = {
-  crowded: () => fault('TOO_MANY_SIBLINGS', `the key has ${SIBLINGS_MAX} concurrent versions`),
-  erased: () => fault('VERSION_ERASED', 'the key was purged after its author had read it'),
-  full: () => fault('MEMBER_STORAGE_FULL', 'the versions of the member take all the space that this node gives it'),
+  crowded: () => collectionFault('TOO_MANY_SIBLINGS', `the key has ${SIBLINGS_MAX} concurrent versions`),
+  erased: () => collectionFault('VERSION_ERASED', 'the key was purged after its author had read it'),
+  full: () =>
+    collectionFault('MEMBER_STORAGE_FULL', 'the versions of the member take all the space that this node gives it'),
 };
 
 export function putMethod(ports: CollectionPorts): Method {

@@ -5,6 +5,8 @@ import { isChainId } from '../../../ledger/types/ids.ts';
 const versions = list(object({ signed: text, member: text, isErased: boolean, body: nullable(text) }));
 
 export const collectionsClient: ModuleClient = {
+  // Their quorums say how recent an answer is.
+  ownMethods: { names: /^private_/, subjectOf: () => 'nothing', arePrivate: true },
   resultChecks: {
     collection_get: object({
       members: list(text),

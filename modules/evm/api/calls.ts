@@ -6,7 +6,15 @@ import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
-import { type CallContext, fault, type Method, method, readVersion, runInTurn, sleep } from '../../../node/module.ts';
+import {
+  type CallContext,
+  type Method,
+  type ModuleWork,
+  method,
+  readVersion,
+  runInTurn,
+  sleep,
+} from '../../../node/module.ts';
 import { supplyIndex as indexOfSupply } from '../../supply/indexes/supply-index.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import { type Execution, execute } from '../rules/execute.ts';
@@ -16,8 +24,12 @@ import { revertReasonOf } from '../rules/native/abi.ts';
 import type { Message } from '../rules/port.ts';
 import { STATE_ERRORS, stateHeightOf } from './accounts.ts';
 import { type BlockReference, isTagOfNewest } from './block-views.ts';
+import { ethereumFault } from './errors.ts';
 import type { EvmPorts } from './ports.ts';
 import { blockReference, callObject, data, evmFault, lower, quantity, quantityOf } from './schemas.ts';
+
+/** A run cannot be interrupted. */
+const CONTRACT_RUN: ModuleWork = { name: 'evm.run', total: 1, perCaller: 1 };
 
 /** A run cannot be interrupted. After a long one the next waits so many times as long, which leaves consensus its time. */
 const PAUSE_FACTOR = 3;
@@ -64,7 +76,7 @@ function failureOf({ outcome, reason, output }: Execution): Fault {
     );
   const text = revertReasonOf(output);
   const message = text === null ? 'execution reverted' : `execution reverted: ${text}`;
-  return fault('EXECUTION_REVERTED', message, { data: { output: hexOf(output) } });
+  return ethereumFault('EXECUTION_REVERTED', message, { data: { output: hexOf(output) } });
 }
 
 export function callMethods(ports: EvmPorts): Method[] {
@@ -74,7 +86,7 @@ export function callMethods(ports: EvmPorts): Method[] {
   function runOnce(message: Trial, moment: Moment, context: CallContext) {
     const wanted = stateHeightOf(ports, 'block' in moment ? moment.block : 'latest');
     if (!wanted.ok) return wanted;
-    return runInTurn('contractRun', context, async () => {
+    return runInTurn(CONTRACT_RUN, context, async () => {
       if (pausedUntil > performance.now()) await sleep(pausedUntil - performance.now(), context.signal);
       return readVersion(state, wanted.value, context, (version, at): Result<Execution, Fault> => {
         const { chainId, now, limits } = chain.status();

@@ -1,4 +1,5 @@
 /** The values of Ethereum's JSON-RPC API (github.com/ethereum/execution-apis). */
+
 import * as v from 'valibot';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
@@ -6,7 +7,6 @@ import {
   addressText,
   annotated,
   extended,
-  fault,
   named,
   note,
   nullable,
@@ -14,12 +14,14 @@ import {
   transactionIdText,
 } from '../../../node/module.ts';
 import type { Hex } from '../rules/port.ts';
+import { ethereumFault } from './errors.ts';
 
 export const quantityOf = (value: number | bigint): Hex => `0x${value.toString(16)}`;
 export const lower = (hex: string): Hex => hex.toLowerCase() as Hex;
 
 /** Tools look for certain words in the message. */
-export const evmFault = (message: string, hint?: string): Fault => fault('EVM_REFUSED', message, hint ? { hint } : {});
+export const evmFault = (message: string, hint?: string): Fault =>
+  ethereumFault('EVM_REFUSED', message, hint ? { hint } : {});
 
 const hex = (kind: string, description: string, pattern: RegExp, example: string) =>
   annotated(text(description, pattern), { kind, example });

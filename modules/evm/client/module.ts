@@ -2,6 +2,7 @@ import type { Failure, ModuleClient, RecordedOutcome } from '../../../client/mod
 import { bytesOf } from '../rules/addresses.ts';
 import { revertReasonOf } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
+import { ethereumMethods } from './ethereum-methods.ts';
 
 /** `Panic(uint256)`, with which Solidity's own checks revert. */
 const PANIC = /^0x4e487b710{62}([\da-f]{2})$/;
@@ -24,4 +25,4 @@ function failureIn({ code, concerns, events: [first] }: RecordedOutcome): Failur
     : { code: outcome === 'halted' ? 'HALTED' : 'TOO_MUCH_WORK', concerns: '' };
 }
 
-export const evmClient: ModuleClient = { failureIn };
+export const evmClient: ModuleClient = { ownMethods: ethereumMethods, failureIn };

@@ -84,7 +84,7 @@ const foundObject = named(
     ),
     recall: note(
       'If it is a recall: for how many of its things that is in force and has ended, and the time of the last end.',
-      showing(null, nullable(v.object({ inForce: countNumber, ended: countNumber, endedAt: nullable(timeText) }))),
+      nullable(v.object({ inForce: countNumber, ended: countNumber, endedAt: nullable(timeText) })),
     ),
     orders: note(
       'Business transactions of any type: purchase orders, invoices, despatch advices.',

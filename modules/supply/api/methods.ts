@@ -35,7 +35,15 @@ import { createLotHistory } from './lot-history.ts';
 import { recallMethods, runLookup } from './recalls.ts';
 import { epcText, eventObject, idText, itemObject, lotObject, stockLine, traceStep } from './schemas.ts';
 import { parseEpc, parseRecordedEpc, presentEvent, stateless } from './things.ts';
-import { createWalkPager, createWalkPorts, WALK_COST, WALK_ERRORS, WALK_NOTE, type WalkPorts } from './walk-pager.ts';
+import {
+  createWalkPager,
+  createWalkPorts,
+  WALK_COST,
+  WALK_ERRORS,
+  WALK_NOTE,
+  WALKS,
+  type WalkPorts,
+} from './walk-pager.ts';
 
 export function supplyMethods(reader: Reader): Method[] {
   const walks = createWalkPorts(reader, epc => parseRecordedEpc(reader, epc));
@@ -133,8 +141,8 @@ function traceItem(reader: Reader, walks: WalkPorts): Method {
     return { ...step, issuer: id.ok ? issuerOf(reader, id.value) : null };
   };
   const pages = {
-    upstream: createWalkPager(walks, 'backwardWalk', (reader, id) => trace(reader, id, 'upstream'), present),
-    downstream: createWalkPager(walks, 'forwardWalk', (reader, id) => trace(reader, id, 'downstream'), present),
+    upstream: createWalkPager(walks, WALKS.backward, (reader, id) => trace(reader, id, 'upstream'), present),
+    downstream: createWalkPager(walks, WALKS.forward, (reader, id) => trace(reader, id, 'downstream'), present),
   };
   return method({
     name: 'supply_trace',

@@ -33,7 +33,7 @@ import {
 import { eventRecords } from '../rules/record.ts';
 import { endedRecallObject, epcText, nearestRecall, recallObject, recallStep } from './schemas.ts';
 import { parseRecordedEpc, presentEvent } from './things.ts';
-import { createWalkPager, WALK_COST, WALK_ERRORS, WALK_NOTE, type WalkPorts } from './walk-pager.ts';
+import { createWalkPager, WALK_COST, WALK_ERRORS, WALK_NOTE, WALKS, type WalkPorts } from './walk-pager.ts';
 
 export const recallMethods = (walks: WalkPorts): Method[] => [
   recallItem(walks),
@@ -43,14 +43,14 @@ export const recallMethods = (walks: WalkPorts): Method[] => [
 ];
 
 function recallItem(walks: WalkPorts): Method {
-  const ofThing = createWalkPager(walks, 'wideWalk', recall, step => step);
+  const ofThing = createWalkPager(walks, WALKS.wide, recall, step => step);
   function parse(text: string): Result<Pick<Id, 'uri'>, Fault> {
     const hash = parseEventHash(text);
     if (hash !== null && eventRecords.get(walks.reader, hash) !== null) return ok({ uri: hashUri(hash) });
     return err(fault('NOT_FOUND', `no event has the hash ${text}`));
   }
   const begin = (reader: Reader, { uri }: Pick<Id, 'uri'>) => recallByEvent(reader, parseEventHash(uri)!);
-  const ofEvent = createWalkPager({ ...walks, parse }, 'wideWalk', begin, step => step);
+  const ofEvent = createWalkPager({ ...walks, parse }, WALKS.wide, begin, step => step);
   return method({
     name: 'supply_recall',
     summary:
@@ -159,7 +159,7 @@ function getRecalls(walks: WalkPorts): Method {
     result: pageObject(recallObject),
     errors: WALK_ERRORS,
     // Callers take an empty page for the answer that nothing is recalled.
-    handler: createWalkPager(walks, 'check', recallsOf, present, Number.POSITIVE_INFINITY),
+    handler: createWalkPager(walks, WALKS.check, recallsOf, present, Number.POSITIVE_INFINITY),
   });
 }
 
@@ -178,14 +178,14 @@ function getEndedRecalls(walks: WalkPorts): Method {
     params: { epc: epcText, ...pageParams },
     result: pageObject(endedRecallObject),
     errors: WALK_ERRORS,
-    handler: createWalkPager(walks, 'check', endedRecallsOf, present, Number.POSITIVE_INFINITY),
+    handler: createWalkPager(walks, WALKS.check, endedRecallsOf, present, Number.POSITIVE_INFINITY),
   });
 }
 
 /** Charges the caller for a look-up of recalls, and runs that in its turn. */
 export async function runLookup<T>(steps: Coroutine<T>, context: CallContext): Promise<Result<T, Fault>> {
   const limited = context.charge(WALK_COST - 1);
-  return limited ? err(limited) : runInTurn('check', context, () => runSteps('check', context, steps));
+  return limited ? err(limited) : runInTurn(WALKS.check, context, () => runSteps(WALKS.check, context, steps));
 }
 
 function checkRecalls(reader: Reader): Method {

@@ -8,11 +8,11 @@ import {
   type ErrorCode,
   encodeCursor,
   fault,
+  type ModuleWork,
   type Page,
   type PageRequest,
   runInTurn,
   runSteps,
-  type WorkClass,
 } from '../../../node/module.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Reader } from '../rules/queries/reader.ts';
@@ -83,6 +83,17 @@ export const WALK_NOTE =
   'cursor of another node, and events have changed the earlier pages, it answers `LIST_CHANGED`: discard those ' +
   'pages and begin again. `everyItem` of the client library does that up to twice.';
 
+const oneAtATime = (name: string): ModuleWork => ({ name: `supply.${name}`, total: 1, perCaller: 1 });
+
+/** Each walk along links can find a million things. One kind does not wait for another. */
+export const WALKS = {
+  backward: oneAtATime('backwardWalk'),
+  forward: oneAtATime('forwardWalk'),
+  wide: oneAtATime('wideWalk'),
+  /** Checks given things. It takes as long for a list of them as a full answer about one. */
+  check: oneAtATime('check'),
+} as const;
+
 export const WALK_ERRORS: readonly ErrorCode[] = [
   'NOT_FOUND',
   'BAD_ID',
@@ -102,7 +113,7 @@ export const WALK_ERRORS: readonly ErrorCode[] = [
  */
 export function createWalkPager<T, U>(
   { reader, parse, kept }: WalkPorts,
-  work: WorkClass,
+  work: ModuleWork,
   begin: (reader: Reader, id: Start) => Walk<T>,
   present: (step: T) => U,
   pageMsMax = PAGE_MS_MAX,
@@ -112,7 +123,7 @@ export function createWalkPager<T, U>(
     { limit, cursor }: PageRequest,
     context: CallContext,
   ): Promise<Result<Page<U>, Fault>> {
-    const nameAt = (at: string) => `${work} ${at} ${id.uri}`;
+    const nameAt = (at: string) => `${work.name} ${at} ${id.uri}`;
     const walk = (kept.take(nameAt(cursor ?? '')) as Walk<T> | undefined) ?? begin(reader, id);
     const [from = null, readerId = newReaderId(), expected = ''] = cursor?.split('.') ?? [];
     const endsAt = performance.now() + pageMsMax;

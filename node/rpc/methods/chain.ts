@@ -15,6 +15,7 @@ import type { Lag } from '../lag.ts';
 import { type CallContext, type Method, method, RESPONSE_BYTES_MAX } from '../method.ts';
 import { encodeCursor, numericCursor, pageObject, pageParams } from '../pagination.ts';
 import type { BlockSummary, ChainReader, StoredBlock } from '../ports.ts';
+import type { KnownOperations } from '../presentation.ts';
 import { presentCertificate, presentHeader, presentTransaction } from '../presentation.ts';
 import {
   certificateObject,
@@ -123,7 +124,7 @@ const blockObject = named(
   }),
 );
 
-export function chainMethods(chain: ChainReader, lag: Lag): Method[] {
+export function chainMethods(chain: ChainReader, lag: Lag, operations: KnownOperations): Method[] {
   return [
     method({
       name: 'chain_getStatus',
@@ -142,13 +143,13 @@ export function chainMethods(chain: ChainReader, lag: Lag): Method[] {
         });
       },
     }),
-    getBlock(chain),
+    getBlock(chain, operations),
     getBlocks(chain),
     getNonEmptyBlocks(chain),
   ];
 }
 
-function getBlock(chain: ChainReader): Method {
+function getBlock(chain: ChainReader, operations: KnownOperations): Method {
   type Answer = Result<ValueOf<typeof blockObject>, Fault>;
 
   const present = (
@@ -175,7 +176,7 @@ function getBlock(chain: ChainReader): Method {
     const bytes = totalSize(transactions);
     const refusal = context.charge(Math.floor(Math.max(transactions.length / ITEMS_PER_CALL, bytes / BYTES_PER_CALL)));
     if (refusal) return err(refusal);
-    const presented = yield* presentTransactions(chain, stored);
+    const presented = yield* presentTransactions(chain, stored, operations);
     return presented ? present({ ...stored.block, certificate: stored.certificate }, presented) : err(tooLarge());
   }
 
@@ -250,14 +251,14 @@ export function notFoundFault(message: string, oldest: Height, data: Readonly<Re
  * Lets other work run between transactions, which can have tens of thousands of operations together. Returns null as
  * soon as it is clear that no response can hold them.
  */
-function* presentTransactions(chain: ChainReader, { block }: StoredBlock) {
+function* presentTransactions(chain: ChainReader, { block }: StoredBlock, operations: KnownOperations) {
   const receipts = chain.receipts(block.header.height);
   const presented = [];
   let length = 0;
   for (const [i, transaction] of block.transactions.entries()) {
     yield;
     const receipt = receipts?.[i];
-    presented.push({ ...presentTransaction(transaction), receipt: receipt ? outcomeOf(receipt) : null });
+    presented.push({ ...presentTransaction(transaction, operations), receipt: receipt ? outcomeOf(receipt) : null });
     // Measuring small transactions would slow down ordinary blocks.
     if (transaction.size >= BYTES_PER_CALL) length += JSON.stringify(presented.at(-1)).length;
     if (length > RESPONSE_BYTES_MAX) return null;

@@ -1,9 +1,10 @@
 import * as v from 'valibot';
+import type { LedgerModule } from '../../../ledger/module/module.ts';
 import { ok } from '../../../ledger/types/errors.ts';
 import { type Method, method } from '../method.ts';
 import { openRpcDocument } from '../openrpc/document.ts';
 
-export function discover(methods: readonly Method[]): Method {
+export function discover(methods: readonly Method[], modules: readonly LedgerModule[]): Method {
   // Generated on the first request, since most nodes never get one.
   let document: Readonly<Record<string, unknown>> | null = null;
   return method({
@@ -16,7 +17,7 @@ export function discover(methods: readonly Method[]): Method {
     params: {},
     result: v.record(v.string(), v.unknown()),
     handler() {
-      document ??= openRpcDocument(methods);
+      document ??= openRpcDocument(methods, modules);
       return ok(document);
     },
   });

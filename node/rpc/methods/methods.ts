@@ -1,3 +1,4 @@
+import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
 import type { LogLevel } from '../../log/log.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
@@ -17,6 +18,7 @@ import { stateMethods } from './state.ts';
 import { txMethods } from './tx.ts';
 
 export interface MethodPorts extends ModulePorts {
+  readonly ledgerModules: readonly LedgerModule[];
   readonly submitter: Submitter;
   readonly pool: PoolReader;
   readonly prover: Prover;
@@ -35,9 +37,10 @@ export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Meth
   const { chain, state, pool, prover, node, submitter, lag, services = new Map() } = ports;
   const { methods: subscriptions, feedOf } = subscriptionApi(ports, modules);
   const purposes = modules.flatMap(module => module.purpose ?? []);
+  const operations = operationsByKind(ports.ledgerModules);
   const all = [
-    ...chainMethods(chain, lag),
-    ...txMethods(ports),
+    ...chainMethods(chain, lag, operations),
+    ...txMethods(ports, operations),
     ...stateMethods(state, prover),
     ...accountMethods(ports, purposes),
     ...modules.flatMap(module => module.methods?.({ chain, state, submitter, pool, feedOf, services }) ?? []),
@@ -46,5 +49,5 @@ export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Meth
     promote(node, chain),
     ...subscriptions,
   ].map(method => withConsistency(method, { chain, lag, readIndex: ports.readIndex }));
-  return [discover(all), ...all];
+  return [discover(all, ports.ledgerModules), ...all];
 }

@@ -9,6 +9,7 @@ import type { Admission } from '../../intake/outcomes.ts';
 import { formatTimestamp, fromBase64, presentFinalReceipt, toBase64 } from '../../json.ts';
 import { type CallContext, type Method, method } from '../method.ts';
 import type { ChainReader, PoolReader, Prover, Submitter } from '../ports.ts';
+import type { KnownOperations } from '../presentation.ts';
 import { presentTransaction } from '../presentation.ts';
 import {
   base64Text,
@@ -86,14 +87,14 @@ export interface TxPorts {
   readonly prover: Prover;
 }
 
-export function txMethods(ports: TxPorts): Method[] {
+export function txMethods(ports: TxPorts, operations: KnownOperations): Method[] {
   const { chain, submitter, pool, prover } = ports;
   return [
     submit(submitter),
     submitBatch(submitter),
     submitAndWait(ports),
     wait(ports),
-    get(chain, pool),
+    get(chain, pool, operations),
     simulate(submitter),
     getProof(prover),
   ];
@@ -310,7 +311,7 @@ const knownTransaction = named(
   }),
 );
 
-function get(chain: ChainReader, pool: PoolReader): Method {
+function get(chain: ChainReader, pool: PoolReader, operations: KnownOperations): Method {
   return method({
     name: 'tx_get',
     summary:
@@ -331,7 +332,7 @@ function get(chain: ChainReader, pool: PoolReader): Method {
       if (!transaction) return err(notFoundFault(`no transaction ${id} here`, chain.oldestHeight));
       return ok({
         status: included ? 'included' : recorded ? 'final' : 'pending',
-        transaction: presentTransaction(transaction),
+        transaction: presentTransaction(transaction, operations),
         raw: toBase64(encodeTransaction(transaction)),
         receipt: recorded && outcomeOf(recorded.receipt),
         height: recorded?.height ?? null,

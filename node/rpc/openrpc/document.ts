@@ -1,15 +1,18 @@
 /** Describes the API as an OpenRPC 1.3 document (spec.open-rpc.org), from the schemas that validate its calls. */
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
 import type * as v from 'valibot';
-import { MODULES } from '../../../modules/rules.ts';
-import { ERRORS } from '../../errors.ts';
+import type { LedgerModule } from '../../../ledger/module/module.ts';
+import { KNOWN_ERRORS } from '../../errors.ts';
 import { VERSION } from '../../version.ts';
 import { isRequired, type Method, unwrapOptional } from '../method.ts';
 import { type Annotations, annotated, annotationsOf, operationObject } from '../schemas.ts';
 import { typedOperation } from './payloads.ts';
 import { exampleOf, exampleParams } from './structure.ts';
 
-export function openRpcDocument(methods: readonly Method[]): Readonly<Record<string, unknown>> {
+export function openRpcDocument(
+  methods: readonly Method[],
+  modules: readonly LedgerModule[],
+): Readonly<Record<string, unknown>> {
   const schemas: Record<string, JsonSchema> = {};
 
   /** The converter copies annotations into its result. A named type moves to `schemas`, and leaves a reference. */
@@ -61,9 +64,9 @@ export function openRpcDocument(methods: readonly Method[]): Readonly<Record<str
       })),
       result: { name: 'result', schema: convert(result) },
       errors: errors.map(code => ({
-        code: ERRORS[code].number,
+        code: KNOWN_ERRORS.get(code)!.number,
         message: code,
-        data: { code, hint: ERRORS[code].hint },
+        data: { code, hint: KNOWN_ERRORS.get(code)!.hint },
       })),
       examples: [
         {
@@ -76,7 +79,7 @@ export function openRpcDocument(methods: readonly Method[]): Readonly<Record<str
   }
 
   // First, so that it takes the name. In client/api.ts a payload stays unknown, as that file knows no module's rules.
-  convert(annotated(typedOperation(MODULES), annotationsOf(operationObject)));
+  convert(annotated(typedOperation(modules), annotationsOf(operationObject)));
   return {
     openrpc: '1.3.2',
     info: { title: 'Quorate', version: VERSION, license: { name: 'Apache-2.0' } },

@@ -5,10 +5,10 @@
  */
 
 import * as v from 'valibot';
+import type { LedgerModule } from '../../../ledger/module/module.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
-import { EVENT_KINDS, operationKinds } from '../../../modules/rules.ts';
 import { badAddress, fault } from '../../errors.ts';
 import type { Scheduler, Slices, Waiter } from '../../scheduling/scheduler.ts';
 import { sleep } from '../../scheduling/sleep.ts';
@@ -59,19 +59,20 @@ function parseCursor(cursor: string): TransactionPosition {
 }
 
 interface SubscriptionPorts extends ModulePorts {
+  readonly ledgerModules: readonly LedgerModule[];
   readonly node: NodeReader;
   readonly scheduler: Scheduler;
 }
 
 export function subscriptionApi(
-  { chain, state, node, scheduler }: SubscriptionPorts,
+  { chain, state, node, scheduler, ledgerModules }: SubscriptionPorts,
   modules: readonly ModuleApi[],
 ): Pick<ModuleMethodPorts, 'feedOf'> & { readonly methods: readonly Method[] } {
   const slices = scheduler.slicesOf('call');
   const waitWhileIdle = createIdleSubscriptions(chain, slices);
   const shared = { chain, node, slices, catchUp: createCatchUpQueue(), waitWhileIdle };
   return {
-    methods: [subscribe(shared, state, modules), unsubscribe()],
+    methods: [subscribe(shared, state, modules, ledgerModules), unsubscribe()],
     feedOf(topic, frame) {
       const from = { height: chain.finalHeight + 1, index: 0 };
       return (id, to) => runSubscription(shared, { id, topic, filter: {}, concernFilter: null, from, frame }, to);
@@ -84,7 +85,12 @@ export const topicsOf = (modules: readonly ModuleApi[]): readonly Topic[] => [
   ...modules.flatMap(module => module.topics ?? []),
 ];
 
-function subscribe(shared: Shared, state: StateReader, modules: readonly ModuleApi[]): Method {
+function subscribe(
+  shared: Shared,
+  state: StateReader,
+  modules: readonly ModuleApi[],
+  ledgerModules: readonly LedgerModule[],
+): Method {
   const { chain } = shared;
   const topics = new Map(topicsOf(modules).map(topic => [topic.name, topic]));
   const subjects = modules.flatMap(module => module.subjects ?? []);
@@ -124,7 +130,7 @@ function subscribe(shared: Shared, state: StateReader, modules: readonly ModuleA
       const concern = filter.concerns ?? filter.sender;
       const concerning = concern === undefined ? ok(null) : concernsFilter(concern, subjects, state);
       if (!concerning.ok) return concerning;
-      const unknownKind = kindFault(topic, filter);
+      const unknownKind = kindFault(topic, filter, ledgerModules);
       if (unknownKind) return err(unknownKind);
       const next = from === undefined ? { height: chain.finalHeight + 1, index: 0 } : parseCursor(from);
       // All headers are stored, even if this node started from a snapshot.
@@ -176,18 +182,18 @@ function filterFault(topic: Topic, filter: Filter): Fault | null {
   return null;
 }
 
-function kindFault(topic: Topic, { kind }: Filter): Fault | null {
+function kindFault(topic: Topic, { kind }: Filter, modules: readonly LedgerModule[]): Fault | null {
   if (kind === undefined) return null;
   const [what, kinds, listed] =
     topic === TOPICS.events
       ? [
           'event',
-          EVENT_KINDS,
+          modules.flatMap(({ events }) => Object.keys(events)),
           'docs/reference/modules/ lists the events; for operations, subscribe to the topic transactions',
         ]
       : [
           'operation',
-          operationKinds(),
+          modules.flatMap(({ operations }) => operations.map(operation => operation.kind)),
           'docs/reference/modules/ lists the operations; for events, subscribe to the topic events',
         ];
   if (kinds.some(known => known === kind)) return null;

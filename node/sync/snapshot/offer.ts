@@ -21,8 +21,8 @@ import {
   SNAPSHOT_LEAF_BYTES_MAX,
   SNAPSHOT_RESPONSE_BYTES_MAX,
 } from '../../limits.ts';
-import { certifiedEvidence } from '../../rpc/prover.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
+import { certifiedEvidence } from '../../state/finality-evidence.ts';
 import type { StateVersions } from '../../state/state-versions.ts';
 import type { Store } from '../../storage/store.ts';
 import { openTemporaryFile } from '../../storage/temporary-file.ts';

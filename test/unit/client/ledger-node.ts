@@ -4,6 +4,7 @@ import { expect } from 'vitest';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import { genesis, genesisId } from '../../../ledger/genesis/genesis.ts';
+import { operationsByKind } from '../../../ledger/module/module.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
@@ -11,6 +12,7 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import { transaction } from '../../../ledger/types/transaction.ts';
 import { dealsApi } from '../../../modules/deals/api.ts';
+import { MODULES } from '../../../modules/rules.ts';
 import { tokensApi } from '../../../modules/tokens/api/index.ts';
 import { fault } from '../../../node/errors.ts';
 import { accountMethods } from '../../../node/rpc/methods/account.ts';
@@ -87,7 +89,7 @@ export function createLedgerNode(
     ...accountMethods({ state, chain }, []),
     ...tokensApi.methods!({ state, chain } as never),
     ...stateMethods(state, prover),
-    ...txMethods({ chain, submitter, prover, pool: { get: () => null } as never }),
+    ...txMethods({ chain, submitter, prover, pool: { get: () => null } as never }, operationsByKind(MODULES)),
   ];
   async function call(name: string, params: object): Promise<Result<unknown, Fault>> {
     if (name === 'chain_getStatus') return ok(status());

@@ -6,6 +6,7 @@ import { sourceOf } from '../../../../ledger/build.ts';
 import { createChain } from '../../../../ledger/chain.ts';
 import { genesisBlock } from '../../../../ledger/genesis/block.ts';
 import { rulesOf } from '../../../../ledger/genesis/genesis.ts';
+import { operationsByKind } from '../../../../ledger/module/module.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { kvApi } from '../../../../modules/kv/api/index.ts';
 import { kvMethods } from '../../../../modules/kv/api/methods.ts';
@@ -162,7 +163,7 @@ test('kv_getHistory lists the changes of a key, even if it is deleted or expired
 });
 
 test('a key that looks like a public key is shown unchanged', () => {
-  const [operation] = presentTransaction(BLOCKS[2]![1]!).operations;
+  const [operation] = presentTransaction(BLOCKS[2]![1]!, operationsByKind(MODULES)).operations;
   expect(operation).toMatchObject({ kind: 'kv.put', payload: { key: LOOKS_LIKE_A_PUBLIC_KEY, value: 'eA==' } });
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { joinPages } from '../../../../client/reading/pages.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { createWalkPager, createWalkPorts } from '../../../../modules/supply/api/walk-pager.ts';
+import { createWalkPager, createWalkPorts, WALKS } from '../../../../modules/supply/api/walk-pager.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
 import { type Findings, pagedWalk } from '../../../../modules/supply/rules/queries/trace.ts';
@@ -23,7 +23,7 @@ test.each([
       },
     };
   };
-  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), 'wideWalk', begin, step => step);
+  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), WALKS.wide, begin, step => step);
   const requests = new Map([1, 2, 3].map(serial => [serial, { limit: 50 } as PageRequest]));
   for (let page = 0; page < 2; page++)
     for (const [serial, request] of requests) {
@@ -41,7 +41,7 @@ test('a page ends in time, and the next one goes on from there', async () => {
   }
   const begin = () => pagedWalk(steps(), ({ id }) => id);
   const ports = createWalkPorts({} as Reader, parseId as never);
-  const always = createWalkPager(ports, 'wideWalk', begin, step => step, -1);
+  const always = createWalkPager(ports, WALKS.wide, begin, step => step, -1);
   const read: (readonly string[])[] = [];
   for (let cursor: string | undefined, isLast = false; !isLast; ) {
     const { items, next } = unwrap(await always({ epc: SERIAL(1), limit: 50, cursor }, unlimited));
@@ -60,7 +60,7 @@ test('a walk goes on however often others begin the same one', async () => {
   }
   const ports = createWalkPorts({} as Reader, parseId as never);
   const begin = () => pagedWalk(steps(), ({ id }) => id);
-  const always = createWalkPager(ports, 'wideWalk', begin, step => step, -1);
+  const always = createWalkPager(ports, WALKS.wide, begin, step => step, -1);
   const found: string[] = [];
   let cursor: string | undefined;
   for (let i = 0; i < 21; i++) {
@@ -78,7 +78,7 @@ function nodeFinding(letters: string) {
     for (const id of letters) yield id === ' ' ? undefined : { id: id.toLowerCase(), void: id < 'a' };
   }
   const begin = () => pagedWalk(steps(), ({ id }) => id);
-  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), 'wideWalk', begin, id => id, -1);
+  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), WALKS.wide, begin, id => id, -1);
   return (cursor?: string) =>
     pages({ epc: SERIAL(1), limit: 2, cursor: cursor && Buffer.from(cursor, 'base64url').toString() }, unlimited);
 }
@@ -112,7 +112,7 @@ test('readers that take turns each continue their own walk', async () => {
     for (;;) yield { id: '', walk };
   }
   const begin = () => pagedWalk(steps(++begun), ({ walk }) => walk);
-  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), 'wideWalk', begin, step => step);
+  const pages = createWalkPager(createWalkPorts({} as Reader, parseId as never), WALKS.wide, begin, step => step);
   const cursors = new Map<number, string>();
   for (const reader of [1, 2, 1, 2, 2, 1]) {
     const { items, next } = unwrap(await pages({ epc: SERIAL(1), limit: 1, cursor: cursors.get(reader) }, unlimited));

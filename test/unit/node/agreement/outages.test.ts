@@ -10,8 +10,7 @@ import type { Peer } from '../../../../node/network/ports.ts';
 import { key } from '../../ledger/fixtures.ts';
 
 const validators = [1, 2, 3, 4].map(seed => ({ key: key(seed), power: 1 }));
-const peerOf = (seed: number) =>
-  ({ key: key(100 + seed), hello: { validator: { key: key(seed) } }, hasMembership: true }) as Peer;
+const peerOf = (seed: number) => ({ key: key(100 + seed), hello: { validator: { key: key(seed) } } }) as Peer;
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -50,14 +49,6 @@ it('a validator that is reached through others is not down', () => {
   expect(outages.areUnconnectedDown()).toBe(false);
   world.peers.push(peerOf(4));
   expect(outages.areUnconnectedDown()).toBe(true);
-});
-
-it('nothing is known while a validator is connected that takes no part in membership', () => {
-  const { world, outages } = setup();
-  world.peers.push({ ...peerOf(9), hasMembership: false });
-  expect(outages.areUnconnectedDown()).toBe(true);
-  world.peers[0] = { ...peerOf(2), hasMembership: false };
-  expect(outages.areUnconnectedDown()).toBe(false);
 });
 
 it('a validator is suspected from shortly after its connection is closed until it connects again', () => {

@@ -256,19 +256,16 @@ describe('errors', () => {
     expect((await request(call('x'.repeat(1_000)))).error.message.length).toBeLessThan(100);
   });
 
-  test.each(Object.entries(ERRORS).filter(([code]) => code !== 'EXECUTION_REVERTED'))(
-    '%s',
-    (code, { number, status, hint }) => {
-      const reserved = [-32700, -32600, -32601, -32602, -32603];
-      expect(reserved.includes(number) || (number <= -32000 && number >= -32012), String(number)).toBe(true);
-      expect(errorObject(fault(code as keyof typeof ERRORS, 'm', { data: { x: 1 } }))).toMatchObject({
-        code: number,
-        message: 'm',
-        data: { code, hint, x: 1, ...(number === -32006 ? { retryAfterMs: 1_000 } : {}) },
-      });
-      expect(httpStatus(code)).toBe(status);
-    },
-  );
+  test.each(Object.entries(ERRORS))('%s', (code, { number, status, hint }) => {
+    const reserved = [-32700, -32600, -32601, -32602, -32603];
+    expect(reserved.includes(number) || (number <= -32000 && number >= -32012), String(number)).toBe(true);
+    expect(errorObject(fault(code as keyof typeof ERRORS, 'm', { data: { x: 1 } }))).toMatchObject({
+      code: number,
+      message: 'm',
+      data: { code, hint, x: 1, ...(number === -32006 ? { retryAfterMs: 1_000 } : {}) },
+    });
+    expect(httpStatus(code)).toBe(status);
+  });
 
   test('by a rule of the ledger keep their code', () => {
     expect(refusalFault({ code: 'EXPIRED', concerns: '1797762605611' }).data).toEqual({

@@ -31,6 +31,7 @@ import { encodeTransaction, type IdentifiedTransaction, transaction } from '../.
 import { deals, endedDeals, escrows, indexDeal, partiesOf } from '../../../../modules/deals/rules/deal.ts';
 import { checkpoints, remoteLedgers } from '../../../../modules/deals/rules/remote-ledgers.ts';
 import { keyValues } from '../../../../modules/kv/rules/key-value.ts';
+import { MODULES } from '../../../../modules/rules.ts';
 import { fault } from '../../../../node/errors.ts';
 import { createFinalityWaiters } from '../../../../node/intake/finality-waiters.ts';
 import type { Admission } from '../../../../node/intake/outcomes.ts';
@@ -480,6 +481,7 @@ export function memoryLedger() {
     prover,
     node,
     lag: watchLag(chain, node),
+    ledgerModules: MODULES,
     condition,
     record: () => append([...pending.values()]),
   };
