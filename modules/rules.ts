@@ -38,7 +38,6 @@ const operations = operationsByKind(MODULES);
 const refusals = new Map([...MODULES.map(module => module.refusals), COMMON_REFUSALS].flatMap(Object.entries));
 
 export const operationKinds = (): readonly string[] => [...operations.keys()];
-export const EVENT_KINDS: readonly string[] = MODULES.flatMap(module => Object.keys(module.events));
 
 export const findOperation = (kind: string): OperationDefinition | null => operations.get(kind) ?? null;
 export const findRefusal = (code: string): RefusalDefinition | null => refusals.get(code) ?? null;

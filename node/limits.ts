@@ -47,7 +47,7 @@ export const NEGOTIATION_WRITES_MAX = 8;
 /** The same for a whole handshake: negotiating the encryption, exchanging keys, and negotiating the muxer. */
 export const HANDSHAKE_WRITES_MAX = 3 * NEGOTIATION_WRITES_MAX;
 /**
- * For negotiating the protocol of a stream, and for the request to arrive on it. Long, because on a slow line both wait
+ * For negotiating the protocol of a stream, and for the request to arrive on it. Long, because on a slow link both wait
  * behind a full window of data on other streams.
  */
 export const STREAM_TIMEOUT_MS = 30_000;
@@ -60,7 +60,7 @@ export const STREAMS_INBOUND_MAX = 32;
 export const STREAMS_OUTBOUND_MAX = 64;
 /**
  * The receive window of a stream: how many unread bytes it may hold before the sender has to wait. It starts at the
- * first value and grows to the second on a fast line. With the 256 KiB that every peer may send on a new yamux stream,
+ * first value and grows to the second on a fast link. With the 256 KiB that every peer may send on a new yamux stream,
  * a response of two megabytes would take up to two round trips more.
  */
 export const STREAM_WINDOW_BYTES = 1 * MIB;
@@ -171,7 +171,7 @@ export const RESPONSE_BYTES_MAX = 2 * NETWORK_MESSAGE_BYTES_MAX;
 export const SYNC_RANGE_BYTES = 2 * MIB;
 /**
  * The size at which such a response ends instead, as long as handing it to the stream has taken less than this time.
- * Each request costs two round trips in which nothing arrives, so responses on a fast line must be long. On a slow one
+ * Each request costs two round trips in which nothing arrives, so responses on a fast link must be long. On a slow one
  * they must be short, or the peer takes them for stalled and asks others, too.
  */
 export const SYNC_RANGE_BYTES_MAX = 8 * MIB;

@@ -86,6 +86,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /^$/,
   },
   { files: start('modules/collections/client/document.ts'), own: start(LIBRARY), packages: /^@automerge\/automerge\// },
+  { files: start('client/text/decode-text.ts'), own: start('ledger/types/'), packages: /^@exodus\/bytes\// },
   { files: start('consensus/'), own: start('consensus/', 'ledger/types/'), packages: /^$/ },
   { files: start('client/testing.ts', 'client/watchdog.ts'), own: start(LIBRARY), packages: /^node:/ },
   { files: start('client/rpc/http-post-node.ts'), own: start('client/'), packages: /^node:(http|timers\/promises)$/ },
@@ -106,7 +107,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     files: start('node/', 'modules/(\\w+/)?(api|indexes)'),
     own: start(
       '(node|consensus|ledger|explorer)/',
-      'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency)).ts',
+      'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency|timer)|text/(decode-text|duration)).ts',
       'modules/(\\w+/)?(rules|api|indexes|replication|settings)',
     ),
     packages: /./,
@@ -122,8 +123,8 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /^(node:\w+|commander|pg)$/,
   },
   {
-    files: start('cli/', 'modules/(\\w+/)?(cli|gateway)'),
-    own: start('(cli|gateways|node)/', 'modules/(\\w+/)?(cli|gateway)', 'modules/rules.ts', LIBRARY),
+    files: start('cli/', 'modules/(\\w+/)?(cli|gateway|capture)'),
+    own: start('(cli|gateways|node)/', 'modules/(\\w+/)?(cli|gateway|capture)', 'modules/rules.ts', LIBRARY),
     packages: /./,
   },
 ];
@@ -145,7 +146,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^tar-stream$/, file: /^node\/backup\/archive\.ts$/ },
   { library: /^@ethereumjs\//, file: /^modules\/evm\/machine\// },
   { library: /^viem/, file: /^modules\/evm\/cli\/abi\.ts$/ },
-  { library: /^saxes$/, file: /^modules\/supply\/cli\/documents\/xml\.ts$/ },
+  { library: /^saxes$/, file: /^modules\/supply\/capture\/documents\/xml\.ts$/ },
   { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },
   { library: /^ws$/, file: /^modules\/supply\/gateway\/http\/websocket\.ts$/ },
   { library: /^negotiator$/, file: /^modules\/supply\/gateway\/http\/negotiation\.ts$/ },
@@ -154,7 +155,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^pg$/, file: /^((gateways\/sql\/postgres|cli\/postgres\/pool)\.ts$|modules\/commit\/example\/)/ },
   { library: /^uplot/, file: /^explorer\/browser\/chart\.ts$/ },
   { library: /^hucre\//, file: /^node\/rpc\/http\/workbook\.ts$/ },
-  { library: /^csv-parse(\/.+)?$/, file: /^cli\/input\/csv\.ts$/ },
+  { library: /^csv-(parse|stringify)(\/.+)?$/, file: /^cli\/input\/csv\.ts$/ },
   { library: /^smol-toml$/, file: /^(node\/home\/(change-)?config|cli\/)/ },
 ];
 
@@ -285,7 +286,7 @@ describe('imports', () => {
 
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
-      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/plain-server)\.ts$/;
+      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
     for (const path of product.filter(each => /^(cli|gateways)\//.test(each))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
         expect(specifier, path).toMatch(entries);

@@ -77,7 +77,7 @@ export async function examineNode(
       code: 'NODE_SILENT',
       message: `the node runs as process ${pid}, but does not answer at ${url}`,
       hint:
-        'wait if it has just started; if its log says that the API has no room for more connections, ' +
+        'wait if it has just started; if its log says that the API is at its limit of connections, ' +
         'find the client that holds them or raise rpc.connectionsMax; otherwise restart it: ' +
         'it is frozen, has reached its limit of open files, or its settings were changed',
     }),

@@ -20,7 +20,7 @@ const NOT_VOTING =
 
 const CLOCK_UNCHECKED =
   'a validator that does not vote yet: it first compares its clock with those of its peers, and continues by itself; ' +
-  'if this lasts, they take more than five seconds to answer: check their load, and the lines to them';
+  'if this lasts, they take more than five seconds to answer: check their load, and the connections to them';
 
 const fetchingBlocks = (votesFrom: Height): string =>
   'a validator that fetches blocks that it has lost: the record of its votes is intact, ' +

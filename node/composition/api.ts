@@ -86,7 +86,7 @@ export async function openApi(
     recordThrottling: metrics.throttled,
     recordRefusal(limit, address) {
       metrics.refused(limit);
-      if (shouldLog(limit)) log.warn({ limit, address }, 'the API has no room for more connections');
+      if (shouldLog(limit)) log.warn({ limit, address }, 'the API is at its limit of connections');
     },
     recordError: requestFaults.record,
   };

@@ -84,7 +84,7 @@ const OWN_FILES = 100;
 export const openFilesNeeded = ({ rpc }: Config): number =>
   OWN_FILES + CONNECTIONS_MAX + CONNECTIONS_PENDING_MAX + rpc.connectionsMax;
 
-/** Clients for which a node has room however low its limit is. Most have far fewer peers than they may. */
+/** Clients that a node admits however low its limit is. Most have far fewer peers than they may. */
 const CLIENTS_MIN = 10;
 
 /** Returns how many clients may connect, so that they leave the files that the store needs. */

@@ -14,7 +14,8 @@ function withSetting(text: string, section: string, key: string, value: string |
   if (header === null) return [text.trimEnd(), '', `[${section}]`, line, ''].join(newline);
   const start = header.index + header[0].length;
   const end = start + text.slice(start).search(/\n[ \t]*\[|$/);
-  const [body, written] = [text.slice(start, end), new RegExp(`^[ \\t]*${key}[ \\t]*=[^\\r\\n]*`, 'm')];
+  const body = text.slice(start, end);
+  const written = new RegExp(`^[ \\t]*${key}[ \\t]*=[^\\r\\n]*`, 'm');
   const changed = written.test(body) ? body.replace(written, () => line) : newline + line + body;
   return text.slice(0, start) + changed + text.slice(end);
 }

@@ -6,6 +6,7 @@
 
 import { isIP, isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
+import { durationMs } from '../../client/text/duration.ts';
 import { keyTypeOf, parsePublicKey } from '../../ledger/crypto/keys.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { MODULE_SETTINGS, type ModuleSettings } from '../../modules/settings.ts';
@@ -94,9 +95,6 @@ function oneOf<const W extends string>(words: readonly W[], initial: W, summary:
   };
 }
 
-const HOUR_MS = 60 * 60 * 1_000;
-const UNIT_MS: Readonly<Record<string, number>> = { h: HOUR_MS, d: 24 * HOUR_MS };
-
 /** A length of time in ms; `all` is `Infinity`. */
 function duration(initial: string, summary: string): Setting<number> {
   return {
@@ -105,8 +103,9 @@ function duration(initial: string, summary: string): Setting<number> {
     summary,
     read(value) {
       if (value === 'all') return { value: Number.POSITIVE_INFINITY };
-      const [, count, unit] = /^([1-9]\d{0,4})([hd])$/.exec(String(value)) ?? [];
-      return count === undefined ? null : { value: Number(count) * UNIT_MS[unit!]! };
+      // `6m` could be meant as months, and would delete nearly all blocks.
+      const ms = /[hd]$/.test(String(value)) ? durationMs(String(value)) : null;
+      return ms === null ? null : { value: ms };
     },
     fromText: text => text,
   };

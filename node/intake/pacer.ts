@@ -132,7 +132,8 @@ export function createPacer(uplink: Uplink): Pacer {
     capacity: caller => (isOverloaded ? waitingBytes.shareLeft(caller, OVERLOAD_BYTES) : Number.POSITIVE_INFINITY),
     fitting(transactions) {
       if (isStopped || queue.size > 0) return 0;
-      const [bytes, now] = [totalSize(transactions), performance.now()];
+      const bytes = totalSize(transactions);
+      const now = performance.now();
       if (bytes > spareBytes || now - spareAt >= POLL_MS) {
         spareBytes = usable(uplink.capacity());
         spareAt = now;

@@ -135,7 +135,8 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     const stuck = [...nextInLine.values()].filter(entry => isWaiting(entry.transaction));
     if (stuck.length === 0) served.clear();
     noteNextInLine();
-    const [time, since] = [now(), pool.oldestWaitingSince()];
+    const time = now();
+    const since = pool.oldestWaitingSince();
     if (since === null || stuck.length === 0) return;
     const waitedMs = time - since;
     // On a full link transactions are late rather than lost.

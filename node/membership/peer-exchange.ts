@@ -47,7 +47,8 @@ function isLoopback(host: string): boolean {
 }
 
 function parseLocation(address: string): PeerLocation[] {
-  const [node, endpoint] = [addressKey(address), tcpEndpoint(address)];
+  const node = addressKey(address);
+  const endpoint = tcpEndpoint(address);
   return node && endpoint ? [{ node, ...endpoint }] : [];
 }
 

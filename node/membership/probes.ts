@@ -115,7 +115,9 @@ export function onPing(state: State, from: PublicKey, body: BodyOf<'ping'>): voi
 export function onAck(state: State, from: PublicKey, body: BodyOf<'ack'>): void {
   const { signed, route, doubt } = body;
   const { node, nonce, time } = signed.statement;
-  const [next, probe, member] = [route.at(-1), state.probes.get(node), state.members.get(node)];
+  const next = route.at(-1);
+  const probe = state.probes.get(node);
+  const member = state.members.get(node);
   const isAnswer = next === undefined && probe?.nonce === nonce && state.ports.verify(signed);
   learn(state, { signed, isSuspected: false }, from, isAnswer);
   if (next === undefined) {

@@ -49,7 +49,7 @@ function paceCollection(collect: () => Promise<string>): () => Promise<string> {
   };
 }
 
-/** Makes room for a connection by closing the oldest of the address that has the most. */
+/** Frees a place for a connection by closing the oldest of the address that has the most. */
 function limitConnections(server: Server): void {
   const addresses = new Map<Socket, string>();
   server.on('connection', (socket: Socket) => {

@@ -126,7 +126,10 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
   const refused = counter('quorate_rpc_connections_refused_total');
   const throttled = counter('quorate_rpc_throttled_total');
   let lastFinalAt: Millis | null = null;
-  const [proposerLabel, rejectedCode, method, code] = [bounded(), bounded(), bounded(), bounded()];
+  const proposerLabel = bounded();
+  const rejectedCode = bounded();
+  const method = bounded();
+  const code = bounded();
 
   return {
     finalised(count, { decisionMs, executionMs, proposer, waitedMs }) {

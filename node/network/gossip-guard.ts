@@ -30,7 +30,7 @@ export const GOSSIP_REJECTED_MAX = 16;
 assert(GOSSIP_RELAYED_PER_PEER_MAX <= GOSSIP_RELAYED_MAX, 'one peer may use more than is relayed in all');
 assert(
   2 * GOSSIP_RELAYED_MAX <= GOSSIP_MESSAGES_PER_SECOND_MAX,
-  'relayed messages would leave a node no room for its own',
+  'relayed messages would leave a node no capacity for its own',
 );
 
 export type GossipOffence = 'GOSSIP_FLOOD' | 'GOSSIP_INVALID';

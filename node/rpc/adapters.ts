@@ -160,7 +160,8 @@ function recordedAt(store: Store, height: Height, indexes: readonly number[]): r
   if (!stored || !transactions || !receipts) return [];
   const { id, header } = stored;
   return indexes.flatMap(index => {
-    const [transaction, receipt] = [transactions.at(index), receipts.at(index)];
+    const transaction = transactions.at(index);
+    const receipt = receipts.at(index);
     return transaction && receipt ? [{ transaction, receipt, height, index, block: id, time: header.time }] : [];
   });
 }

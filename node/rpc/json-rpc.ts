@@ -126,7 +126,8 @@ const COLON = /\s*:/y;
  */
 function mayHaveLongName(text: string): boolean {
   if (text.length <= HASHED_LENGTH_MAX) return false;
-  let [previous, left] = [0, 4 * VALUES_MAX];
+  let previous = 0;
+  let left = 4 * VALUES_MAX;
   for (let at = text.indexOf('"'); at >= 0; at = text.indexOf('"', at + 1)) {
     let backslashes = 0;
     while (backslashes <= left && text[at - backslashes - 1] === '\\') backslashes++;
@@ -273,7 +274,7 @@ async function answerBatch(
   let bytes = 0;
   /** Bytes of the responses so far that were reserved in the caller's quota. */
   let reservedBytes = 0;
-  /** Why there is no room for further responses; null while there is. */
+  /** Why no further response fits; null while one does. */
   let full: Fault | null = null;
 
   const worker = async () => {
@@ -301,7 +302,7 @@ async function answerBatch(
   return texts.length === 0 ? null : `[${texts.join(',')}]`;
 }
 
-/** The response to a call of a batch for whose result there is no room; null for a notification. */
+/** The response to a call of a batch whose result does not fit; null for a notification. */
 function omittedResponse(request: unknown, reason: Fault): string | null {
   const call = parseCall(request);
   return typeof call !== 'string' && call.id === undefined ? null : errorText(readId(request), reason);

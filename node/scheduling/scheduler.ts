@@ -107,7 +107,8 @@ const createQueue = (): FairQueue<() => void> => new FairQueue({ onDrop: resume 
  * before each slice, with the length of the previous one if work was left after that, and otherwise with 0.
  */
 export function createSlices(pause: (usedMs: number) => Promise<void> = () => setImmediate()): Slices {
-  const [foreground, background] = [createQueue(), createQueue()];
+  const foreground = createQueue();
+  const background = createQueue();
   let began = performance.now();
   let isPause = false;
   let isServing = false;
@@ -117,7 +118,8 @@ export function createSlices(pause: (usedMs: number) => Promise<void> = () => se
   async function serve(): Promise<void> {
     isServing = true;
     // They change places before each slice, so calls have the first.
-    let [queue, other] = [background, foreground];
+    let queue = background;
+    let other = foreground;
     for (let usedMs = 0; queue.size + other.size > 0; usedMs = performance.now() - began) {
       isPause = true;
       await pause(usedMs);

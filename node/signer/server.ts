@@ -137,7 +137,8 @@ async function listen(
     // Otherwise TCP holds back an answer until the one before it is acknowledged, which can take 40 ms.
     socket.setNoDelay();
     socket.write(greeting);
-    const [plain, joined] = [createFrameReader(FRAME_BYTES_MAX), createFrameReader(LEASE_FRAME_BYTES_MAX)];
+    const plain = createFrameReader(FRAME_BYTES_MAX);
+    const joined = createFrameReader(LEASE_FRAME_BYTES_MAX);
     for await (const chunk of socket) {
       arrived();
       // A node that joins sends nothing more before it has the answer.

@@ -2,6 +2,7 @@
  * Decides what a signer is asked, and when. A request cannot be taken back, and engines repeat their messages and move
  * on without waiting. If it were asked for everything, a slow signer would only ever sign what nobody needs any longer.
  */
+import { LRUCache } from 'lru-cache';
 import type { JudgeSigning } from '../../consensus/core.ts';
 import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
 import { tagOf } from '../../ledger/types/domain-tags.ts';
@@ -66,7 +67,7 @@ function createLane(ask: Ask, askedMax: number): Lane {
   const waiting = new Map<string, Request>();
   /** Both by payload in hex. */
   const asked = new Set<string>();
-  const signatures = new Map<string, Bytes>();
+  const signatures = new LRUCache<string, Bytes>({ max: SIGNATURES_KEPT });
 
   function advance(): void {
     for (const [place, request] of waiting) {
@@ -83,7 +84,6 @@ function createLane(ask: Ask, askedMax: number): Lane {
     ask(payload, signature => {
       asked.delete(hex);
       if (signature !== null) {
-        if (signatures.size === SIGNATURES_KEPT) signatures.delete(signatures.keys().next().value!);
         signatures.set(hex, signature);
         signed(signature);
       }

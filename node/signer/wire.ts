@@ -11,7 +11,8 @@ export const FRAME_BYTES_MAX = 1_024;
 
 export const TAKEN = 'another node is connected to the signer';
 
-const [DONE, REFUSED] = [Uint8Array.of(0), Uint8Array.of(1)];
+const DONE = Uint8Array.of(0);
+const REFUSED = Uint8Array.of(1);
 
 /** The answer with a signature or, at the start, with the public key. */
 export const doneFrame = (value: Bytes): Bytes => encodeFrames([concatBytes(DONE, value)]);

@@ -71,7 +71,8 @@ export function createForkDetector(ports: ForkDetectorPorts): ForkDetector {
   let warnedAt: BlockId | null = null;
 
   function addClaim(peer: PublicKey, claim: Claim, height: Height): void {
-    const [before, last] = [claims.get(peer), now()];
+    const before = claims.get(peer);
+    const last = now();
     const lowest = Math.min(before?.height ?? height, height);
     claims.set(peer, { claim, height: lowest, final: chain.final.id, since: before?.since ?? last, last });
   }

@@ -1,6 +1,7 @@
 /**
  * Scores peers for block sync: offences and latency. Each offence bans the peer from being sent requests for a while.
  */
+import { backoffMs } from '../../client/rpc/timer.ts';
 import type { MemberId, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import { BoundedMap } from '../../ledger/types/support/bounded-map.ts';
 import { BANS_MAX } from '../limits.ts';
@@ -65,7 +66,7 @@ export function createPeerScores(memberOf: MemberOf): PeerScores {
       const known = offenders.get(peer);
       // An offence during a ban does not count again: one lost connection ends several requests at once.
       const offences = known === undefined ? 0 : known.until > now ? known.offences - 1 : known.offences;
-      const ms = offence === 'stalled' ? SYNC_STALL_BAN_MS : Math.min(SYNC_BAN_MS_MAX, SYNC_BAN_MS * 2 ** offences);
+      const ms = offence === 'stalled' ? SYNC_STALL_BAN_MS : backoffMs(offences, SYNC_BAN_MS, SYNC_BAN_MS_MAX);
       offenders.set(peer, { until: Math.max(known?.until ?? 0, now + ms), offences: offences + 1 });
     },
     clearOffences: peer => void offenders.delete(peer),

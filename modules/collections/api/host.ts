@@ -42,7 +42,8 @@ export function startHost(ports: ServicePorts): Host {
   const { chain, state, scheduler, nodeKey, directory, recordError } = ports;
   const stopping = new AbortController();
   const { signal } = stopping;
-  const [ask, changes] = [createAsker(ports, signal), createChanges()];
+  const ask = createAsker(ports, signal);
+  const changes = createChanges();
   const memberOfNode = (key = nodeKey) => nodes.get(state.newest(), key)?.member ?? null;
   const running = new Set<Promise<unknown>>();
   let opening: Promise<Database> | null = null;

@@ -16,7 +16,8 @@ export function createAsker({ request, config }: ServicePorts, stopped: AbortSig
   const perSecond = (config.collections.repairMegabits * 1e6) / 8;
   const repairs = new TokenBucket({ perSecond, burst: perSecond });
   // A peer answers an offer by fetching, so the two must not wait for each other. Both leave requests for blocks.
-  const [offers, others] = [createPermits({ total: 16, perCaller: 2 }), createPermits({ total: 8, perCaller: 2 })];
+  const offers = createPermits({ total: 16, perCaller: 2 });
+  const others = createPermits({ total: 8, perCaller: 2 });
 
   return async (effect: Extract<Effect, { type: 'ask' }>): Promise<readonly Bytes[]> => {
     const { peer, bytes = 0, isRepair } = effect;

@@ -62,7 +62,8 @@ export function putMethod(ports: CollectionPorts): Method {
     errors: [...ACCESS_ERRORS, 'TOO_FEW_REPLICAS', 'TOO_MANY_SIBLINGS', 'VERSION_ERASED', 'MEMBER_STORAGE_FULL'],
     async handler({ signed, body: text, offset = 0, quorum }) {
       const { chainId } = ports.chain.status();
-      const [decoded, part] = [decode(versionCodec, fromBase64(signed) ?? EMPTY), fromBase64(text)];
+      const decoded = decode(versionCodec, fromBase64(signed) ?? EMPTY);
+      const part = fromBase64(text);
       if (!decoded.ok || !isSigned(chainId, decoded.value))
         return err(invalid('signed', 'it must be a signed version'));
       const { header, key } = decoded.value;

@@ -19,7 +19,8 @@ export function* compareWith(replica: Replica, peer: Peer, collection: string, u
     const frames = yield* ask(peer, { type: 'nodes', collection, paths }, urgency);
     const lacking: Hash[] = [];
     for (const [at, path] of paths.entries()) {
-      const [own, theirs] = [nodeAt(store, collection, path), decodeFrame(treeNode, frames[at])];
+      const own = nodeAt(store, collection, path);
+      const theirs = decodeFrame(treeNode, frames[at]);
       if (theirs === null) return false;
       if (path.length === DEPTH) {
         const known = new Set(idsIn(own));

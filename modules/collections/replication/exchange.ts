@@ -18,7 +18,8 @@ const ANSWER_BYTES = 1024 * 1024;
 /** Returns null for a version that no replica may store, or not yet. */
 export function check(replica: Replica, version: Version, body: Bytes | null): Incoming | null {
   const { header, key } = version;
-  const [payer, now] = [replica.memberOfSigner(header.author, key), replica.now()];
+  const payer = replica.memberOfSigner(header.author, key);
+  const now = replica.now();
   if (payer === null || !isSigned(replica.chainId, version) || header.time > now + AHEAD_MS_MAX) return null;
   const isWhole = body === null ? isErasing(header, now) : isBodyOf(header, body);
   return isWhole ? { id: idOf(replica.chainId, header), version, body, payer } : null;

@@ -69,8 +69,10 @@ export function accountMethods(ports: EvmPorts): Method[] {
         token: note('The token whose ERC-20 it is.', nullable(v.string())),
       }),
       handler(params) {
-        const [at, newest] = [lower(params.address), state.newest()];
-        const [account, allowed] = [accountAt(newest, at), senders.get(newest, at)];
+        const at = lower(params.address);
+        const newest = state.newest();
+        const account = accountAt(newest, at);
+        const allowed = senders.get(newest, at);
         return ok({
           address: at,
           account,

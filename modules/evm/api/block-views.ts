@@ -39,7 +39,8 @@ export const createBlockViews = (chain: ChainReader): BlockViews =>
     const stored = height > chain.finalHeight ? null : chain.header(height);
     if (stored === null) return null;
     const runs: PlacedRun[] = [];
-    let [firstLogIndex, cumulativeGas] = [0, 0];
+    let firstLogIndex = 0;
+    let cumulativeGas = 0;
     for (const [ledgerIndex, { transaction: id, events }] of (chain.receipts(height) ?? []).entries()) {
       const run = runIn(events);
       if (run === null) continue;

@@ -102,7 +102,8 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
         errors: ['PRUNED'],
         handler(params) {
           const view = viewOf(params.block);
-          const [pruned, run] = [view && prunedFault(view), view?.runs[Number(params.index)]];
+          const pruned = view && prunedFault(view);
+          const run = view?.runs[Number(params.index)];
           return pruned ? err(pruned) : ok(run ? presentTransaction(chain, view!, run) : null);
         },
       }),

@@ -28,7 +28,8 @@ const GROUPS = [
 export const evmApi: ModuleApi = {
   name: 'evm',
   methods({ chain, state, submitter, pool, feedOf }) {
-    const [viewAt, pending] = [createBlockViews(chain), createPending(pool)];
+    const viewAt = createBlockViews(chain);
+    const pending = createPending(pool);
     return GROUPS.flatMap(methodsOf => methodsOf({ chain, state, submitter, feedOf, viewAt, pending }));
   },
   indexes: [runIndex, callIndex],

@@ -100,7 +100,9 @@ export function searchLogs(
     const blocks: LogJson[][] = [];
     const found = (stoppedAt: Height | null) =>
       ok({ logs: (search === blocksWith ? blocks.reverse() : blocks).flat(), stoppedAt });
-    let [steps, count, length] = [0, 0, 0];
+    let steps = 0;
+    let count = 0;
+    let length = 0;
     const last = Math.min(to, chain.finalHeight);
     for await (const { height, isCandidate } of search(chain.index(runIndex), termsOf(criteria), from, last)) {
       const limited = context.isCancelled ? cancelled() : ++steps % BLOCKS_PER_CALL === 0 && context.charge(1);

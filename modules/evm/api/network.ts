@@ -28,10 +28,8 @@ export function networkMethods({ chain, viewAt }: EvmPorts): Method[] {
     fact('eth_maxPriorityFeePerGas', 'Returns 0.', quantity, () => '0x0'),
     fact('eth_syncing', 'Returns false, unless the node catches up.', v.union([v.boolean(), progress]), () => {
       const { syncing, blocksBehind } = chain.syncStatus();
-      const [currentBlock, highestBlock] = [
-        quantityOf(chain.finalHeight),
-        quantityOf(chain.finalHeight + blocksBehind),
-      ];
+      const currentBlock = quantityOf(chain.finalHeight);
+      const highestBlock = quantityOf(chain.finalHeight + blocksBehind);
       return syncing && { startingBlock: '0x0', currentBlock, highestBlock };
     }),
     method({
@@ -66,7 +64,8 @@ export function networkMethods({ chain, viewAt }: EvmPorts): Method[] {
           gasUsedRatio.push((viewAt(height)!.runs.at(-1)?.cumulativeGas ?? 0) / BLOCK_GAS_MAX);
           yield;
         }
-        const [baseFeePerGas, reward] = [[0, ...gasUsedRatio].map(() => '0x0'), percentiles.map(() => '0x0')];
+        const baseFeePerGas = [0, ...gasUsedRatio].map(() => '0x0');
+        const reward = percentiles.map(() => '0x0');
         return ok({
           oldestBlock: quantityOf(oldest),
           baseFeePerGas,

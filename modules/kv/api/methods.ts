@@ -176,10 +176,12 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
           );
         const cursor = request.cursor ?? after?.slice(prefix.length);
         const page = { ...request, cursor };
-        const [{ newest: minHeight }, calledAt] = [state.range(), presentTime(consistency)];
+        const { newest: minHeight } = state.range();
+        const calledAt = presentTime(consistency);
         return runInTurn('list', context, async () => {
           const entries = await listPage(state, PREFIX + prefix, page, minHeight);
-          const [newest, now] = [state.newest(), presentTime(consistency)];
+          const newest = state.newest();
+          const now = presentTime(consistency);
           // Only the listed values go with the listed keys. Those of a later block would show half of a transaction.
           const present = ([path, bytes]: StateEntry) => {
             const key = path.slice(PREFIX.length);

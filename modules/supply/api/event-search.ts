@@ -159,7 +159,10 @@ async function searchPage<T>(
   if (indexed.length === 0) indexed.push(ANY_EVENT);
 
   const items: T[] = [];
-  let [lookups, transactionsRead, bytesRead, bytes] = [0, 0, 0, 0];
+  let lookups = 0;
+  let transactionsRead = 0;
+  let bytesRead = 0;
+  let bytes = 0;
 
   /** Adds the events of one block that match. Returns the position at which the page ends, or null if it goes on. */
   function* scan(height: Height, transactions: readonly RecordedTransaction[]): Coroutine<SearchPosition | null> {

@@ -72,6 +72,8 @@ const thingObject = named(
   }),
 );
 
+const dispositionText = textLike('https://ref.gs1.org/cbv/Disp-recalled');
+
 const foundObject = named(
   'FoundEvent',
   'An event with the fields that people look for.',
@@ -80,7 +82,7 @@ const foundObject = named(
     bizLocation: idOrNull,
     persistentDisposition: note(
       'The conditions that the event begins and ends. A recall can be among them.',
-      v.object({ set: v.array(v.string()), unset: v.array(v.string()) }),
+      v.object({ set: v.array(dispositionText), unset: v.array(dispositionText) }),
     ),
     recall: note(
       'If it is a recall: for how many of its things that is in force and has ended, and the time of the last end.',

@@ -3,6 +3,7 @@
  * walk through all, and a lot is packed in thousands of cases. Each walk therefore serves several pages of one reader.
  */
 
+import { LRUCache } from 'lru-cache';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { createPageLimiter } from '../../../node/module.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
@@ -24,7 +25,7 @@ interface ReadAhead {
 
 /** A reader gets every event that was recorded before its first page. It may miss those that are recorded later. */
 export function createLotHistory(reader: Reader) {
-  const kept = new Map<string, ReadAhead & { readonly read: number }>();
+  const kept = new LRUCache<string, ReadAhead & { readonly read: number }>({ max: READERS_MAX });
 
   function* walk(lot: Id, after: string | null, limit: number, read: number): Coroutine<ReadAhead> {
     const count = Math.min(limit + AHEAD_PER_EVENT_READ * read, PAGES_PER_WALK * limit) + 1;
@@ -43,7 +44,6 @@ export function createLotHistory(reader: Reader) {
     if (cursor === null || page.next === null) return page;
     const next = `${page.next}.${newReaderId()}`;
     kept.set(keyAt(next), { mentions: mentions.slice(page.items.length), isComplete, read: read + page.items.length });
-    if (kept.size > READERS_MAX) kept.delete(kept.keys().next().value!);
     return { ...page, next };
   };
 }

@@ -1,6 +1,7 @@
 /** Answers with pages of a trace or recall, which can find a million things. */
 
 import { randomBytes } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import {
   type CallContext,
@@ -31,22 +32,15 @@ const THINGS_COUNTED_MIN = 50_000;
  * take longer than the one before. If they become too large, those that were used longest ago are dropped.
  */
 function createKeptWalks() {
-  const walks = new Map<string, { readonly walk: Walk<unknown>; readonly things: number }>();
-  let total = 0;
-  function take(name: string): Walk<unknown> | undefined {
-    const found = walks.get(name);
-    walks.delete(name);
-    total -= found?.things ?? 0;
-    return found?.walk;
-  }
+  const walks = new LRUCache<string, Walk<unknown>>({ maxSize: THINGS_KEPT_MAX });
   return {
-    take,
+    take(name: string): Walk<unknown> | undefined {
+      const walk = walks.get(name);
+      walks.delete(name);
+      return walk;
+    },
     keep(name: string, walk: Walk<unknown>, found: number): void {
-      take(name);
-      const things = Math.max(found, THINGS_COUNTED_MIN);
-      walks.set(name, { walk, things });
-      total += things;
-      while (total > THINGS_KEPT_MAX) take(walks.keys().next().value!);
+      walks.set(name, walk, { size: Math.max(found, THINGS_COUNTED_MIN) });
     },
   };
 }

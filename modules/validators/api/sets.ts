@@ -24,7 +24,8 @@ export async function formerValidators(
   const current = activeSet.get(state.newest());
   if (current !== null && current.since <= height) return current.validators;
   // A set was created at `found`, and none after `end` up to `height`.
-  let [found, end] = [0, height];
+  let found = 0;
+  let end = height;
   while (found < end) {
     const middle = Math.floor((found + end) / 2);
     const [next] = await state.list(SET_HISTORY_PREFIX, setHistory.path(middle), 1, height);

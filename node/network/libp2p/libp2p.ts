@@ -240,7 +240,7 @@ function validateFirst(gossip: GossipSub, handlers: TransportHandlers): void {
 /**
  * Relays each message to nodes of validators as well as to the mesh. The mesh admits peers in order of arrival: a dozen
  * observers fill it, and validators that are connected only through this node would not get each other's votes. An
- * optional topic goes to all subscribers instead: this node may be the only peer of those that the mesh has no room for.
+ * optional topic goes to all subscribers instead: this node may be the only peer of those that the full meshes leave out.
  */
 function relayToValidators(gossip: GossipSub, { handlers, optionalTopics = [] }: Libp2pInit): void {
   const library = gossip as unknown as { selectPeersToForward(topic: string, source: string): Set<string> };

@@ -2,6 +2,7 @@
  * Dials the configured peers and reconnects to them with exponential backoff. The delays have jitter, so that the nodes
  * of a restarted network do not dial in step.
  */
+import { backoffMs } from '../../../client/rpc/timer.ts';
 import type { Millis, PublicKey } from '../../../ledger/types/ids.ts';
 import { addressKey } from '../multiaddr.ts';
 
@@ -83,7 +84,7 @@ export function createDialer({ self, addresses, dial, isConnected, noHello, rand
   }
 
   function dialAfterBackoff(target: Target, delayMsMax: Millis): void {
-    dialAfter(target, jittered(Math.min(delayMsMax, REDIAL_MS_MIN * 2 ** Math.min(target.failures, 10))));
+    dialAfter(target, jittered(backoffMs(target.failures, REDIAL_MS_MIN, delayMsMax)));
     target.failures += 1;
   }
 

@@ -1,6 +1,8 @@
 /** Checks bearer tokens: JSON Web Tokens (RFC 7519) with scopes, as in RFC 9068. */
+
 import { createPublicKey } from 'node:crypto';
 import { decodeJwt, errors, type JWTVerifyOptions, jwtVerify } from 'jose';
+import { LRUCache } from 'lru-cache';
 import { err, type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
 import { fault } from '../../errors.ts';
@@ -45,7 +47,7 @@ interface Verified {
 
 /** Returns null if the settings ask for no tokens. Throws the faults of the files that they name. */
 export async function openTokens(home: string, settings: Config['auth'], watching: Watching): Promise<Tokens | null> {
-  const verified = new Map<string, Verified>();
+  const verified = new LRUCache<string, Verified>({ max: VERIFIED_TOKENS_MAX });
   /** Counts the changes of keys and revocations, so that a verification that overlaps one is not remembered. */
   let changes = 0;
   function forgetAll(): void {
@@ -71,7 +73,6 @@ export async function openTokens(home: string, settings: Config['auth'], watchin
       const checked = await verifySignedClaims(token, issuers);
       if (!checked.ok) return checked;
       if (revoked.has(tokenId(token))) return err(fault('AUTH_TOKEN_REVOKED', 'the token has been revoked'));
-      if (verified.size >= VERIFIED_TOKENS_MAX) verified.delete(verified.keys().next().value!);
       if (changes === before) verified.set(token, checked.value);
       return unlessExpired(checked.value);
     },

@@ -257,7 +257,9 @@ async function runSubscription(
   /** Sends the items of the next block, or as many as there is memory for. Does not wait for the client. */
   async function readBlock(waiter: Waiter): Promise<void> {
     const { height } = next;
-    let [reads, bytes, reserved] = [0, 0, 0];
+    let reads = 0;
+    let bytes = 0;
+    let reserved = 0;
     let lastSent: Promise<void> | null = null;
     let isComplete = true;
     for (const item of nextItems()) {
@@ -325,7 +327,8 @@ async function runSubscription(
 
   /** Reads the next block up to its first item, or the end of the slice. Returns whether neither came. */
   function probeBlock(): boolean {
-    let [reads, isEmpty] = [0, true];
+    let reads = 0;
+    let isEmpty = true;
     for (const item of nextItems()) {
       isEmpty = item === undefined && !slices.shouldYield();
       if (!isEmpty) break;
