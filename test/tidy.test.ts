@@ -148,7 +148,6 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^viem/, file: /^modules\/evm\/cli\/abi\.ts$/ },
   { library: /^saxes$/, file: /^modules\/supply\/capture\/documents\/xml\.ts$/ },
   { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },
-  { library: /^ws$/, file: /^modules\/supply\/gateway\/http\/websocket\.ts$/ },
   { library: /^negotiator$/, file: /^modules\/supply\/gateway\/http\/negotiation\.ts$/ },
   { library: /^croner$/, file: /^modules\/supply\/gateway\/subscriptions\/controls\.ts$/ },
   { library: /^sorted-btree$/, file: /^modules\/coordination\/gateway\/namespace\/replica\.ts$/ },
@@ -286,7 +285,7 @@ describe('imports', () => {
 
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
-      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
+      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|resources|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
     for (const path of product.filter(each => /^(cli|gateways)\//.test(each))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
         expect(specifier, path).toMatch(entries);
