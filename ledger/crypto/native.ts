@@ -11,9 +11,8 @@ import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
 import * as portable from './portable.ts';
 import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './simd/ed25519.ts';
-import { createFrequentKeys } from './simd/frequent-keys.ts';
+import { createFrequentKeys, createSignatureCounter } from './simd/frequent-keys.ts';
 import { sha256Simd } from './simd/sha256.ts';
-import { createSignatureCounter } from './simd/signature-counts.ts';
 import { type Sodium, sodium } from './sodium.ts';
 
 /** A key of the environment data, which a thread inherits from the one that starts it. */

@@ -1,20 +1,33 @@
 /** Verifies proof bundles of either kind against a genesis, and returns what they prove. */
 
-import { blockId } from '../crypto/ids.ts';
+import { blockId, identify } from '../crypto/ids.ts';
+import { leafHash, verifyInclusion } from '../crypto/merkle.ts';
+import { hasValidSignatures } from '../crypto/signatures.ts';
+import { verifyStateProof } from '../state/proof.ts';
 import { type Bytes, equalBytes } from '../types/bytes.ts';
 import { CERTIFICATE_RULES, type CertificateRule, isUnsigned } from '../types/certificate.ts';
 import { type Codec, decode, encode } from '../types/codec.ts';
 import { err, ok, type Result } from '../types/errors.ts';
-import type { Header } from '../types/header.ts';
+import type { Header, IdentifiedHeader } from '../types/header.ts';
+import type { Hash } from '../types/ids.ts';
+import { receipt as receiptCodec } from '../types/receipt.ts';
 import { successionOf } from '../types/succession.ts';
+import { leafOf } from '../types/transaction.ts';
+import { headerFault } from '../types/work/header-rule.ts';
 import { WORK_ENGINE } from '../types/work/params.ts';
 import { chainWork } from '../types/work/seal.ts';
-import { type Bundle, bundle, isWorkBundle, PROOF_BYTES_MAX, type WorkBundle, workBundle } from './bundle.ts';
+import {
+  type Bundle,
+  bundle,
+  type Claim,
+  isWorkBundle,
+  PROOF_BYTES_MAX,
+  type WorkBundle,
+  workBundle,
+} from './bundle.ts';
 import { checkCertificates, checkNetwork, checkSetChanges } from './certificate-chain.ts';
-import { checkClaim, checkSignatures, verifiedClaim } from './claim.ts';
-import type { TrustedGenesis } from './trusted-genesis.ts';
-import type { ProofError, VerifiedProof } from './verdict.ts';
-import { checkHeaders, WORK_ASSUMPTION } from './work-chain.ts';
+import type { TrustedGenesis, WorkTerms } from './trusted-genesis.ts';
+import type { CheckResult, ProofError, VerifiedProof } from './verdict.ts';
 
 export interface ProofOptions {
   /** How many blocks must follow a block that is proven by work. By default as many as genesis says. */
@@ -89,6 +102,24 @@ function verifyCertifiedBundle(proof: Bundle, genesis: TrustedGenesis): Result<V
   return ok({ ...commonResult(proof, header, genesis), assumption, ...evidence });
 }
 
+const WORK_ASSUMPTION =
+  'proof of work is never certain: anyone who spends as many hashes on another chain, now or later, can undo ' +
+  'or forge this; compare the work and the block with what several members report';
+
+/** Checks all headers from the first block on, by the rules of miners: their parents and their difficulty. */
+function checkHeaders(headers: readonly Header[], { chainId }: TrustedGenesis, work: WorkTerms): CheckResult {
+  if (headers.some(header => header.chainId !== chainId)) return { code: 'PROOF_OF_OTHER_CHAIN' };
+  let parent: IdentifiedHeader = { id: blockId(work.origin), header: work.origin };
+  if (headers[0]?.parent !== parent.id) return { code: 'PROOF_OF_OTHER_CHAIN' };
+  for (const header of headers) {
+    const block = { id: blockId(header), header };
+    const reason = header.parent === parent.id ? headerFault(work.params, parent, block) : 'WRONG_PARENT';
+    if (reason !== null) return { code: 'PROOF_WORK', height: parent.header.height + 1, reason };
+    parent = block;
+  }
+  return null;
+}
+
 function verifyWorkBundle(
   proof: WorkBundle,
   genesis: TrustedGenesis,
@@ -122,3 +153,41 @@ const commonResult = (
   time: header.time,
   claim: verifiedClaim(claim),
 });
+
+/** Checks that the claim is covered by the roots in the target's header. */
+function checkClaim(claim: Claim, { chainId, transactionsRoot, receiptsRoot, stateRoot }: Header): CheckResult {
+  if (claim.type === 'state')
+    return verifyStateProof(stateRoot, claim.key, claim.value, claim.proof) ? null : { code: 'PROOF_STATE' };
+  const { transaction, receipt, sides, transactionPath, receiptPath } = claim;
+  const identified = identify(transaction);
+  if (
+    transaction.body.chainId !== chainId ||
+    !leadsToRoot(transactionsRoot, leafHash(leafOf(identified)), sides, transactionPath)
+  )
+    return { code: 'PROOF_TRANSACTION' };
+  const hasReceipt = leadsToRoot(receiptsRoot, leafHash(encode(receiptCodec, receipt)), sides, receiptPath);
+  return hasReceipt && receipt.transaction === identified.id ? null : { code: 'PROOF_RECEIPT' };
+}
+
+/**
+ * Returns whether `path` leads from the leaf to the root. The tree is treated as complete, where the sides are the bits
+ * of the index.
+ */
+const leadsToRoot = (root: Hash, leaf: Hash, sides: number, path: readonly Hash[]): boolean =>
+  verifyInclusion(root, leaf, { index: sides, size: 2 ** path.length, path });
+
+/**
+ * Verifies the signatures of a claimed transaction. A valid block contains only valid signatures, but as the claim
+ * shows them, the verifier does not need to rely on that. Call {@link checkClaim} first: it checks the transaction id
+ * that is used here.
+ */
+function checkSignatures(claim: Claim): CheckResult {
+  if (claim.type !== 'transaction') return null;
+  return hasValidSignatures(claim.transaction, claim.receipt.transaction) ? null : { code: 'PROOF_TRANSACTION' };
+}
+
+function verifiedClaim(claim: Claim): VerifiedProof['claim'] {
+  if (claim.type === 'state') return { type: 'state', key: claim.key, value: claim.value };
+  const { transaction, receipt } = claim;
+  return { type: 'transaction', id: receipt.transaction, transaction, receipt };
+}

@@ -2,6 +2,7 @@
  * Deletes old blocks while the node runs: their transactions and receipts, and the index entries for them. Headers and
  * certificates stay, as they prove that later blocks belong to the chain.
  */
+
 import { setTimeout } from 'node:timers/promises';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Header } from '../../ledger/types/header.ts';
@@ -13,8 +14,7 @@ import { heightAtTime } from './height-at-time.ts';
 import { type BlockEntries, computeEntries, pruneEntries } from './indexes/block-index.ts';
 import { pruneHistory } from './indexes/history-entries.ts';
 import type { StoredIndexes } from './indexes/module-indexes.ts';
-import { createCompactor } from './level/compaction.ts';
-import { BUCKET, heightOf } from './level/database-keys.ts';
+import { BUCKET, type Bucket, heightKey, heightOf } from './level/database-keys.ts';
 import type { Level, LevelBatch } from './level/level.ts';
 import { OLDEST_KEPT, putMeta, readMeta, SNAPSHOT_BASE } from './metadata.ts';
 
@@ -90,7 +90,7 @@ export class Retention {
   readonly #keptMs: Millis;
   readonly #keptBlocks: number;
   readonly #stepBlocks: number;
-  readonly #compactors: readonly ReturnType<typeof createCompactor>[];
+  readonly #compactors: readonly Compactor[];
   readonly #stopped = new AbortController();
   #oldest: Height;
   #deletedBelow: Height;
@@ -222,4 +222,35 @@ export class Retention {
         await this.#sleep(performance.now() - began);
       }
   }
+}
+
+/**
+ * Compacts the next range below `deletedBelow`, under which all entries must have been deleted. Resolves with false if
+ * too little is left for that. One call at a time.
+ */
+type Compactor = (deletedBelow: Height) => Promise<boolean>;
+
+/**
+ * Creates a compactor whose ranges take about `rangeBytes` on the disk. By itself LevelDB frees a deleted entry only
+ * when it happens to merge its table with that of the deletion. For keys that are written and deleted in ascending
+ * order, that may not happen for gigabytes.
+ */
+function createCompactor(level: Level, bucket: Bucket, rangeBytes: number): Compactor {
+  let from = 0;
+  const isEnough = async (until: Height): Promise<boolean> =>
+    (await level.approximateSize(heightKey(bucket, from), heightKey(bucket, until))) >= rangeBytes;
+
+  return async deletedBelow => {
+    if (!(await isEnough(deletedBelow))) return false;
+    let until = deletedBelow;
+    for (let tooLow = from; until - tooLow > 1; ) {
+      const middle = Math.floor((tooLow + until) / 2);
+      if (await isEnough(middle)) until = middle;
+      else tooLow = middle;
+    }
+    await level.compact(heightKey(bucket, from), heightKey(bucket, until));
+    // Whether or not it has shrunk, so that no range is compacted without end.
+    from = until;
+    return true;
+  };
 }

@@ -1,5 +1,5 @@
 /**
- * Decides which ed25519 keys have tables (`ed25519-simd.ts`). There is room for a limited number. Once it is taken, a
+ * Decides which ed25519 keys have tables (`ed25519.ts`). The number of places is limited. Once all are taken, a
  * key gives up its place only if it was not used for a whole round of offers: the clock algorithm (Corbató, "A paging
  * experiment with the Multics system", 1968). So keys that sign often keep their tables, however many others sign now
  * and then, and more frequent keys than there are places do not displace each other.
@@ -51,5 +51,32 @@ export function createFrequentKeys<T>(places: number): FrequentKeys<T> {
       byPlace[place] = holder;
       byKey.set(key, holder);
     },
+  };
+}
+
+/**
+ * Returns a function that counts a signature. It returns true if the key has reached `threshold`, and begins anew.
+ *
+ * It finds the keys that sign often among any number of others, in bounded memory (Misra and Gries, "Finding repeated
+ * elements", 1982). A new key that does not fit takes one from every count, and counts of zero are dropped. So a count
+ * is never too high, and loses at most one in `keysMax` signatures of other keys.
+ */
+export function createSignatureCounter(keysMax: number, threshold: number): (key: PublicKey) => boolean {
+  let counts = new Map<PublicKey, number>();
+
+  function decrementAll(): void {
+    const rest = new Map<PublicKey, number>();
+    counts.forEach((count, key) => {
+      if (count > 1) rest.set(key, count - 1);
+    });
+    counts = rest;
+  }
+
+  return key => {
+    const count = (counts.get(key) ?? 0) + 1;
+    if (count === threshold) counts.delete(key);
+    else if (count > 1 || counts.size < keysMax) counts.set(key, count);
+    else decrementAll();
+    return count === threshold;
   };
 }

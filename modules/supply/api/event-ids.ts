@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { findMember, hashText, type Method, memberIdText, method, PAGE_ITEMS_MAX, text } from '../../../node/module.ts';
-import { eventsUnderId } from '../rules/queries/event-ids.ts';
+import { eventsUnderId } from '../rules/queries/events.ts';
 import type { Reader } from '../rules/queries/reader.ts';
 import { chargeFor, LIST_COST } from './list-cost.ts';
 

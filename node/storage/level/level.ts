@@ -19,6 +19,7 @@ import { makeDirectory, syncDirectory } from '../../home/directory.ts';
 import { diskFault, storeDamaged } from '../../home/disk-faults.ts';
 import { createPermits } from '../../scheduling/scheduler.ts';
 import { LOCAL_WORK } from '../../scheduling/work.ts';
+import { withJitter } from '../jitter.ts';
 import { scratchAllocator } from '../scratch.ts';
 import { type Blob, type BlobPointer, type BlobSeries, type Blobs, blobPointer, openBlobs } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
@@ -26,7 +27,6 @@ import { PageTooLarge, readCheckedPage } from './checked-page.ts';
 import { BUCKET, type Bucket, heightOf, textKey } from './database-keys.ts';
 import { type Guard, guardDatabase } from './integrity/guard.ts';
 import { isLogFile, markSynced } from './integrity/synced-log.ts';
-import { levelOptions } from './options.ts';
 
 /**
  * Number of final blocks whose undo records are kept. As many versions of the state can be read, including the newest.
@@ -227,12 +227,34 @@ type OpenDatabase = Database<Uint8Array, Uint8Array> & {
   compactRange(start: Bytes, end: Bytes): Promise<void>;
 };
 
+/**
+ * Size of LevelDB's write buffer. Up to twice this is in use at once. With a quarter of it, LevelDB would spend two to
+ * three times as long on merging tables under a load of new keys.
+ */
+const WRITE_BUFFER_BYTES = 32 * 1024 * 1024;
+/**
+ * LevelDB's cache of table blocks. Small, because data that is read often is cached above this layer: the state and the
+ * latest blocks.
+ */
+const CACHE_BYTES = 2 * 1024 * 1024;
+/**
+ * Size of a block in a table. LevelDB makes a system call for each block that it writes, so the default of 4 KiB makes
+ * merges slow. A look-up bisects the block in place if the table is mapped into memory, as a thousand can be.
+ */
+const TABLE_BLOCK_BYTES = 32 * 1024;
+
 async function openDatabase(path: string, errorIfExists = false): Promise<OpenDatabase> {
   const database = new Database<Uint8Array, Uint8Array>(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
     errorIfExists,
-    ...levelOptions(),
+    // LevelDB reads its files whatever options they were written with.
+    blockSize: TABLE_BLOCK_BYTES,
+    writeBufferSize: withJitter(WRITE_BUFFER_BYTES),
+    cacheSize: CACHE_BYTES,
+    // Most data is signatures, keys and hashes, which hardly compress: it would cost 5 µs for each transaction and save
+    // a quarter.
+    compression: false,
   }) as OpenDatabase;
   await database.open();
   return database;

@@ -7,6 +7,7 @@ import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { type Conflict, conflicts, isUnconfirmed } from '../conflicts/conflict.ts';
 import type { Id } from '../epcis/epc-id.ts';
 import { hashUri, parseEventHash } from '../epcis/event-hash.ts';
+import { eventsById, standsBy } from '../event-ids.ts';
 import { declarationRecords, type EventRecord, eventRecords, sortableTime, witnesses } from '../record.ts';
 import { segment } from '../state-keys.ts';
 import { type Containment, walkContainments } from './containments.ts';
@@ -179,4 +180,18 @@ export function* heightsOf(reader: Reader, names: readonly string[]): Coroutine<
         heights.add(declarationRecords.get(reader, hash, key.slice(prefix.length) as Hash)!.height);
     }
   return [...heights].sort((a, b) => b - a);
+}
+
+/** Events that are read for one `eventID`, which any member can use. Few events are divided into more parts. */
+const EVENTS_READ_MAX = 1_000;
+
+/** The events that a member stands by under an `eventID`. Versions 1 to 6 of the rules did not keep them by member. */
+export function* eventsUnderId(reader: Reader, member: MemberId, eventId: string): Coroutine<readonly Hash[]> {
+  const aliased = keysUnder(reader, `supply/alias/${sha256Hex(utf8(eventId))}/`).take(EVENTS_READ_MAX);
+  const found: Hash[] = [];
+  for (const hash of new Set([eventsById.get(reader, member, eventId), parseEventHash(eventId), ...aliased])) {
+    if (hash !== null && standsBy(reader, member, hash as Hash)) found.push(hash as Hash);
+    yield;
+  }
+  return found;
 }
