@@ -37,47 +37,96 @@ export interface BlobPointer {
 
 export const blobPointer: Codec<BlobPointer> = struct({ offset: uint(), length: uint(), checksum: uint(0xffff_ffff) });
 
-export interface Blobs {
-  /** Appends the values and returns a pointer to each, in any order. They are durable when it resolves. */
-  append<T extends Blob>(blobs: readonly T[]): Promise<(readonly [T, BlobPointer])[]>;
-  /**
-   * Removes files beyond the series' `filesMax`. Must be called after LevelDB has deleted its pointers to them. After a
-   * power failure such pointers may reappear, until the log has been replayed.
-   */
-  trim(): Promise<void>;
-  /**
-   * Removes the files of `series` with values below `height` only. Must be called after LevelDB has durably deleted its
-   * pointers to them.
-   */
-  removeBelow(series: BlobSeries, height: Height): Promise<void>;
-  /** Whether {@link removeBelow} would remove a file. */
-  hasFilesBelow(series: BlobSeries, height: Height): Promise<boolean>;
-  read(series: BlobSeries, height: Height, pointer: BlobPointer): Bytes;
-}
-
 const numberOf = ({ heights }: BlobSeries, height: Height): number => Math.floor(height / heights);
 
 const nameOf = ({ name }: BlobSeries, number: number): string => `${name}-${String(number).padStart(10, '0')}`;
 
-/**
- * Opens the blob files of the database at `path`. Calls fail with STORE_DAMAGED if a value is not as it was written,
- * with DISK_FULL, or with STORE_FAILED.
- */
-export function openBlobs(path: string): Blobs {
-  const directory = join(path, 'blobs');
-  let hasDirectory = false;
-  /** The last append, after which the next one starts. */
-  let lastAppend: Promise<unknown> = Promise.resolve();
-  /** The first value of each file created since the last trim. */
-  let newFiles: Blob[] = [];
-  /** The names of the files of each series. They are listed only once, as there can be hundreds of thousands. */
-  const listed = new Map<BlobSeries, Set<string>>();
+function readAt(file: string, at: number, length: number): Bytes {
+  const bytes = new Uint8Array(length);
+  const fd = openSync(file, 'r');
+  try {
+    for (let done = 0, count = 1; done < length && count > 0; done += count)
+      count = readSync(fd, bytes, done, length - done, at + done);
+  } finally {
+    closeSync(fd);
+  }
+  return bytes;
+}
 
-  async function guarded<T>(step: () => Promise<T>): Promise<T> {
+/**
+ * The blob files of a database. Calls fail with STORE_DAMAGED if a value is not as it was written, with DISK_FULL, or
+ * with STORE_FAILED.
+ */
+export class Blobs {
+  readonly #databasePath: string;
+  readonly #directory: string;
+  /** The names of the files of each series. They are listed only once, as there can be hundreds of thousands. */
+  readonly #listed = new Map<BlobSeries, Set<string>>();
+  #hasDirectory = false;
+  /** The last append, after which the next one starts. */
+  #lastAppend: Promise<unknown> = Promise.resolve();
+  /** The first value of each file created since the last trim. */
+  #newFiles: Blob[] = [];
+
+  constructor(databasePath: string) {
+    this.#databasePath = databasePath;
+    this.#directory = join(databasePath, 'blobs');
+  }
+
+  /** Appends the values and returns a pointer to each, in any order. They are durable when it resolves. */
+  append<T extends Blob>(blobs: readonly T[]): Promise<(readonly [T, BlobPointer])[]> {
+    const done = this.#lastAppend.then(() => this.#guarded(() => this.#appendAll(blobs)));
+    // Keeps only the fact that it has ended: its result would keep the values in memory.
+    this.#lastAppend = done.then(
+      () => {},
+      () => {},
+    );
+    return done;
+  }
+
+  /**
+   * Removes files beyond the series' `filesMax`. Must be called after LevelDB has deleted its pointers to them. After a
+   * power failure such pointers may reappear, until the log has been replayed.
+   */
+  trim(): Promise<void> {
+    return this.#guarded(async () => {
+      for (const { series, height } of this.#newFiles)
+        await this.#removeBefore(series, numberOf(series, height) + 1 - series.filesMax);
+      this.#newFiles = [];
+    });
+  }
+
+  /**
+   * Removes the files of `series` with values below `height` only. Must be called after LevelDB has durably deleted its
+   * pointers to them.
+   */
+  removeBelow(series: BlobSeries, height: Height): Promise<void> {
+    return this.#guarded(() => this.#removeBefore(series, numberOf(series, height)));
+  }
+
+  /** Whether {@link removeBelow} would remove a file. */
+  hasFilesBelow(series: BlobSeries, height: Height): Promise<boolean> {
+    return this.#guarded(async () => this.#filesBefore(series, numberOf(series, height)).length > 0);
+  }
+
+  read(series: BlobSeries, height: Height, { offset: at, length, checksum }: BlobPointer): Bytes {
+    const file = join(this.#directory, nameOf(series, numberOf(series, height)));
+    try {
+      const value = readAt(file, at, length);
+      if (crc32(value) === checksum) return value;
+    } catch (error) {
+      const failure = error as NodeJS.ErrnoException;
+      // EIO: the disk has a bad sector.
+      if (failure.code !== 'ENOENT' && failure.code !== 'EIO') throw diskFault('STORE_FAILED', file, failure);
+    }
+    throw storeDamaged(this.#databasePath, `the value at byte ${at} of ${file} is not as it was written`);
+  }
+
+  async #guarded<T>(step: () => Promise<T>): Promise<T> {
     try {
       return await step();
     } catch (error) {
-      throw diskFault('STORE_FAILED', directory, error as NodeJS.ErrnoException);
+      throw diskFault('STORE_FAILED', this.#directory, error as NodeJS.ErrnoException);
     }
   }
 
@@ -85,11 +134,11 @@ export function openBlobs(path: string): Blobs {
    * Appends the values to one file and returns the offset of the first. Opens and closes the file synchronously: each
    * asynchronous call needs a turn of the event loop, of which there are only a few while a block is executed.
    */
-  async function appendTo(name: string, blobs: readonly Blob[]): Promise<number> {
-    const file = join(directory, name);
+  async #appendTo(name: string, blobs: readonly Blob[]): Promise<number> {
+    const file = join(this.#directory, name);
     const values = blobs.map(blob => blob.value);
     const fd = openSync(file, 'a', 0o600);
-    listed.get(blobs[0]!.series)?.add(name);
+    this.#listed.get(blobs[0]!.series)?.add(name);
     try {
       const { size } = fstatSync(fd);
       try {
@@ -101,8 +150,8 @@ export function openBlobs(path: string): Blobs {
         throw error;
       }
       if (size === 0) {
-        await syncDirectory(directory);
-        newFiles.push(blobs[0]!);
+        await syncDirectory(this.#directory);
+        this.#newFiles.push(blobs[0]!);
       }
       return size;
     } finally {
@@ -110,28 +159,16 @@ export function openBlobs(path: string): Blobs {
     }
   }
 
-  function readAt(file: string, at: number, length: number): Bytes {
-    const bytes = new Uint8Array(length);
-    const fd = openSync(file, 'r');
-    try {
-      for (let done = 0, count = 1; done < length && count > 0; done += count)
-        count = readSync(fd, bytes, done, length - done, at + done);
-    } finally {
-      closeSync(fd);
+  async #appendAll<T extends Blob>(blobs: readonly T[]): Promise<(readonly [T, BlobPointer])[]> {
+    if (!this.#hasDirectory) {
+      await makeDirectory(this.#directory);
+      await syncDirectory(this.#directory);
     }
-    return bytes;
-  }
-
-  async function appendAll<T extends Blob>(blobs: readonly T[]): Promise<(readonly [T, BlobPointer])[]> {
-    if (!hasDirectory) {
-      await makeDirectory(directory);
-      await syncDirectory(directory);
-    }
-    hasDirectory = true;
+    this.#hasDirectory = true;
     const pointers: (readonly [T, BlobPointer])[] = [];
     const files = Map.groupBy(blobs, ({ series, height }) => nameOf(series, numberOf(series, height)));
     for (const [name, group] of files) {
-      let offset = await appendTo(name, group);
+      let offset = await this.#appendTo(name, group);
       for (const blob of group) {
         const { length } = blob.value;
         pointers.push([blob, { offset, length, checksum: crc32(blob.value) }]);
@@ -142,51 +179,21 @@ export function openBlobs(path: string): Blobs {
   }
 
   /** Returns the files of a series whose numbers are lower than `number`. */
-  function filesBefore(series: BlobSeries, number: number): string[] {
-    if (number <= 0 || !existsSync(directory)) return [];
+  #filesBefore(series: BlobSeries, number: number): string[] {
+    if (number <= 0 || !existsSync(this.#directory)) return [];
     // Synchronously, so that no file is created in between.
-    if (!listed.has(series))
-      listed.set(series, new Set(readdirSync(directory).filter(name => name.startsWith(`${series.name}-`))));
+    if (!this.#listed.has(series)) {
+      const names = readdirSync(this.#directory).filter(name => name.startsWith(`${series.name}-`));
+      this.#listed.set(series, new Set(names));
+    }
     const first = nameOf(series, number);
-    return [...listed.get(series)!].filter(name => name < first);
+    return [...this.#listed.get(series)!].filter(name => name < first);
   }
 
-  async function removeBefore(series: BlobSeries, number: number): Promise<void> {
-    for (const name of filesBefore(series, number)) {
-      listed.get(series)!.delete(name);
-      await rm(join(directory, name), { force: true });
+  async #removeBefore(series: BlobSeries, number: number): Promise<void> {
+    for (const name of this.#filesBefore(series, number)) {
+      this.#listed.get(series)!.delete(name);
+      await rm(join(this.#directory, name), { force: true });
     }
   }
-
-  return {
-    append(blobs) {
-      const done = lastAppend.then(() => guarded(() => appendAll(blobs)));
-      // Keeps only the fact that it has ended: its result would keep the values in memory.
-      lastAppend = done.then(
-        () => {},
-        () => {},
-      );
-      return done;
-    },
-    trim: () =>
-      guarded(async () => {
-        for (const { series, height } of newFiles)
-          await removeBefore(series, numberOf(series, height) + 1 - series.filesMax);
-        newFiles = [];
-      }),
-    removeBelow: (series, height) => guarded(() => removeBefore(series, numberOf(series, height))),
-    hasFilesBelow: (series, height) => guarded(async () => filesBefore(series, numberOf(series, height)).length > 0),
-    read(series, height, { offset: at, length, checksum }) {
-      const file = join(directory, nameOf(series, numberOf(series, height)));
-      try {
-        const value = readAt(file, at, length);
-        if (crc32(value) === checksum) return value;
-      } catch (error) {
-        const failure = error as NodeJS.ErrnoException;
-        // EIO: the disk has a bad sector.
-        if (failure.code !== 'ENOENT' && failure.code !== 'EIO') throw diskFault('STORE_FAILED', file, failure);
-      }
-      throw storeDamaged(path, `the value at byte ${at} of ${file} is not as it was written`);
-    },
-  };
 }

@@ -21,7 +21,7 @@ import { createPermits } from '../../scheduling/scheduler.ts';
 import { LOCAL_WORK } from '../../scheduling/work.ts';
 import { withJitter } from '../jitter.ts';
 import { scratchAllocator } from '../scratch.ts';
-import { type Blob, type BlobPointer, type BlobSeries, type Blobs, blobPointer, openBlobs } from './blobs.ts';
+import { type Blob, type BlobPointer, type BlobSeries, Blobs, blobPointer } from './blobs.ts';
 import { withSnapshot } from './brief-snapshot.ts';
 import { PageTooLarge, readCheckedPage } from './checked-page.ts';
 import { BUCKET, type Bucket, heightOf, textKey } from './database-keys.ts';
@@ -338,7 +338,7 @@ export class Level {
     this.isNew = isNew;
     this.#database = database;
     this.#guard = guard;
-    this.#blobs = openBlobs(path);
+    this.#blobs = new Blobs(path);
   }
 
   /** Ends the creation. What the database must contain from then on has to be durable. */
