@@ -100,7 +100,8 @@ function hashAll(
       signatures: encodings.map((encoding, i) => signaturesHashOf(encoding, parts[i]!)),
     };
   const whole = allocatePooled(encodings.reduce((sum, { length }) => sum + length, 0));
-  const [bodies, signatures] = [new Array<number>(2 * parts.length), new Array<number>(2 * parts.length)];
+  const bodies = new Array<number>(2 * parts.length);
+  const signatures = new Array<number>(2 * parts.length);
   for (let i = 0, at = 0; i < parts.length; i++) {
     whole.set(encodings[i]!, at);
     bodies[2 * i] = at;

@@ -154,7 +154,8 @@ function checkPrefixes({ members }: Genesis): void {
   // In text order, a prefix is directly followed by the prefixes that begin with it, so comparing neighbours is enough.
   all.sort((a, b) => compareText(a.digits, b.digits));
   for (let i = 1; i < all.length; i++) {
-    const [shorter, longer] = [all[i - 1]!, all[i]!];
+    const shorter = all[i - 1]!;
+    const longer = all[i]!;
     if (longer.digits.startsWith(shorter.digits))
       throw fault(
         'GENESIS_PREFIX_OVERLAP',

@@ -76,7 +76,8 @@ export function* findSkippingPath(
     if (last) return [history.length - 1, last];
     const next = yield* read(from);
     assert(next, 'a change of the validator set is missing');
-    let [index, change] = [from, next];
+    let index = from;
+    let change = next;
     for (let step = 1, grows = true; step >= 1; step = grows ? 2 * step : step / 2) {
       const further = yield* read(index + step);
       if (further) [index, change] = [index + step, further];
@@ -89,7 +90,8 @@ export function* findSkippingPath(
     const hash = validatorSetHash(chainId, change.validators);
     const indexOf = (set: Hash): number => [origin, ...path].findIndex(step => step.hash === set);
     // If a set returns, the changes since it was last in force are not needed.
-    const [repeated, deciders] = [indexOf(hash), indexOf(change.parent.nextValidatorsHash)];
+    const repeated = indexOf(hash);
+    const deciders = indexOf(change.parent.nextValidatorsHash);
     if (repeated >= 0) {
       path.length = repeated;
       return;

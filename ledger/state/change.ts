@@ -34,7 +34,8 @@ export function hashWrites(writes: Iterable<Write>): Change[] {
     length += value === null ? DIGEST_BYTES : ENTRY_BYTES + LENGTH_BYTES + value.length;
   }
   const bytes = new Uint8Array(length);
-  const [changeSpans, valueSpans] = [new Array<number>(2 * keys.length), new Array<number>(2 * keys.length)];
+  const changeSpans = new Array<number>(2 * keys.length);
+  const valueSpans = new Array<number>(2 * keys.length);
   for (let i = 0, at = 0; i < keys.length; i++) {
     const value = values[i]!;
     changeSpans[2 * i] = at;
@@ -42,8 +43,11 @@ export function hashWrites(writes: Iterable<Write>): Change[] {
     valueSpans[2 * i] = at - (value?.length ?? 0);
     changeSpans[2 * i + 1] = valueSpans[2 * i + 1] = at;
   }
-  const [paths, digests] = [pathsOf(keys), sha256Each(EMPTY, bytes, valueSpans)];
-  const [pathsView, digestsView, view] = [dataViewOf(paths), dataViewOf(digests), dataViewOf(bytes)];
+  const paths = pathsOf(keys);
+  const digests = sha256Each(EMPTY, bytes, valueSpans);
+  const pathsView = dataViewOf(paths);
+  const digestsView = dataViewOf(digests);
+  const view = dataViewOf(bytes);
   for (let i = 0; i < keys.length; i++) {
     copyDigest(pathsView, i, view, changeSpans[2 * i]!);
     if (values[i] !== null) copyDigest(digestsView, i, view, changeSpans[2 * i]! + DIGEST_BYTES);

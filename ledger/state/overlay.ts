@@ -59,7 +59,8 @@ const contentOf = (bytes: Bytes | null): Content => (bytes === null ? ABSENT : n
 
 function differs(one: Content, other: Content): boolean {
   if (one === other) return false;
-  const [a, b] = [one.encoded(), other.encoded()];
+  const a = one.encoded();
+  const b = other.encoded();
   return a === null || b === null ? a !== b : !equalBytes(a, b);
 }
 
@@ -210,7 +211,10 @@ export class Overlay implements StateReader {
     const before = new Map<Cell, Content>();
     for (let i = checkpoint; i < this.#undoCount; i++)
       if (!before.has(this.#undoCells[i]!)) before.set(this.#undoCells[i]!, this.#undoContents[i]!);
-    let [entries, replacedBytes, writtenBytes, longKeyBytes] = [0, 0, 0, 0];
+    let entries = 0;
+    let replacedBytes = 0;
+    let writtenBytes = 0;
+    let longKeyBytes = 0;
     for (const [{ key, content }, old] of before) {
       if (!differs(old, content)) continue;
       entries += 1;

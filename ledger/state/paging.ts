@@ -45,7 +45,8 @@ export function* pageChanges(before: Node | null, after: Node | null): Generator
   for (let pair = pairs.pop(); pair !== undefined; pair = pairs.pop()) {
     const [from, to] = pair;
     if (from === to) continue;
-    const [fromChildren, toChildren] = [childrenAbovePages(from), childrenAbovePages(to)];
+    const fromChildren = childrenAbovePages(from);
+    const toChildren = childrenAbovePages(to);
     for (let slot = 0; (fromChildren || toChildren) && slot < CHILDREN; slot++) {
       const child = [fromChildren?.[slot] ?? null, toChildren?.[slot] ?? null] as const;
       if (child[0] !== child[1]) pairs.push(child);

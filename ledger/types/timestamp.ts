@@ -50,8 +50,12 @@ function offsetMinutes(zone: string): number | null {
 export function parseTime(text: string): Millis | null {
   const found = TIMESTAMP.exec(text);
   if (found === null) return null;
-  const [year, month, day] = [numberAt(text, 0, 4), numberAt(text, 5, 2), numberAt(text, 8, 2)];
-  const [hour, minute, second] = [numberAt(text, 11, 2), numberAt(text, 14, 2), numberAt(text, 17, 2)];
+  const year = numberAt(text, 0, 4);
+  const month = numberAt(text, 5, 2);
+  const day = numberAt(text, 8, 2);
+  const hour = numberAt(text, 11, 2);
+  const minute = numberAt(text, 14, 2);
+  const second = numberAt(text, 17, 2);
   const offset = offsetMinutes(found[2]!);
   if (offset === null || hour > 23 || minute > 59 || second > 59) return null;
   const days = daysUntil(year, month, day);

@@ -116,7 +116,8 @@ export function validatorsAfter(
 ): Outcome<Pick<ActiveSet, 'validators'>> {
   const next = setAfterChange(state, set, change);
   if (!next.ok) return next;
-  const [before, after] = [sizeOf(set), sizeOf(next.validators)];
+  const before = sizeOf(set);
+  const after = sizeOf(next.validators);
   if (after.total > TOTAL_POWER_MAX) return refuse('TOO_MUCH_POWER', String(after.total));
   // The power of a key that is replaced moves, too: the new key may not be in use yet.
   const replaced = change.type === 'replace' ? findValidator(set, change.key)!.power : 0;

@@ -43,7 +43,8 @@ export interface WorkParams {
 /** Returns all parameters, with defaults for those that genesis omits. The caller must have checked the ranges. */
 export function workParams(viewTimeoutMs: Millis, own: Readonly<Record<string, number>>): WorkParams {
   const param = (name: keyof typeof WORK_PARAMS): number => own[name] ?? WORK_PARAMS[name].initial;
-  const [hardnessStart, hardnessMin] = [param('hardnessStartBits') * DOUBLING, param('hardnessMinBits') * DOUBLING];
+  const hardnessStart = param('hardnessStartBits') * DOUBLING;
+  const hardnessMin = param('hardnessMinBits') * DOUBLING;
   return { viewTimeoutMs, finalityDepth: param('finalityDepth'), hardnessStart, hardnessMin };
 }
 

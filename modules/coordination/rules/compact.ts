@@ -31,7 +31,8 @@ function sweep(scope: Scope): void {
   while (swept < Math.min(head.position, head.swept + ENTRIES_AT_ONCE) && weightSoFar(scope) < STEP_WEIGHT_MAX) {
     const entry = log.get(state, namespace, swept + 1)!;
     if (!isSweepable(entry, head, time)) break;
-    [swept, oldest] = [swept + 1, entry.revision];
+    swept++;
+    oldest = entry.revision;
     if (entry.replaces > 0) drop(entry.replaces);
     if (leavesNothing(entry)) drop(swept);
   }

@@ -70,7 +70,8 @@ export function request<P extends object>({ kind, fields, protocol, isOpen, run 
       const before = String(headOf(scope).revision);
       const decline = run(scope, payload);
       const head = headOf(scope);
-      const [revision, position] = [String(head.revision), String(head.position)];
+      const revision = String(head.revision);
+      const position = String(head.position);
       if (decline === null) emit('coordination.applied', { namespace, before, revision, position });
       else
         emit('coordination.declined', {

@@ -29,7 +29,8 @@ export const beginRevision = (scope: Scope): void => updateHead(scope, { revisio
 export function append(scope: Scope, change: Change, replaces: Position = 0): Position {
   const { state, namespace, time } = scope;
   const head = headOf(scope);
-  const [position, size] = [head.position + 1, sizeOf(change)];
+  const position = head.position + 1;
+  const size = sizeOf(change);
   weigh(scope, Math.floor(size / STORED_BYTES_PER_WEIGHT));
   log.set(state, { revision: head.revision, time, replaces, change }, namespace, position);
   heads.set(state, { ...head, position, bytes: head.bytes + size }, namespace);
@@ -67,7 +68,8 @@ export function store(scope: Scope, change: KeyChange): void {
   const before = keys.get(state, namespace, name);
   const position = append(scope, change, before?.position);
   const record = change.type === 'put' ? change.record : null;
-  const [from, to] = [before?.record.lease ?? null, record?.lease ?? null];
+  const from = before?.record.lease ?? null;
+  const to = record?.lease ?? null;
   const leased = to === null ? 0 : to === from ? before!.leased : record!.modified;
   const after = record && { record, position, leased };
   keys.set(state, after, namespace, name);

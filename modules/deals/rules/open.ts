@@ -39,7 +39,8 @@ export const open = operation({
     indexDeal(state, transaction, [opener, ...partiesOf(terms.payments)], true);
     // One event for each payment, so that every payer and recipient is notified.
     for (const [payment, { ledger, from, to, token, amount }] of terms.payments.entries()) {
-      const [deal, until] = [transaction, String(terms.until)];
+      const deal = transaction;
+      const until = String(terms.until);
       emit('deals.opened', { deal, until, payment: String(payment), ledger, from, to, token, amount: String(amount) });
     }
     return done;

@@ -99,7 +99,8 @@ export function dispute(
  */
 export function alertIfAdmitted(context: SupplyContext, uri: string, { origin }: Item): void {
   if (origin !== 'admitted') return;
-  const [admitter, digits] = [admitters.get(context.state, uri), digitsOf(uri)];
+  const admitter = admitters.get(context.state, uri);
+  const digits = digitsOf(uri);
   const maker = issuerOf(context.state, { digits });
   if (admitter === null || admitter === context.member || maker === null) return;
   if (!mayIssue(context.state, admitter, digits!, context.blockTime) && !hasClaimed(context.state, maker, uri))

@@ -15,7 +15,8 @@ export interface Decimal {
 export const ZERO: Decimal = { units: 0n, scale: 0 };
 
 function normalise(units: bigint, scale: number): Decimal {
-  let [u, s] = [units, scale];
+  let u = units;
+  let s = scale;
   while (s > 0 && u % 10n === 0n) {
     u /= 10n;
     s -= 1;

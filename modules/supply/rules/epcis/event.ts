@@ -221,7 +221,8 @@ function open(bytes: Bytes, bytesMax: number, isWide: boolean): { readonly json:
 
 /** Removes the space around a text. Unlike `trim`, keeps other characters that look empty. */
 export function trimSpace(text: string): string {
-  let [start, end] = [0, text.length];
+  let start = 0;
+  let end = text.length;
   while (start < end && isSpace(text.charCodeAt(start))) start++;
   while (end > start && isSpace(text.charCodeAt(end - 1))) end--;
   return text.slice(start, end);

@@ -53,7 +53,8 @@ export interface Withdrawal {
 export function withdraw(arrivals: readonly Arrival[], time: Millis, amount: Decimal): Withdrawal {
   const arrivedByThen = arrivals.filter(({ since }) => since <= time);
   const left: Arrival[] = [];
-  let [remaining, isEarly] = [amount, false];
+  let remaining = amount;
+  let isEarly = false;
   for (const { since, amount } of [...arrivedByThen.toReversed(), ...arrivals.slice(arrivedByThen.length)]) {
     const taken = lesserOf(remaining, amount);
     remaining = subtractDecimals(remaining, taken)!;

@@ -75,7 +75,8 @@ export function* findMentions(
   function* findEvents(way: Omit<Mention, 'name'>, from: Millis, until: Millis): Coroutine<void> {
     const { container } = way;
     const prefix = `supply/history/${segment(container ?? id.uri)}/`;
-    const [first, last] = [sortableTime(from), `${sortableTime(until)}~`];
+    const first = sortableTime(from);
+    const last = `${sortableTime(until)}~`;
     const start = cursor !== null && cursor < last ? cursor : last;
     let count = 0;
     for (const name of keysUnder(reader, prefix, prefix + start, 'listBack')) {

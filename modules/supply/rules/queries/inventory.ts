@@ -67,7 +67,8 @@ const uncounted = <T>(reader: Reader, prefix: string, present: (rest: string) =>
  */
 function page<T>(sections: readonly Section<T>[], cursor: string | null, limit: number, isFull = () => false): Page<T> {
   const items: T[] = [];
-  let [keysRead, last] = [0, cursor];
+  let keysRead = 0;
+  let last = cursor;
   const start = sections.findIndex(({ prefix }) => cursor?.startsWith(prefix));
   for (const { prefix, read } of sections.slice(Math.max(start, 0)))
     for (const [key, item] of read(cursor?.startsWith(prefix) ? cursor : null)) {

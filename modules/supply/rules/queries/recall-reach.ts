@@ -155,7 +155,9 @@ function readOnDemand(
     const groups = groupsByClass.get(kind);
     if (groups === undefined) return null;
     if (known.has(kind)) return known.get(kind)!;
-    const [ids, indirect, lots] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    const ids = new Set<string>();
+    const indirect = new Set<string>();
+    const lots = new Set<string>();
     for (const group of groups)
       for (const id of group.ids()) {
         ids.add(id);

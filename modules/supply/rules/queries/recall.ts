@@ -299,7 +299,8 @@ export function recallByEvent(reader: Reader, event: Hash): Walk<RecallStep> {
 const withPlaces = (reader: Reader, steps: Findings<Found>): Walk<RecallStep> =>
   pagedWalk(steps, ({ isIncomplete = false, unconfirmed = false, ...rest }) => {
     const found = { ...rest, unconfirmed };
-    const [item, lot] = [items.get(reader, found.id), itemLot(reader, found.id)];
+    const item = items.get(reader, found.id);
+    const lot = itemLot(reader, found.id);
     if (item !== null)
       return { ...found, lot, where: whereabouts(reader, item.place), stock: [], stockIncomplete: false };
     const { stock, stockIncomplete } = stockOf(reader, found.id);

@@ -80,7 +80,8 @@ export interface RecallCount {
 /** For how many of these things the recall in an event stands. Null if it has recalled none of them. */
 export function* countRecalled(reader: Reader, event: Hash, things: readonly string[]): Coroutine<RecallCount | null> {
   const { eventTime } = eventRecords.get(reader, event)!;
-  let [inForce, ended] = [0, 0];
+  let inForce = 0;
+  let ended = 0;
   let endedAt: Millis | null = null;
   for (const id of new Set(things)) {
     if (recalls.get(reader, id, eventTime, event) === null) continue;

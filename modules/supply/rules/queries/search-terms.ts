@@ -111,7 +111,8 @@ const INDEXED: ReadonlyMap<string, string> = new Map([
 /** The term under which the index stores a term, possibly together with others. Null if it is not indexed. */
 export function indexedAs(term: string): string | null {
   const space = term.indexOf(' ');
-  const [name, value] = [term.slice(0, space), term.slice(space + 1)];
+  const name = term.slice(0, space);
+  const value = term.slice(space + 1);
   if (name === 'order' || name.startsWith('bizTransaction_')) return `order ${lastPart(value)}`;
   const indexed = INDEXED.get(name);
   return indexed === undefined ? null : `${indexed} ${value}`;

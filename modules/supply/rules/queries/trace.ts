@@ -375,7 +375,8 @@ export function* walk(
     yield isShown || edge.void ? undefined : step;
   }
 
-  let [nextVerified, nextUnverified] = [0, 0];
+  let nextVerified = 0;
+  let nextUnverified = 0;
   function* followQueue(): Findings<TraceStep> {
     while (nextUnverified < queue.length) {
       const trust: Trust = nextVerified < queue.length ? 'verified' : 'unverified';

@@ -104,7 +104,8 @@ function uncountedStock(reader: Reader, lot: string, known: Map<string, Whereabo
 
 export function stockOf(reader: Reader, lot: string): LotStock {
   const known = new Map<string, Whereabouts>();
-  const [counted, uncounted] = [countedStock(reader, lot, known), uncountedStock(reader, lot, known)];
+  const counted = countedStock(reader, lot, known);
+  const uncounted = uncountedStock(reader, lot, known);
   return {
     stock: [...counted.stock, ...uncounted.stock],
     stockIncomplete: counted.stockIncomplete || uncounted.stockIncomplete,
