@@ -32,8 +32,8 @@ export interface RetentionOptions {
   readonly compactionBytes?: number;
 }
 
-export const KEPT_BLOCKS = 20_000;
-export const STEP_BLOCKS = 1_000;
+const KEPT_BLOCKS = 20_000;
+const STEP_BLOCKS = 1_000;
 const COMPACTION_BYTES = 64 * 1024 * 1024;
 /** How many times per step of new blocks the age of old ones is checked. */
 const CHECKS_PER_STEP = 10;
