@@ -34,7 +34,8 @@ export async function startProgressMonitor(cluster: Cluster, load: BackgroundLoa
   const measureBaseline = (): Promise<Progress> => measure(load, () => pause(BASELINE_MS));
   // The memory of a node grows during its first seconds under load.
   await measureBaseline();
-  const initialMb = new Map(cluster.nodes.map(each => [each, residentMb(each)]));
+  /** The memory of each node when the current attack began. */
+  const initialMb = new Map<Node, number>();
   const growthMb = (node: Node): number => Math.round(residentMb(node) - initialMb.get(node)!);
 
   async function measureRatio(title: string, attack: () => Promise<void>): Promise<number> {
@@ -58,6 +59,7 @@ export async function startProgressMonitor(cluster: Cluster, load: BackgroundLoa
   return {
     async expectProgressUnder(title, attack) {
       const since = new Map(cluster.nodes.map(each => [each, logOf(each).length]));
+      for (const node of cluster.nodes) initialMb.set(node, residentMb(node));
       if (COMPARED_ROUNDS === 0) await measure(load, attack);
       else await expectThroughput(title, attack);
       for (const node of cluster.nodes) expect(growthMb(node)).toBeLessThan(GROWTH_MB_MAX);
