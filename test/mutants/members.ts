@@ -9,7 +9,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     find: 'return !hasValidator(state, member)',
     replace: "return sender.roles.includes('administer') || !hasValidator(state, member)",
     killedBy: ledger(
-      'modules/members',
+      'system/members',
       'can be changed by an administrator only after the validator of the member is voted out',
     ),
   },
@@ -20,7 +20,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     find: 'changedAt.set(state, height, member);',
     replace: '',
     killedBy: ledger(
-      'modules/validators',
+      'system/validators',
       'is closed when an administrator changes who represents the member that would get a validator',
     ),
   },
@@ -46,9 +46,6 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     file: 'ledger/system/validators/change.ts',
     find: 'if (!canVote(state, change.member))',
     replace: 'if (!canVote(state, change.member) && set.length === 0)',
-    killedBy: ledger(
-      'modules/validators',
-      'adding a validator of a member without the role to vote: MEMBER_LACKS_ROLE',
-    ),
+    killedBy: ledger('system/validators', 'adding a validator of a member without the role to vote: MEMBER_LACKS_ROLE'),
   },
 ];

@@ -35,7 +35,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     find: 'return isSafePowerChange(start.size, sizeOf(next), moved);',
     replace: 'return moved >= 0;',
     killedBy: ledger(
-      'modules/staking',
+      'system/staking',
       'to change a third of the power in one block by several transactions, but allows the rest in the next block',
     ),
   },
@@ -78,7 +78,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     find: "stake.status === 'open' ? bonded(stake) / unit : 0n",
     replace: 'bonded(stake) / unit',
     killedBy: ledger(
-      'modules/staking-slash',
+      'system/staking-slash',
       'is permanent: the key cannot be declared again, but the remaining stake can be unbonded',
     ),
   },
@@ -106,7 +106,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     find: "if (before.status === 'slashed')",
     replace: "if (before.status !== 'open')",
     killedBy: ledger(
-      'modules/staking-slash',
+      'system/staking-slash',
       'applies once to a validator that was removed by a succession since the offence',
     ),
   },
@@ -117,7 +117,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     find: "'leftOut', time)",
     replace: "'open', time)",
     killedBy: ledger(
-      'modules/staking',
+      'system/staking',
       'permanently removes the power, and burns stake only if the validator is slashed',
     ),
   },
@@ -136,7 +136,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
     find: 'if (validatorNodes < validators.length)',
     replace: 'if (validatorNodes < 0)',
     killedBy: ledger(
-      'modules/members',
+      'system/members',
       'a member can remove its last validator node as soon as its validator is voted out',
     ),
   },
