@@ -1,13 +1,43 @@
 /** Signs the engine's messages and sends them: directly, and by gossip if that is needed to reach a recipient. */
 import { isValidator } from '../../consensus/state.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import type { NodeId, PublicKey } from '../../ledger/types/ids.ts';
+import type { Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
+import { GOSSIP_MESH } from '../limits.ts';
+import { IDLE_TIMEOUT_MS_MAX } from '../network/idle-timeout.ts';
 import type { Network } from '../network/network.ts';
 import type { HostEffect } from './driver.ts';
 import type { Engine } from './engine.ts';
 import type { Outages } from './outages.ts';
 import type { AgreementPorts } from './ports.ts';
-import { createVoteRelay } from './vote-relay.ts';
+
+export interface Delivery {
+  /** Whether the message is for all validators. */
+  readonly isForAll: boolean;
+  /** Whether the engine has sent it before, without effect. */
+  readonly isRepeated: boolean;
+  /** The number of other validators that it is for. */
+  readonly recipients: number;
+  /** Whether one of them is neither connected nor down. */
+  readonly needsRelay: boolean;
+}
+
+/** Returns a function that is called for every message, and returns whether to gossip it. */
+export function createVoteRelay(now: () => Millis): (delivery: Delivery) => boolean {
+  /** Until this time votes are gossiped because a connection may be lost but not closed yet. */
+  let relayUntil = Number.NEGATIVE_INFINITY;
+  let neededSince: Millis | null = null;
+  return ({ isForAll, isRepeated, recipients, needsRelay }) => {
+    if (recipients <= GOSSIP_MESH) {
+      if (isRepeated) relayUntil = now() + IDLE_TIMEOUT_MS_MAX;
+      return needsRelay || (isForAll && now() < relayUntil);
+    }
+    // Larger sets still agree when they have lost a few connections, and each node gets a gossiped vote from up to all
+    // of its peers. Nodes that start together would be too busy with the copies to connect. So gossip is only for
+    // validators that stay away.
+    neededSince = needsRelay ? (neededSince ?? now()) : null;
+    return neededSince !== null && now() - neededSince >= IDLE_TIMEOUT_MS_MAX;
+  };
+}
 
 type Send<M> = Extract<HostEffect<M>, { readonly type: 'send' }>;
 

@@ -5,7 +5,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { powerOf } from '../../consensus/quorum.ts';
-import type { FinalBlock } from '../../ledger/chain.ts';
+import type { Chain, FinalBlock } from '../../ledger/chain.ts';
+import type { CertificateRule } from '../../ledger/types/certificate.ts';
+import { decode } from '../../ledger/types/codec.ts';
+import type { Height, PublicKey } from '../../ledger/types/ids.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import type { Agreement } from '../agreement/agreement.ts';
 import { createBlockCompletion } from '../agreement/block-completion.ts';
@@ -21,14 +24,41 @@ import type { AgreementPorts } from '../agreement/ports.ts';
 import { configOf, otherValidators } from '../agreement/registered-validators.ts';
 import { capacityOfValidators, trackAbsent } from '../agreement/validator-capacity.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
+import type { Network } from '../network/network.ts';
 import { createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
 import { type Builder, createBuilder } from '../proposer/builder.ts';
 import { createMiner, type Miner } from '../proposer/miner.ts';
 import { createPendingWork } from '../proposer/pending-work.ts';
+import { createReadIndex, progress, READ_TIMEOUT_MS, type ReadIndex } from '../read-index/read-index.ts';
 import { executeNextSuccession } from '../state/resume.ts';
+import { askOnce } from '../sync/client.ts';
 import { type Peers, setUpPeers } from './peers.ts';
-import { setUpReadIndex } from './read-index.ts';
 import { type Syncing, setUpSync } from './sync.ts';
+
+interface ReadIndexParts {
+  readonly chain: Pick<Chain, 'final'>;
+  readonly engine: Pick<Engine, 'self' | 'progress'>;
+  readonly network: Pick<Network, 'peerOf' | 'request'>;
+  /** Starts block sync towards the height that a peer claims. */
+  claimHeight(peer: PublicKey, height: Height): void;
+}
+
+const setUpReadIndex = (rule: CertificateRule, { chain, engine, network, claimHeight }: ReadIndexParts): ReadIndex =>
+  createReadIndex({
+    rule,
+    final: () => ({ height: chain.final.header.height, validators: chain.final.validators }),
+    async ask(validator) {
+      if (validator === engine.self()) return engine.progress();
+      const peer = network.peerOf(validator);
+      const bytes = peer && (await askOnce(network.request, peer.key, { type: 'progress' }, READ_TIMEOUT_MS));
+      const answer = bytes && decode(progress, bytes);
+      return answer?.ok ? answer.value : null;
+    },
+    isAhead(validator, height) {
+      const peer = network.peerOf(validator);
+      if (peer) claimHeight(peer.key, height);
+    },
+  });
 
 /** Closing a connection discards what it has not sent, such as the news that this node leaves. */
 const FAREWELL_MS = 20;

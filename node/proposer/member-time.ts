@@ -5,17 +5,51 @@
  */
 import { type SelectionResult, workOfSelected } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
-import { cachedSenderState } from '../../ledger/sender-cache.ts';
+import { cachedSenderState, memberOf } from '../../ledger/sender-cache.ts';
 import type { Work } from '../../ledger/state/meter.ts';
 import type { Address } from '../../ledger/types/address.ts';
-import type { Millis } from '../../ledger/types/ids.ts';
+import type { MemberId, Millis } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { isUrgent } from '../intake/urgent-transactions.ts';
+import { Limiter } from '../scheduling/limiter.ts';
 import { BUILD_MS_MIN } from './build-budget.ts';
 import type { LateBlocks } from './late-blocks.ts';
 import type { Choice, SelectionRule } from './selection.ts';
-import { createTimeShare, type TimeShare } from './time-share.ts';
 import type { WorkTimer } from './work-timer.ts';
+
+/**
+ * How far a member may exceed its share in a burst: for a large shipment now and then, or a machine that paused in the
+ * middle of a payment.
+ */
+const ADVANCE_MS = 100;
+
+/** Each member has a share, not each account: a member can have any number of accounts. */
+interface TimeShare {
+  /** How long it takes until the sender's member is within its share again; 0 if it is. */
+  pauseMs(sender: Address): Millis;
+  /** Charges time to the sender's member. Ignores a time that is not positive. */
+  charge(sender: Address, usedMs: number): void;
+}
+
+/** `share` is the share of time that one member may use. The head of `chain` provides the senders' members. */
+function createTimeShare(chain: Pick<Chain, 'head'>, share: () => number): TimeShare {
+  const limiter = new Limiter({
+    get perSecond() {
+      return share() * 1_000;
+    },
+    burst: ADVANCE_MS,
+  });
+  const memberOfSender = (sender: Address): MemberId | null => memberOf(chain.head.senders, chain.head.tree, sender);
+
+  return {
+    pauseMs: sender => (limiter.size === 0 ? 0 : limiter.debtMs(memberOfSender(sender))),
+    charge(sender, usedMs) {
+      if (usedMs <= 0) return;
+      limiter.prune();
+      limiter.of(memberOfSender(sender)).borrow(usedMs);
+    },
+  };
+}
 
 /** Execution time that is not counted: twice what a large event takes that names everything it changes. */
 const FREE_MS = 1;

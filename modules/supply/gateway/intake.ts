@@ -22,7 +22,7 @@ import {
   tooLong,
 } from './document-limits.ts';
 import { invalid, Refusal, unavailable } from './http/answer.ts';
-import { kindOfBody, readBody } from './http/body.ts';
+import { kindOfBody, receiveBody } from './http/body.ts';
 import { headerOf } from './http/negotiation.ts';
 import type { Call } from './http/route.ts';
 import type { CaptureJob } from './job-records.ts';
@@ -106,7 +106,7 @@ export async function accept(
     reserved.push(bytes);
   }
   try {
-    const body = await readBody(request, BODY_BYTES_MAX, reserve);
+    const body = await receiveBody(request, BODY_BYTES_MAX, reserve);
     if (body === null) throw tooLong();
     // Otherwise many senders would leave no time to record what they have sent.
     const { document, converted, bytes } = await scheduler.runStep('call', () => {

@@ -10,12 +10,13 @@ const enlarged = (buffer: Buffer, length: number): Buffer => Buffer.concat([buff
 /**
  * Reads the body of a request into one buffer. The framework would keep each chunk until the end, and a chunk of one
  * byte takes hundreds in memory. Fails with the status 413 if there are more than `bytesMax`. `done` is not called if
- * the connection closes before the end.
+ * the connection closes before the end. `reserve` is called before more memory is taken, and may throw to refuse that.
  */
 export function readBody(
   request: IncomingMessage,
   bytesMax: number,
   done: (error: Error | null, body?: Buffer) => void,
+  reserve?: (bytes: number) => void,
 ): void {
   const announced = Number(request.headers['content-length'] ?? 0);
   let body: Buffer = NO_BODY;
@@ -24,23 +25,32 @@ export function readBody(
   function append(chunk: Buffer): void {
     const at = length;
     length += chunk.length;
-    if (length > bytesMax) refuse();
-    else if (at === 0) body = chunk;
-    else {
-      if (length > body.length) body = enlarged(body, Math.min(GROWTH_FACTOR * length, announced || bytesMax));
-      body.set(chunk, at);
+    if (length > bytesMax) throw new errorCodes.FST_ERR_CTP_BODY_TOO_LARGE();
+    if (length > body.length) {
+      const capacity = at === 0 ? length : Math.min(GROWTH_FACTOR * length, announced || bytesMax);
+      reserve?.(capacity - body.length);
+      body = at === 0 ? chunk : enlarged(body, capacity);
+    }
+    if (at > 0) body.set(chunk, at);
+  }
+
+  function receive(chunk: Buffer): void {
+    try {
+      append(chunk);
+    } catch (error) {
+      fail(error as Error);
     }
   }
 
   const finish = () => done(null, body.subarray(0, length));
 
-  function refuse(): void {
-    request.off('data', append).off('end', finish);
-    done(new errorCodes.FST_ERR_CTP_BODY_TOO_LARGE());
+  function fail(error: Error): void {
+    request.off('data', receive).off('end', finish);
+    done(error);
   }
 
-  if (announced > bytesMax) refuse();
-  else request.on('data', append).on('end', finish);
+  if (announced > bytesMax) fail(new errorCodes.FST_ERR_CTP_BODY_TOO_LARGE());
+  else request.on('data', receive).on('end', finish);
 }
 
 /** Call it as soon as a body will not be read. Node would keep up to 65,536 chunks until the response is sent. */

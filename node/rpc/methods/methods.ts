@@ -1,21 +1,43 @@
+import * as v from 'valibot';
 import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
+import { ok } from '../../../ledger/types/errors.ts';
 import type { LogLevel } from '../../log/log.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
 import { withConsistency } from '../consistency.ts';
 import type { Lag } from '../lag.ts';
 import type { Method } from '../method.ts';
+import { method } from '../method.ts';
 import type { ModuleApi, ModuleMethodPorts, ModulePorts } from '../module-api.ts';
+import { openRpcDocument } from '../openrpc/document.ts';
 import type { NodeReader, PoolReader, Prover, Submitter } from '../ports.ts';
 import { subscriptionApi } from '../subscriptions/subscription.ts';
 import { accountMethods } from './account.ts';
 import { chainMethods } from './chain.ts';
-import { discover } from './discover.ts';
 import { mempoolMethods } from './mempool.ts';
 import { nodeMethods } from './node.ts';
 import { promote } from './standby.ts';
 import { stateMethods } from './state.ts';
 import { txMethods } from './tx.ts';
+
+function discover(methods: readonly Method[], modules: readonly LedgerModule[]): Method {
+  // Generated on the first request, since most nodes never get one.
+  let document: Readonly<Record<string, unknown>> | null = null;
+  return method({
+    name: 'rpc.discover',
+    summary: 'Returns this API as an OpenRPC document, from which tools can generate clients and documentation.',
+    notes: [
+      'It has named types in `components.schemas`, the payload of each operation under `OperationJson`, and an ' +
+        'example of each method.',
+    ],
+    params: {},
+    result: v.record(v.string(), v.unknown()),
+    handler() {
+      document ??= openRpcDocument(methods, modules);
+      return ok(document);
+    },
+  });
+}
 
 export interface MethodPorts extends ModulePorts {
   readonly ledgerModules: readonly LedgerModule[];

@@ -1,6 +1,10 @@
 /** Reads the bodies of requests. */
+
 import type { IncomingMessage } from 'node:http';
+import { finished } from 'node:stream';
+import { errorCodes } from 'fastify';
 import * as v from 'valibot';
+import { readBody } from '../../../../cli/module-server.ts';
 import { normaliseUtf8 } from '../../../../client/text/decode-text.ts';
 import { type Bytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
 import { invalid, Refusal } from './answer.ts';
@@ -27,29 +31,19 @@ export function kindOfBody<T extends 'json' | 'xml'>(request: IncomingMessage, k
  * Receives a body, or returns null if it is too long. Calls `reserve`, which may throw, for more space as it arrives,
  * so that bodies which are being received fit into memory.
  */
-export async function readBody(
+export const receiveBody = (
   request: IncomingMessage,
   bytesMax: number,
-  reserve: (bytes: number) => void = () => {},
-): Promise<Bytes | null> {
-  const lengthMax = Number(request.headers['content-length'] ?? bytesMax);
-  if (lengthMax > bytesMax) return null;
-  // A list of chunks would take a hundred times the memory if each had one byte.
-  let body = Buffer.alloc(0);
-  let length = 0;
-  // The sender of a request that is destroyed may not get the answer.
-  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
-    length += chunk.length;
-    if (length > lengthMax) return null;
-    if (length > body.length) {
-      const capacity = Math.min(2 * length, lengthMax);
-      reserve(capacity - body.length);
-      body = Buffer.concat([body], capacity);
+  reserve?: (bytes: number) => void,
+): Promise<Bytes | null> =>
+  new Promise((resolve, reject) => {
+    finished(request, error => error && reject(error));
+    function done(error: Error | null, body?: Bytes): void {
+      if (error === null || error instanceof errorCodes.FST_ERR_CTP_BODY_TOO_LARGE) resolve(body ?? null);
+      else reject(error);
     }
-    body.set(chunk, length - chunk.length);
-  }
-  return body.subarray(0, length);
-}
+    readBody(request, bytesMax, done, reserve);
+  });
 
 /** Throws a refusal with `hint` that names the first field that is wrong. */
 export function checked<T extends v.GenericSchema>(schema: T, value: unknown, hint: string): v.InferOutput<T> {
@@ -64,7 +58,7 @@ export function checked<T extends v.GenericSchema>(schema: T, value: unknown, hi
 /** Reads a short body in JSON. */
 export async function readDefinition(request: IncomingMessage): Promise<unknown> {
   kindOfBody(request, ['json']);
-  const body = await readBody(request, DEFINITION_BYTES_MAX);
+  const body = await receiveBody(request, DEFINITION_BYTES_MAX);
   if (body === null) throw invalid(`the body is longer than ${DEFINITION_BYTES_MAX} bytes`, 'shorten it');
   try {
     return JSON.parse(fromUtf8(normaliseUtf8(body)) ?? '');

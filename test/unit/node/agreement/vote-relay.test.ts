@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createVoteRelay, type Delivery } from '../../../../node/agreement/vote-relay.ts';
+import { createVoteRelay, type Delivery } from '../../../../node/agreement/message-sender.ts';
 import { IDLE_TIMEOUT_MS_MAX as WAIT } from '../../../../node/network/idle-timeout.ts';
 
 type Step = readonly [atMs: number, delivery: Partial<Delivery>, isGossiped: boolean];
