@@ -43,7 +43,7 @@ export async function openLedger(context: Context) {
   await applySuccessions(chain, module.spec.certificate, store, cache);
   const stateIndexes = new Map<StateIndex, OpenStateIndex>();
   for (const index of indexes.state) {
-    const opened = await openStateIndex(index, chain, store, cache.keys, read => progress(index.name, read));
+    const opened = await openStateIndex(index, chain, store, cache.keyPages, read => progress(index.name, read));
     stateIndexes.set(index, opened);
   }
   const tokenNames = await createTokenNames(store);

@@ -310,7 +310,7 @@ const definitions = {
   quorate_ledger_supply_index_memory_bytes: {
     type: 'gauge',
     help: 'Estimate of the memory that the modules’ ordered indexes of the state take',
-    read: ({ cache }) => cache.keys.bytes,
+    read: ({ cache }) => cache.keyPages.bytes,
   },
   quorate_ledger_state_pages: {
     type: 'gauge',

@@ -10,9 +10,9 @@ import type { Branch, BranchContent, Node, Page } from '../../ledger/state/node.
 import { flattenBranch, leafBytesOf, memoryOf, pageChanges, pageIn, pageOut } from '../../ledger/state/paging.ts';
 import type { Tree } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { type KeyDatabase, openKeyDatabase } from './ordered/ordered-keys.ts';
+import { createKeyPages, type KeyPages } from './ordered/key-pages.ts';
 import { createPageStore, type PageStore, type StoredPage } from './page-store.ts';
-import { openSwap, type Swap } from './swap.ts';
+import { type DiskEvents, openSwap, type Swap } from './swap.ts';
 import { swapChunks } from './swapped-ids.ts';
 
 /** Size of one write of evicted branches. As much again is in memory meanwhile. */
@@ -25,7 +25,7 @@ const STATE_SLICE_BRANCHES = 2_000;
  */
 const STATE_FREE_BYTES = 64 * 1024 * 1024;
 const STATE_FREE_SHARE = 1 / 4;
-/** Ordered keys get this share of the limit in addition. It is outside of the JavaScript heap. */
+/** Ordered keys get this share of the limit in addition. Most of it is outside of the JavaScript heap. */
 const ORDERED_KEYS_SHARE = 1 / 4;
 /** Upper bound of the memory that an entry takes besides its value. */
 const ENTRY_OVERHEAD_BYTES_MAX = 256;
@@ -36,13 +36,7 @@ export async function openStateCache(
   bytesMax: number,
   fatal: (error: unknown) => void,
 ): Promise<StateCache> {
-  const swap = await openSwap(directory);
-  try {
-    return new StateCache(swap, directory, bytesMax, fatal);
-  } catch (error) {
-    await swap.close();
-    throw error;
-  }
+  return new StateCache(await openSwap(directory), directory, bytesMax, fatal);
 }
 
 type ReadPage = (stored: StoredPage, branch: Branch) => BranchContent;
@@ -66,11 +60,11 @@ class SwappedPage implements Page {
 export class StateCache {
   readonly directory: string;
   readonly bytesMax: number;
-  /** Keeps the ordered keys of state indexes, in a file of its own. */
-  readonly keys: KeyDatabase;
+  /** Keeps ordered keys in the same swap file. */
+  readonly keyPages: KeyPages;
   /** Keeps the ids of the deduplication window in the same swap file. */
   readonly idChunks: ChunkStore;
-  /** Branches and long values read from the disk since the start. */
+  /** Branches, long values and pages of ordered keys read from the disk since the start. */
   reads = 0;
   /** Chunks of ids read from the disk since the start. */
   idChunkReads = 0;
@@ -100,12 +94,13 @@ export class StateCache {
     const failed = (error: unknown): void => {
       if (!this.#isClosed) fatal(error);
     };
+    const events: DiskEvents = { failed, didRead: () => this.reads++ };
     this.directory = directory;
     this.bytesMax = bytesMax;
-    this.keys = openKeyDatabase(directory, ORDERED_KEYS_SHARE * bytesMax, failed);
+    this.keyPages = createKeyPages(swap, events, ORDERED_KEYS_SHARE * bytesMax);
     this.idChunks = swapChunks(swap, { failed, didRead: () => this.idChunkReads++ });
     this.#swap = swap;
-    this.#pageStore = createPageStore(swap, { failed, didRead: () => this.reads++ });
+    this.#pageStore = createPageStore(swap, events);
     this.#fatal = fatal;
     this.#targetBytes = bytesMax - Math.min(STATE_FREE_BYTES, bytesMax * STATE_FREE_SHARE);
   }
@@ -159,7 +154,6 @@ export class StateCache {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#eviction;
-    this.keys.close();
     await this.#swap.close();
   }
 

@@ -1,19 +1,15 @@
 /**
- * Ordered sets of state keys, in a temporary SQLite database. With them a query of a module can read many keys in one
- * synchronous step, during which the state does not change; LevelDB can list keys only asynchronously.
+ * An ordered set of state keys. With it a query of a module can read many keys in one synchronous step, during
+ * which the state does not change; the database can list keys only asynchronously. It is a B+ tree whose pages are
+ * freed when they are empty, and never merged (Johnson and Shasha, 1993).
  */
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { DatabaseSync, SQLOutputValue } from 'node:sqlite';
-import { crc32 } from 'node:zlib';
-import type { FaultError } from '../../../ledger/types/errors.ts';
-import { diskFault } from '../../home/disk-faults.ts';
+import { type Child, KeyBranch } from './key-branch.ts';
+import { KeyLeaf } from './key-leaf.ts';
+import type { KeyPage, KeyPages } from './key-pages.ts';
 
-/**
- * Keys are ASCII text. Those that only limit a list can be any text. All methods can throw DISK_FULL, SWAP_READ_FAILED
- * or SWAP_WRITE_FAILED.
- */
+/** Keys are ASCII text. Those that only limit a list can be any text. All methods can throw SWAP_READ_FAILED. */
 export interface OrderedKeys {
+  readonly size: number;
   /** Adding a key that is there, or deleting one that is not, changes nothing. */
   add(key: string): void;
   delete(key: string): void;
@@ -23,124 +19,80 @@ export interface OrderedKeys {
   listBack(prefix: string, before: string | null, limit: number): string[];
 }
 
-const PAGE_BYTES = 4_096;
-const SQLITE_FULL = 13;
-/** Comes after every character of a key. */
-const BEYOND_ASCII = '\x80';
+type Change = 'add' | 'delete';
+type Direction = 'ascend' | 'descend';
 
-/**
- * Opens a database in `directory` that keeps at most `bytesMax` in memory. `failed` is called with the first error of
- * the disk.
- */
-export function openKeyDatabase(directory: string, bytesMax: number, failed: (error: unknown) => void): KeyDatabase {
-  const path = join(directory, 'ordered-keys');
-  try {
-    writeFileSync(path, '', { mode: 0o600 });
-    const database = new KeyDatabase(path, bytesMax, failed);
-    // A file without a name disappears with the process. Windows refuses that, and the next start empties the file.
-    if (process.platform !== 'win32') rmSync(path);
-    return database;
-  } catch (error) {
-    throw faultOf('SWAP_WRITE_FAILED', path, error);
-  }
-}
+export function orderedKeys(pages: KeyPages): OrderedKeys {
+  let root = pages.create(new KeyLeaf());
+  let size = 0;
 
-function faultOf(code: string, path: string, error: unknown): FaultError {
-  const failure = error as NodeJS.ErrnoException & { readonly errcode?: number };
-  return diskFault(code, path, failure.errcode === SQLITE_FULL ? { ...failure, code: 'ENOSPC' } : failure);
-}
-
-/** Returns the key of a row. SQLite has no checksums of its own. */
-function checkedKey(row: Record<number, SQLOutputValue>): string {
-  const key = String(row[0]);
-  if (crc32(key) !== row[1]) throw new Error('a key is not as it was written');
-  return key;
-}
-
-export class KeyDatabase {
-  /** The first error. Every later access throws it, because without a journal SQLite cannot undo half a write. */
-  fault: FaultError | null = null;
-  readonly #database: DatabaseSync;
-  readonly #path: string;
-  readonly #bytesMax: number;
-  readonly #failed: (error: unknown) => void;
-  #tables = 0;
-
-  constructor(path: string, bytesMax: number, failed: (error: unknown) => void) {
-    // Commands that open no state should not wait for SQLite to load.
-    const { DatabaseSync } = process.getBuiltinModule('node:sqlite');
-    // In its defensive mode, SQLite ignores the request to keep no journal.
-    this.#database = new DatabaseSync(path, { returnArrays: true, defensive: false });
-    this.#path = path;
-    this.#bytesMax = bytesMax;
-    this.#failed = failed;
-    // The transaction is never committed, so SQLite writes only the pages that do not fit into its cache.
-    this.#database.exec(`
-      PRAGMA page_size = ${PAGE_BYTES};
-      PRAGMA cache_size = ${Math.ceil(bytesMax / PAGE_BYTES)};
-      PRAGMA journal_mode = OFF;
-      PRAGMA synchronous = OFF;
-      BEGIN EXCLUSIVE`);
-  }
-
-  /** An estimate of the memory that the keys take. */
-  get bytes(): number {
-    if (this.fault !== null || !this.#database.isOpen) return 0;
-    const pages = this.#database.prepare('PRAGMA page_count').get()![0] as number;
-    return Math.min(pages * PAGE_BYTES, this.#bytesMax);
-  }
-
-  /** Creates an empty set. */
-  createSet(): OrderedKeys {
-    const table = `keys${this.#tables++}`;
-    this.#write(() =>
-      this.#database.exec(`CREATE TABLE ${table} (key TEXT PRIMARY KEY, checksum INTEGER) WITHOUT ROWID`),
-    );
-    const insert = this.#database.prepare(`INSERT OR IGNORE INTO ${table} VALUES (?, ?)`);
-    const remove = this.#database.prepare(`DELETE FROM ${table} WHERE key = ?`);
-    const ascend = this.#rangeReader(table, 'ASC');
-    const descend = this.#rangeReader(table, 'DESC');
-    return {
-      add: key => this.#write(() => insert.run(key, crc32(key))),
-      delete: key => this.#write(() => remove.run(key)),
-      list(prefix, after, limit) {
-        return ascend(after !== null && after >= prefix ? `${after}\0` : prefix, prefix + BEYOND_ASCII, limit);
-      },
-      listBack(prefix, before, limit) {
-        const end = prefix + BEYOND_ASCII;
-        return descend(prefix, before !== null && before < end ? before : end, limit);
-      },
-    };
-  }
-
-  close(): void {
-    if (this.#database.isOpen) this.#database.close();
-  }
-
-  /** Returns a function that lists the keys from `from` on and before `until`. */
-  #rangeReader(table: string, order: 'ASC' | 'DESC'): (from: string, until: string, limit: number) => string[] {
-    // With a bare parameter as its limit, SQLite would compile the statement again for each call.
-    const select = this.#database.prepare(
-      `SELECT key, checksum FROM ${table} WHERE key >= ? AND key < ? ORDER BY key ${order} LIMIT ? + 0`,
-    );
-    return (from, until, limit) =>
-      this.#access('SWAP_READ_FAILED', () =>
-        select.all(from, until, Math.min(limit, Number.MAX_SAFE_INTEGER)).map(checkedKey),
-      );
-  }
-
-  #write(write: () => unknown): void {
-    this.#access('SWAP_WRITE_FAILED', write);
-  }
-
-  #access<T>(code: string, access: () => T): T {
-    if (this.fault !== null) throw this.fault;
-    try {
-      return access();
-    } catch (error) {
-      this.fault = faultOf(code, this.#path, error);
-      this.#failed(this.fault);
-      throw this.fault;
+  /** Returns what takes the place of a child that has become full or empty; null if it is neither. */
+  function splitOrFree(child: Child<KeyPage>): Child<KeyPage>[] | null {
+    const node = pages.read(child.page);
+    if (node.isEmpty) {
+      pages.free(child.page);
+      return [];
     }
+    if (!node.isFull) return null;
+    const [start, last] = node.split();
+    pages.markChanged(child.page);
+    return [child, { start, page: pages.create(last) }];
   }
+
+  /** Returns whether anything has changed. The caller then has to split or free the page if necessary. */
+  function changePage(page: KeyPage, change: Change, key: string): boolean {
+    const node = pages.read(page);
+    const hasChanged = node instanceof KeyLeaf ? node[change](key) : changeBranch(node, change, key);
+    if (hasChanged) pages.markChanged(page);
+    return hasChanged;
+  }
+
+  function changeBranch(branch: KeyBranch<KeyPage>, change: Change, key: string): boolean {
+    const at = branch.indexOf(key);
+    const child = branch.children[at]!;
+    if (!changePage(child.page, change, key)) return false;
+    const replacement = splitOrFree(child);
+    if (replacement !== null) branch.splice(at, 1, ...replacement);
+    return true;
+  }
+
+  function changeTree(change: Change, key: string): void {
+    if (changePage(root, change, key)) {
+      size += change === 'add' ? 1 : -1;
+      const children = splitOrFree({ start: '', page: root });
+      if (children !== null) root = pages.create(children.length === 0 ? new KeyLeaf() : new KeyBranch(children));
+    }
+    pages.evict();
+  }
+
+  /** Like {@link KeyLeaf.ascend} and {@link KeyLeaf.descend}. */
+  function walk(page: KeyPage, direction: Direction, from: string, visit: (key: string) => boolean): boolean {
+    const node = pages.read(page);
+    if (node instanceof KeyLeaf) return node[direction](from, visit);
+    const { children } = node;
+    for (let at = node.indexOf(from); at >= 0 && at < children.length; at += direction === 'ascend' ? 1 : -1)
+      if (!walk(children[at]!.page, direction, from, visit)) return false;
+    return true;
+  }
+
+  function collect(direction: Direction, from: string, prefix: string, limit: number): string[] {
+    const found: string[] = [];
+    walk(root, direction, from, key => key.startsWith(prefix) && found.push(key) < limit);
+    pages.evict();
+    return found;
+  }
+
+  return {
+    get size() {
+      return size;
+    },
+    add: key => changeTree('add', key),
+    delete: key => changeTree('delete', key),
+    list: (prefix, after, limit) =>
+      collect('ascend', after !== null && after >= prefix ? `${after}\0` : prefix, prefix, limit),
+    listBack(prefix, before, limit) {
+      const prefixEnd = `${prefix}\uffff`;
+      return collect('descend', before !== null && before < prefixEnd ? before : prefixEnd, prefix, limit);
+    },
+  };
 }

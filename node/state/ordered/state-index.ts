@@ -6,7 +6,8 @@ import type { Chain } from '../../../ledger/chain.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { ListState } from '../../storage/state-lister.ts';
 import type { StateEntry } from '../../storage/state-store.ts';
-import type { KeyDatabase, OrderedKeys } from './ordered-keys.ts';
+import type { KeyPages } from './key-pages.ts';
+import { type OrderedKeys, orderedKeys } from './ordered-keys.ts';
 
 export interface OrderedRow {
   readonly key: string;
@@ -65,10 +66,10 @@ export async function openStateIndex(
   index: StateIndex,
   chain: Pick<Chain, 'final'>,
   store: { readonly listState: ListState },
-  database: KeyDatabase,
+  pages: KeyPages,
   onProgress?: (entriesRead: number) => void,
 ): Promise<OpenStateIndex> {
-  const keys = database.createSet();
+  const keys = orderedKeys(pages);
 
   function rowsOf(listed: readonly string[]): OrderedRow[] {
     const { tree } = chain.final;
@@ -94,27 +95,18 @@ export async function openStateIndex(
     onProgress?.(entriesRead);
   }
 
-  function applyChanges(changes: ReadonlyMap<string, Bytes | null>): void {
-    const own: Changes[number][] = [];
-    for (const [key, value] of changes) {
-      if (!key.startsWith(index.prefix)) continue;
-      own.push([key, value]);
-      for (const listed of index.listedKeys(key))
-        if (value === null) keys.delete(listed);
-        else keys.add(listed);
-    }
-    if (own.length > 0) derived?.apply(own);
-  }
-
   return {
     reader,
     apply(changes) {
-      try {
-        applyChanges(changes);
-      } catch (error) {
-        // A fault of the disk is reported already. The block that is becoming final can still be stored.
-        if (error !== database.fault) throw error;
+      const own: Changes[number][] = [];
+      for (const [key, value] of changes) {
+        if (!key.startsWith(index.prefix)) continue;
+        own.push([key, value]);
+        for (const listed of index.listedKeys(key))
+          if (value === null) keys.delete(listed);
+          else keys.add(listed);
       }
+      if (own.length > 0) derived?.apply(own);
     },
   };
 }

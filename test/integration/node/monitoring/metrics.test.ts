@@ -91,7 +91,7 @@ const parts = {
     membership: { members: () => [] },
     polls: () => 0,
   },
-  cache: { bytes: 50_000, pages: 3, diskBytes: 70_000, reads: 4, keys: { bytes: 9_000 } },
+  cache: { bytes: 50_000, pages: 3, diskBytes: 70_000, reads: 4, keyPages: { bytes: 9_000 } },
   verifier: { waiting: () => 30 },
   verificationPool: null,
   store: { totalStallMs: () => 2_500 },

@@ -8,8 +8,9 @@ import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/quer
 import { findRecallCandidates } from '../../../../modules/supply/rules/queries/recall-candidates.ts';
 import { lotEdges } from '../../../../modules/supply/rules/queries/trace.ts';
 import { listedKeys } from '../../../../modules/supply/rules/queries/uncounted.ts';
+import { orderedKeys } from '../../../../node/state/ordered/ordered-keys.ts';
 import { LONG } from '../../../support/long.ts';
-import { keysInMemory } from '../../../unit/node/state/ordered/keys-in-memory.ts';
+import { keyPagesInMemory } from '../../../unit/node/state/memory-swap.ts';
 import { attach, commission, declared, inspect, pack, transform, unpack } from './event-builders.ts';
 import { captureAll, createSupplyLedger, type Ledger } from './harness.ts';
 import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
@@ -20,7 +21,7 @@ const CRATES = 'urn:epc:idpat:grai:4012345.55555.*';
 const ofLot = (serial: number | string, lot: string) => `https://id.gs1.org/01/04012345222227/10/${lot}/21/${serial}`;
 /** Lists keys as a node does, and counts the keys and values that are read. */
 function readerOf(ledger: Ledger): Reader & { reads: number } {
-  const keys = keysInMemory().createSet();
+  const keys = orderedKeys(keyPagesInMemory());
   for (const key of Object.keys(ledger.dump(/^supply\//)).flatMap(listedKeys)) keys.add(key);
   function rows(found: readonly string[]) {
     reader.reads += found.length;

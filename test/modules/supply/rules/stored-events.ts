@@ -24,7 +24,7 @@ import {
   type TestAccount,
   transaction,
 } from '../../../unit/ledger/fixtures.ts';
-import { keysInMemory } from '../../../unit/node/state/ordered/keys-in-memory.ts';
+import { keyPagesInMemory } from '../../../unit/node/state/memory-swap.ts';
 import { open } from '../../../unit/node/storage/fixtures.ts';
 
 /** No member has a prefix, so any member may record any id. */
@@ -80,7 +80,7 @@ export async function storedEvents(directory: string, from?: StoredEvents): Prom
     waiters: {},
     now: Date.now,
   };
-  const supply = await openStateIndex(supplyIndex, chain, store, keysInMemory());
+  const supply = await openStateIndex(supplyIndex, chain, store, keyPagesInMemory());
   const record: StoredEvents['record'] = async (transactions, time = state.header.time + 1_000) => {
     const next = applyTransactions(rulesOf(genesis, MODULES), state, transactions, time);
     state = next.state;

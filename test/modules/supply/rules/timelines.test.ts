@@ -15,10 +15,11 @@ import { followRecalls } from '../../../../modules/supply/rules/queries/recall-r
 import { hasTimelines, keysDuring } from '../../../../modules/supply/rules/queries/timelines.ts';
 import { sortableTime } from '../../../../modules/supply/rules/record.ts';
 import { segment } from '../../../../modules/supply/rules/state-keys.ts';
+import { orderedKeys } from '../../../../node/state/ordered/ordered-keys.ts';
 import { openStateIndex } from '../../../../node/state/ordered/state-index.ts';
 import { sized } from '../../../support/long.ts';
 import { entryLister } from '../../../unit/node/state/entry-lister.ts';
-import { keysInMemory } from '../../../unit/node/state/ordered/keys-in-memory.ts';
+import { keyPagesInMemory } from '../../../unit/node/state/memory-swap.ts';
 import { commission, declared, inspect, pack, unpack } from './event-builders.ts';
 import { at, createSupplyLedger, uriOf } from './harness.ts';
 import { amount, LOT, PALLET, PREFIXES, SERIAL } from './ids.ts';
@@ -36,7 +37,7 @@ async function createIndexedLedger() {
   function restart() {
     const keys = Object.keys(dump(/^supply\//));
     const chain = { final: { tree: { get: state.get } } } as Pick<Chain, 'final'>;
-    return openStateIndex(supplyIndex, chain, entryLister(keys, state.get), keysInMemory());
+    return openStateIndex(supplyIndex, chain, entryLister(keys, state.get), keyPagesInMemory());
   }
   const index = await restart();
   return {
@@ -241,7 +242,7 @@ it('finds what was put into a crate after its removal from a pallet was declared
 });
 
 it('leaves it to a query to read all keys if a period has very many', () => {
-  const keys = keysInMemory().createSet();
+  const keys = orderedKeys(keyPagesInMemory());
   keys.add('timeline/complete/a:b/');
   for (const i of range(10_001)) keys.add(`timeline/guest/a:b/1/${sortableTime(i)}/0/${i}`);
   const rows = (found: string[]) => found.map(key => ({ key, value: EMPTY }));

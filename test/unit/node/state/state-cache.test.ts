@@ -289,7 +289,7 @@ describe('long values beyond the cache', () => {
     onTestFinished(() => cache.close());
     const tree = treeFrom(entriesOf(100, 20_000));
     await cache.update(tree, []);
-    const file = openUnnamedFile(directory, 'swap');
+    const file = openUnnamedFile(directory);
     writeSync(file, 'x', readFileSync(file).indexOf('of 7 '));
     closeSync(file);
     expect(tree.get(keyOf(8))).toHaveLength(20_000);
@@ -305,7 +305,7 @@ it.skipIf(process.platform !== 'linux')('a read error of the swap file is report
   onTestFinished(() => cache.close());
   const tree = treeFrom(entriesOf(2_000));
   await cache.update(tree, []);
-  const file = openUnnamedFile(directory, 'swap');
+  const file = openUnnamedFile(directory);
   ftruncateSync(file);
   closeSync(file);
   const fault = expect.objectContaining({ code: 'SWAP_READ_FAILED' });

@@ -26,10 +26,10 @@ export async function stateOf(store: Store): Promise<Map<string, Bytes>> {
 export const write = (key: string, value: string | null) => ({ key, value: value === null ? null : utf8(value) });
 
 /** Opens a second descriptor of the unnamed file in a directory, to damage it. Works on Linux only. */
-export function openUnnamedFile(directory: string, name = ''): number {
+export function openUnnamedFile(directory: string): number {
   const found = readdirSync('/proc/self/fd').find(each => {
     try {
-      return readlinkSync(join('/proc/self/fd', each)).startsWith(join(directory, name));
+      return readlinkSync(join('/proc/self/fd', each)).startsWith(directory);
     } catch {
       return false;
     }
