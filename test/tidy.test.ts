@@ -238,7 +238,7 @@ describe('imports', () => {
 
   it('lets only the composition of the node, and its settings, import the lists of modules', () => {
     const importers = product.filter(path => path.startsWith('node/') && importsOf(path).some(isOfModules));
-    expect(importers.filter(path => !/^node\/(node\.ts|composition\/|audit\/)/.test(path))).toEqual([
+    expect(importers.filter(path => !/^node\/(node\.ts|composition\/|audit\/stopped-node)/.test(path))).toEqual([
       'node/home/settings.ts',
     ]);
   });

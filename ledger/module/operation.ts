@@ -147,12 +147,9 @@ export function operation<P>(definition: OperationDefinition<P>): OperationDefin
   return definition;
 }
 
-/** The version of the rules from which on the weight of a transaction is limited. */
-export const TRANSACTION_WEIGHT_LIMITED = 6;
-
 /**
  * Charges the transaction for work that is no access to the state, in units of about a microsecond. Call it before the
- * work: it ends a transaction that exceeds its limit. Does nothing before {@link TRANSACTION_WEIGHT_LIMITED}.
+ * work: it ends a transaction that exceeds its limit. Does nothing before `TRANSACTION_WEIGHT_LIMITED`.
  */
 export function weigh({ state }: Pick<Context, 'state'>, weight: number): void {
   if (state instanceof Overlay) state.meter.weighExtra(weight);

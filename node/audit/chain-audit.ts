@@ -1,8 +1,10 @@
 /** Executes the blocks of a store again, from the genesis on, and collects the findings of all audits. */
+
 import { setImmediate } from 'node:timers/promises';
 import { engines } from '../../consensus/registry.ts';
+import type { Rules } from '../../ledger/admission.ts';
 import { createChain } from '../../ledger/chain.ts';
-import { type Genesis, genesisId, rulesOf } from '../../ledger/genesis/genesis.ts';
+import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import { verifyFinality } from '../../ledger/proof/succession.ts';
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
@@ -10,7 +12,6 @@ import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Hash, Height } from '../../ledger/types/ids.ts';
 import { headerFault } from '../../ledger/types/work/header-rule.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { isDamage } from '../home/disk-faults.ts';
 import { executeGenesis } from '../state/resume.ts';
 import type { StateCache } from '../state/state-cache.ts';
@@ -41,6 +42,7 @@ const BLOCKS_PER_TURN = 16;
 /** The store must have all blocks. Rejects with WRONG_GENESIS or UNKNOWN_SUCCESSION. */
 export async function auditChain(
   genesis: Genesis,
+  rules: Rules,
   store: Store,
   cache: StateCache,
   signatures: SignatureAudit,
@@ -54,7 +56,7 @@ export async function auditChain(
   let height = 0;
   let transactions = 0;
   const report: Report = (code, message) => void findings.push({ code, height, message });
-  const { chain, execute } = createExecutor(genesis, report);
+  const { chain, execute } = createExecutor(genesis, rules, report);
   const database = createDatabaseAudit(store, last, report);
 
   /** Returns whether the next block can be verified. */
@@ -98,9 +100,9 @@ export async function auditChain(
   };
 }
 
-function createExecutor(genesis: Genesis, report: Report) {
+function createExecutor(genesis: Genesis, rules: Rules, report: Report) {
   const first = executeGenesis(genesis);
-  const chain = createChain(rulesOf(genesis, MODULES), first.state);
+  const chain = createChain(rules, first.state);
   const rule = engines.get(genesis.consensus.engine)!.spec.certificate;
   const { work } = trustedGenesis(genesis);
 

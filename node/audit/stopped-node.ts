@@ -1,6 +1,9 @@
-/** Access to the files of a stopped node, for commands that read or check them. */
+/** The composition of a stopped node, for commands that read or check its files. */
+
 import { genesisId } from '../../ledger/genesis/genesis.ts';
+import type { LedgerModule } from '../../ledger/module/module.ts';
 import { MODULE_APIS } from '../../modules/api.ts';
+import { MODULES } from '../../modules/rules.ts';
 import type { Home } from '../home/home.ts';
 import { stateCacheMb } from '../home/resources.ts';
 import { MIB } from '../limits.ts';
@@ -14,7 +17,7 @@ import { openStore, type Store } from '../storage/store.ts';
  */
 export async function withStore<T>(
   { config, genesis, dataDirectory }: Pick<Home, 'config' | 'genesis' | 'dataDirectory'>,
-  use: (store: Store, cache: StateCache) => Promise<T>,
+  use: (store: Store, cache: StateCache, modules: readonly LedgerModule[]) => Promise<T>,
 ): Promise<T> {
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {});
@@ -26,7 +29,7 @@ export async function withStore<T>(
   try {
     const cache = await openStateCache(dataDirectory, stateCacheMb(config) * MIB, reject);
     try {
-      return await Promise.race([use(store, cache), failure]);
+      return await Promise.race([use(store, cache, MODULES), failure]);
     } finally {
       await cache.close();
     }

@@ -9,7 +9,6 @@ import { engines } from '../../consensus/registry.ts';
 import { rulesOf } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { type Home, loadHome } from '../home/home.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { startVerificationPool, type VerificationPool } from '../signatures/verification-pool.ts';
@@ -36,12 +35,12 @@ export async function verifyStore(
   checkDirectoryOwner(dataDirectory);
   // Opening the store would create one.
   if (!hasDatabase(join(dataDirectory, 'level'))) throw noData(dataDirectory);
-  return withStore(opened, async (store, cache) => {
+  return withStore(opened, async (store, cache, modules) => {
     if (store.recovered.final === null && store.recovered.replay.length === 0) throw noData(dataDirectory);
     if (store.oldest > 0) throw pruned(store.oldest);
     const pool = await startThreads();
-    const signatures = createSignatureAudit(rulesOf(genesis, MODULES), pool);
-    return auditChain(genesis, store, cache, signatures, onProgress).finally(pool?.stop);
+    const rules = rulesOf(genesis, modules);
+    return auditChain(genesis, rules, store, cache, createSignatureAudit(rules, pool), onProgress).finally(pool?.stop);
   });
 }
 
@@ -67,9 +66,9 @@ export async function dryRunStart(home: Home, forMs: Millis): Promise<'whole' | 
   };
   try {
     await withTemporaryCopy(dataDirectory, replica =>
-      withStore({ ...home, dataDirectory: replica }, async (store, cache) => {
+      withStore({ ...home, dataDirectory: replica }, async (store, cache, modules) => {
         const readOnlyStore = { ...store, commit: async () => {} };
-        const chain = await resumeChain(genesis, MODULES, readOnlyStore, cache, progress);
+        const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress);
         await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore, cache);
       }),
     );

@@ -23,7 +23,6 @@ import type { BlockId, ChainId, Height, Millis } from '../../ledger/types/ids.ts
 import type { Succession } from '../../ledger/types/succession.ts';
 import { runToCompletion } from '../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { loadHome } from '../home/home.ts';
 import { replaceFile } from '../home/replace-file.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
@@ -67,12 +66,12 @@ export async function makeSuccession({ home: path, keep, lost, sign }: Successio
       message: `under ${engine} there is no quorum that could be lost`,
       hint: 'start the nodes that are left: they continue by themselves',
     });
-  return withStore(home, async (store, cache) => {
+  return withStore(home, async (store, cache, modules) => {
     // Drops successions that conflict with this ledger: they were made on a node with fewer blocks, and have to be made
     // again.
     const conflicting = conflictingSuccessions(home.genesis, store);
     const successions = home.genesis.successions.filter(succession => !conflicting.includes(succession));
-    const chain = await resumeChain({ ...home.genesis, successions }, MODULES, store, cache, () => {});
+    const chain = await resumeChain({ ...home.genesis, successions }, modules, store, cache, () => {});
     const { validators } = activeSet.get(chain.final.tree)!;
     const time = Math.max(Date.now(), chain.final.header.time + 1);
     checkAge(home.genesis, chain, time);

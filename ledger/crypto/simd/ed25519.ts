@@ -136,8 +136,11 @@ export interface KeyTables {
 /** Creates room for the tables of `keysMax` keys. */
 export function createKeyTables(keysMax: number): KeyTables {
   const sum = createAccumulator(SLOTS, KEYS_AT + keysMax * KEY_ENTRIES);
-  const [sDigits, kDigits] = [new Int32Array(MATRIX_ROWS), new Int32Array(MATRIX_ROWS)];
-  const [x, y, expectedY] = [new Float64Array(LIMBS), new Float64Array(LIMBS), new Float64Array(LIMBS)];
+  const sDigits = new Int32Array(MATRIX_ROWS);
+  const kDigits = new Int32Array(MATRIX_ROWS);
+  const x = new Float64Array(LIMBS);
+  const y = new Float64Array(LIMBS);
+  const expectedY = new Float64Array(LIMBS);
   /** The R of each started check; null if the check has failed already. */
   const started: (Bytes | null)[] = [];
 

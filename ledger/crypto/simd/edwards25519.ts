@@ -57,7 +57,10 @@ const D = 3709570593466943934313808350875456518954211387984321901638878553308594
 const XY = FIELD_BYTES;
 const TZ = XY + PAIR_BYTES;
 /** Pairs for factors and products. */
-const [P, Q, R, S] = [TZ + PAIR_BYTES, TZ + 2 * PAIR_BYTES, TZ + 3 * PAIR_BYTES, TZ + 4 * PAIR_BYTES];
+const P = TZ + PAIR_BYTES;
+const Q = TZ + 2 * PAIR_BYTES;
+const R = TZ + 3 * PAIR_BYTES;
+const S = TZ + 4 * PAIR_BYTES;
 /** Vectors that change the sign of one number of a pair. */
 const NEGATE_FIRST = S + PAIR_BYTES;
 const NEGATE_SECOND = NEGATE_FIRST + VECTOR_BYTES;
@@ -104,7 +107,10 @@ const newPoint = (EH: number, FG: number, code: (offset: number) => Code): Code 
 ];
 
 function doubling(): Code {
-  const [EH, FG, GH, EF] = [0, 1, 2, 3];
+  const EH = 0;
+  const FG = 1;
+  const GH = 2;
+  const EF = 3;
   return [
     eachLimb(at => [
       set(GH, load(XY + at)),
@@ -126,7 +132,12 @@ function doubling(): Code {
 
 /** Takes the address of an entry, and that of NEGATE_FIRST to add the entry or of NEGATE_SECOND to subtract it. */
 function addition(): Code {
-  const [ENTRY, SIGN_AT, EH, FG, SIGN, SCALE_BACK] = [0, 1, 2, 3, 4, 5];
+  const ENTRY = 0;
+  const SIGN_AT = 1;
+  const EH = 2;
+  const FG = 3;
+  const SIGN = 4;
+  const SCALE_BACK = 5;
   const double = (single: Code): Code => multiply([single, vector('f64x2.promote_low_f32x4')], get(SCALE_BACK));
   /** Turns (a, b) into (b − a, b + a), or into (b + a, a − b) to subtract. */
   const crossed = (value: Code): Code => add(swapped(value), xor(value, get(SIGN)));
@@ -196,7 +207,8 @@ export function createAccumulator(slots: number, entries: number): Accumulator {
   const pairAt = (at: number): Pair => floats.subarray(at / 8, at / 8 + PAIR_LENGTH);
   writePointConstants(floats);
   writeLimbs(limbsOf((2n * D) % PRIME), limbsOf((2n * D) % PRIME), pairAt(TWO_D));
-  const [p, q] = [pairAt(P), pairAt(Q)];
+  const p = pairAt(P);
+  const q = pairAt(Q);
   const limbs = new Float64Array(LIMBS);
   const copy = (from: number, to: number, bytes: number): void =>
     void floats.copyWithin(to / 8, from / 8, (from + bytes) / 8);
@@ -207,7 +219,9 @@ export function createAccumulator(slots: number, entries: number): Accumulator {
   return {
     start({ x, y }) {
       // Written as products, because the limbs of limbsOf are too large for a sum that is squared.
-      const [xLimbs, yLimbs, one] = [limbsOf(x), limbsOf(y), limbsOf(1n)];
+      const xLimbs = limbsOf(x);
+      const yLimbs = limbsOf(y);
+      const one = limbsOf(1n);
       writeLimbs(xLimbs, yLimbs, p);
       writeLimbs(one, one, q);
       run.multiply(XY, P, Q);
@@ -229,7 +243,8 @@ export function createAccumulator(slots: number, entries: number): Accumulator {
     normalise(first, count) {
       // Montgomery's trick: all Z are inverted with one inversion of their product. A slot has Z twice, and behind it
       // the product of all Z before.
-      const [z, product] = [PAIR_BYTES, 2 * PAIR_BYTES];
+      const z = PAIR_BYTES;
+      const product = 2 * PAIR_BYTES;
       q.fill(0).set([1, 1]);
       for (let slot = first; slot < first + count; slot++) {
         const at = (slotAt(slot) + z) / 8;
@@ -253,12 +268,14 @@ export function createAccumulator(slots: number, entries: number): Accumulator {
       readLimbs(points[slot]!, 1, y);
     },
     write(entry, slot) {
-      const [from, to] = [slotAt(slot) / 8, (entriesAt + entry * ENTRY_BYTES) / 4];
+      const from = slotAt(slot) / 8;
+      const to = (entriesAt + entry * ENTRY_BYTES) / 4;
       for (let i = 0; i < PAIR_LENGTH; i++) q[i] = floats[from + (i ^ 1)]!;
       run.multiply(Q, Q, slotAt(slot));
       run.multiply(Q, Q, TWO_D);
       for (let i = 0; i < LIMBS; i++) {
-        const [x, y] = [floats[from + 2 * i]!, floats[from + 2 * i + 1]!];
+        const x = floats[from + 2 * i]!;
+        const y = floats[from + 2 * i + 1]!;
         singles[to + 2 * i] = (y - x) / SCALE;
         singles[to + 2 * i + 1] = (y + x) / SCALE;
         singles[to + 2 * LIMBS + i] = q[2 * i]! / SCALE;

@@ -55,7 +55,14 @@ const addProduct = (sum: Code, left: Code, right: Code): Code => [left, right, s
 const CARRIES = [0, 2, 4, 6, 8, 10, 1, 3, 5, 7, 9, 11, 2, 4, 6, 8, 10, 0];
 
 /** Locals of the multiplication: its parameters, then vectors. */
-const [RESULT_AT, LEFT_AT, RIGHT_AT, SUMS, LEFT, RIGHT, EXCESS, CONSTANT] = [0, 1, 2, 3, 15, 17, 18, 19];
+const RESULT_AT = 0;
+const LEFT_AT = 1;
+const RIGHT_AT = 2;
+const SUMS = 3;
+const LEFT = 15;
+const RIGHT = 17;
+const EXCESS = 18;
+const CONSTANT = 19;
 
 /**
  * Multiplies the pairs at the addresses `LEFT_AT` and `RIGHT_AT`. Limbs of the result are at most a 64th above half
@@ -87,7 +94,8 @@ function multiplication(): Code {
     }
   }
   for (const i of CARRIES) {
-    const [sum, next] = [SUMS + i, SUMS + ((i + 1) % LIMBS)];
+    const sum = SUMS + i;
+    const next = SUMS + ((i + 1) % LIMBS);
     put(CONSTANT, load(ROUNDING_AT + vectorAt(i)));
     put(EXCESS, subtract(add(get(sum), get(CONSTANT)), get(CONSTANT)));
     put(sum, subtract(get(sum), get(EXCESS)));

@@ -94,7 +94,10 @@ function combine(f: Float64Array, g: Float64Array, { u, v, q, r }: Steps, m: num
 }
 
 const limbs = (): Float64Array => new Float64Array(LIMBS);
-const [f, g, d, e] = [limbs(), limbs(), limbs(), limbs()];
+const f = limbs();
+const g = limbs();
+const d = limbs();
+const e = limbs();
 const steps: Steps = { delta: 1, u: 1, v: 0, q: 0, r: 1 };
 
 /**

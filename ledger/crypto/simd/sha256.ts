@@ -66,7 +66,11 @@ const IN_ORDER = [0, 1, 2, 3];
 const REVERSED = [3, 2, 1, 0];
 
 /** Locals of the function: its parameter, then vectors. */
-const [BLOCK_AT, STATE, WORDS, SUM, PAIRS] = [0, 1, 9, 25, 26];
+const BLOCK_AT = 0;
+const STATE = 1;
+const WORDS = 9;
+const SUM = 25;
+const PAIRS = 26;
 const VECTORS = 29;
 
 /**
@@ -76,9 +80,14 @@ const VECTORS = 29;
 function transposed(word: number): Code {
   const ofMessage = (lane: number): Code =>
     load(MESSAGES_AT + lane * MESSAGE_BYTES_MAX + word * WORD_BYTES, get(BLOCK_AT));
-  const [ofFirst, ofSecond] = [ofMessage(0), ofMessage(1)];
-  const [ofThird, ofFourth] = [ofMessage(2), ofMessage(3)];
-  const [left, right, leftAfter, rightAfter] = [get(PAIRS), get(PAIRS + 1), get(PAIRS + 2), get(PAIRS + 3)];
+  const ofFirst = ofMessage(0);
+  const ofSecond = ofMessage(1);
+  const ofThird = ofMessage(2);
+  const ofFourth = ofMessage(3);
+  const left = get(PAIRS);
+  const right = get(PAIRS + 1);
+  const leftAfter = get(PAIRS + 2);
+  const rightAfter = get(PAIRS + 3);
   return [
     set(PAIRS, pick(ofFirst, ofSecond, REVERSED, 0, 4, 1, 5)),
     set(PAIRS + 1, pick(ofThird, ofFourth, REVERSED, 0, 4, 1, 5)),
@@ -104,7 +113,8 @@ function compression(): Code {
     const [a, b, c, d, e, f, g, h] = state.map(get) as [Code, Code, Code, Code, Code, Code, Code, Code];
     const word = get(wordOf(round));
     if (round >= BLOCK_WORDS) {
-      const [wordBefore15, wordBefore2] = [get(wordOf(round - 15)), get(wordOf(round - 2))];
+      const wordBefore15 = get(wordOf(round - 15));
+      const wordBefore2 = get(wordOf(round - 2));
       const sigma0 = xor(shiftRight(wordBefore15, 3), ...rotations(wordBefore15, 7, 18));
       const sigma1 = xor(shiftRight(wordBefore2, 10), ...rotations(wordBefore2, 17, 19));
       put(set(wordOf(round), add(word, sigma0, get(wordOf(round - 7)), sigma1)));
@@ -236,7 +246,8 @@ export function sha256Simd(
   const lanes = new Lanes(compressor, prefix, bytes);
   for (let first = 0; first < count; first += LANES) {
     for (let i = first; i < first + LANES && i < count; i++) {
-      const [from, to] = [spans[2 * i]!, spans[2 * i + 1]!];
+      const from = spans[2 * i]!;
+      const to = spans[2 * i + 1]!;
       if (!lanes.setMessage(i - first, from, to))
         digests.set(sha256(prefix, bytes.subarray(from, to)), DIGEST_BYTES * i);
     }

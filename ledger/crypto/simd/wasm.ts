@@ -96,7 +96,10 @@ export function compile<Name extends string>(
   functions: readonly (WasmFunction & { readonly name: Name })[],
   bytes: number,
 ): { readonly memory: ArrayBuffer; readonly run: Readonly<Record<Name, (...parameters: number[]) => void>> } {
-  const [INTEGER, VECTOR, FUNCTION, END] = [0x7f, 0x7b, 0x60, 0x0b];
+  const INTEGER = 0x7f;
+  const VECTOR = 0x7b;
+  const FUNCTION = 0x60;
+  const END = 0x0b;
   const sized = (...content: Code): Code => {
     const whole = flat(content);
     return [leb(whole.length), whole];

@@ -43,7 +43,8 @@ export function execute(context: NativeContext, message: Message): Execution {
   const { state } = context;
   assert(state instanceof Overlay, 'contracts need checkpoints');
   const world = createWorld(context, state, RUN_WEIGHT_MAX);
-  const [checkpoint, intrinsic] = [state.checkpoint(), intrinsicGas(message)];
+  const checkpoint = state.checkpoint();
+  const intrinsic = intrinsicGas(message);
   let execution: Execution;
   try {
     const { gasRefund, ...run } = machine.run(world, environmentOf(context), message, message.gasLimit - intrinsic);
@@ -55,7 +56,8 @@ export function execute(context: NativeContext, message: Message): Execution {
     state.rollback(checkpoint);
     const account = evmAccounts.get(state, message.from) ?? { nonce: 0n, balance: 0n, codeHash: null };
     evmAccounts.set(state, { ...account, nonce: account.nonce + 1n }, message.from);
-    const [gasUsed, reason] = [message.gasLimit, 'more work than a transaction may take'];
+    const gasUsed = message.gasLimit;
+    const reason = 'more work than a transaction may take';
     execution = { outcome: 'overworked', reason, gasUsed, grossGas: gasUsed, output: EMPTY, created: null, logs: [] };
   }
   weigh(context, world.extraWeight() + Math.floor(execution.gasUsed / GAS_PER_WEIGHT));
