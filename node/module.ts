@@ -3,23 +3,36 @@
  * module begins with a {@link ModuleApi}. docs/modules.md explains the parts.
  */
 
-export {
-  badAddress,
-  cancelled,
-  type ErrorCode,
-  errorObject,
-  fault,
-  invalidValue,
-  LEDGER_REFUSAL,
-  moduleErrors,
-  notFinalYet,
-  parameterError,
-  refusalFault,
-  responseBacklogFull,
-} from './errors.ts';
-export { isDamage, storeDamaged } from './home/disk-faults.ts';
+// What a module declares, and the ports that it gets.
+
+export type {
+  BlockIndex,
+  BlockIndexReader,
+  ModuleApi,
+  ModuleMethodPorts,
+  ModulePorts,
+  PayloadMention,
+  RoutePorts,
+  StateIndex,
+  Subjects,
+  Topic,
+} from './rpc/module-api.ts';
+export type {
+  BlockSummary,
+  ChainReader,
+  LazyList,
+  PoolReader,
+  RecordedTransaction,
+  StateEntry,
+  StateReader,
+  StateVersion,
+} from './rpc/ports.ts';
+export type { Service, ServicePorts } from './rpc/services.ts';
+export { VERSION } from './version.ts';
+
+// Methods: their parameters, results, pages and histories.
+
 export { createPageLimiter, formatTimestamp, fromBase64, toBase64 } from './json.ts';
-export { MIB } from './limits.ts';
 export {
   accountRecordObject,
   accountRecordOf,
@@ -50,19 +63,6 @@ export {
   RESPONSE_BYTES_MAX,
   type Reserve,
 } from './rpc/method.ts';
-export { noBlock } from './rpc/methods/chain.ts';
-export type {
-  BlockIndex,
-  BlockIndexReader,
-  ModuleApi,
-  ModuleMethodPorts,
-  ModulePorts,
-  PayloadMention,
-  RoutePorts,
-  StateIndex,
-  Subjects,
-  Topic,
-} from './rpc/module-api.ts';
 export {
   encodeCursor,
   entriesPage,
@@ -76,16 +76,6 @@ export {
   pageParams,
   presentPage,
 } from './rpc/pagination.ts';
-export type {
-  BlockSummary,
-  ChainReader,
-  LazyList,
-  PoolReader,
-  RecordedTransaction,
-  StateEntry,
-  StateReader,
-  StateVersion,
-} from './rpc/ports.ts';
 export { presentValue } from './rpc/presentation.ts';
 export {
   addressText,
@@ -114,10 +104,34 @@ export {
   transactionIdText,
   type ValueOf,
 } from './rpc/schemas.ts';
-export type { Service, ServicePorts } from './rpc/services.ts';
+
+// Errors.
+
+export {
+  badAddress,
+  cancelled,
+  type ErrorCode,
+  errorObject,
+  fault,
+  invalidValue,
+  LEDGER_REFUSAL,
+  moduleErrors,
+  notFinalYet,
+  parameterError,
+  refusalFault,
+  responseBacklogFull,
+} from './errors.ts';
+export { noBlock } from './rpc/methods/chain.ts';
+
+// Subscriptions of another protocol.
+
 export { transactionsWithText } from './rpc/subscriptions/event-texts.ts';
 export type { Frame } from './rpc/subscriptions/subscriber.ts';
 export { needsWebSocket, tooManySubscriptions } from './rpc/subscriptions/subscription.ts';
+
+// Sharing the node's time and memory among callers.
+
+export { MIB } from './limits.ts';
 export { runInTurn, runSteps, runWork } from './rpc/work.ts';
 export type { CallerId } from './scheduling/caller.ts';
 export { TokenBucket } from './scheduling/limiter.ts';
@@ -125,7 +139,10 @@ export { Quota } from './scheduling/quota.ts';
 export { createPermits } from './scheduling/scheduler.ts';
 export { sleep } from './scheduling/sleep.ts';
 export type { ModuleWork } from './scheduling/work.ts';
+
+// The database of a service, and caches.
+
+export { isDamage, storeDamaged } from './home/disk-faults.ts';
 export { PageTooLarge } from './storage/level/checked-page.ts';
 export { hasDatabase, type Level, openLevel } from './storage/level/level.ts';
 export { recentValues } from './storage/recent-blocks.ts';
-export { VERSION } from './version.ts';
