@@ -11,7 +11,7 @@ export interface ModuleClient {
   readonly resultChecks?: Partial<Record<MethodName, Check>>;
   /** Methods whose simultaneous calls share a request. They must be quick, and their answers small. */
   readonly sharedReads?: readonly MethodName[];
-  readonly ownMethods?: OwnMethods;
+  readonly methodFamily?: MethodFamily;
   /** By kind, how its events change what accounts have. */
   readonly holdingChanges?: Readonly<Record<string, readonly HoldingChange[]>>;
   /** By `module.field`, what fields stand for that its rules do not describe, as their codec is written by hand. */
@@ -29,7 +29,7 @@ export type Subject = 'present' | Height | 'record' | 'nothing';
 export type NamedParams = Readonly<Record<string, unknown>>;
 
 /** Methods with rules of their own in place of the parameter `consistency`. Nodes and clients both follow these. */
-export interface OwnMethods {
+export interface MethodFamily {
   readonly names: RegExp;
   subjectOf(method: string, params: NamedParams): Subject;
   /** Whether a `record` that one of them has returned is not final yet. */

@@ -177,8 +177,12 @@ export const envelopeStepMs = ({ windowMs }: Limits): Millis => Math.min(60_000,
 /** A transaction is judged several times between its arrival and its block. */
 const envelopes = new WeakMap<IdentifiedTransaction, Envelope>();
 
-/** Opens a transaction that has no signatures. Returns null if it is no envelope. */
+/** Whether a transaction can only be valid as an envelope. */
+export const isEnvelope = (transaction: IdentifiedTransaction): boolean => summaryOf(transaction).signatureCount === 0;
+
+/** Returns null if the transaction is no valid envelope. */
 export function openEnvelope(rules: Rules, transaction: IdentifiedTransaction): Envelope | null {
+  if (!isEnvelope(transaction)) return null;
   const summary = summaryOf(transaction);
   const { validUntil, after, operationCount } = summary;
   if (operationCount !== 1 || after !== null || validUntil % envelopeStepMs(rules.limits) !== 0) return null;
@@ -211,8 +215,8 @@ export interface Ordering {
 
 /** The names are ids, except that envelopes follow each other by their sender and nonce. */
 export function orderingOf(rules: Rules, transaction: IdentifiedTransaction): Ordering {
-  const { sender, after, signatureCount } = summaryOf(transaction);
-  const envelope = signatureCount === 0 ? openEnvelope(rules, transaction) : null;
+  const { sender, after } = summaryOf(transaction);
+  const envelope = openEnvelope(rules, transaction);
   if (envelope === null) return { name: transaction.id, awaited: after };
   return { name: `${sender}/${envelope.nonce}`, awaited: `${sender}/${envelope.nonce - 1n}` };
 }

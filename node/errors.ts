@@ -206,12 +206,12 @@ export const ERRORS = {
   NONCE_USED: {
     number: LEDGER_REFUSAL,
     status: 409,
-    hint: 'sign it with the nonce that eth_getTransactionCount returns',
+    hint: 'sign it with the next nonce of its sender',
   },
   NONCE_AHEAD: {
     number: LEDGER_REFUSAL,
     status: 409,
-    hint: 'send the earlier nonces first, or use eth_sendRawTransaction',
+    hint: 'send the earlier nonces first',
   },
 
   NOT_FINAL_YET: {

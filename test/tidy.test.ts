@@ -285,7 +285,7 @@ describe('imports', () => {
 
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
-      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|resources|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
+      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|owner|resources|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
     for (const path of product.filter(each => /^(cli|gateways)\//.test(each))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
         expect(specifier, path).toMatch(entries);

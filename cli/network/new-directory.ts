@@ -2,10 +2,10 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { isRunning } from '../../node/home/owner.ts';
 import { listDirectory } from '../input/input-files.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { hideFromGit } from './directory.ts';
-import { isRunning } from './process.ts';
 
 /**
  * Creates the directory with the files that `write` puts into a draft of it, and keeps it out of commits. Throws the

@@ -1,8 +1,3 @@
-/**
- * Starts, finds and stops the process of a node. The process id is in HOME/node.pid, but proves nothing by itself,
- * because systems reuse ids. So the command line of the process, or its mark, must also be that of a node with this
- * home.
- */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import {
   closeSync,
@@ -212,15 +207,6 @@ export async function stopNode(home: string): Promise<StopOutcome> {
 export function killNode(home: string): void {
   const pid = runningPid(home);
   if (pid !== null) signal(pid, 'SIGKILL');
-}
-
-/** Whether a process with this id exists, whoever owns it. */
-export function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
-  }
 }
 
 function signal(pid: number, name: NodeJS.Signals): void {

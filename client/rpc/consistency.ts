@@ -3,7 +3,7 @@
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { MODULE_CLIENTS } from '../../modules/client.ts';
-import type { NamedParams, OwnMethods, Subject } from '../module.ts';
+import type { MethodFamily, NamedParams, Subject } from '../module.ts';
 
 export const CONSISTENCIES = ['local', 'current', 'linearizable'] as const;
 
@@ -13,19 +13,19 @@ export const CONSISTENCIES = ['local', 'current', 'linearizable'] as const;
  */
 export type Consistency = (typeof CONSISTENCIES)[number];
 
-const OWN_METHODS: readonly OwnMethods[] = MODULE_CLIENTS.flatMap(({ ownMethods }) => ownMethods ?? []);
+const FAMILIES: readonly MethodFamily[] = MODULE_CLIENTS.flatMap(({ methodFamily }) => methodFamily ?? []);
 
-const rulesOf = (method: string): OwnMethods | undefined => OWN_METHODS.find(({ names }) => names.test(method));
+const familyOf = (method: string): MethodFamily | undefined => FAMILIES.find(({ names }) => names.test(method));
 
 /** Methods that write, wait, or describe one node. */
 const TIMELESS = /^(node_|mempool_|rpc\.|tx_submit)|_wait|^unsubscribe$/;
 
 /** Whether a method has the parameter `consistency`. */
 export const readsLedger = (method: string): boolean =>
-  !TIMELESS.test(method) && method !== 'subscribe' && rulesOf(method) === undefined;
+  !TIMELESS.test(method) && method !== 'subscribe' && familyOf(method) === undefined;
 
 /** Whether the parameters or the result of a method are secret. */
-export const isPrivateMethod = (method: string): boolean => rulesOf(method)?.arePrivate === true;
+export const isPrivateMethod = (method: string): boolean => familyOf(method)?.arePrivate === true;
 
 export function subjectOf(method: string, params: NamedParams): Subject {
   if (TIMELESS.test(method)) return 'nothing';
@@ -43,7 +43,7 @@ export function subjectOf(method: string, params: NamedParams): Subject {
     case 'chain_getNonEmptyBlocks':
       return blockSubject(params.to);
     default:
-      return rulesOf(method)?.subjectOf(method, params) ?? blockSubject(params.height ?? params.block);
+      return familyOf(method)?.subjectOf(method, params) ?? blockSubject(params.height ?? params.block);
   }
 }
 
@@ -59,5 +59,5 @@ export function staysTrue(subject: Subject, finalHeight: Height, answer: Result<
   if (!answer.ok || !answer.value) return false;
   const record: NamedParams = Object(answer.value);
   if (record.status === 'pending' || record.status === 'included') return false;
-  return !OWN_METHODS.some(({ isPending }) => isPending?.(record));
+  return !FAMILIES.some(({ isPending }) => isPending?.(record));
 }

@@ -12,7 +12,7 @@ export const ORIGIN_HINT =
 /** Converts the error object of a JSON-RPC response to a fault. Its number becomes `data.number`. */
 export function faultOf(error: ErrorObject): Fault {
   const { code: number, message, data } = error;
-  const [foreign] = MODULE_CLIENTS.flatMap(({ ownMethods }) => ownMethods?.errorDataOf?.(error) ?? []);
+  const [foreign] = MODULE_CLIENTS.flatMap(({ methodFamily }) => methodFamily?.errorDataOf?.(error) ?? []);
   const { code, hint, ...rest } = objectOf(foreign ?? data);
   return {
     code: typeof code === 'string' ? code : 'RPC_ERROR',

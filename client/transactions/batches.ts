@@ -10,27 +10,27 @@ import { submitMany } from './submit-many.ts';
 type Outcome = Result<FinalReceipt, Fault>;
 
 /** How many items one transaction takes. */
-export interface Capacity<T> {
+export interface BatchLimits<T> {
   readonly countMax: number;
   readonly bytesMax: number;
   sizeOf(item: T): number;
 }
 
 /** Upper bounds on what a transaction with one signature has besides its operations, and an operation besides its payload. */
-const ENVELOPE_BYTES = 384;
+const OVERHEAD_BYTES = 384;
 const OPERATION_BYTES = 32;
 
 /** The capacity of the transactions of a network, for items that are one operation each. */
 export const operationCapacity = (
   limits: Pick<ChainStatus['limits'], 'operationsMax' | 'transactionBytesMax'>,
-): Capacity<{ readonly operation: Operation }> => ({
+): BatchLimits<{ readonly operation: Operation }> => ({
   countMax: limits.operationsMax,
-  bytesMax: limits.transactionBytesMax - ENVELOPE_BYTES,
+  bytesMax: limits.transactionBytesMax - OVERHEAD_BYTES,
   sizeOf: ({ operation }) => operation.payload.length + OPERATION_BYTES,
 });
 
 /** Returns the first items that fit into a transaction, and at least one if there is any. */
-export function firstBatch<T>(items: readonly T[], { countMax, bytesMax, sizeOf }: Capacity<T>): readonly T[] {
+export function firstBatch<T>(items: readonly T[], { countMax, bytesMax, sizeOf }: BatchLimits<T>): readonly T[] {
   let bytes = 0;
   const end = items.findIndex((item, i) => {
     bytes += sizeOf(item);
@@ -45,14 +45,14 @@ export const isTooMuch = (code: string): boolean =>
 
 /** Fills one transaction after the other. How much work its items take shows only when the ledger refuses it. */
 export class BatchSender<T> {
-  readonly #capacity: Capacity<T>;
+  readonly #capacity: BatchLimits<T>;
   readonly #send: (batch: readonly T[]) => Promise<Outcome>;
   #countMax: number;
   #successes = 0;
   #successesToGrow = 2;
 
   /** `send` may report a refusal as a fault or as a receipt. */
-  constructor(capacity: Capacity<T>, send: (batch: readonly T[]) => Promise<Outcome>) {
+  constructor(capacity: BatchLimits<T>, send: (batch: readonly T[]) => Promise<Outcome>) {
     this.#capacity = capacity;
     this.#send = send;
     this.#countMax = capacity.countMax;
@@ -135,6 +135,7 @@ export async function sendChain<T>(
         clearTimeout(timer);
         timer = startTimer(stall, timeoutMs);
         options.onOutcome(sent.get(id)!, outcome, id);
+        sent.delete(id);
       },
     });
     return true;

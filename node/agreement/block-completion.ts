@@ -2,12 +2,13 @@
  * Requests what this node lacks of a proposed block: its compact form, and the transactions that have not arrived (like
  * `getblocktxn` of BIP-152). They are usually late because a link is full, which copies of the whole block make worse.
  */
+
+import { withTimeout } from '../../client/rpc/timer.ts';
 import { packTransactions } from '../../ledger/crypto/ids.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import type { Network } from '../network/network.ts';
 import type { Peer } from '../network/ports.ts';
-import { withTimeout } from '../network/requests.ts';
 import { askOnce } from '../sync/client.ts';
 import { FETCH_HEDGE_MS } from '../sync/fetch.ts';
 import { bitmapOf, blockTransactions } from '../sync/messages.ts';

@@ -1,6 +1,7 @@
 /** Answers the engine's `validate` effects: verifies the signatures of a proposed block, and executes it in slices. */
 
 import type { Config } from '../../consensus/core.ts';
+import { isEnvelope } from '../../ledger/admission.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
@@ -36,8 +37,9 @@ export function createBlockValidator(
    * height has become final meanwhile.
    */
   async function verifySignatures(block: IdentifiedBlock): Promise<boolean | null> {
-    if (trustsMembers) return true;
-    const unknown = block.transactions.filter(transaction => !intake.unverified.isVerified(transaction));
+    // The signature of an envelope is in no proof's checks, so every validator verifies it under every engine.
+    const untrusted = trustsMembers ? block.transactions.filter(isEnvelope) : block.transactions;
+    const unknown = untrusted.filter(transaction => !intake.peerSignatures.isVerified(transaction));
     if (unknown.length === 0) return true;
     const isDecided = () => block.header.height <= chain.final.header.height;
     // Each block has its own share of the queue, which a single block of a dishonest leader can fill.
@@ -48,7 +50,7 @@ export function createBlockValidator(
     });
     if (verdicts?.includes(false)) return false;
     if (verdicts === null || verdicts.includes(null)) return null;
-    intake.unverified.markVerified(unknown);
+    intake.peerSignatures.markVerified(unknown);
     return true;
   }
 

@@ -12,7 +12,7 @@ import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { CompactBlock } from '../../ledger/types/compact-block.ts';
 import type { BlockId, Hash, Height, TransactionId } from '../../ledger/types/ids.ts';
 import { cachedLeaves, type IdentifiedTransaction } from '../../ledger/types/transaction.ts';
-import type { Unverified } from '../intake/unverified.ts';
+import type { PeerSignatures } from '../intake/peer-signatures.ts';
 import { UNSOLICITED_BLOCKS_PER_PEER_MAX } from '../limits.ts';
 import type { BlockSender } from './held-blocks.ts';
 
@@ -148,7 +148,7 @@ function createIncompleteBlocks(isRequested: (id: BlockId) => boolean, limits: B
  */
 export function createCompactBlocks(
   pool: Pick<Mempool, 'get'>,
-  findUnverified: Unverified['find'],
+  findUnverified: PeerSignatures['find'],
   isRequested: (id: BlockId) => boolean,
   limits: BlockLimits,
 ): CompactBlocks {

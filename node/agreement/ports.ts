@@ -46,7 +46,7 @@ export interface AgreementPorts extends Pick<SignerPorts, 'signerAnswered'> {
   readonly seed: bigint;
   readonly votesLost: boolean;
   readonly clock: NetworkClock;
-  readonly intake: Pick<Intake, 'takeBatch' | 'unverified'>;
+  readonly intake: Pick<Intake, 'takeBatch' | 'peerSignatures'>;
   /** Answers a request that is for a module; null for any other. */
   answerForService?(question: Bytes, from: PublicKey): AsyncIterable<Bytes> | null;
   /** For how long the next block has been due. */

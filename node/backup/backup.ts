@@ -1,4 +1,5 @@
 /** Writes the backup of a node that runs or is stopped: see docs/backup.md. */
+
 import { once } from 'node:events';
 import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
@@ -12,6 +13,7 @@ import { loadConfig } from '../home/config.ts';
 import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
 import { type Home, loadGenesis } from '../home/home.ts';
 import { loadKey } from '../home/keys.ts';
+import { isRunning } from '../home/owner.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { bytesEntry, DESCRIPTION, type Entry, fileEntry, writeArchive } from './archive.ts';
@@ -86,14 +88,6 @@ async function removeAbandonedCopies(dataDirectory: string): Promise<void> {
   for (const name of await readdir(dataDirectory)) {
     const pid = Number(/^backup-(\d+)$/.exec(name)?.[1] ?? 0);
     if (pid > 0 && (pid === process.pid || !isRunning(pid))) await rm(join(dataDirectory, name), { recursive: true });
-  }
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }
 

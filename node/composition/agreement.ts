@@ -118,7 +118,7 @@ function createParts(ports: AgreementPorts) {
   const held = createHeldBlocks();
   const compacts = createCompactBlocks(
     pool,
-    leaf => ports.intake.unverified.find(leaf),
+    leaf => ports.intake.peerSignatures.find(leaf),
     held.isWanted,
     chain.rules.limits,
   );

@@ -8,18 +8,25 @@ import type { LedgerRefusal } from '../errors.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 import type { Bottleneck } from './bottleneck.ts';
 
-/** Who has sent a batch. */
-export interface Source {
-  readonly type: 'client' | 'peer';
-  /** The client, or the member whose node the peer is. */
+export interface ClientSource {
+  readonly type: 'client';
   readonly caller: CallerId;
   /** How much may wait for a block before its transactions are refused, by the cost of their signatures. */
   readonly backlogMax: number;
   /** Whether each transaction came in a request of its own. */
   readonly areSingles: boolean;
-  /** Whether new transactions enter the pool on the sender's word. Whoever builds a block with them verifies them. */
+}
+
+interface PeerSource {
+  readonly type: 'peer';
+  /** The member whose node it is. */
+  readonly caller: CallerId;
+  /** Whether new transactions enter the pool on its word. Whoever builds a block with them verifies them. */
   readonly isTrusted: boolean;
 }
+
+/** Who has sent a batch. */
+export type Source = ClientSource | PeerSource;
 
 export type Decision =
   | { readonly type: 'admitted' }

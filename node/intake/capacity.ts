@@ -74,15 +74,11 @@ export class Capacity {
   }
 
   /** Judges a single transaction, once its sender is known. Returns null if there is capacity for it. */
-  refusalOf(
-    source: Source,
-    candidate: IdentifiedTransaction,
-    sender: Sender,
-    context: AdmissionContext,
-  ): Decision | null {
-    const isCrowding = this.#isCrowding(sender, source.backlogMax);
-    if (isCrowding && !(source.areSingles && this.#mayExceedShare(sender, summaryOf(candidate))))
-      return { type: 'busy', bottleneck: 'blocks' };
+  decide(source: Source, candidate: IdentifiedTransaction, sender: Sender, context: AdmissionContext): Decision | null {
+    if (source.type === 'client' && this.#isCrowding(sender, source.backlogMax)) {
+      const isExempt = source.areSingles && this.#mayExceedShare(sender, summaryOf(candidate));
+      if (!isExempt) return { type: 'busy', bottleneck: 'blocks' };
+    }
     const refusal = this.#ports.pool.capacityRefusal(context, candidate);
     return refusal && { type: 'refused', refusal };
   }

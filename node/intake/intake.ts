@@ -1,9 +1,11 @@
 /** Takes transactions from clients and peers, and answers each with what the pipeline has decided. */
-import { checkForm } from '../../ledger/admission.ts';
+
+import { checkForm, openEnvelope } from '../../ledger/admission.ts';
 import { transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { RecoverableSignature } from '../../ledger/crypto/port.ts';
+import type { Envelope } from '../../ledger/module/operation.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
-import type { Bytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { type DecodeError, decode } from '../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { PublicKey, TransactionId } from '../../ledger/types/ids.ts';
@@ -25,13 +27,13 @@ import {
   type Outcomes,
   type ReceiptLookup,
 } from './outcomes.ts';
+import { PeerSignatures } from './peer-signatures.ts';
 import { Pipeline, type PipelinePorts } from './pipeline.ts';
 import { joinSubmissions, type Submit } from './submissions.ts';
 import { transactionBatch } from './transaction-batches.ts';
-import { Unverified } from './unverified.ts';
 
 export interface IntakePorts
-  extends Omit<PipelinePorts, 'capacity' | 'unverified' | 'forgottenDependency'>,
+  extends Omit<PipelinePorts, 'capacity' | 'peerSignatures' | 'forgottenDependency'>,
     Omit<OutcomePorts, 'pool'>,
     Pick<CapacityPorts, 'backlogMax'> {
   /** Whether members trust each other's checks of signatures under the engine. */
@@ -56,6 +58,12 @@ const receiptsExceeded = (): Fault =>
 const malformed = ({ reason, offset }: DecodeError): Fault =>
   fault('MALFORMED_TRANSACTION', `not the canonical encoding of a transaction: ${reason}, after ${offset} bytes`);
 
+function hasSignature(envelope: Envelope | null, signer: Bytes, { message, signature }: RecoverableSignature): boolean {
+  if (envelope === null || !equalBytes(envelope.signer, signer)) return false;
+  const own = envelope.signature();
+  return equalBytes(own.signature, signature) && equalBytes(own.message, message);
+}
+
 /** Whether the answer to a client may need a read from the disk, which takes as long as checking a thousand. */
 function needsLookup(entry: Entry): boolean {
   const decision = entry.transaction && entry.decision;
@@ -64,7 +72,7 @@ function needsLookup(entry: Entry): boolean {
 
 export class Intake {
   readonly outcomes: Outcomes;
-  readonly unverified: Unverified;
+  readonly peerSignatures: PeerSignatures;
   readonly #ports: IntakePorts;
   readonly #capacity: Capacity;
   readonly #pipeline: Pipeline;
@@ -73,13 +81,13 @@ export class Intake {
   constructor(ports: IntakePorts) {
     this.#ports = ports;
     this.outcomes = createOutcomes(ports);
-    this.unverified = new Unverified(ports.pool);
+    this.peerSignatures = new PeerSignatures(ports.pool);
     this.#capacity = new Capacity(ports);
     const { forgottenDependency } = this.outcomes;
     this.#pipeline = new Pipeline({
       ...ports,
       capacity: this.#capacity,
-      unverified: this.unverified,
+      peerSignatures: this.peerSignatures,
       forgottenDependency,
     });
     this.#submitAccepted = joinSubmissions({
@@ -101,17 +109,26 @@ export class Intake {
     return [...(await this.#submitAccepted(transactions.slice(0, accepted), caller)), ...refusals];
   }
 
-  /** Returns the address that has made a signature; null if the signature is invalid. */
-  async recoverSigner(signature: RecoverableSignature, caller: CallerId): Promise<Result<Bytes | null, Fault>> {
+  /**
+   * Submits a transaction of another protocol, which does not name its sender. The verifier recovers the signer, or null
+   * if the signature is invalid. `wrap` returns the envelope with that signature and signer, or refuses.
+   */
+  async submitEnvelope(
+    signature: RecoverableSignature,
+    wrap: (signer: Bytes | null) => Result<IdentifiedTransaction, Fault>,
+    caller: CallerId,
+  ): Promise<Admission> {
     const signer = await this.#ports.verifier.recover(signature, caller);
-    return signer === null ? err(busy('signatures')) : ok(signer || null);
-  }
-
-  /** Submits an envelope whose sender {@link recoverSigner} has returned. Its signature is not verified again. */
-  async submitRecovered(transaction: IdentifiedTransaction, caller: CallerId): Promise<Admission> {
+    if (signer === null) return this.#refused(busy('signatures'));
+    const wrapped = wrap(signer || null);
+    if (!wrapped.ok) return { type: 'refused', fault: wrapped.error };
+    const transaction = wrapped.value;
+    const isVerified =
+      signer !== false && hasSignature(openEnvelope(this.#ports.rules, transaction), signer, signature);
+    // Only now is the sender known, whose member has a share of its own.
     const shortage = this.#capacity.shortageOf([encodeTransaction(transaction)], caller);
     if (shortage !== null) return this.#refused(busy(shortage.bottleneck));
-    const [admission] = await this.#admit([{ transaction, isVerified: true, decision: null }], 1, caller, true);
+    const [admission] = await this.#admit([{ transaction, isVerified, decision: null }], 1, caller, true);
     return admission!;
   }
 
@@ -141,17 +158,11 @@ export class Intake {
     while (slices.shouldYield()) await slices.nextSlice();
     // A leader verifies at once, because it has to do so for its block anyway.
     const isTrusted = trustsMembers && !isLeader();
-    const source: Source = {
-      type: 'peer',
-      caller: member,
-      backlogMax: Number.POSITIVE_INFINITY,
-      areSingles: false,
-      isTrusted,
-    };
+    const source: Source = { type: 'peer', caller: member, isTrusted };
+    const batch = await this.#pipeline.admit(source, decodeBatch(encodings.value), encodings.value.length);
+    if (!batch.every(entry => entry.transaction !== null)) return 'reject';
     let verdict: Verdict = 'accept';
-    for (const entry of await this.#pipeline.admit(source, decodeBatch(encodings.value), encodings.value.length)) {
-      if (entry.transaction === null) return 'reject';
-      const { transaction, decision, isVerified } = entry;
+    for (const { transaction, decision, isVerified } of batch) {
       // A peer that trusts other members may have relayed a forgery in good faith.
       if (decision!.type === 'forged' && !trustsMembers) return 'reject';
       if (decision!.type === 'waiting' && pool.get(transaction.id)?.signaturesHash === transaction.signaturesHash)
@@ -173,7 +184,6 @@ export class Intake {
       caller,
       backlogMax: this.#ports.backlogMax(),
       areSingles,
-      isTrusted: false,
     };
     const batch = await this.#pipeline.admit(source, entries, count);
     const answers: Admission[] = [];

@@ -23,13 +23,15 @@ import { BATCH_SLICE, type Candidate, type Decision, type Entry, type Source, un
 import type { Capacity } from './capacity.ts';
 import type { Outcomes } from './outcomes.ts';
 import type { Pacer } from './pacer.ts';
-import type { Unverified } from './unverified.ts';
+import type { PeerSignatures } from './peer-signatures.ts';
 
 /** Bytes of payloads that are decoded before other work gets its turn: 40 ms at worst, for which nobody needs a key. */
 export const SLICE_BYTES = 512 * 1024;
 /** A sender that is not in memory takes two reads from the disk, so a slice of a fixed size could take seconds. */
 const SLICE_MS_MAX = 50;
 const TRANSACTIONS_PER_CLOCK_READING = 16;
+
+const WORK = { client: 'call', peer: 'peerBatch' } as const;
 
 const ADMITTED: Decision = { type: 'admitted' };
 const WAITING: Decision = { type: 'waiting' };
@@ -42,7 +44,7 @@ export interface PipelinePorts extends Pick<Outcomes, 'forgottenDependency'> {
   readonly pool: Mempool;
   readonly capacity: Capacity;
   readonly verifier: Verifier;
-  readonly unverified: Unverified;
+  readonly peerSignatures: PeerSignatures;
   readonly pacer: Pacer;
   readonly scheduler: Scheduler;
   now(): Millis;
@@ -82,8 +84,10 @@ export class Pipeline {
   async admit(source: Source, entries: Iterable<Entry>, count: number): Promise<readonly Entry[]> {
     const checkedIn = this.#ports.admissionContext();
     const batch: Entry[] = [];
-    const paused = this.run(source, count, this.#check(source, entries, checkedIn, batch));
-    if (paused !== null) await paused;
+    const checks = this.#check(source, entries, checkedIn, batch);
+    while (this.#runSlice(source, checks)) await this.#pause(source, count);
+    // No honest node sends a malformed transaction, so the rest of its batch gets no more time.
+    if (source.type === 'peer' && batch.at(-1)?.transaction === null) return batch;
     await this.#verify(source, undecided(batch), checkedIn);
     if (source.type === 'peer') this.#addToPool(source, undecided(batch), checkedIn);
     else {
@@ -93,21 +97,23 @@ export class Pipeline {
     return batch;
   }
 
-  /** Runs a stage, and lets other work run where it yields. Returns null if it has ended without a pause. */
-  run(source: Source, count: number, stage: Coroutine<void>): Promise<void> | null {
+  /** Runs a stage for `count` entries, and lets other work run where it yields. */
+  async run(source: Source, count: number, stage: Coroutine<void>): Promise<void> {
+    while (this.#runSlice(source, stage)) await this.#pause(source, count);
+  }
+
+  /** Returns whether the stage has to pause before it ends. */
+  #runSlice(source: Source, stage: Coroutine<void>): boolean {
+    const slices = this.#ports.scheduler.slicesOf(WORK[source.type]);
+    while (!stage.next().done) if (slices.shouldYield()) return true;
+    return false;
+  }
+
+  async #pause(source: Source, count: number): Promise<void> {
     const { scheduler, capacity } = this.#ports;
-    const slices = scheduler.slicesOf(source.type === 'client' ? 'call' : 'peerBatch');
-    function mustPause(): boolean {
-      while (!stage.next().done) if (slices.shouldYield()) return true;
-      return false;
-    }
-    async function finish(): Promise<void> {
-      do {
-        do await capacity.whileChecking(source, count, slices.nextSlice({ caller: source.caller }));
-        while (slices.shouldYield());
-      } while (mustPause());
-    }
-    return mustPause() ? finish() : null;
+    const slices = scheduler.slicesOf(WORK[source.type]);
+    do await capacity.whileChecking(source, count, slices.nextSlice({ caller: source.caller }));
+    while (slices.shouldYield());
   }
 
   /** Moves the entries into `batch`, and decides all that can be decided without their signatures. */
@@ -118,12 +124,14 @@ export class Pipeline {
     for (const entry of entries) {
       batch.push(entry);
       if (entry.transaction === null) {
+        if (source.type === 'peer') return;
         yield;
         continue;
       }
       const { transaction } = entry;
       // The check of capacity has assumed a cost of 1 for each.
-      entry.decision = extraCost < source.backlogMax ? this.#decide(source, transaction, context) : UNCHECKED;
+      const isTooCostly = source.type === 'client' && extraCost >= source.backlogMax;
+      entry.decision = isTooCostly ? UNCHECKED : this.#decide(source, transaction, context);
       if (entry.decision === null) extraCost += summaryOf(transaction).signatureCost - 1;
       sliceBytes += transaction.size;
       // Votes come over the same connections as the batches of peers, and must not wait for whole ones.
@@ -145,37 +153,39 @@ export class Pipeline {
       if (isRepeated || pool.isSigned(context, transaction.id)) return WAITING;
     }
     const sender = checkAgainstState(rules, context, transaction);
-    // Only clients are told the reason, for which the form comes first. Checking it decodes the payloads.
-    if (!sender.ok && isFromPeer) return { type: 'refused', refusal: sender.error };
+    const decision: Decision | null = sender.ok
+      ? capacity.decide(source, transaction, sender.value, context)
+      : { type: 'refused', refusal: sender.error };
+    // Checking the form decodes the payloads. It is worth that only to admit, or to tell a client the first reason.
+    if (decision !== null && (isFromPeer || (!sender.ok && sender.error.code === 'DUPLICATE'))) return decision;
     const form = checkForm(rules, transaction);
-    if (!form.ok) return { type: 'refused', refusal: form.error };
-    if (!sender.ok) return { type: 'refused', refusal: sender.error };
-    return capacity.refusalOf(source, transaction, sender.value, context);
+    return form.ok ? decision : { type: 'refused', refusal: form.error };
   }
 
   async #verify(source: Source, candidates: readonly Candidate[], checkedIn: AdmissionContext): Promise<void> {
-    const { rules, pool, verifier, unverified, admissionContext, arrived } = this.#ports;
+    const { rules, pool, verifier, peerSignatures, admissionContext, arrived } = this.#ports;
+    const isTrusted = source.type === 'peer' && source.isTrusted;
     // Other signatures for a transaction in the pool are always verified, so that valid ones replace invalid ones.
-    const due = candidates.filter(each => !each.isVerified && (!source.isTrusted || pool.has(each.transaction.id)));
+    const due = candidates.filter(each => !each.isVerified && (!isTrusted || pool.has(each.transaction.id)));
     if (due.length === 0) return;
     const transactions = transactionsOf(due);
     const isFromPeer = source.type === 'peer';
     // Without this, a node that has fallen behind spends its time on what blocks have recorded, and stays behind.
     function isStale(transaction: IdentifiedTransaction): boolean {
-      if (unverified.isVerified(transaction)) return true;
+      if (peerSignatures.isVerified(transaction)) return true;
       const context = refreshContext(checkedIn, admissionContext());
       return context !== checkedIn && isDuplicate(rules, context, transaction);
     }
     if (isFromPeer) {
-      unverified.add(transactions);
+      peerSignatures.add(transactions);
       arrived(transactions);
     }
     const job = { priority: source.type, caller: source.caller, ...(isFromPeer && { isStale }) };
     const verdicts = await verifyTransactions(verifier, rules, transactions, job);
-    if (isFromPeer) unverified.delete(transactions);
+    if (isFromPeer) peerSignatures.delete(transactions);
     for (const [at, candidate] of due.entries()) {
       const verdict = verdicts?.[at] ?? null;
-      candidate.isVerified = verdict ?? unverified.isVerified(candidate.transaction);
+      candidate.isVerified = verdict ?? peerSignatures.isVerified(candidate.transaction);
       if (!candidate.isVerified) candidate.decision = verdict === null ? UNCHECKED : FORGED;
     }
   }

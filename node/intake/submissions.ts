@@ -69,8 +69,8 @@ export function joinSubmissions({ capacity, verifier, pacer, admit }: Submission
     });
     const places = new Array<Place>(submissions.length);
     for (const [caller, positions] of groups) {
-      const members = positions.map(at => entries[at]!);
-      const answers = admitInOrder(members, members.length, caller, true);
+      const group = positions.map(at => entries[at]!);
+      const answers = admitInOrder(group, group.length, caller, true);
       for (const [index, at] of positions.entries()) {
         places[at] = { answers, index };
         if (caller === SHARED) sharing.set(submissions[at]!.caller, answers);

@@ -2,6 +2,7 @@
  * Requests and responses. Each request uses its own stream. The request is a single frame, the response any number of
  * frames. An empty frame marks the end of the response, so that a lost connection is not mistaken for it.
  */
+import { withTimeout } from '../../client/rpc/timer.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { err, ok, type Result } from '../../ledger/types/errors.ts';
 import {
@@ -183,19 +184,6 @@ export interface RequestServer {
    * the connection. Rejects only when `answer` throws.
    */
   serve(stream: Stream, group: string, isFirst: boolean, answer: Answerer, excess: () => void): Promise<void>;
-}
-
-/** Resolves to the result of `promise`, or to null after `ms`. */
-export async function withTimeout<T>(promise: Promise<T>, ms: number): Promise<T | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<null>(resolve => {
-    timer = setTimeout(() => resolve(null), ms);
-  });
-  try {
-    return await Promise.race([promise, timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 /**

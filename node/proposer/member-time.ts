@@ -15,7 +15,6 @@ import { Limiter } from '../scheduling/limiter.ts';
 import { BUILD_MS_MIN } from './build-budget.ts';
 import type { LateBlocks } from './late-blocks.ts';
 import type { Choice, SelectionRule } from './selection.ts';
-import type { WorkTimer } from './work-timer.ts';
 
 /**
  * How far a member may exceed its share in a burst: for a large shipment now and then, or a machine that paused in the
@@ -32,7 +31,7 @@ interface TimeShare {
 }
 
 /** `share` is the share of time that one member may use. The head of `chain` provides the senders' members. */
-function createTimeShare(chain: Pick<Chain, 'head'>, share: () => number): TimeShare {
+export function createTimeShare(chain: Pick<Chain, 'head'>, share: () => number): TimeShare {
   const limiter = new Limiter({
     get perSecond() {
       return share() * 1_000;
@@ -79,41 +78,12 @@ const TREE_MS_PER_CHANGE = 0.01;
  */
 const MS_PER_WEIGHT = 0.001;
 
-function chargedMs(measuredMs: number, size: number, { accesses, weight, changes }: Work): number {
+export function chargedMs(measuredMs: number, size: number, { accesses, weight, changes }: Work): number {
   const usedMs = Math.max(measuredMs, weight * MS_PER_WEIGHT);
   const msMax = Math.max(USED_MS_MAX, accesses * USED_MS_MAX_PER_ACCESS);
   return changes > FREE_CHANGES + size / BYTES_PER_FREE_CHANGE
     ? Math.min(usedMs - FREE_MS, msMax) + changes * TREE_MS_PER_CHANGE
     : Math.min(usedMs - freeMsOf(size), msMax);
-}
-
-export interface ExecutionQuota {
-  /** How long transactions of the sender's member have to wait; 0 if not at all. */
-  pauseMs(sender: Address): Millis;
-  /** Executes a transaction and charges its execution time to the sender's member. */
-  runMetered<T>(
-    transaction: IdentifiedTransaction,
-    execute: (transaction: IdentifiedTransaction) => T,
-    workOf: (result: T) => Work,
-  ): T;
-}
-
-/** `share` is the share of time that one member may use. The head of `chain` provides the senders' members. */
-export function createExecutionQuota(
-  chain: Pick<Chain, 'head'>,
-  share: () => number,
-  timer: WorkTimer,
-): ExecutionQuota {
-  const { pauseMs, charge } = createTimeShare(chain, share);
-  return {
-    pauseMs,
-    runMetered(transaction, execute, workOf) {
-      timer.start();
-      const result = execute(transaction);
-      charge(summaryOf(transaction).sender, chargedMs(timer.usedMs(), transaction.size, workOf(result)));
-      return result;
-    },
-  };
 }
 
 /** How long no block must have had a transaction within its member's share, before the time counts as spare. */

@@ -26,7 +26,7 @@ import { fault } from '../errors.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
 import type { Intake } from '../intake/intake.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
-import { createExecutionQuota } from '../proposer/member-time.ts';
+import { chargedMs, createTimeShare } from '../proposer/member-time.ts';
 import { createWorkTimer } from '../proposer/work-timer.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { OpenStateIndex, StateIndex } from '../state/ordered/state-index.ts';
@@ -226,10 +226,11 @@ export interface SubmitterPorts {
 }
 
 export function submitter({ rules, chain, cache, pool, intake, waiters, scheduler, now }: SubmitterPorts): Submitter {
-  const executionQuota = createExecutionQuota(chain, () => MEMBER_EXECUTION_SHARE, createWorkTimer(cache));
+  const timeShare = createTimeShare(chain, () => MEMBER_EXECUTION_SHARE);
+  const timer = createWorkTimer(cache);
 
   function execute(transaction: IdentifiedTransaction): Result<Receipt, Fault> {
-    const retryAfterMs = Math.ceil(executionQuota.pauseMs(transaction.body.sender));
+    const retryAfterMs = Math.ceil(timeShare.pauseMs(transaction.body.sender));
     if (retryAfterMs > 0)
       return err(
         fault('BUSY', 'simulations for this member have taken too much time lately', { data: { retryAfterMs } }),
@@ -237,16 +238,17 @@ export function submitter({ rules, chain, cache, pool, intake, waiters, schedule
     // An account that a simulation changes must not be left out of the cache of real blocks.
     const parent = { ...chain.head, senders: createSenderCache() };
     const execution = new BlockExecution(rules, parent, nextBlockTime(parent, now));
+    timer.start();
+    const recorded = execution.applyTransaction(transaction);
     // A simulation does not update the state tree.
-    const work = () => ({ ...execution.lastWork(), changes: 0 });
-    const recorded = executionQuota.runMetered(transaction, metered => execution.applyTransaction(metered), work);
+    const work = { ...execution.lastWork(), changes: 0 };
+    timeShare.charge(transaction.body.sender, chargedMs(timer.usedMs(), transaction.size, work));
     return recorded.ok ? recorded : err(intake.outcomes.explain(transaction, recorded.error));
   }
 
   return {
     submit: (transactions, caller) => intake.submit(transactions, caller),
-    recoverSigner: (signature, caller) => intake.recoverSigner(signature, caller),
-    submitRecovered: (envelope, caller) => intake.submitRecovered(envelope, caller),
+    submitEnvelope: (signature, wrap, caller) => intake.submitEnvelope(signature, wrap, caller),
     async wait(id, timeoutMs, signal, caller) {
       const pooled = pool.get(id);
       const current = intake.outcomes.outcomeOf(id, pooled);

@@ -152,7 +152,7 @@ export interface ChainReader {
  * Submits transactions. `caller` identifies the client: the capacity for verification and waiting is shared fairly
  * between callers.
  */
-export interface Submitter extends Pick<Intake, 'recoverSigner' | 'submitRecovered'> {
+export interface Submitter extends Pick<Intake, 'submitEnvelope'> {
   /**
    * Submits transactions, and returns the outcome of each in order. If the node is over capacity, it refuses them with
    * BUSY and `data.retryAfterMs` before it decodes anything or verifies any signature.

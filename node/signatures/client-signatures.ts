@@ -2,7 +2,7 @@
  * Verification of clients' signatures. Under an engine that tolerates Byzantine validators, every node verifies every
  * signature. Under an engine that tolerates only crashes, members trust each other: the node that takes a transaction
  * from a client verifies it, the leader verifies what others have passed on before it builds a block, and nobody
- * verifies it again.
+ * verifies it again, unless it is an envelope.
  */
 import { openEnvelope, type Rules } from '../../ledger/admission.ts';
 import { scratchSigningBytes } from '../../ledger/crypto/ids.ts';
@@ -71,11 +71,11 @@ export function addClaims(
   transaction: IdentifiedTransaction,
   isStale: StaleTest = neverStale,
 ): void {
-  const { soleKey, signatureCount } = summaryOf(transaction);
+  const { soleKey } = summaryOf(transaction);
   if (soleKey !== null) claims.push(new TransactionClaim(transaction, null, isStale));
   else for (const signed of transaction.signatures) claims.push(new TransactionClaim(transaction, signed, isStale));
   // Admission refuses a transaction without signatures that is no envelope.
-  const envelope = signatureCount === 0 ? openEnvelope(rules, transaction) : null;
+  const envelope = openEnvelope(rules, transaction);
   if (envelope === null) return;
   claims.push({
     ...recoveryClaim(envelope.signature(), envelope.signer),

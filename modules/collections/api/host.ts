@@ -6,7 +6,7 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
-import { cancelled, hasDatabase, isDamage, MIB, type Service, type ServicePorts, sleep } from '../../../node/module.ts';
+import { cancelled, MIB, type Service, type ServicePorts, sleep } from '../../../node/module.ts';
 import { compareOnce } from '../replication/anti-entropy.ts';
 import { eraseDue } from '../replication/erasure.ts';
 import { answer } from '../replication/exchange.ts';
@@ -15,8 +15,8 @@ import { question } from '../replication/messages.ts';
 import { type Effect, peersOf, type Replica, type Task } from '../replication/replica.ts';
 import { collections, memberships } from '../rules/collection.ts';
 import { type Changes, createChanges } from './changes.ts';
-import { type Database, openDatabase } from './database.ts';
-import { openReaders, type Readers } from './readers.ts';
+import { LazyStore } from './lazy-store.ts';
+import type { Readers } from './readers.ts';
 import { createAsker } from './requests.ts';
 
 const ROUND_MS = 1_000;
@@ -39,33 +39,30 @@ export interface Host extends Service, Pick<ServicePorts, 'nodeKey'> {
 }
 
 export function startHost(ports: ServicePorts): Host {
-  const { chain, state, scheduler, nodeKey, directory, recordError } = ports;
+  const { chain, state, scheduler, nodeKey, recordError } = ports;
   const stopping = new AbortController();
   const { signal } = stopping;
   const ask = createAsker(ports, signal);
   const changes = createChanges();
   const memberOfNode = (key = nodeKey) => nodes.get(state.newest(), key)?.member ?? null;
   const running = new Set<Promise<unknown>>();
-  let opening: Promise<Database> | null = null;
-  let database: Database;
-  let loading: Promise<Readers> | null = null;
-  let readers: Readers;
+  const store = new LazyStore(ports, signal, report);
   const isInLedger = (name: string): boolean =>
     collections.get(state.newest(), name)?.members.includes(memberOfNode()!) === true;
 
   const replica: Replica = {
     chainId: chain.status().chainId,
-    store: { get: key => database.get(key) },
+    store: { get: key => store.database.get(key) },
     memberBytesMax: ports.config.collections.memberMb * MIB,
     now: () => Date.now(),
     random: bound => randomInt(bound),
     member: memberOfNode,
-    membersOf: name => readers.membersOf(name),
-    hasLeft: (name, member) => readers.hasLeft(name, member),
+    membersOf: name => store.readers.membersOf(name),
+    hasLeft: (name, member) => store.readers.hasLeft(name, member),
     peers: name =>
       ports.peers().flatMap(key => {
         const member = memberOfNode(key);
-        return member !== null && readers.isConfirmed(name, key, member) ? { key, member } : [];
+        return member !== null && store.readers.isConfirmed(name, key, member) ? { key, member } : [];
       }),
     memberOfSigner(address, key) {
       const account = accounts.get(state.newest(), address);
@@ -94,11 +91,11 @@ export function startHost(ports: ServicePorts): Host {
   function perform(effect: Effect): Promise<unknown> {
     switch (effect.type) {
       case 'list':
-        return database.list(effect.prefix, effect.after, effect.limit);
+        return store.database.list(effect.prefix, effect.after, effect.limit);
       case 'commit':
-        return database.commit(effect.change);
+        return store.database.commit(effect.change);
       case 'shred':
-        return database.shred(effect.prefixes);
+        return store.database.shred(effect.prefixes);
       case 'ask':
         return ask(effect);
       case 'gather':
@@ -106,27 +103,11 @@ export function startHost(ports: ServicePorts): Host {
     }
   }
 
-  /** The next use tries again if, for example, the disk was full. */
-  const open = (): Promise<Database> =>
-    openDatabase(directory, report).catch(error => {
-      if (!isDamage(error)) opening = null;
-      throw error;
-    });
-
-  const load = (): Promise<Readers> =>
-    openReaders(ports, database, signal).catch(error => {
-      loading = null;
-      throw error;
-    });
-
   async function drive<T>(task: Task<T>): Promise<T> {
-    if (!signal.aborted) opening ??= open();
-    database = (await opening)!;
-    if (!signal.aborted) loading ??= load();
-    readers = (await loading)!;
+    await store.open();
     for (let result: unknown; ; ) {
       await scheduler.runStep('peerDownload', () => {});
-      await database.ready();
+      await store.database.ready();
       if (signal.aborted) throw new FaultError(cancelled());
       const step = task.next(result);
       if (step.done) return step.value;
@@ -167,7 +148,7 @@ export function startHost(ports: ServicePorts): Host {
 
   async function catchUp(): Promise<false> {
     await opened();
-    await readers.catchUp();
+    await store.readers.catchUp();
     return false;
   }
 
@@ -176,12 +157,11 @@ export function startHost(ports: ServicePorts): Host {
     return false;
   }
 
-  const hasStore = (): boolean => opening !== null || hasDatabase(directory);
   const loops = [
     keepDoing(compareSome),
-    keepDoing(async () => hasStore() && run(eraseDue)),
-    keepDoing(async () => hasStore() && catchUp()),
-    keepDoing(async () => hasStore() && leaveAll(), LEAVING_MS),
+    keepDoing(async () => store.exists() && run(eraseDue)),
+    keepDoing(async () => store.exists() && catchUp()),
+    keepDoing(async () => store.exists() && leaveAll(), LEAVING_MS),
   ];
 
   return {
@@ -190,8 +170,8 @@ export function startHost(ports: ServicePorts): Host {
     member: memberOfNode,
     async readers(name) {
       await opened();
-      if (!readers.knows(name)) await Promise.race([readers.catchUp(), sleep(CATCH_UP_WAIT_MS, signal)]);
-      return readers;
+      if (!store.readers.knows(name)) await Promise.race([store.readers.catchUp(), sleep(CATCH_UP_WAIT_MS, signal)]);
+      return store.readers;
     },
     connected: name => [...new Set([memberOfNode()!, ...peersOf(replica, name).map(({ member }) => member)])],
     run,
@@ -210,7 +190,7 @@ export function startHost(ports: ServicePorts): Host {
     async stop() {
       stopping.abort();
       await Promise.allSettled([...loops, ...running]);
-      await opening?.then(opened => opened.close(), report);
+      await store.close();
     },
   };
 }

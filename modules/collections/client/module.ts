@@ -6,7 +6,7 @@ const versions = list(object({ signed: text, member: text, isErased: boolean, bo
 
 export const collectionsClient: ModuleClient = {
   // Their quorums say how recent an answer is.
-  ownMethods: { names: /^private_/, subjectOf: () => 'nothing', arePrivate: true },
+  methodFamily: { names: /^private_/, subjectOf: () => 'nothing', arePrivate: true },
   resultChecks: {
     collection_get: object({
       members: list(text),

@@ -1,7 +1,9 @@
 /** Takes Ethereum transactions, and finds them again. */
 
 import { machine } from '#evm';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { type CallContext, type Method, method, nullable, runInTurn, runSteps } from '../../../node/module.ts';
 import { blocksWith, runIndex } from '../indexes/runs.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
@@ -44,17 +46,17 @@ export function transactionMethods({ chain, state, submitter, pending, viewAt }:
     const unattributed = readTransaction(status.chainId, bytes, ZERO_ADDRESS);
     if (typeof unattributed === 'string') return err(evmFault(unattributed));
     if (pending.withHash(unattributed.hash)) return ok(unattributed.hash);
-    const signer = await submitter.recoverSigner(machine.signatureIn(bytes), caller);
-    if (!signer.ok) return signer;
-    if (signer.value === null) return err(evmFault('invalid sender'));
-    const transaction = { ...unattributed, from: hexOf(signer.value) };
-    const refused = refusalOf(transaction);
-    if (refused) return err(refused);
-    const envelope = envelopeOf(status, transaction.from, bytes);
-    const admission = await submitter.submitRecovered(envelope, caller);
-    if (admission.type === 'refused') return err(refusalOf(transaction) ?? admission.fault);
-    pending.add(transaction, envelope.id);
-    return ok(transaction.hash);
+    let transaction: EthereumTransaction | undefined;
+    function wrap(signer: Bytes | null): Result<IdentifiedTransaction, Fault> {
+      if (signer === null) return err(evmFault('invalid sender'));
+      transaction = { ...(unattributed as EthereumTransaction), from: hexOf(signer) };
+      const refused = refusalOf(transaction);
+      return refused ? err(refused) : ok(envelopeOf(chain.status(), transaction.from, bytes));
+    }
+    const admission = await submitter.submitEnvelope(machine.signatureIn(bytes), wrap, caller);
+    if (admission.type === 'refused') return err((transaction && refusalOf(transaction)) ?? admission.fault);
+    if (admission.type === 'admitted') pending.add(transaction!, admission.id);
+    return ok(unattributed.hash);
   }
 
   const findRun = (wanted: Hex, context: CallContext): Promise<Result<readonly [BlockView, PlacedRun] | null, Fault>> =>

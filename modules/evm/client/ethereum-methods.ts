@@ -1,5 +1,5 @@
 /** How recent the answers of Ethereum's methods have to be, and how its errors read. */
-import type { NamedParams, OwnMethods, Subject } from '../../../client/module.ts';
+import type { MethodFamily, NamedParams, Subject } from '../../../client/module.ts';
 
 const TIMELESS = /^(net_|web3_|eth_(send|chainId|accounts|gasPrice|maxPriorityFeePerGas|uninstallFilter|unsubscribe))/;
 
@@ -17,7 +17,7 @@ function blockSubject(given: unknown): Subject {
   return block.startsWith('0x') ? Number(block) : 'present';
 }
 
-export const ethereumMethods: OwnMethods = {
+export const ethereumMethods: MethodFamily = {
   names: /^(eth|net|web3)_/,
   subjectOf(method, { block, filter }) {
     if (TIMELESS.test(method)) return 'nothing';

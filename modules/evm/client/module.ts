@@ -25,4 +25,4 @@ function failureIn({ code, concerns, events: [first] }: RecordedOutcome): Failur
     : { code: outcome === 'halted' ? 'HALTED' : 'TOO_MUCH_WORK', concerns: '' };
 }
 
-export const evmClient: ModuleClient = { ownMethods: ethereumMethods, failureIn };
+export const evmClient: ModuleClient = { methodFamily: ethereumMethods, failureIn };

@@ -1,20 +1,23 @@
 /** Nodes verify the signature of an Ethereum transaction where they verify all others, and only there. */
+
 import { describe, expect, it } from 'vitest';
 import { machine } from '#evm';
+import { engines } from '../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../ledger/admission.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import { createMempool } from '../../../ledger/mempool/mempool.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
+import { ok } from '../../../ledger/types/errors.ts';
 import { encodeTransaction } from '../../../ledger/types/transaction.ts';
 import { hexOf, keylessAccountOf } from '../../../modules/evm/rules/addresses.ts';
 import { transact } from '../../../modules/evm/rules/transact.ts';
+import { createBlockValidator } from '../../../node/agreement/block-validator.ts';
 import { createSignatureAudit } from '../../../node/audit/signature-audit.ts';
 import { Intake } from '../../../node/intake/intake.ts';
 import { transactionBatch } from '../../../node/intake/transaction-batches.ts';
 import { checkClaims } from '../../../node/signatures/claims.ts';
-import { verifyTransactions } from '../../../node/signatures/client-signatures.ts';
 import { createVerifier } from '../../../node/signatures/verifier.ts';
 import { testScheduler } from '../../support/scheduler.ts';
 import { alice, CHAIN_ID, key } from '../../unit/ledger/fixtures.ts';
@@ -66,6 +69,23 @@ describe('an envelope that names another sender than its signer', () => {
     expect(await intake.check(encodeTransaction(forged))).toMatchObject({ error: { code: 'BAD_SIGNATURE' } });
   });
 
+  it('is refused from a module, which has had the true signer recovered', async () => {
+    const { intake, forged, payload } = await start();
+    const admission = await intake.submitEnvelope(machine.signatureIn(payload.raw), () => ok(forged), null);
+    expect(admission).toMatchObject({ fault: { code: 'BAD_SIGNATURE' } });
+  });
+
+  it.each(['pbft', 'raft'])('makes a proposal invalid under %s', async engine => {
+    const { rules, verifier, intake, forged } = await start();
+    const block = { id: 'proposal', header: { height: 1 }, transactions: [forged] };
+    const chain = { rules, final: { header: { height: 0 } }, stateOf: () => null };
+    const ports = { module: engines.get(engine), chain, verifier, intake, log: { warn() {} } };
+    const verdict = Promise.withResolvers();
+    const consensus = { post: verdict.resolve, isStopped: () => false };
+    createBlockValidator({ ...ports, fatal: verdict.reject }, consensus, { get: () => block }, {}).validate(block.id);
+    expect(await verdict.promise).toEqual({ type: 'validated', block: block.id, next: null });
+  });
+
   it('is held against a peer', async () => {
     const { intake, genuine, forged, pool } = await start();
     const batch = encode(transactionBatch, [forged, genuine].map(encodeTransaction));
@@ -73,12 +93,8 @@ describe('an envelope that names another sender than its signer', () => {
     expect([pool.has(forged.id), pool.has(genuine.id)]).toEqual([false, true]);
   });
 
-  it('is found in a proposal, and by an audit', async () => {
-    const { rules, verifier, genuine, forged } = await start();
-    expect(await verifyTransactions(verifier, rules, [genuine, forged], { priority: 'proposal' })).toEqual([
-      true,
-      false,
-    ]);
+  it('is found by an audit', async () => {
+    const { rules, genuine, forged } = await start();
     const audit = createSignatureAudit(rules, null);
     await audit.add(1, [genuine, forged]);
     expect(audit.finish()).toEqual([{ code: 'SIGNATURE_INVALID', height: 1, message: forged.id }]);
@@ -87,9 +103,8 @@ describe('an envelope that names another sender than its signer', () => {
 
 it('a sender is recovered once on the way into the pool', async () => {
   const { intake, genuine, payload, checked, pool } = await start();
-  const signer = await intake.recoverSigner(machine.signatureIn(payload.raw), null);
-  expect(hexOf(signer.value)).toBe(SIGNER);
-  expect(await intake.submitRecovered(genuine, null)).toEqual({ type: 'admitted', id: genuine.id });
+  const wrap = signer => (hexOf(signer) === SIGNER ? ok(genuine) : expect.unreachable());
+  expect(await intake.submitEnvelope(machine.signatureIn(payload.raw), wrap, null)).toMatchObject({ id: genuine.id });
   expect([checked.length, pool.hasVerified(genuine), pool.readyCost]).toEqual([1, true, 8]);
 });
 

@@ -91,3 +91,29 @@ export function takeLines<M>(node: Harness<M>, line: (effect: Effect<M>) => stri
   node.seen = [];
   return lines;
 }
+
+/** The line of an effect that an engine's harness does not describe in its own way. */
+export function commonLine<M>(
+  effect: Effect<M>,
+  name: (id: string) => string,
+  list: (ids: readonly string[]) => string,
+): string {
+  switch (effect.type) {
+    case 'persist':
+      return `persist ${list(effect.blocks)}`.trim();
+    case 'timer':
+      return `timer ${effect.timer} ${effect.after ?? 'off'}`;
+    case 'build':
+    case 'cancel':
+      return `${effect.type} ${effect.job}`;
+    case 'validate':
+    case 'publish':
+      return `${effect.type} ${name(effect.block)}`;
+    case 'fetch':
+      return `fetch ${name(effect.block)} from ${list(effect.from)}`;
+    case 'sync':
+      return `sync to ${effect.height} from ${list(effect.from)}`;
+    default:
+      return effect.type;
+  }
+}

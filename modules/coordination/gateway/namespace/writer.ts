@@ -2,7 +2,7 @@
 
 import type { ChainStatus, FinalReceipt } from '../../../../client/api.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import { type Capacity, firstBatch, isTooMuch, operationCapacity } from '../../../../client/transactions/batches.ts';
+import { type BatchLimits, firstBatch, isTooMuch, operationCapacity } from '../../../../client/transactions/batches.ts';
 import { refusalFault } from '../../../../client/transactions/refusals.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { createTransactionBody, signTransaction } from '../../../../client/transactions/transaction.ts';
@@ -53,7 +53,7 @@ export interface WriterPorts {
 
 export class Writer {
   readonly #ports: WriterPorts;
-  readonly #capacity: Capacity<Pick<Waiting, 'operation'>>;
+  readonly #capacity: BatchLimits<Pick<Waiting, 'operation'>>;
   readonly #inFlight = new Set<readonly Waiting[]>();
   #queue: Waiting[] = [];
   #queuedBytes = 0;

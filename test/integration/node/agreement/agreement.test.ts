@@ -74,7 +74,7 @@ async function createValidator(name: string, validators: number, ports: Partial<
     clock: createNetworkClock(500, crashQuorum, createLog({ level: 'silent' })),
     intake: {
       takeBatch: async () => 'ignore',
-      unverified: { find: () => null, isVerified: () => true, markVerified() {} },
+      peerSignatures: { find: () => null, isVerified: () => true, markVerified() {} },
     },
     overdueMs: () => 0,
     flushTransactions() {},

@@ -17,7 +17,7 @@ import { emptyRecords } from '../../../simulation/records.ts';
 import { CHAIN_ID, makeBlock, type StubBlock } from '../../../simulation/stub-blocks.ts';
 import { keyOf, stubSign } from '../../../simulation/stub-keys.ts';
 import { PARAMS } from '../../../simulation/world.ts';
-import { feed, type Harness, passTime, receiveBlock, start, takeLines } from '../core-harness.ts';
+import { commonLine, feed, type Harness, passTime, receiveBlock, start, takeLines } from '../core-harness.ts';
 
 export { feed, passTime, receiveBlock };
 
@@ -182,32 +182,18 @@ function line(node: CoreHarness, effect: Effect<Message>): string {
   const name = (id: string): string => node.names.get(id) ?? id.slice(0, 6);
   const list = (ids: readonly string[]): string => ids.map(name).join('');
   switch (effect.type) {
-    case 'persist':
-      return `persist ${list(effect.blocks)}`.trim();
     case 'send': {
       const to = effect.to === 'all' ? '' : ` to ${list(effect.to)}`;
       return messageLine(effect.message, name) + to;
     }
-    case 'timer':
-      return `timer ${effect.timer} ${effect.after ?? 'off'}`;
-    case 'build':
-      return `build ${effect.job}`;
-    case 'cancel':
-      return `cancel ${effect.job}`;
-    case 'validate':
-      return `validate ${name(effect.block)}`;
-    case 'fetch':
-      return `fetch ${name(effect.block)} from ${list(effect.from)}`;
-    case 'publish':
-      return `publish ${name(effect.block)}`;
-    case 'sync':
-      return `sync to ${effect.height} from ${list(effect.from)}`;
     case 'adopt': {
       const signers = effect.certificate?.signatures.map(each => each.index).join() ?? 'none';
       return `adopt ${name(effect.head)} at ${effect.final} by ${signers}`;
     }
     case 'report':
       return `report ${name(effect.evidence.offender)} ${effect.evidence.phase} in view ${effect.evidence.view}`;
+    default:
+      return commonLine(effect, name, list);
   }
 }
 

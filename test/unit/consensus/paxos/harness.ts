@@ -2,6 +2,7 @@
  * Drives one Paxos core: tests feed it events and read its effects as short lines. Validators A, B, C of equal power,
  * and D and E in tests that need more.
  */
+
 import type { Effect } from '../../../../consensus/core.ts';
 import { signed } from '../../../../consensus/paxos/codec.ts';
 import { paxos } from '../../../../consensus/paxos/core.ts';
@@ -14,7 +15,7 @@ import { emptyRecords } from '../../../simulation/records.ts';
 import { CHAIN_ID, makeBlock, type StubBlock } from '../../../simulation/stub-blocks.ts';
 import { keyOf, stubSign } from '../../../simulation/stub-keys.ts';
 import { PARAMS } from '../../../simulation/world.ts';
-import { feed, type Harness, receiveBlock, start, takeLines } from '../core-harness.ts';
+import { commonLine, feed, type Harness, receiveBlock, start, takeLines } from '../core-harness.ts';
 
 export { feed, receiveBlock };
 
@@ -167,28 +168,16 @@ function line(node: CoreHarness, effect: Effect<Message>): string {
   const name = (id: string): string => node.names.get(id) ?? id.slice(0, 6);
   const list = (ids: readonly string[]): string => ids.map(name).join('');
   switch (effect.type) {
-    case 'persist':
-      return `persist ${list(effect.blocks)}`.trim();
     case 'send':
       return messageLine(effect.message, name) + (effect.to === 'all' ? '' : ` to ${list(effect.to)}`);
-    case 'timer':
-      return `timer ${effect.timer} ${effect.after ?? 'off'}`;
-    case 'build':
-    case 'cancel':
-      return `${effect.type} ${effect.job}`;
-    case 'validate':
-    case 'publish':
-      return `${effect.type} ${name(effect.block)}`;
-    case 'fetch':
-      return `fetch ${name(effect.block)} from ${list(effect.from)}`;
-    case 'sync':
-      return `sync to ${effect.height} from ${list(effect.from)}`;
     case 'adopt': {
       const { signatures, view } = effect.certificate!;
       return `adopt ${name(effect.head)} in ${view} by ${signatures.map(each => each.index).join()}`;
     }
     case 'report':
       return `report ${name(effect.evidence.offender)} ${effect.evidence.phase} in ${effect.evidence.view}`;
+    default:
+      return commonLine(effect, name, list);
   }
 }
 

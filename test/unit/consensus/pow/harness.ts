@@ -2,6 +2,7 @@
  * Drives one proof-of-work core: tests feed it events and read its effects as short lines. Four validators A, B, C, D.
  * Nothing is mined: an id that meets its target starts with ten zeros, whatever the nonce.
  */
+
 import { sha256Hex } from '#crypto';
 import type { Effect, OwnParams, Params } from '../../../../consensus/core.ts';
 import { pow } from '../../../../consensus/pow/core.ts';
@@ -15,7 +16,7 @@ import type { BlockId, ChainId, Hash, Millis, NodeId } from '../../../../ledger/
 import type { ValidatorSet } from '../../../../ledger/types/validator.ts';
 import { chainWork, childSeal, encodeSeal, type Seal } from '../../../../ledger/types/work/seal.ts';
 import { keyOf } from '../../../simulation/stub-keys.ts';
-import { feed, type Harness, passTime, receiveBlock, start, takeLines } from '../core-harness.ts';
+import { commonLine, feed, type Harness, passTime, receiveBlock, start, takeLines } from '../core-harness.ts';
 
 export { feed, passTime, receiveBlock };
 
@@ -161,23 +162,12 @@ function line(node: CoreHarness, effect: Effect<Message>): string {
       return `persist ${effect.writes.length > 0 ? 'final ' : ''}${list(effect.blocks)}`.trim();
     case 'send':
       return `tip ${name(effect.message.block)}${effect.to === 'all' ? '' : ` to ${list(effect.to)}`}`;
-    case 'timer':
-      return `timer ${effect.timer} ${effect.after ?? 'off'}`;
     case 'build':
       return `build ${effect.job} on ${name(effect.parent)}`;
-    case 'cancel':
-      return `cancel ${effect.job}`;
-    case 'validate':
-      return `validate ${name(effect.block)}`;
-    case 'fetch':
-      return `fetch ${name(effect.block)} from ${list(effect.from)}`;
-    case 'publish':
-      return `publish ${name(effect.block)}`;
     case 'adopt':
       return `adopt ${name(effect.head)}, final ${effect.final}`;
-    case 'sync':
-    case 'report':
-      return effect.type;
+    default:
+      return commonLine(effect, name, list);
   }
 }
 

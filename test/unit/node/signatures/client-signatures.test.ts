@@ -138,13 +138,18 @@ function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> =
     rejected() {},
   });
   const intake = {
-    unverified: real.unverified,
+    peerSignatures: real.peerSignatures,
     submit: real.submit.bind(real),
     check: real.check.bind(real),
     takeBatch: (batch: Bytes, from = NODE0) => real.takeBatch(batch, from),
   };
   const held = createHeldBlocks();
-  const compacts = createCompactBlocks(pool, leaf => intake.unverified.find(leaf), held.isWanted, chain.rules.limits);
+  const compacts = createCompactBlocks(
+    pool,
+    leaf => intake.peerSignatures.find(leaf),
+    held.isWanted,
+    chain.rules.limits,
+  );
   const posted: Event<unknown>[] = [];
   let stopped = false;
   function stop(): void {
@@ -368,9 +373,10 @@ describe('a batch from another node', () => {
   });
 
   it('is rejected if it, or one transaction in it, does not decode', async () => {
-    const { intake } = node('pbft');
+    const { intake, pool } = node('pbft');
     const unreadable = encode(transactionBatch, [encodeTransaction(payment(alice)), Uint8Array.of(1)]);
     expect([await intake.takeBatch(EMPTY), await intake.takeBatch(unreadable)]).toEqual(['reject', 'reject']);
+    expect(pool.transactions).toBe(0);
   });
 
   it('is ignored undecoded while the pool is full or too many signatures wait, and ignored when the verifier has stopped', async () => {
@@ -575,7 +581,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
 
   it('finds the transactions that a proposal names, and verifies them first and only once', async () => {
     const { intake, pool, compacts, verdictOn, checks } = node('pbft');
-    const verified = vi.spyOn(intake.unverified, 'markVerified');
+    const verified = vi.spyOn(intake.peerSignatures, 'markVerified');
     const waiting = many(4 * VERIFY_SLICE_SHORT);
     const batch = intake.takeBatch(batchOf(...waiting));
     const named = waiting.slice(-2);
@@ -586,7 +592,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
     expect(await batch).toBe('accept');
     expect(waiting.every(pool.hasVerified)).toBe(true);
     expect(checks()).toBe(waiting.length);
-    expect(intake.unverified.find(waiting[0]!.id + waiting[0]!.signaturesHash)).toBeNull();
+    expect(intake.peerSignatures.find(waiting[0]!.id + waiting[0]!.signaturesHash)).toBeNull();
   });
 
   it('relays a batch of which a part was verified for a block that has become final', async () => {
@@ -635,7 +641,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
     expect(await verdictOn(block)).toBe(false);
     expect(warnings).toMatchObject([{ code: 'BAD_SIGNATURE' }]);
     expect(await batch).toBe('reject');
-    expect([pool.has(forged.id), intake.unverified.find(forged.id + forged.signaturesHash)]).toEqual([false, null]);
+    expect([pool.has(forged.id), intake.peerSignatures.find(forged.id + forged.signaturesHash)]).toEqual([false, null]);
   });
 
   it('neither verifies nor admits transactions that were recorded meanwhile', async () => {

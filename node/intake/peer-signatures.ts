@@ -7,7 +7,7 @@ const leafOf = ({ id, signaturesHash }: IdentifiedTransaction): string => id + s
  * The transactions of peers whose signatures wait for verification. A block that names one need not wait for its turn,
  * and it is then verified only once.
  */
-export class Unverified {
+export class PeerSignatures {
   readonly #pool: Pick<Mempool, 'hasVerified'>;
   /** Look-ups are rare, so batches are indexed only at the first one. */
   readonly #unindexed = new Set<readonly IdentifiedTransaction[]>();
