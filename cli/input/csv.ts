@@ -199,7 +199,7 @@ function checkRow<Column extends string>(
   if (fields.slice(names.length).some(text => text !== ''))
     throw badCsv(
       `line ${line} has more fields than there are columns: ${shown(row)}`,
-      `the columns are ${names.join(', ')}; name any others in the header, ` +
+      `the columns are ${names.join(', ')}; name any others in a header line, ` +
         'and put a field that contains the separator in quotation marks',
     );
   // The file does not say which code page it has. With a wrong guess a payment would get another name, and be made

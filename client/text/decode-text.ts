@@ -1,5 +1,5 @@
 /** Decodes text files. Editors on Windows save them in UTF-8 or UTF-16, and begin them with a byte order mark. */
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+import { getBOMEncoding, legacyHookDecode, TextDecoder } from '@exodus/bytes/encoding-lite.js';
 import { type Bytes, utf8 } from '../../ledger/types/bytes.ts';
 
 /** Returns the text of a file in UTF-8, or in UTF-16 if its byte order mark says so. Invalid bytes become U+FFFD. */
@@ -7,6 +7,9 @@ export const decodeText = (bytes: Bytes): string => legacyHookDecode(bytes);
 
 /** Converts a text file to UTF-8 without a byte order mark. A damaged one is not repaired, so that parsers refuse it. */
 export function normaliseUtf8(bytes: Bytes): Bytes {
-  const text = decodeText(bytes);
-  return text.includes('\ufffd') ? bytes : utf8(text);
+  try {
+    return utf8(new TextDecoder(getBOMEncoding(bytes) ?? 'utf-8', { fatal: true }).decode(bytes));
+  } catch {
+    return bytes;
+  }
 }

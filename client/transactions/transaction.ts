@@ -106,7 +106,7 @@ export interface Draft {
   /** The operations, in order. If one is refused, none takes effect. */
   readonly operations: readonly Operation[];
   /** Id of a transaction that must be recorded before this one. */
-  readonly after?: TransactionId | null;
+  readonly after?: TransactionId | null | undefined;
 }
 
 /**
@@ -122,7 +122,7 @@ export function createTransactionBody(draft: Draft, entropy: Entropy = randomByt
       message: `a transaction has 1 to ${OPERATIONS_MAX} operations, not ${length}`,
       hint: length === 0 ? 'add an operation' : 'split them into several transactions',
     });
-  return { after: null, ...draft, salt: entropy(SALT_BYTES) };
+  return { ...draft, after: draft.after ?? null, salt: entropy(SALT_BYTES) };
 }
 
 /**

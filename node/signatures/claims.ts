@@ -1,16 +1,16 @@
 /** Checks claims of all kinds, on this thread or in a worker: signatures by keys, and those that yield their signer. */
+
 import { verifyEach } from '#crypto';
 import type { RecoverableSignature, SignatureClaim } from '../../ledger/crypto/port.ts';
 import { recoverSigner } from '../../ledger/crypto/recovery.ts';
 import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-
-/** Takes the place of a key's type, which is never this. The address of the signer follows, if one is claimed. */
-const RECOVERABLE = 'ff';
+import { RECOVERABLE } from '../../ledger/types/signature-cost.ts';
 
 /** Whether a claim is true. For a valid one that names no signer, the signer's address. */
 export type CheckResult = boolean | Bytes;
 
+/** The address of the signer follows the type, if one is claimed. */
 export const recoveryClaim = ({ message, signature }: RecoverableSignature, signer?: Bytes): SignatureClaim => ({
   key: (RECOVERABLE + (signer ? toHex(signer) : '')) as PublicKey,
   message,

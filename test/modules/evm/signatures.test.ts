@@ -105,7 +105,7 @@ it('a sender is recovered once on the way into the pool', async () => {
   const { intake, genuine, payload, checked, pool } = await start();
   const wrap = signer => (hexOf(signer) === SIGNER ? ok(genuine) : expect.unreachable());
   expect(await intake.submitEnvelope(machine.signatureIn(payload.raw), wrap, null)).toMatchObject({ id: genuine.id });
-  expect([checked.length, pool.hasVerified(genuine), pool.readyCost]).toEqual([1, true, 8]);
+  expect([checked.length, pool.hasVerified(genuine), pool.readyCost]).toEqual([1, true, 2]);
 });
 
 it('the operation checks the signature itself if keys of the account have signed the transaction', async () => {

@@ -1,7 +1,7 @@
 /** Reads XML as a tree of elements that know their line, in whichever encoding it is. */
-import { legacyHookDecode, normalizeEncoding } from '@exodus/bytes/encoding.js';
+import { getBOMEncoding, normalizeEncoding, TextDecoder } from '@exodus/bytes/encoding.js';
 import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from 'saxes';
-import { type Bytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
+import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { JSON_DEPTH_MAX } from '../../../../ledger/types/json.ts';
 import { trimSpace } from '../../rules/epcis/event.ts';
@@ -49,11 +49,15 @@ const badXml = (message: string): FaultError =>
 export function decodeXml(bytes: Bytes, charset: string | undefined): string {
   const named = charset ?? DECLARED_ENCODING.exec(String.fromCharCode(...bytes.subarray(0, 256)))?.[1] ?? 'utf-8';
   // Some programs declare UTF-16 and write UTF-8. Real UTF-16 has a byte order mark (XML 1.0, 4.3.3).
-  const encoding = normalizeEncoding(/^utf-?16$/i.test(named) ? 'utf-8' : named);
-  if (encoding === null) throw badXml(`the encoding ${named} is unknown`);
-  const text = legacyHookDecode(bytes, encoding);
-  if (text.includes('\ufffd') && fromUtf8(bytes) === null) throw badXml(`the text is not in the encoding ${named}`);
-  return text;
+  const encoding = getBOMEncoding(bytes) ?? (/^utf-?16$/i.test(named) ? 'utf-8' : named);
+  if (normalizeEncoding(encoding) === null) throw badXml(`the encoding ${named} is unknown`);
+  if (!/^utf-16/i.test(encoding) && bytes.subarray(0, 2).includes(0))
+    throw badXml('the text looks like UTF-16 without a byte order mark');
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    throw badXml(`the text is not in the encoding ${encoding}`);
+  }
 }
 
 /**

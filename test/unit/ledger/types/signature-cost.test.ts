@@ -4,7 +4,7 @@ import type { KeyType } from '../../../../ledger/crypto/port.ts';
 import { costOfSignatures } from '../../../../ledger/types/signature-cost.ts';
 
 it.each<[KeyType[], number]>([
-  [[], 8],
+  [[], 2],
   [['ed25519'], 1],
   [['p256'], 2],
   [['secp256k1'], 8],
