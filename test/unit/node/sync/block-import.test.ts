@@ -43,11 +43,9 @@ function node() {
     scheduler: testScheduler(),
     chain,
     rule: BYZANTINE_COMMIT,
-    finality: {
-      async adopt(head, final) {
-        adopted.push(head);
-        chain.adopt(head, final);
-      },
+    async adopt(head, final) {
+      adopted.push(head);
+      chain.adopt(head, final);
     },
     unknownSuccession: (...args) => successions.push(args),
     executed: (id, durationMs) => executionMs.set(id, durationMs),
