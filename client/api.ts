@@ -975,7 +975,7 @@ export interface EvmReceipt {
   readonly effectiveGasPrice: string;
   readonly logs: readonly EvmLog[];
   readonly logsBloom: string;
-  /** The first 500 bytes with which it has reverted. */
+  /** The first 500 bytes with which it has reverted. Any other failure is an `Error(string)`. */
   readonly revertReason?: string;
   /** Its id on the ledger, for `tx_get` and `tx_getProof`. */
   readonly quorateTransaction: TransactionId;
@@ -1962,7 +1962,7 @@ export interface Methods {
       readonly isComplete: boolean;
     }
   >;
-  /** Runs a call with the limits of a transaction, and returns its result. Nothing is recorded. */
+  /** Runs a call, and returns its result. Nothing is recorded. */
   readonly eth_call: Method<
     {
       call: EvmCall;

@@ -159,7 +159,7 @@ export function checkAgainstState(
   if (soleKey === null || soleKey !== submitKey) {
     if (summary.signatureCount === 0) {
       const verdict = judgeEnvelope(rules, context, transaction);
-      if (verdict !== null && verdict !== 'NONCE_AHEAD') return refusal(verdict, address);
+      if (verdict !== null) return refusal(verdict, address);
     } else if (!hasThresholdKeys(account, transaction.signatures)) return refusal('WRONG_KEYS', address);
     if (!sender.roles.includes('submit')) return refusal('NOT_AUTHORISED', address);
   }
@@ -176,6 +176,10 @@ export const envelopeStepMs = ({ windowMs }: Limits): Millis => Math.min(60_000,
 
 /** A transaction is judged several times between its arrival and its block. */
 const envelopes = new WeakMap<IdentifiedTransaction, Envelope>();
+
+/** For the maker of a valid envelope, who has opened it already. */
+export const keepOpened = (transaction: IdentifiedTransaction, envelope: Envelope): void =>
+  void envelopes.set(transaction, envelope);
 
 /** Whether a transaction can only be valid as an envelope. */
 export const isEnvelope = (transaction: IdentifiedTransaction): boolean => summaryOf(transaction).signatureCount === 0;
@@ -200,11 +204,11 @@ export function openEnvelope(rules: Rules, transaction: IdentifiedTransaction): 
 /** Judges a transaction without signatures. */
 function judgeEnvelope(
   rules: Rules,
-  { state, time }: AdmissionContext,
+  { state, time, rulesVersion }: AdmissionContext,
   transaction: IdentifiedTransaction,
-): ReturnType<Envelope['judge']> | 'WRONG_KEYS' {
+): ReturnType<Envelope['judge']> {
   const envelope = isOffline(rules, summaryOf(transaction), time) ? null : openEnvelope(rules, transaction);
-  return envelope === null ? 'WRONG_KEYS' : envelope.judge(state);
+  return envelope === null ? 'WRONG_KEYS' : envelope.judge(state, rulesVersion);
 }
 
 /** The name under which others wait for a transaction, and the name that it waits for itself. */
@@ -267,8 +271,7 @@ export function checkDependency(
   context: AdmissionContext,
   transaction: IdentifiedTransaction,
 ): Result<null, TransactionRefusal> {
-  const { after, sender, signatureCount } = summaryOf(transaction);
-  if (signatureCount === 0 && judgeEnvelope(rules, context, transaction) === 'NONCE_AHEAD')
-    return refusal('NONCE_AHEAD', sender);
+  const { after, sender } = summaryOf(transaction);
+  if (openEnvelope(rules, transaction)?.isAhead(context.state)) return refusal('NONCE_AHEAD', sender);
   return after === null || wasRecorded(rules, context, after) ? ok(null) : refusal('AFTER_NOT_RECORDED', after);
 }

@@ -1,5 +1,5 @@
 import { fromUtf8, utf8 } from './types/bytes.ts';
-import { ATTRIBUTES_MAX, CONCERNS_BYTES_MAX, EVENTS_MAX, type LedgerEvent, VALUE_BYTES_MAX } from './types/receipt.ts';
+import { ATTRIBUTES_MAX, CONCERNS_BYTES_MAX, type LedgerEvent, VALUE_BYTES_MAX } from './types/receipt.ts';
 
 /**
  * Collects the events of one transaction at a time. Events beyond the bounds of a receipt are not kept; then
@@ -7,7 +7,7 @@ import { ATTRIBUTES_MAX, CONCERNS_BYTES_MAX, EVENTS_MAX, type LedgerEvent, VALUE
  */
 export interface EventCollector {
   /** Drops the events of the previous transaction. */
-  reset(): void;
+  reset(eventsMax: number): void;
   emit(kind: string, attributes: Readonly<Record<string, string>>): void;
   isTooLarge(): boolean;
   events(): readonly LedgerEvent[];
@@ -33,14 +33,16 @@ const NONE: LedgerEvent[] = [];
 
 export function createEventCollector(): EventCollector {
   let events: LedgerEvent[] = NONE;
+  let eventsMax = 0;
   let tooLarge = false;
   return {
-    reset() {
+    reset(max) {
+      eventsMax = max;
       events = NONE;
       tooLarge = false;
     },
     emit(kind, attributes) {
-      if (events.length >= EVENTS_MAX || !fits(attributes)) tooLarge = true;
+      if (events.length >= eventsMax || !fits(attributes)) tooLarge = true;
       else if (events.length === 0) events = [{ kind, attributes }];
       else events.push({ kind, attributes });
     },

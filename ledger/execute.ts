@@ -10,6 +10,7 @@ import {
   checkForm,
   type DecodedOperation,
   isOffline,
+  openEnvelope,
   type Rules,
   type TransactionRefusal,
 } from './admission.ts';
@@ -18,7 +19,7 @@ import { extendDedupWindow } from './dedup-window.ts';
 import { clipConcerns, createEventCollector } from './event-collector.ts';
 import { type Context, type Outcome, refuse, type Sender } from './module/operation.ts';
 import { storeOfflineId } from './offline-transactions.ts';
-import { ACCESSES_LIMITED, TRANSACTION_WEIGHT_LIMITED, WEIGHT_LIMITED } from './rules-version.ts';
+import { ACCESSES_LIMITED, LONG_RECEIPTS, TRANSACTION_WEIGHT_LIMITED, WEIGHT_LIMITED } from './rules-version.ts';
 import { changesSenderRecord, senderCacheAfter } from './sender-cache.ts';
 import { AccessLimitError, type Meter, type Work } from './state/meter.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
@@ -28,7 +29,7 @@ import { assert } from './types/assert.ts';
 import type { Bytes } from './types/bytes.ts';
 import { err, FaultError, ok, type Result, unwrap } from './types/errors.ts';
 import type { Height, Millis, TransactionId } from './types/ids.ts';
-import type { Receipt } from './types/receipt.ts';
+import { EVENTS_MAX, type Receipt } from './types/receipt.ts';
 import type { Successor } from './types/succession.ts';
 import type { Coroutine } from './types/support/coroutine.ts';
 import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
@@ -185,7 +186,7 @@ export class BlockExecution {
       time,
       height: this.#height,
       transaction: id,
-      isEnvelope: summary.signatureCount === 0,
+      envelope: openEnvelope(this.#rules, transaction),
       limits,
       rulesVersion,
       quorum,
@@ -258,6 +259,13 @@ function accessesMaxOf(rulesVersion: number, operations: readonly DecodedOperati
   return operations.reduce((accesses, { payloadBytes }) => accesses + payloadBytes, BASE_ACCESSES);
 }
 
+const UNWEIGHED_EVENTS_MAX = 2_000;
+
+const weighsItsEvents = ({ operation }: DecodedOperation): boolean => operation.weighsItsEvents === true;
+
+const eventsMaxOf = (rulesVersion: number, operations: readonly DecodedOperation[]): number =>
+  rulesVersion >= LONG_RECEIPTS && operations.every(weighsItsEvents) ? EVENTS_MAX : UNWEIGHED_EVENTS_MAX;
+
 /**
  * For each byte that long keys add to the indexes of every node, beyond the size of the payload and of the replaced
  * entries. It stands for disk space: one long id can be copied into hundreds of keys in a millisecond.
@@ -313,7 +321,7 @@ function applyOperations(
 ): Receipt {
   const start = state.checkpoint();
   const { transaction } = context;
-  collector.reset();
+  collector.reset(eventsMaxOf(context.rulesVersion, operations));
   let counted = 0;
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index]!;

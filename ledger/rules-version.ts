@@ -80,3 +80,7 @@ export const ANY_SENSOR_WORD = 7;
 export const KEYS_LISTED = 7;
 /** The state keeps the deliveries of things, for `wasDelivered` of contracts. */
 export const DELIVERIES_KEPT = 7;
+/** Contracts run on our own interpreter, where heavy work costs gas instead of ending a run. */
+export const GAS_LIMITS_RUNS = 7;
+/** Operations that weigh their events may emit more of them. */
+export const LONG_RECEIPTS = 7;

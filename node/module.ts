@@ -53,6 +53,7 @@ export {
   parsePeriod,
   readVersion,
   recentHeight,
+  resolveVersion,
 } from './rpc/history.ts';
 export { beginError, JSON_HEADERS } from './rpc/http/response.ts';
 export {
@@ -132,7 +133,7 @@ export { needsWebSocket, tooManySubscriptions } from './rpc/subscriptions/subscr
 // Sharing the node's time and memory among callers.
 
 export { MIB } from './limits.ts';
-export { runInTurn, runSteps, runWork } from './rpc/work.ts';
+export { resumeCall, runInTurn, runSteps, runWork } from './rpc/work.ts';
 export type { CallerId } from './scheduling/caller.ts';
 export { TokenBucket } from './scheduling/limiter.ts';
 export { Quota } from './scheduling/quota.ts';

@@ -10,6 +10,7 @@ import { createApiPorts, openApi, startGuard, startServices } from './compositio
 import { createConsensus } from './composition/consensus.ts';
 import { openLedger } from './composition/ledger.ts';
 import { exposureFault, unencryptedFault } from './rpc/auth/exposure.ts';
+import { loadModules } from './rpc/module-api.ts';
 import '../ledger/warm-up.ts';
 import { engines } from '../consensus/registry.ts';
 import { genesisId } from '../ledger/genesis/genesis.ts';
@@ -76,6 +77,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   }));
   const scheduler = createScheduler();
   const services = new Map<string, Service>();
+  await loadModules(MODULE_APIS);
   const modules = { rules: MODULES, apis: MODULE_APIS };
   const context = {
     home,

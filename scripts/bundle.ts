@@ -6,7 +6,7 @@ import { existsSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { join, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 import { bundleScripts } from '../explorer/scripts/bundle.ts';
-import { bundleMachine } from '../modules/evm/machine/bundle.ts';
+import { bundleMachine } from '../modules/evm/machine/version-6/bundle.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 

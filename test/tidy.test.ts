@@ -53,9 +53,9 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /^(node:(crypto|worker_threads)|@noble\/(curves|hashes)\/.+)$/,
   },
   {
-    files: start('ledger/crypto/recovery.ts'),
+    files: start('ledger/crypto/(recovery|keccak).ts'),
     own: start('ledger/(types|crypto)/'),
-    packages: /^(node:module|@noble\/.+)$/,
+    packages: /^(node:module|hash-wasm|@noble\/.+)$/,
   },
   { files: start('ledger/crypto/sodium.ts'), own: /^$/, packages: /^(node:module|sodium-native)$/ },
   {
@@ -73,7 +73,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   {
     files: start('modules/evm/machine/'),
     own: start('ledger/(types|crypto)/', 'modules/evm/(rules|machine)/'),
-    packages: /^(#crypto|node:\w+|rolldown|@ethereumjs\/\w+|@noble\/.+)$/,
+    packages: /^(#crypto|node:\w+|rolldown|lru-cache|hash-wasm|mcl-wasm(-bls)?|@ethereumjs\/\w+|@noble\/.+)$/,
   },
   {
     files: start('modules/collections/replication/'),
@@ -145,6 +145,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^undici$/, file: /^cli\/auth\/undici\.ts$/ },
   { library: /^tar-stream$/, file: /^node\/backup\/archive\.ts$/ },
   { library: /^@ethereumjs\//, file: /^modules\/evm\/machine\// },
+  { library: /^@ethereumjs\/(?!rlp)/, file: /^modules\/evm\/machine\/version-6\// },
   { library: /^viem/, file: /^modules\/evm\/cli\/abi\.ts$/ },
   { library: /^saxes$/, file: /^modules\/supply\/capture\/documents\/xml\.ts$/ },
   { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },
@@ -310,7 +311,7 @@ describe('deterministic files', () => {
   const pure = product.filter(
     path =>
       /^(consensus|ledger|modules\/\w+\/(rules|replication|protocol))\//.test(path) &&
-      !/^ledger\/crypto\/(native|portable|recovery|sodium)\.ts$/.test(path),
+      !/^ledger\/crypto\/(native|portable|recovery|keccak|sodium)\.ts$/.test(path),
   );
 
   it.each(pure)('%s', path => {

@@ -1,8 +1,8 @@
 /** Recovers the key of an ECDSA signature: with libsecp256k1 where it loads, and with noble elsewhere. */
 import { createRequire } from 'node:module';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { keccak_256 } from '@noble/hashes/sha3.js';
 import { type Bytes, concatBytes } from '../types/bytes.ts';
+import { keccak256 } from './keccak.ts';
 import type { RecoverableSignature } from './port.ts';
 
 /** Returns the 64 bytes of the public key; null if there is none. `signature` is r ‖ s, and s may be high. */
@@ -46,6 +46,6 @@ export const recover: Recover = (...args) => {
 
 /** Returns the signer's address, which is the last 20 bytes of the hash of its key; null if there is no such key. */
 export function recoverSigner({ message, signature }: RecoverableSignature): Bytes | null {
-  const key = recover(keccak_256(message), signature.subarray(0, 64), signature[64] as 0 | 1);
-  return key && keccak_256(key).slice(12);
+  const key = recover(keccak256(message), signature.subarray(0, 64), signature[64] as 0 | 1);
+  return key && keccak256(key).slice(12);
 }

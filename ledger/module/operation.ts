@@ -70,8 +70,8 @@ export interface Context {
   readonly time: Millis;
   readonly height: Height;
   readonly transaction: TransactionId;
-  /** Whether the transaction is an {@link Envelope}, whose signature has been verified. */
-  readonly isEnvelope?: boolean;
+  /** Set if the transaction is an envelope. Its signature has been verified. */
+  readonly envelope?: Envelope | null;
   readonly limits: Limits;
   /** The version of the ledger's rules for this block. An operation behaves as that version says. */
   readonly rulesVersion: number;
@@ -111,8 +111,10 @@ export interface Envelope {
   readonly signer: Bytes;
   /** Nodes verify it like the signatures of any transaction, so rules do not. */
   signature(): RecoverableSignature;
-  /** Returns null if the next block may record it. With NONCE_AHEAD, a later one may. */
-  judge(state: StateReader): 'NOT_AUTHORISED' | 'NONCE_USED' | 'NONCE_AHEAD' | null;
+  /** Returns why no block may record it; null if one may, now or once its nonce is next. */
+  judge(state: StateReader, rulesVersion: number): 'WRONG_KEYS' | 'NOT_AUTHORISED' | 'NONCE_USED' | null;
+  /** Whether earlier nonces are unused. */
+  isAhead(state: StateReader): boolean;
 }
 
 /** An operation. If the type of its payload is not known, only pass payloads that its own schema has decoded. */
@@ -125,6 +127,8 @@ export interface OperationDefinition<P = unknown> {
   readonly verifiesSignatures?: true;
   /** Set if it weighs what it stores itself. The limit on written bytes, which goes by the payload, then does not apply. */
   readonly boundsItsWrites?: true;
+  /** Set if each of its events weighs at least 16. A transaction of such operations may emit as many as fit its weight. */
+  readonly weighsItsEvents?: true;
   /** Returns null if the payload cannot be from that sender on that network. The result is kept while it waits. */
   openEnvelope?(payload: P, transaction: { readonly chainId: ChainId; readonly sender: Address }): Envelope | null;
   readonly schema: Codec<P>;

@@ -4,7 +4,8 @@ import type { Height } from './ids.ts';
 import { HASH_LENGTH, hash, type TransactionId } from './ids.ts';
 import type { Reader } from './reader.ts';
 
-export const EVENTS_MAX = 2_000;
+/** Most operations may emit fewer: see `ledger/execute.ts`. */
+export const EVENTS_MAX = 16_000;
 export const ATTRIBUTES_MAX = 16;
 /** Bytes of an attribute's value. */
 export const VALUE_BYTES_MAX = 1024;

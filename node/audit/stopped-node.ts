@@ -7,7 +7,7 @@ import { MODULES } from '../../modules/rules.ts';
 import type { Home } from '../home/home.ts';
 import { stateCacheMb } from '../home/resources.ts';
 import { MIB } from '../limits.ts';
-import { indexesOf } from '../rpc/module-api.ts';
+import { indexesOf, loadModules } from '../rpc/module-api.ts';
 import { openStateCache, type StateCache } from '../state/state-cache.ts';
 import { openStore, type Store } from '../storage/store.ts';
 
@@ -19,6 +19,7 @@ export async function withStore<T>(
   { config, genesis, dataDirectory }: Pick<Home, 'config' | 'genesis' | 'dataDirectory'>,
   use: (store: Store, cache: StateCache, modules: readonly LedgerModule[]) => Promise<T>,
 ): Promise<T> {
+  await loadModules(MODULE_APIS);
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {});
   const store = await openStore(dataDirectory, {

@@ -154,7 +154,7 @@ function createParser(params: ParamsSchema, positions: readonly (readonly string
 
   /** The parameter that a value in a position stands for. */
   const parameterFor = (choices: readonly string[], value: unknown): string =>
-    choices.find(choice => v.is(params.entries[choice]!, value)) ?? choices[0]!;
+    (choices.length > 1 && choices.find(choice => v.is(params.entries[choice]!, value))) || choices[0]!;
 
   return (given: Params): Result<object, Fault> => {
     const object: Record<string, unknown> = {};

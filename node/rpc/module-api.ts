@@ -21,6 +21,8 @@ export type { BlockIndex, BlockIndexReader, HistoryIndex, PayloadMention, StateI
 
 export interface ModuleApi {
   readonly name: string;
+  /** Loads what its rules need and cannot wait for, such as WebAssembly. No block is executed before. */
+  load?(): Promise<void>;
   /** Must not read from the ports before a call: the reference is generated without a node. */
   methods?(ports: ModuleMethodPorts): readonly Method[];
   /** Starts what runs beside the ledger, with a database and peers of its own. */
@@ -73,4 +75,8 @@ export function indexesOf(modules: readonly ModuleApi[]): StoredIndexes & { read
     histories: indexes.filter(index => index.type === 'history'),
     state: indexes.filter(index => index.type === 'state'),
   };
+}
+
+export async function loadModules(apis: readonly ModuleApi[]): Promise<void> {
+  await Promise.all(apis.map(api => api.load?.()));
 }

@@ -27,6 +27,8 @@ import { benchTps, type TpsOptions } from './tps.ts';
 const GROUP = 100;
 /** Plain transfers are so much faster that their run needs more of them. */
 const PLAIN_PER_CALL = 4;
+/** A transaction is held back until its nonce is next, and a pool holds 6,250 of those for a member. */
+const WAITING_MAX = 3_000;
 
 interface Signer {
   readonly secret: Hex;
@@ -65,7 +67,7 @@ export async function benchContracts(options: TpsOptions, progress: BenchProgres
     const transactions = signTransfers(network, signers, token, first, count, progress);
     return {
       transactions,
-      load: await runLoad(network.nodes, transactions, done => progress(step, done, count)),
+      load: await runLoad(network.nodes, transactions, done => progress(step, done, count), network.nodes, WAITING_MAX),
     };
   };
   await run('Warming up', 0);

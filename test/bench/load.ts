@@ -63,21 +63,36 @@ function requests(transactions: PackedTransactions, from: number, to: number): B
 /**
  * Submits all batches to one node and retries the transactions refused as `BUSY`. Returns the number of these refusals.
  */
-async function submitTo(node: BenchNode, queue: Batch[], signal: AbortSignal): Promise<number> {
+async function submitTo(
+  node: BenchNode,
+  queue: Batch[],
+  hasRoom: (begun: number) => boolean,
+  signal: AbortSignal,
+): Promise<number> {
   let busy = 0;
+  let begun = 0;
   const client = binaryClient(node.url);
-  async function worker(): Promise<void> {
-    for (let batch = queue.shift(); batch; batch = queue.shift()) {
+  async function submit(first: Batch): Promise<void> {
+    for (let batch = first; ; ) {
       signal.throwIfAborted();
       const { refusals, retryAfterMs } = await client.submit(batch.frames, batch.count);
-      if (refusals === null) continue;
+      if (refusals === null) return;
       const refused = refusals.find(code => code !== null && code !== 'BUSY');
       if (refused) throw new Error(`${node.name} refused a transaction: ${refused}`);
-      const retry = filterBatch(batch, at => refusals[at] === 'BUSY');
-      if (retry.count === 0) continue;
-      busy += retry.count;
+      batch = filterBatch(batch, at => refusals[at] === 'BUSY');
+      if (batch.count === 0) return;
+      busy += batch.count;
       await pause(retryAfterMs ?? BUSY_PAUSE_MS, signal);
-      queue.unshift(retry);
+    }
+  }
+  async function worker(): Promise<void> {
+    while (queue.length > 0) {
+      if (!hasRoom(begun)) {
+        await pause(HEIGHT_POLL_MS, signal);
+        continue;
+      }
+      begun += queue[0]!.count;
+      await submit(queue.shift()!);
     }
   }
   try {
@@ -144,12 +159,14 @@ export interface LoadOutcome {
  * Submits an equal share of `transactions` to each node in `targets`, and waits until all are final on every node in
  * `nodes`. The transactions should all have about the same size. Rejects if none becomes final on the first node
  * for three minutes, or if another node takes that much longer. Also rejects if the first or last transaction has failed.
+ * About `waitingMax` transactions at most are submitted and not final.
  */
 export async function runLoad(
   nodes: readonly BenchNode[],
   transactions: PackedTransactions,
   onProgress: (done: number) => void,
   targets = nodes,
+  waitingMax = Number.POSITIVE_INFINITY,
 ): Promise<LoadOutcome> {
   const shareOf = (node: number) => Math.floor((transactions.count * node) / targets.length);
   const from = await finalHeight(nodes[0]!);
@@ -168,7 +185,10 @@ export async function runLoad(
     await Promise.all(nodes.slice(1).map(node => awaitFinal(node, last, signal)));
     return last.height - from;
   });
-  const sending = targets.map((node, i) => submitTo(node, requests(transactions, shareOf(i), shareOf(i + 1)), signal));
+  const hasRoom = (begun: number): boolean => begun * targets.length - doneBefore < waitingMax;
+  const sending = targets.map((node, i) =>
+    submitTo(node, requests(transactions, shareOf(i), shareOf(i + 1)), hasRoom, signal),
+  );
   const [busy, blocks] = await Promise.all([Promise.all(sending), counting]).finally(() => {
     clearTimeout(timer);
     abort.abort();

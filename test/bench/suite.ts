@@ -53,6 +53,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     run: async ({ transactions, validators }, progress) =>
       (await import('./contracts.ts')).benchContracts({ transactions, validators, senders: 1_000 }, progress),
   }),
+  machine: bench({
+    about: 'gas per second of contracts that compute, beside geth if it is installed; and the slowest transactions',
+    defaults: { rounds: 9 },
+    run: async ({ rounds }, progress) => (await import('./machine.ts')).benchMachine(rounds, progress),
+  }),
   export: bench({
     about: 'transfers exported to SQLite and to PostgreSQL per second, beside tps; and memory',
     defaults: { transactions: TPS_TRANSACTIONS, validators: VALIDATORS },

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
+import { loadInterpreter } from '#evm';
 import type { Rules } from '../../ledger/admission.ts';
 import type { BlockState } from '../../ledger/block-state.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
@@ -14,6 +15,8 @@ import type { Successor } from '../../ledger/types/succession.ts';
 import { transaction } from '../../ledger/types/transaction.ts';
 import { MODULES } from '../../modules/rules.ts';
 import { applyTransactions } from '../unit/ledger/fixtures.ts';
+
+await loadInterpreter();
 
 /** A recorded block: the first one of a ledger, or one that follows the block of an earlier step. */
 export type Step = RecordedGenesis | RecordedBlock;

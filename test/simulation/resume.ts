@@ -3,6 +3,7 @@
  * log has.
  */
 
+import { loadInterpreter } from '#evm';
 import type { Rules } from '../../ledger/admission.ts';
 import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
 import { type Chain, createChain } from '../../ledger/chain.ts';
@@ -20,6 +21,8 @@ import type { Replica } from './replica.ts';
 import { commit, type Opened } from './store.ts';
 import { assertInvariant, Violation } from './violation.ts';
 import type { World } from './world.ts';
+
+await loadInterpreter();
 
 export function resumeChain(world: World, { disk }: Pick<Replica, 'disk'>, { store, replay }: Opened): Chain {
   const { model, genesis, checks } = world;

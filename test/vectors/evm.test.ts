@@ -1,4 +1,5 @@
 /** Ethereum's state tests, through the machine and the state that the ledger uses. They are for the fork Cancun. */
+
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,13 +7,11 @@ import { createMPT } from '@ethereumjs/mpt';
 import { RLP } from '@ethereumjs/rlp';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { describe, expect, it } from 'vitest';
-import { machine } from '#evm';
-import { Overlay } from '../../ledger/state/overlay.ts';
 import { bytesOf, hexOf } from '../../modules/evm/rules/addresses.ts';
 import { intrinsicGas, netGas } from '../../modules/evm/rules/gas.ts';
-import { wordOf } from '../../modules/evm/rules/native/abi.ts';
 import type { EthereumTransaction, Hex, World } from '../../modules/evm/rules/port.ts';
-import { createWorld } from '../../modules/evm/rules/world.ts';
+import { runOn, worldWith } from '../modules/evm/machine/world.ts';
+import { LONG } from '../support/long.ts';
 import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -29,16 +28,7 @@ const EXCEPTIONS = [
   'create2collisionStorageParis',
   'dynamicAccountOverwriteEmpty_Paris',
 ];
-
-function load(world: World, pre: Json): void {
-  for (const [address, { nonce, balance, code, storage }] of Object.entries<Json>(pre) as [Hex, Json][]) {
-    const codeHash = code === '0x' ? null : hexOf(keccak_256(bytesOf(code)));
-    if (codeHash !== null) world.putCode(codeHash, bytesOf(code));
-    world.putAccount(address, { nonce: BigInt(nonce), balance: BigInt(balance), codeHash });
-    for (const [slot, value] of Object.entries<string>(storage))
-      world.putSlot(address, wordOf(slot as Hex), BigInt(value));
-  }
-}
+const MORE_EXCEPTIONS = ['RevertInCreateInInit_Paris'];
 
 async function trieRoot(entries: readonly (readonly [Hex, Uint8Array])[]): Promise<Uint8Array> {
   const trie = await createMPT({ useKeyHashing: true });
@@ -47,8 +37,11 @@ async function trieRoot(entries: readonly (readonly [Hex, Uint8Array])[]): Promi
 }
 
 /** Ethereum's root of the state. */
-async function rootOf(state: Overlay, world: World): Promise<Hex> {
-  const paths = [...state.writes().keys()].map(key => key.split('/') as [string, string, Hex, Hex]);
+async function rootOf({ base, state, world }): Promise<Hex> {
+  const keys = new Set([...base.writes().keys(), ...state.writes().keys()]);
+  const paths = [...keys]
+    .filter(key => state.get(key) !== null)
+    .map(key => key.split('/') as [string, string, Hex, Hex]);
   const accounts = paths.flatMap(([, family, address]) => (family === 'account' ? address : []));
   const entries = accounts.map(async address => {
     const { nonce, balance, codeHash } = world.account(address)!;
@@ -57,6 +50,39 @@ async function rootOf(state: Overlay, world: World): Promise<Hex> {
     return [address, RLP.encode([nonce, balance, storage, codeHash ?? keccak_256(new Uint8Array())])] as const;
   });
   return hexOf(await trieRoot(await Promise.all(entries)));
+}
+
+/** The machine counts gas in numbers, which are exact up to 2⁵³. */
+const GAS_MAX = 2n ** 52n;
+
+/** Follows the gas beyond {@link GAS_MAX} through the calls that pass on all that they may, and counts what halts lose. */
+function surplusTracer(surplus: bigint) {
+  const ofFrames = [surplus];
+  return {
+    lost: 0n,
+    step() {},
+    enter({ kind, value, gas, callerGas }) {
+      const given = BigInt(gas) - (value !== 0n && kind.startsWith('CALL') ? 2_300n : 0n);
+      const seen = given + BigInt(callerGas);
+      const own = ofFrames.pop()!;
+      const kept = ofFrames.length === 0 ? 0n : given === seen - seen / 64n ? (seen + own) / 64n - seen / 64n : own;
+      ofFrames.push(kept, own - kept);
+    },
+    exit({ outcome }) {
+      const left = ofFrames.pop()!;
+      if (outcome === 'halted') this.lost += left;
+      else ofFrames.push(ofFrames.pop()! + left);
+    },
+  };
+}
+
+function runWithAnyGas(world: World, transaction: EthereumTransaction, environment) {
+  const limit = transaction.signedGasLimit;
+  const tracer = limit > GAS_MAX ? surplusTracer(limit - GAS_MAX) : undefined;
+  const intrinsic = intrinsicGas(transaction);
+  const gas = Number(tracer ? GAS_MAX : limit) - intrinsic;
+  const { gasUsed, gasRefund, logs } = runOn(world, transaction, { gas, tracer }, environment);
+  return { used: BigInt(netGas(intrinsic + gasUsed, gasRefund)) + (tracer?.lost ?? 0n), logs };
 }
 
 /** Ethereum charges fees around the run, which a ledger does not. */
@@ -68,7 +94,7 @@ function apply(world: World, env: Json, transaction: EthereumTransaction): Hex {
     const account = world.account(address) ?? { nonce: 0n, balance: 0n, codeHash: null };
     if (amount !== 0n) world.putAccount(address, { ...account, balance: account.balance + amount });
   }
-  pay(transaction.from, -gasPrice * BigInt(transaction.gasLimit));
+  pay(transaction.from, -gasPrice * transaction.signedGasLimit);
   const environment = {
     fork: 'cancun',
     chainId: 1,
@@ -78,12 +104,11 @@ function apply(world: World, env: Json, transaction: EthereumTransaction): Hex {
     gasPrice,
     baseFee,
     coinbase: env.currentCoinbase,
-    prevRandao: env.currentRandom,
+    blockHash: number => BigInt(hexOf(keccak_256(Buffer.from(String(number))))),
+    prevRandao: BigInt(env.currentRandom),
   } as const;
-  const intrinsic = intrinsicGas(transaction);
-  const { gasUsed, gasRefund, logs } = machine.run(world, environment, transaction, transaction.gasLimit - intrinsic);
-  const used = BigInt(netGas(intrinsic + gasUsed, gasRefund));
-  pay(transaction.from, gasPrice * (BigInt(transaction.gasLimit) - used));
+  const { used, logs } = runWithAnyGas(world, transaction, environment);
+  pay(transaction.from, gasPrice * (transaction.signedGasLimit - used));
   pay(env.currentCoinbase, (gasPrice - baseFee) * used);
   return hexOf(keccak_256(RLP.encode(logs.map(({ address, topics, data }) => [address, [...topics], data]))));
 }
@@ -95,33 +120,41 @@ const transactionOf = ({ transaction: given }: Json, { data, gas, value }: Json)
     to: given.to || null,
     data: bytesOf(given.data[data]),
     value: BigInt(given.value[value]),
-    gasLimit: Number(given.gasLimit[gas]),
+    signedGasLimit: BigInt(given.gasLimit[gas]),
     accessList: given.accessLists?.[data] ?? [],
     fees: (given.gasPrice ? [given.gasPrice] : [given.maxFeePerGas, given.maxPriorityFeePerGas]).map(BigInt),
   }) as unknown as EthereumTransaction;
 
+/** Returns the names of the tests that fail, and counts the cases. Invalid ones concern fees or forms, and run no code. */
+async function runArchive(archive: string) {
+  const directory = temporaryDirectory();
+  execFileSync('tar', ['-xzf', join(SHARED_FOLDER, 'vectors/evm', archive)], { cwd: directory });
+  const failed = new Set<string>();
+  const counts = { passed: 0, failed: 0, invalid: 0 };
+  for (const file of globSync(`${directory}/**/*.json`))
+    for (const [name, test] of Object.entries<Json>(JSON.parse(readFileSync(file, 'utf8'))))
+      for (const { hash, logs, indexes, expectException } of test.post.Cancun ?? []) {
+        if (expectException) {
+          counts.invalid++;
+          continue;
+        }
+        const after = worldWith(test.pre);
+        const isRight =
+          apply(after.world, test.env, transactionOf(test, indexes)) === logs && (await rootOf(after)) === hash;
+        counts[isRight ? 'passed' : 'failed']++;
+        if (!isRight) failed.add(name.split('::').at(-1)!.split('-fork')[0]!);
+      }
+  return { failed: [...failed].sort(), counts };
+}
+
 describe.skipIf(!hasSharedVectors)(vectorsTitle('GeneralStateTests'), () => {
   it('give the published roots and logs', async () => {
-    const directory = temporaryDirectory();
-    execFileSync('tar', ['-xzf', join(SHARED_FOLDER, 'vectors/evm/general-state-tests.tar.gz')], { cwd: directory });
-    const failed = new Set<string>();
-    const counts = { passed: 0, failed: 0, invalid: 0 };
-    for (const file of globSync(`${directory}/**/*.json`))
-      for (const [name, test] of Object.entries<Json>(JSON.parse(readFileSync(file, 'utf8'))))
-        for (const { hash, logs, indexes, expectException } of test.post.Cancun ?? []) {
-          if (expectException) {
-            counts.invalid++;
-            continue;
-          }
-          const state = new Overlay({ get: () => null });
-          const world = createWorld({ state } as never, state, Number.MAX_SAFE_INTEGER / 1_000);
-          load(world, test.pre);
-          const isRight =
-            apply(world, test.env, transactionOf(test, indexes)) === logs && (await rootOf(state, world)) === hash;
-          counts[isRight ? 'passed' : 'failed']++;
-          if (!isRight) failed.add(name.split('::').at(-1)!.split('-fork')[0]!);
-        }
-    expect([...failed].sort()).toEqual(EXCEPTIONS);
-    expect(counts).toEqual({ passed: 1_922, failed: 9, invalid: 0 });
+    const counts = { passed: 1_922, failed: 9, invalid: 0 };
+    expect(await runArchive('general-state-tests.tar.gz')).toEqual({ failed: EXCEPTIONS, counts });
+  });
+
+  it('give them in the other folders too', LONG, async () => {
+    const counts = { passed: 10_530, failed: 1, invalid: 1_007 };
+    expect(await runArchive('more-state-tests.tar.gz')).toEqual({ failed: MORE_EXCEPTIONS, counts });
   });
 });

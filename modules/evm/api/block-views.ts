@@ -3,10 +3,10 @@ import type * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Header } from '../../../ledger/types/header.ts';
 import type { BlockId, Height, TransactionId } from '../../../ledger/types/ids.ts';
-import { type ChainReader, recentValues } from '../../../node/module.ts';
+import { type ChainReader, recentValues, type ValueOf } from '../../../node/module.ts';
 import { type RecordedRun, runIn } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
-import { type blockReference, evmFault } from './schemas.ts';
+import { type blockReference, evmFault, type transactionObject } from './schemas.ts';
 
 export interface PlacedRun extends RecordedRun {
   readonly id: TransactionId;
@@ -15,6 +15,9 @@ export interface PlacedRun extends RecordedRun {
   readonly index: number;
   readonly firstLogIndex: number;
   readonly cumulativeGas: number;
+  /** These are kept once they were asked for; a transaction only if it is short. */
+  bloom?: Hex;
+  transaction?: ValueOf<typeof transactionObject>;
 }
 
 export interface BlockView {
@@ -29,10 +32,14 @@ export interface BlockView {
 export type BlockViews = (height: Height) => BlockView | null;
 
 const VIEW_BYTES = 1_024;
-const RUN_BYTES = 512;
+const LOG_BYTES = 512;
+const RUN_BYTES = 3_072;
 
 const sizeOf = ({ runs }: BlockView): number =>
-  runs.reduce((sum, { logs }) => logs.reduce((all, log) => all + log.data.length, sum + RUN_BYTES), VIEW_BYTES);
+  runs.reduce(
+    (sum, { logs }) => logs.reduce((all, log) => all + LOG_BYTES + log.data.length, sum + RUN_BYTES),
+    VIEW_BYTES,
+  );
 
 export const createBlockViews = (chain: ChainReader): BlockViews =>
   recentValues(height => {

@@ -5,7 +5,7 @@ import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type Method, method, noBlock, nullable } from '../../../node/module.ts';
 import { type BlockReference, type BlockView, heightOf, type PlacedRun } from './block-views.ts';
 import type { EvmPorts } from './ports.ts';
-import { presentHeader, presentReceipt, presentTransaction } from './presentation.ts';
+import { type BlockBody, presentHeader, presentReceipt, presentTransaction } from './presentation.ts';
 import {
   blockObject,
   blockReference,
@@ -31,21 +31,20 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
 
   function* eachRun<T>(
     view: BlockView | null,
-    present: (view: BlockView, run: PlacedRun) => Coroutine<T>,
+    present: (body: BlockBody, view: BlockView, run: PlacedRun) => Coroutine<T>,
   ): Answer<T[]> {
     if (view === null) return ok(null);
+    const pruned = prunedFault(view);
+    if (pruned) return err(pruned);
+    const body = view.runs.length === 0 ? null : chain.lazyTransactions(view.header.height);
     const all: T[] = [];
-    for (let at = 0; prunedFault(view) === null; at++) {
-      if (at === view.runs.length) return ok(all);
-      all.push(yield* present(view, view.runs[at]!));
-    }
-    return err(prunedFault(view)!);
+    for (const run of view.runs) all.push(yield* present(body!, view, run));
+    return ok(all);
   }
 
-  function* transaction(view: BlockView, run: PlacedRun) {
-    const presented = presentTransaction(chain, view, run);
+  function* transaction(body: BlockBody, view: BlockView, run: PlacedRun) {
     yield;
-    return presented;
+    return presentTransaction(body, view, run);
   }
 
   function* block(view: BlockView | null, isFull: boolean) {
@@ -104,7 +103,9 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
           const view = viewOf(params.block);
           const pruned = view && prunedFault(view);
           const run = view?.runs[Number(params.index)];
-          return pruned ? err(pruned) : ok(run ? presentTransaction(chain, view!, run) : null);
+          return pruned
+            ? err(pruned)
+            : ok(run ? presentTransaction(chain.lazyTransactions(view!.header.height)!, view!, run) : null);
         },
       }),
     ]),
@@ -116,7 +117,7 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
       errors: ['PRUNED'],
       work: 'search',
       *handler(params) {
-        return yield* eachRun(viewOf(params.block), (view, run) => presentReceipt(chain, view, run));
+        return yield* eachRun(viewOf(params.block), presentReceipt);
       },
     }),
   ];

@@ -1,51 +1,45 @@
 /** Runs contracts for clients, without recording anything. */
 
 import * as v from 'valibot';
+import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import type { Millis } from '../../../ledger/types/ids.ts';
-import {
-  type CallContext,
-  type Method,
-  type ModuleWork,
-  method,
-  readVersion,
-  runInTurn,
-  sleep,
-} from '../../../node/module.ts';
+import type { Height, Millis } from '../../../ledger/types/ids.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { type CallContext, type Method, method, resolveVersion, type StateVersion } from '../../../node/module.ts';
 import { supplyIndex as indexOfSupply } from '../../supply/indexes/supply-index.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
-import { type Execution, execute } from '../rules/execute.ts';
+import { execute, FREE_WEIGHT } from '../rules/execute.ts';
+import type { Execution } from '../rules/execution.ts';
 import { gasLimitMin, INIT_CODE_BYTES_MAX, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import { linkAccount } from '../rules/link.ts';
-import { revertReasonOf } from '../rules/native/abi.ts';
+import { errorOutput, revertReasonOf } from '../rules/native/abi.ts';
 import type { Message } from '../rules/port.ts';
 import { STATE_ERRORS, stateHeightOf } from './accounts.ts';
 import { type BlockReference, isTagOfNewest } from './block-views.ts';
 import { ethereumFault } from './errors.ts';
+import { Lanes } from './lanes.ts';
 import type { EvmPorts } from './ports.ts';
 import { blockReference, callObject, data, evmFault, lower, quantity, quantityOf } from './schemas.ts';
 
-/** A run cannot be interrupted. */
-const CONTRACT_RUN: ModuleWork = { name: 'evm.run', total: 1, perCaller: 1 };
-
-/** A run cannot be interrupted. After a long one the next waits so many times as long, which leaves consensus its time. */
-const PAUSE_FACTOR = 3;
-const LONG_RUN_MS = 5;
+/** The gas of `eth_call`, which is twice that of geth. Its free weight grows in proportion. */
+const CALL_GAS_MAX = 100_000_000;
 /** Gas is free, so an estimate is generous: the transaction may meet another state. */
 const ESTIMATE_MARGIN = 1.25;
 
 /** A contract can do more in a new second, as the price oracles of exchanges do. */
 const NEXT_SECOND_MS = 1_000;
 
+const HALT_HINT = `look for an endless loop, or divide the work: a transaction has at most ${TRANSACTION_GAS_MAX} gas`;
+
 /** A call runs in a final block, or in the next one with a time that lies `delayMs` from now. */
 type Moment = { readonly block: BlockReference | undefined } | { readonly delayMs: Millis };
 
 type Trial = Message & { readonly accounts: readonly Address[] };
 
-function messageOf(call: v.InferOutput<typeof callObject>): Result<Trial, Fault> {
+function messageOf(call: v.InferOutput<typeof callObject>, gasMax: number): Result<Trial, Fault> {
   if (BigInt(call.value ?? 0) !== 0n)
     return err(evmFault('insufficient funds for transfer: this network has no ether'));
   if (call.input && call.data && lower(call.input) !== lower(call.data))
@@ -56,7 +50,7 @@ function messageOf(call: v.InferOutput<typeof callObject>): Result<Trial, Fault>
     to: call.to ? lower(call.to) : null,
     data: bytesOf(lower(call.input ?? call.data ?? '0x')),
     value: 0n,
-    gasLimit: Math.min(Number(call.gas ?? 0) || TRANSACTION_GAS_MAX, TRANSACTION_GAS_MAX),
+    gasLimit: Math.min(Number(call.gas ?? 0) || gasMax, gasMax),
     accessList: (call.accessList ?? []).map(each => ({
       address: lower(each.address),
       storageKeys: each.storageKeys.map(lower),
@@ -68,42 +62,41 @@ function messageOf(call: v.InferOutput<typeof callObject>): Result<Trial, Fault>
   return message.gasLimit < least ? err(evmFault(`intrinsic gas too low: at least ${least}`)) : ok(message);
 }
 
-function failureOf({ outcome, reason, output }: Execution): Fault {
-  if (outcome !== 'reverted')
-    return evmFault(
-      reason,
-      `look for an endless loop, or divide the work: a call has at most ${TRANSACTION_GAS_MAX} gas`,
-    );
+/** A halt is presented as a revert with its reason: ethers shows no other. */
+function failureOf(run: Execution): Fault {
+  const output = run.outcome === 'reverted' ? run.output : errorOutput(run.reason);
   const text = revertReasonOf(output);
   const message = text === null ? 'execution reverted' : `execution reverted: ${text}`;
-  return ethereumFault('EXECUTION_REVERTED', message, { data: { output: hexOf(output) } });
+  return ethereumFault('EXECUTION_REVERTED', message, {
+    data: { output: hexOf(output) },
+    ...(run.outcome !== 'reverted' && { hint: HALT_HINT }),
+  });
 }
 
 export function callMethods(ports: EvmPorts): Method[] {
   const { chain, state } = ports;
-  let pausedUntil = 0;
+  const lanes = new Lanes();
 
-  function runOnce(message: Trial, moment: Moment, context: CallContext) {
+  function start(message: Trial, moment: Moment, version: StateVersion, at: Height): Coroutine<Execution> {
+    const { chainId, now, limits } = chain.status();
+    const [height, time] = 'block' in moment ? [at, chain.header(at)!.header.time] : [at + 1, now + moment.delayMs];
+    const rulesVersion = rulesVersionOf(version);
+    const supplyIndex = at === chain.finalHeight ? state.index(indexOfSupply) : null;
+    const overlay = new Overlay(version);
+    for (const account of message.accounts) linkAccount(overlay, account);
+    // With a limit, the meter weighs what it does in a transaction.
+    overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
+    const gasLimit = Math.min(message.gasLimit, rulesVersion < GAS_LIMITS_RUNS ? TRANSACTION_GAS_MAX : CALL_GAS_MAX);
+    const freeWeight = Math.floor(FREE_WEIGHT * Math.max(1, gasLimit / TRANSACTION_GAS_MAX));
+    const context = { chainId, state: overlay, height, time, limits, rulesVersion, supplyIndex };
+    return execute(context, { ...message, gasLimit }, freeWeight);
+  }
+
+  async function runOnce(message: Trial, moment: Moment, context: CallContext): Promise<Result<Execution, Fault>> {
     const wanted = stateHeightOf(ports, 'block' in moment ? moment.block : 'latest');
-    if (!wanted.ok) return wanted;
-    return runInTurn(CONTRACT_RUN, context, async () => {
-      if (pausedUntil > performance.now()) await sleep(pausedUntil - performance.now(), context.signal);
-      return readVersion(state, wanted.value, context, (version, at): Result<Execution, Fault> => {
-        const { chainId, now, limits } = chain.status();
-        const [height, time] = 'block' in moment ? [at, chain.header(at)!.header.time] : [at + 1, now + moment.delayMs];
-        const rulesVersion = rulesVersionOf(version);
-        const supplyIndex = at === chain.finalHeight ? state.index(indexOfSupply) : null;
-        const overlay = new Overlay(version);
-        for (const account of message.accounts) linkAccount(overlay, account);
-        // With a limit, the meter weighs what it does in a transaction.
-        overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
-        const began = performance.now();
-        const run = execute({ chainId, state: overlay, height, time, limits, rulesVersion, supplyIndex }, message);
-        const usedMs = performance.now() - began;
-        if (usedMs > LONG_RUN_MS) pausedUntil = performance.now() + PAUSE_FACTOR * usedMs;
-        return ok(run);
-      });
-    });
+    const found = wanted.ok ? await resolveVersion(state, wanted.value, context) : wanted;
+    if (!found.ok) return found;
+    return lanes.run(() => start(message, moment, found.value.version, found.value.height), context);
   }
 
   /** The limit has to suffice at each of the moments. Only a failure at the first is reported. */
@@ -153,14 +146,15 @@ export function callMethods(ports: EvmPorts): Method[] {
     method({
       ...shared,
       name: 'eth_call',
-      summary: 'Runs a call with the limits of a transaction, and returns its result. Nothing is recorded.',
+      summary: 'Runs a call, and returns its result. Nothing is recorded.',
       notes: [
         'The call sees the number and time of its block. With `pending`, these are what the next block would have now.',
-        'The `data` of `EXECUTION_REVERTED` is what the contract has reverted with, in hex.',
+        'It has up to 100,000,000 gas. With a `gas` of 16,777,216 it has the limits of a transaction.',
+        'The `data` of `EXECUTION_REVERTED` is what the contract has reverted with, in hex. Any other failure is an `Error(string)`.',
       ],
       result: data,
       async handler({ call, block }, context) {
-        const message = messageOf(call);
+        const message = messageOf(call, CALL_GAS_MAX);
         const moment = block === 'pending' ? { delayMs: 0 } : { block };
         const run = message.ok ? await runOnce(message.value, moment, context) : message;
         if (!run.ok) return run;
@@ -174,7 +168,7 @@ export function callMethods(ports: EvmPorts): Method[] {
       notes: ['Unless `block` is a number or hash, the limit suffices for the next block, now and a second later.'],
       result: quantity,
       handler({ call, block }, context) {
-        const message = messageOf(call);
+        const message = messageOf(call, TRANSACTION_GAS_MAX);
         const moments = isTagOfNewest(block) ? [{ delayMs: 0 }, { delayMs: NEXT_SECOND_MS }] : [{ block }];
         return message.ok ? estimate(message.value, moments, context) : message;
       },

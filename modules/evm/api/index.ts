@@ -1,3 +1,4 @@
+import { loadInterpreter } from '#evm';
 import type { ModuleApi } from '../../../node/module.ts';
 import { callIndex } from '../indexes/calls.ts';
 import { runIndex } from '../indexes/runs.ts';
@@ -27,6 +28,7 @@ const GROUPS = [
 
 export const evmApi: ModuleApi = {
   name: 'evm',
+  load: loadInterpreter,
   methods({ chain, state, submitter, pool, feedOf }) {
     const viewAt = createBlockViews(chain);
     const pending = createPending(pool);

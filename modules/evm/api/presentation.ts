@@ -1,12 +1,14 @@
 /** Converts blocks, transactions and logs to the JSON of Ethereum's API. */
-import { keccak_256 } from '@noble/hashes/sha3.js';
+
 import { machine } from '#evm';
+import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { summaryOf } from '../../../ledger/types/transaction.ts';
 import type { ChainReader, ValueOf } from '../../../node/module.ts';
 import { bytesOf, hexOf, numericChainId, ZERO_ADDRESS, ZERO_HASH } from '../rules/addresses.ts';
 import { call } from '../rules/call.ts';
-import type { RecordedLog } from '../rules/events.ts';
+import { failureOutputOf, type RecordedLog } from '../rules/events.ts';
 import { BLOCK_GAS_MAX, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { transact } from '../rules/transact.ts';
@@ -20,6 +22,7 @@ import {
 } from './schemas.ts';
 
 const BLOOM_BYTES = 256;
+const KEPT_DATA_BYTES_MAX = 512;
 /** The hash of an empty list in RLP. */
 const NO_UNCLES = '0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0a142fd40d49347';
 /** The root of Ethereum's trie without entries. Go's client demands it of exactly the blocks that list no transaction. */
@@ -29,7 +32,7 @@ const EMPTY_TRIE = '0x56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e3
 function* bloomOf(logs: readonly RecordedLog[]): Coroutine<Hex> {
   const bloom = new Uint8Array(BLOOM_BYTES);
   for (const item of new Set(logs.flatMap(({ address, topics }) => [address, ...topics]))) {
-    const hash = keccak_256(bytesOf(item));
+    const hash = keccak256(bytesOf(item));
     for (const at of [0, 2, 4]) {
       const bit = ((hash[at]! << 8) | hash[at + 1]!) % (8 * BLOOM_BYTES);
       bloom[BLOOM_BYTES - 1 - (bit >> 3)]! |= 1 << (bit % 8);
@@ -85,9 +88,12 @@ export const presentLog = (view: BlockView, run: PlacedRun, at: number): LogJson
   removed: false,
 });
 
+export type BlockBody = NonNullable<ReturnType<ChainReader['lazyTransactions']>>;
+type Shown = Omit<EthereumTransaction, 'recoverable'>;
+
 /** A call by an account of the ledger is given the form of a transaction without a signature. */
-function transactionOf(chain: ChainReader, { header }: BlockView, run: PlacedRun): EthereumTransaction {
-  const { operations } = chain.lazyTransactions(header.height)!.at(run.ledgerIndex)!.body;
+function transactionOf(body: BlockBody, { header }: BlockView, run: PlacedRun): Shown {
+  const { operations } = summaryOf(body.at(run.ledgerIndex)!);
   const { kind, payload } = operations.find(each => each.kind === call.kind || each.kind === transact.kind)!;
   if (kind === transact.kind)
     return machine.decodeTransaction(decodeTrusted(transact.schema, payload).raw, run.from) as EthereumTransaction;
@@ -100,6 +106,7 @@ function transactionOf(chain: ChainReader, { header }: BlockView, run: PlacedRun
     nonce: 0n,
     value: 0n,
     gasLimit: TRANSACTION_GAS_MAX,
+    signedGasLimit: BigInt(TRANSACTION_GAS_MAX),
     fees: [0n, 0n],
     accessList: [],
     signature: { v: 0n, r: 0n, s: 0n },
@@ -108,8 +115,8 @@ function transactionOf(chain: ChainReader, { header }: BlockView, run: PlacedRun
 
 type TransactionJson = ValueOf<typeof transactionObject>;
 
-export function presentPending(transaction: EthereumTransaction): TransactionJson {
-  const { hash, type, chainId, nonce, from, to, gasLimit, fees, accessList, data, signature } = transaction;
+export function presentPending(transaction: Shown): TransactionJson {
+  const { hash, type, chainId, nonce, from, to, signedGasLimit, fees, accessList, data, signature } = transaction;
   return {
     hash,
     type: quantityOf(type),
@@ -118,7 +125,7 @@ export function presentPending(transaction: EthereumTransaction): TransactionJso
     from,
     to,
     value: '0x0',
-    gas: quantityOf(gasLimit),
+    gas: quantityOf(signedGasLimit),
     gasPrice: quantityOf(type === 2 ? 0 : fees[0]!),
     ...(type === 2 && { maxFeePerGas: quantityOf(fees[0]!), maxPriorityFeePerGas: quantityOf(fees[1]!) }),
     ...(type !== 0 && { accessList, yParity: quantityOf(signature.v) }),
@@ -132,22 +139,27 @@ export function presentPending(transaction: EthereumTransaction): TransactionJso
   };
 }
 
-export const presentTransaction = (chain: ChainReader, view: BlockView, run: PlacedRun): TransactionJson => ({
-  ...presentPending(transactionOf(chain, view, run)),
-  ...placeOf(view, run),
-});
+export function presentTransaction(body: BlockBody, view: BlockView, run: PlacedRun): TransactionJson {
+  if (run.transaction !== undefined) return run.transaction;
+  const transaction = transactionOf(body, view, run);
+  const presented = Object.assign(presentPending(transaction), placeOf(view, run));
+  if (transaction.data.length <= KEPT_DATA_BYTES_MAX && transaction.accessList.length === 0)
+    run.transaction = presented;
+  return presented;
+}
 
 export function* presentReceipt(
-  chain: ChainReader,
+  body: BlockBody,
   view: BlockView,
   run: PlacedRun,
 ): Coroutine<ValueOf<typeof receiptObject>> {
-  // The block can be pruned while this is suspended.
-  const { type } = transactionOf(chain, view, run);
+  const { type } = presentTransaction(body, view, run);
+  run.bloom ??= yield* bloomOf(run.logs);
+  yield;
   return {
     transactionHash: run.hash,
     ...placeOf(view, run),
-    type: quantityOf(type),
+    type,
     from: run.from,
     to: run.to,
     contractAddress: run.created,
@@ -156,8 +168,8 @@ export function* presentReceipt(
     cumulativeGasUsed: quantityOf(run.cumulativeGas),
     effectiveGasPrice: '0x0',
     logs: run.logs.map((_, at) => presentLog(view, run, at)),
-    logsBloom: yield* bloomOf(run.logs),
-    ...(run.outcome === 'reverted' && { revertReason: run.output }),
+    logsBloom: run.bloom,
+    ...(run.outcome !== 'success' && { revertReason: failureOutputOf(run) }),
     quorateTransaction: run.id,
   };
 }

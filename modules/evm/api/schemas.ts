@@ -152,7 +152,9 @@ export const receiptObject = named(
     effectiveGasPrice: quantity,
     logs: v.array(logObject),
     logsBloom: data,
-    revertReason: v.optional(note('The first 500 bytes with which it has reverted.', data)),
+    revertReason: v.optional(
+      note('The first 500 bytes with which it has reverted. Any other failure is an `Error(string)`.', data),
+    ),
     quorateTransaction: note('Its id on the ledger, for `tx_get` and `tx_getProof`.', transactionIdText),
   }),
 );

@@ -1,6 +1,6 @@
 /** Takes Ethereum transactions, and finds them again. */
 
-import { machine } from '#evm';
+import { keepOpened } from '../../../ledger/admission.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
@@ -8,12 +8,13 @@ import { type CallContext, type Method, method, nullable, runInTurn, runSteps } 
 import { blocksWith, runIndex } from '../indexes/runs.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import { envelopeOf } from '../rules/envelope.ts';
+import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { memberOf, nonceOf, senders } from '../rules/state.ts';
-import { isAllowed, readTransaction, transact } from '../rules/transact.ts';
+import { asksForTooMuchGas, EthereumEnvelope, isAllowed, readTransaction, transact } from '../rules/transact.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
 import type { EvmPorts } from './ports.ts';
-import { presentPending, presentReceipt, presentTransaction } from './presentation.ts';
+import { type BlockBody, presentPending, presentReceipt, presentTransaction } from './presentation.ts';
 import { data, evmFault, hash, lower, receiptObject, transactionObject } from './schemas.ts';
 
 /** More than an envelope adds to a transaction. */
@@ -26,10 +27,16 @@ export function transactionMethods({ chain, state, submitter, pending, viewAt }:
   function refusalOf(transaction: EthereumTransaction): Fault | null {
     const { from, nonce } = transaction;
     const newest = state.newest();
-    if (chain.status().rulesVersion < transact.since!)
+    const { rulesVersion } = chain.status();
+    if (rulesVersion < transact.since!)
       return refusal(
         'contracts need version 6 of the rules',
         'validators vote for it: quorate validators propose rules 6',
+      );
+    if (asksForTooMuchGas(transaction, rulesVersion))
+      return refusal(
+        `transaction gas limit too high: at most ${TRANSACTION_GAS_MAX}`,
+        'lower it, or vote for version 7 of the rules',
       );
     const allow = `a manager of a member runs quorate evm allow ${from}`;
     if (senders.get(newest, from) === null) return refusal('the sender is not allowed', `${allow} --member MEMBER`);
@@ -50,21 +57,28 @@ export function transactionMethods({ chain, state, submitter, pending, viewAt }:
     function wrap(signer: Bytes | null): Result<IdentifiedTransaction, Fault> {
       if (signer === null) return err(evmFault('invalid sender'));
       transaction = { ...(unattributed as EthereumTransaction), from: hexOf(signer) };
-      const refused = refusalOf(transaction);
-      return refused ? err(refused) : ok(envelopeOf(chain.status(), transaction.from, bytes));
+      const wrapped = envelopeOf(status, transaction.from, bytes);
+      keepOpened(wrapped, new EthereumEnvelope(transaction));
+      return ok(wrapped);
     }
-    const admission = await submitter.submitEnvelope(machine.signatureIn(bytes), wrap, caller);
-    if (admission.type === 'refused') return err((transaction && refusalOf(transaction)) ?? admission.fault);
-    if (admission.type === 'admitted') pending.add(transaction!, admission.id);
-    return ok(unattributed.hash);
+    const admission = await submitter.submitEnvelope(unattributed.recoverable(), wrap, caller);
+    if (admission.type === 'admitted') {
+      pending.add(transaction!, admission.id);
+      return ok(unattributed.hash);
+    }
+    const refused = (transaction && refusalOf(transaction)) ?? (admission.type === 'refused' ? admission.fault : null);
+    return refused ? err(refused) : ok(unattributed.hash);
   }
 
-  const findRun = (wanted: Hex, context: CallContext): Promise<Result<readonly [BlockView, PlacedRun] | null, Fault>> =>
+  const findRun = (
+    wanted: Hex,
+    context: CallContext,
+  ): Promise<Result<readonly [BlockBody, BlockView, PlacedRun] | null, Fault>> =>
     runInTurn('index', context, async () => {
       for await (const { height } of blocksWith(chain.index(runIndex), [[wanted]], 0, chain.finalHeight)) {
         const view = height < chain.oldestHeight ? null : viewAt(height);
         const run = view?.runs.find(each => each.hash === wanted);
-        if (run) return ok([view!, run] as const);
+        if (run) return ok([chain.lazyTransactions(height)!, view!, run] as const);
       }
       return ok(null);
     });
@@ -89,7 +103,7 @@ export function transactionMethods({ chain, state, submitter, pending, viewAt }:
         const waiting = pending.withHash(lower(params.hash));
         if (waiting) return ok(presentPending(waiting));
         const found = await findRun(lower(params.hash), context);
-        return found.ok ? ok(found.value && presentTransaction(chain, ...found.value)) : found;
+        return found.ok ? ok(found.value && presentTransaction(...found.value)) : found;
       },
     }),
     method({
@@ -100,7 +114,7 @@ export function transactionMethods({ chain, state, submitter, pending, viewAt }:
       async handler(params, context) {
         const found = await findRun(lower(params.hash), context);
         if (!found.ok) return found;
-        return found.value ? runSteps('call', context, presentReceipt(chain, ...found.value)) : ok(null);
+        return found.value ? runSteps('call', context, presentReceipt(...found.value)) : ok(null);
       },
     }),
   ];

@@ -17,6 +17,7 @@ import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { bytesOf, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
 import { call } from '../rules/call.ts';
 import { CHUNK_BYTES, runIn } from '../rules/events.ts';
+import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { Hex } from '../rules/port.ts';
 import type { Items } from './abi.ts';
 import { linking, readAddress, withAddresses } from './addresses.ts';
@@ -119,8 +120,15 @@ async function functionCall(
   return { abi, to, data, accounts, decodeResult: output => decodeResult(item, output) };
 }
 
+const TRANSACTION_GAS: Hex = `0x${TRANSACTION_GAS_MAX.toString(16)}`;
+
 /** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error. */
-async function tryOut(context: Context, { abi, to, data, accounts }: Invocation, caller?: string): Promise<Hex> {
+async function tryOut(
+  context: Context,
+  { abi, to, data, accounts }: Invocation,
+  caller?: string,
+  gas?: Hex,
+): Promise<Hex> {
   const { rpc } = context;
   const [from, own] = caller === undefined ? [null, []] : await readAddress(context, caller);
   if (to !== null && unwrap(await rpc.call('evm_getAddress', { address: to })).codeBytes === 0)
@@ -129,7 +137,7 @@ async function tryOut(context: Context, { abi, to, data, accounts }: Invocation,
       message: `there is no ${tokenAt(to) === null ? `contract at ${to}` : `token ${tokenAt(to)}`}`,
       hint: 'check the address, and that --rpc names the right network',
     });
-  const trial = { from, to, data, accounts: [...own, ...accounts] };
+  const trial = { from, to, data, gas: gas ?? null, accounts: [...own, ...accounts] };
   const result = await rpc.call('eth_call', { call: trial, block: 'pending' });
   if (result.ok || result.error.code !== 'EXECUTION_REVERTED') return unwrap(result) as Hex;
   const { revertText } = await import('./abi.ts');
@@ -168,7 +176,7 @@ async function sendInvocation(
     const { to, data, accounts } = invocation;
     // With these, the transaction meets another state than the present one, or may have changed it already.
     const isForNow = options.once === undefined && options.after === undefined && options.offline === undefined;
-    if (isChecked(synced.options) && isForNow) await tryOut(synced, invocation, options.wallet);
+    if (isChecked(synced.options) && isForNow) await tryOut(synced, invocation, options.wallet, TRANSACTION_GAS);
     return [...linking(accounts), operationOf(call, { to, data: bytesOf(data.toLowerCase() as Hex) })];
   });
 }

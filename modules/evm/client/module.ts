@@ -17,12 +17,13 @@ function reverted(output: string): Failure {
 /** The ledger records a failed Ethereum transaction as a success, so that its nonce is used. */
 function failureIn({ code, concerns, events: [first] }: RecordedOutcome): Failure | null {
   if (code === 'REVERTED') return reverted(concerns);
+  if (code === 'HALTED' && concerns !== '') return { code, concerns, reason: concerns };
   if (first?.kind !== 'evm.executed') return null;
   const { outcome, output = '0x' } = first.attributes;
   if (outcome === 'success') return null;
-  return outcome === 'reverted'
-    ? reverted(output)
-    : { code: outcome === 'halted' ? 'HALTED' : 'TOO_MUCH_WORK', concerns: '' };
+  if (outcome === 'reverted') return reverted(output);
+  const reason = revertReasonOf(bytesOf(output as Hex));
+  return { code: outcome === 'halted' ? 'HALTED' : 'TOO_MUCH_WORK', concerns: reason ?? '', ...(reason && { reason }) };
 }
 
 export const evmClient: ModuleClient = { methodFamily: ethereumMethods, failureIn };

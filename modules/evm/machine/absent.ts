@@ -6,4 +6,9 @@ function absent(): never {
   throw new FaultError({ code: 'NO_EVM', message: 'the client library cannot run contracts', hint: 'call a node' });
 }
 
-export const machine: Machine = { run: absent, decodeTransaction: absent, signatureIn: absent, recoverSigner: absent };
+export const machine: Machine = {
+  run: absent,
+  runVersion6: absent,
+  decodeTransaction: absent,
+  recoverSigner: absent,
+};

@@ -1,82 +1,27 @@
-/**
- * Runs `@ethereumjs/evm` synchronously. The library has only asynchronous functions, but waits for nothing of its own.
- * So it runs in a context with its own queue of microtasks, which evaluating any script there drains.
- */
-import { constants, createContext, Script } from 'node:vm';
-import { recover, recoverSigner } from '../../../ledger/crypto/recovery.ts';
-import { FaultError } from '../../../ledger/types/errors.ts';
-import type { Log, Machine, World } from '../rules/port.ts';
-import type { Job } from './context/main.ts';
-import { machineScript } from './script.ts';
-import { decodeTransaction, signatureIn } from './transaction.ts';
+/** The machine of a node. Its interpreter is loaded apart, because commands that execute no blocks never need it. */
+import { recoverSigner } from '../../../ledger/crypto/recovery.ts';
+import type { Machine } from '../rules/port.ts';
+import { machineFault } from './fault.ts';
+import { decodeTransaction } from './transaction.ts';
+import { runVersion6 } from './version-6/run.ts';
 
-/** Never a refusal: another node would not have failed, and the two would disagree. */
-const machineFault = (error: unknown): FaultError =>
-  new FaultError({
-    code: 'EVM_FAILED',
-    message: `the machine for contracts has failed: ${String(error)}`,
-    hint: 'check that this node has enough memory, and start it again; if it fails at the same block, report it',
-  });
+let interpreter: typeof import('./interpreter/run.ts') | null = null;
 
-function createRunner(): (job: Job) => void {
-  const context = createContext(constants.DONT_CONTEXTIFY, { microtaskMode: 'afterEvaluate' });
-  Object.assign(context, { TextEncoder, TextDecoder });
-  new Script(machineScript(), { filename: 'evm.js' }).runInContext(context);
-  const drain = new Script('');
-  return job => {
-    context.start(job);
-    drain.runInContext(context);
-  };
+/** Whoever executes blocks must call this first: the libraries of its precompiles load asynchronously. */
+export async function loadInterpreter(): Promise<void> {
+  interpreter = await import('./interpreter/run.ts');
 }
-
-let runner: ((job: Job) => void) | undefined;
-
-/** The library takes some exceptions of the state for failures of the code, and goes on. `thrown` keeps the first. */
-function guarded(world: World, thrown: unknown[]): World {
-  const guard =
-    <A extends unknown[], R>(access: (...args: A) => R) =>
-    (...args: A): R => {
-      if (thrown.length > 0) throw thrown[0];
-      try {
-        return access(...args);
-      } catch (error) {
-        thrown.push(error);
-        throw error;
-      }
-    };
-  // Arrays of the other context are no instances of this one's Uint8Array.
-  const own: World = {
-    ...world,
-    putCode: (hash, code) => world.putCode(hash, new Uint8Array(code)),
-    callNative: call => world.callNative({ ...call, data: new Uint8Array(call.data) }),
-  };
-  return Object.fromEntries(Object.entries(own).map(([name, access]) => [name, guard(access)])) as unknown as World;
-}
-
-const ownLog = (log: Log): Log =>
-  log.data instanceof Uint8Array ? log : { ...log, topics: [...log.topics], data: new Uint8Array(log.data) };
 
 export const machine: Machine = {
   decodeTransaction,
-  signatureIn,
   recoverSigner,
-  run(world, environment, message, gas) {
-    const thrown: unknown[] = [];
-    const job: Job = {
-      world: guarded(world, thrown),
-      environment,
-      message,
-      gas,
-      recover: (hash, signature, parity) => recover(new Uint8Array(hash), new Uint8Array(signature), parity),
-    };
+  runVersion6,
+  *run(world, environment, message, options) {
+    if (interpreter === null) throw machineFault('it is not loaded');
     try {
-      runner ??= createRunner();
-      runner(job);
+      return yield* interpreter.run(world, environment, message, options);
     } catch (error) {
-      throw machineFault(error);
+      throw error instanceof RangeError ? machineFault(error) : error;
     }
-    if (thrown.length > 0) throw thrown[0] instanceof RangeError ? machineFault(thrown[0]) : thrown[0];
-    if (job.run === undefined) throw machineFault(job.error);
-    return { ...job.run, output: new Uint8Array(job.run.output), logs: Array.from(job.run.logs, ownLog) };
   },
 };

@@ -1,114 +1,91 @@
 /** Decodes Ethereum transactions of the types 0 (with EIP-155), 1 (EIP-2930) and 2 (EIP-1559). */
 
-import { type NestedUint8Array, RLP } from '@ethereumjs/rlp';
+import { RLP } from '@ethereumjs/rlp';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { keccak_256 } from '@noble/hashes/sha3.js';
-import { type Bytes, concatBytes, EMPTY, equalBytes } from '../../../ledger/types/bytes.ts';
-import { bytesOf, hexOf } from '../rules/addresses.ts';
-import { wordOf } from '../rules/native/abi.ts';
+import { keccak256 } from '../../../ledger/crypto/keccak.ts';
+import type { RecoverableSignature } from '../../../ledger/crypto/port.ts';
+import { allocatePooled, type Bytes, concatBytes, dataViewOf, EMPTY } from '../../../ledger/types/bytes.ts';
+import { hexOf } from '../rules/addresses.ts';
+import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { EthereumTransaction, Hex, Machine } from '../rules/port.ts';
-import { isNestedLikeTransaction } from './rlp-nesting.ts';
+import { check, Invalid, listPrefix, RlpList } from './rlp.ts';
+import { WORD_BYTES, wordAt, writeWord } from './words.ts';
 
-type Item = Uint8Array | NestedUint8Array | undefined;
+const S_MAX = secp256k1.Point.Fn.ORDER / 2n;
 
-class Invalid extends Error {}
-
-function check(condition: boolean, what: string): asserts condition {
-  if (!condition) throw new Invalid(what);
-}
-
-function bytesIn(item: Item, ...lengths: number[]): Bytes {
-  check(
-    item instanceof Uint8Array && (lengths.length === 0 || lengths.includes(item.length)),
-    'rlp: a field is malformed',
-  );
-  return item;
-}
-
-function listIn(item: Item, length?: number): NestedUint8Array {
-  check(Array.isArray(item) && item.length === (length ?? item.length), 'rlp: a list is malformed');
-  return item;
-}
-
-function numberIn(item: Item, bytesMax = 32): bigint {
-  const bytes = bytesIn(item);
+function readNumber(fields: RlpList, bytesMax = WORD_BYTES): bigint {
+  const bytes = fields.bytes();
   check(bytes.length <= bytesMax && bytes[0] !== 0, 'rlp: a number is too large, or begins with zero');
-  return bytes.length === 0 ? 0n : BigInt(hexOf(bytes));
+  return wordAt(bytes, 0, bytes.length);
 }
 
-function fieldsIn(encoded: Bytes, count: number): NestedUint8Array {
-  check(isNestedLikeTransaction(encoded), 'rlp: the lists are nested too deeply, or have too many items');
-  let fields: Item;
-  try {
-    fields = RLP.decode(encoded);
-  } catch {
-    throw new Invalid('rlp: the transaction does not decode');
+function readAccessList(list: RlpList): EthereumTransaction['accessList'] {
+  const entries = [];
+  while (!list.isDone) {
+    const pair = list.list();
+    const address = hexOf(pair.bytes(20));
+    const storageKeys: Hex[] = [];
+    for (const keys = pair.list(); !keys.isDone; ) storageKeys.push(hexOf(keys.bytes(32)));
+    pair.finish();
+    entries.push({ address, storageKeys });
   }
-  return listIn(fields, count);
+  return entries;
 }
 
-const accessListIn = (item: Item): EthereumTransaction['accessList'] =>
-  listIn(item).map(pair => {
-    const [address, keys] = listIn(pair, 2);
-    return { address: hexOf(bytesIn(address, 20)), storageKeys: listIn(keys).map(key => hexOf(bytesIn(key, 32))) };
-  });
-
-/** The parts of a transaction that its signature is made of. */
-interface Parts {
-  readonly type: 0 | 1 | 2;
-  readonly prefix: Bytes;
-  readonly fields: NestedUint8Array;
-  readonly signature: EthereumTransaction['signature'];
-}
-
-function partsOf(raw: Bytes): Parts {
-  const type = raw[0]! >= 0xc0 ? 0 : raw[0];
-  check(raw[0] !== 0 && (type === 0 || type === 1 || type === 2), 'transaction type not supported');
-  const prefix = raw.subarray(0, type === 0 ? 0 : 1);
-  const fields = fieldsIn(raw.subarray(prefix.length), [9, 11, 12][type]!);
-  const [v, r, s] = fields.slice(-3).map(field => numberIn(field)) as [bigint, bigint, bigint];
-  check(type !== 0 || v >= 35n, 'only replay-protected (EIP-155) transactions allowed');
-  return { type, prefix, fields, signature: { v, r, s } };
-}
-
-export const signatureIn: Machine['signatureIn'] = raw => {
-  const { type, prefix, fields, signature } = partsOf(raw);
+/** `unsigned` has the encoded fields before the signature. */
+function recoverable({ type, chainId, signature }: EthereumTransaction, unsigned: Bytes): RecoverableSignature {
   const { v, r, s } = signature;
-  const unsigned = fields.slice(0, -3);
-  const parity = type === 0 ? (v - 35n) % 2n : v;
-  return {
-    message: concatBytes(prefix, RLP.encode(type === 0 ? [...unsigned, (v - 35n) / 2n, EMPTY, EMPTY] : unsigned)),
-    signature: concatBytes(bytesOf(wordOf(r)), bytesOf(wordOf(s)), Uint8Array.of(Number(parity))),
-  };
-};
+  const suffix = type === 0 ? concatBytes(RLP.encode(chainId), RLP.encode(EMPTY), RLP.encode(EMPTY)) : EMPTY;
+  const prefix = [...(type === 0 ? [] : [type]), ...listPrefix(unsigned.length + suffix.length)];
+  const message = allocatePooled(prefix.length + unsigned.length + suffix.length);
+  message.set(prefix);
+  message.set(unsigned, prefix.length);
+  message.set(suffix, prefix.length + unsigned.length);
+  const compact = allocatePooled(2 * WORD_BYTES + 1);
+  const view = dataViewOf(compact);
+  writeWord(view, 0, r);
+  writeWord(view, WORD_BYTES, s);
+  compact[2 * WORD_BYTES] = Number(type === 0 ? (v - 35n) % 2n : v);
+  return { message, signature: compact };
+}
 
 function decode(raw: Bytes, from: Hex): EthereumTransaction {
-  const { type, prefix, fields, signature } = partsOf(raw);
-  const { v, s } = signature;
-  const rest = fields.slice(0, -3);
-  const chainId = type === 0 ? (v - 35n) / 2n : numberIn(rest.shift());
-  const nonce = numberIn(rest.shift(), 8);
-  const fees = rest
-    .splice(0, type === 2 ? 2 : 1)
-    .map(field => numberIn(field))
-    .reverse();
-  const [gasLimit, to, value, data, accessList] = rest;
-  const checked = {
+  const type = raw[0]! >= 0xc0 ? 0 : raw[0];
+  check(raw[0] !== 0 && (type === 0 || type === 1 || type === 2), 'transaction type not supported');
+  const whole = new RlpList(raw, type === 0 ? 0 : 1, raw.length);
+  const fields = whole.list();
+  whole.finish();
+  const start = fields.at;
+  const namedChainId = type === 0 ? null : readNumber(fields);
+  const nonce = readNumber(fields, 8);
+  const fees = type === 2 ? [readNumber(fields), readNumber(fields)].reverse() : [readNumber(fields)];
+  const signedGasLimit = readNumber(fields, 8);
+  const to = fields.bytes(0, 20);
+  const value = readNumber(fields);
+  const data = fields.bytes();
+  const accessList = type === 0 ? [] : readAccessList(fields.list());
+  const end = fields.at;
+  const signature = { v: readNumber(fields), r: readNumber(fields), s: readNumber(fields) };
+  fields.finish();
+  check(type !== 0 || signature.v >= 35n, 'only replay-protected (EIP-155) transactions allowed');
+  check((type === 0 || signature.v <= 1n) && signature.s <= S_MAX, 'invalid transaction v, r, s values');
+  const transaction: EthereumTransaction = {
+    hash: hexOf(keccak256(raw)),
     type,
-    chainId,
+    chainId: namedChainId ?? (signature.v - 35n) / 2n,
     nonce,
     fees,
-    gasLimit: Number(numberIn(gasLimit, 8)),
-    to: bytesIn(to, 0, 20).length === 0 ? null : hexOf(bytesIn(to)),
-    value: numberIn(value),
-    data: bytesIn(data).slice(),
-    accessList: type === 0 ? [] : accessListIn(accessList),
+    signedGasLimit,
+    gasLimit: Math.min(Number(signedGasLimit), TRANSACTION_GAS_MAX),
+    from,
+    to: to.length === 0 ? null : hexOf(to),
+    value,
+    data,
+    accessList,
     signature,
-  } as const;
-  // A second encoding would give the transaction another hash.
-  check(equalBytes(concatBytes(prefix, RLP.encode(fields)), raw), 'rlp: the encoding is not canonical');
-  check((type === 0 || v <= 1n) && s <= secp256k1.Point.Fn.ORDER / 2n, 'invalid transaction v, r, s values');
-  return { ...checked, from, hash: hexOf(keccak_256(raw)) };
+    recoverable: () => recoverable(transaction, raw.subarray(start, end)),
+  };
+  return transaction;
 }
 
 export const decodeTransaction: Machine['decodeTransaction'] = (raw, from) => {

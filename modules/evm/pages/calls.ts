@@ -101,7 +101,7 @@ export const callDescriptions: OperationDescriptions = {
 
 const FAILURES: Readonly<Record<Exclude<RecordedRun['outcome'], 'success'>, string>> = {
   reverted: 'Reverted',
-  halted: 'Out of gas, or an invalid instruction',
+  halted: 'Halted',
   overworked: 'More work than a transaction may take',
 };
 

@@ -8,7 +8,7 @@ import {
   addressBytes,
   addressText,
 } from '../../../ledger/types/address.ts';
-import { type Bytes, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
+import { type Bytes, concatBytes, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { type Codec, fixed, mapped } from '../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
 import type { Hex } from './port.ts';
@@ -25,9 +25,10 @@ export const evmHash: Codec<Hex> = mapped(fixed(32), hexOf, bytesOf);
 /** The address under which an account appears to contracts: the end of its hash. */
 export const evmAddressOf = (account: Address): Hex => hexOf(addressBytes(account)!.subarray(-20));
 
+const KEYLESS_PREFIX = Uint8Array.of(ADDRESS_VERSION, ACCOUNT_KIND, ...new Uint8Array(12));
+
 /** The account of an Ethereum key or a contract. No keys have such a hash, so nobody can sign for it otherwise. */
-export const keylessAccountOf = (address: Hex): Address =>
-  addressText(Uint8Array.of(ADDRESS_VERSION, ACCOUNT_KIND, ...new Uint8Array(12), ...bytesOf(address)));
+export const keylessAccountOf = (address: Hex): Address => addressText(concatBytes(KEYLESS_PREFIX, bytesOf(address)));
 
 /** `tokn` in ASCII. */
 const TOKEN_PREFIX = '0x746f6b6e';
@@ -49,6 +50,12 @@ export const LEDGER_ADDRESS: Hex = '0x0000000000000000000000000000000000007172';
 export const isDeadEnd = (address: Hex): boolean =>
   address.startsWith(TOKEN_PREFIX) || address === LEDGER_ADDRESS || BigInt(address) <= 0x100n;
 
+/** Each transaction asks twice, and a process has one network. */
+let last = { chainId: '', number: 0 };
+
 /** The number that Ethereum transactions name their network by: the chain id if that is one, or 48 bits of its hash. */
-export const numericChainId = (chainId: ChainId): number =>
-  /^[1-9]\d{0,14}$/.test(chainId) ? Number(chainId) : Number.parseInt(sha256Hex(utf8(chainId)).slice(0, 12), 16);
+export function numericChainId(chainId: ChainId): number {
+  if (/^[1-9]\d{0,14}$/.test(chainId)) return Number(chainId);
+  if (last.chainId !== chainId) last = { chainId, number: Number.parseInt(sha256Hex(utf8(chainId)).slice(0, 12), 16) };
+  return last.number;
+}

@@ -2,7 +2,8 @@
 import type { Context } from '../../../ledger/module/operation.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { hexOf } from './addresses.ts';
-import type { Execution } from './execute.ts';
+import { type Execution, OVERWORKED } from './execution.ts';
+import { errorOutput } from './native/abi.ts';
 import type { TokenLog } from './native/token.ts';
 import type { Hex, Message } from './port.ts';
 
@@ -78,4 +79,10 @@ export function runIn(events: readonly LedgerEvent[]): RecordedRun | null {
 export function runsIn(events: readonly LedgerEvent[]): RecordedRun[] {
   const starts = events.flatMap(({ kind }, at) => (kind === 'evm.executed' ? [at] : []));
   return starts.map((start, at) => runIn(events.slice(start, starts[at + 1]))!);
+}
+
+/** What a failed run has reverted with, or else its reason as an `Error(string)`, which version 6 does not record. */
+export function failureOutputOf({ outcome, output }: Pick<RecordedRun, 'outcome' | 'output'>): Hex {
+  if (outcome === 'reverted' || output !== '0x') return output;
+  return hexOf(errorOutput(outcome === 'halted' ? 'out of gas, or an invalid instruction' : OVERWORKED));
 }

@@ -52,6 +52,9 @@ export const evm = ledgerModule({
     MAY_NOT_DEPLOY: { text: 'the account may not deploy contracts', concerns: 'the address of the sender in the EVM' },
     UNKNOWN_CONTRACT: { text: 'there is no contract at the address', concerns: 'the address in the payload' },
     REVERTED: { text: 'the contract has reverted', concerns: 'the first 500 bytes that it returned, in hex' },
-    HALTED: { text: 'the contract has run out of gas, or into an invalid instruction', concerns: 'nothing' },
+    HALTED: {
+      text: 'the contract has run out of gas, or into an invalid instruction',
+      concerns: 'the reason; in version 6 nothing',
+    },
   },
 });

@@ -1,9 +1,11 @@
 /**
- * What the rules need of an Ethereum Virtual Machine. Import it from `#evm`. All of it is synchronous, and depends on
- * nothing but its arguments.
+ * What the rules need of an Ethereum Virtual Machine. Import it from `#evm`. After `loadInterpreter`, all of it is
+ * synchronous, and depends on nothing but its arguments.
  */
+
 import type { RecoverableSignature } from '../../../ledger/crypto/port.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 
 /** In lower case: an address of 20 bytes, or a hash or topic of 32. */
 export type Hex = `0x${string}`;
@@ -17,6 +19,8 @@ export interface EvmAccount {
   readonly balance: bigint;
   readonly codeHash: Hex | null;
 }
+
+export const NO_ACCOUNT: EvmAccount = { nonce: 0n, balance: 0n, codeHash: null };
 
 export interface Log {
   readonly address: Hex;
@@ -47,10 +51,20 @@ export interface World {
   putSlot(address: Hex, slot: Hex, value: bigint): void;
   checkpoint(): number;
   rollback(checkpoint: number): void;
-  /** Charges work before it is done, and throws if that is too much. Returns the weight that is left. */
-  spend(weight: number): number;
   /** Whether the contract at an address is part of the ledger's rules. */
   isNative(address: Hex): boolean;
+  callNative(call: NativeCall, weigh: Weigh): NativeResult;
+  /** Returns the weight of the accesses since it was last called. */
+  takeWeight(): number;
+}
+
+/** Charges work before it is done, and throws if that is too much. */
+export type Weigh = (weight: number) => void;
+
+/** The world of version 6 of the rules, which weighs each access itself. */
+export interface MeteredWorld extends Omit<World, 'callNative' | 'takeWeight'> {
+  /** A {@link Weigh} that returns the weight that is left. */
+  spend(weight: number): number;
   callNative(call: NativeCall): NativeResult;
 }
 
@@ -74,24 +88,67 @@ export interface Environment {
   readonly gasPrice: bigint;
   readonly baseFee: bigint;
   readonly coinbase: Hex;
-  readonly prevRandao: Hex;
+  readonly prevRandao: bigint;
+  /** For one of the 256 blocks before this one. */
+  blockHash(number: bigint): bigint;
 }
 
 export interface Run {
   readonly outcome: 'success' | 'reverted' | 'halted';
-  /** Why it has halted. It is the machine's own text, and must not reach a receipt. */
+  /** Why it has halted. In version 6 this is the library's text, and must not reach a receipt. */
   readonly reason: string;
   /** Of the code alone. */
   readonly gasUsed: number;
   readonly gasRefund: number;
+  /** What it weighs besides its gas. */
+  readonly weight: number;
   readonly output: Bytes;
   readonly created: Hex | null;
   /** Those of native calls are the objects that the world has returned. */
   readonly logs: readonly Log[];
 }
 
+export type Version6Run = Omit<Run, 'weight'>;
+
+export interface RunOptions {
+  readonly gas: number;
+  /** The weight that costs no gas. */
+  readonly freeWeight: number;
+  readonly tracer?: Tracer;
+}
+
+export type CallKind = 'CALL' | 'CALLCODE' | 'DELEGATECALL' | 'STATICCALL' | 'CREATE' | 'CREATE2';
+
+/** Watches a run without changing its result. It must copy the bytes that it keeps. */
+export interface Tracer {
+  enter(call: TracedCall): void;
+  /** Comes before the instruction, and before its gas is paid. */
+  step(step: TracedStep): void;
+  exit(result: Pick<Run, 'outcome' | 'reason' | 'output' | 'gasUsed'>): void;
+}
+
+export interface TracedCall extends Pick<Message, 'from' | 'data' | 'value'> {
+  readonly kind: CallKind;
+  readonly to: Hex;
+  readonly gas: number;
+  /** What the caller has kept. */
+  readonly callerGas: number;
+}
+
+export interface TracedStep {
+  readonly pc: number;
+  readonly name: string;
+  readonly gas: number;
+  readonly depth: number;
+  /** The topmost item is the last. */
+  readonly stack: readonly bigint[];
+  readonly memory: Bytes;
+}
+
 /** A transaction as Ethereum's wallets sign it. */
 export interface EthereumTransaction extends Message {
+  /** The limit that was signed. `gasLimit` is no more than the network allows. */
+  readonly signedGasLimit: bigint;
   readonly hash: Hex;
   readonly type: 0 | 1 | 2;
   readonly chainId: bigint;
@@ -99,14 +156,14 @@ export interface EthereumTransaction extends Message {
   /** The gas price, or the most of it and the most of the priority fee. Nothing is charged. */
   readonly fees: readonly bigint[];
   readonly signature: { readonly v: bigint; readonly r: bigint; readonly s: bigint };
+  recoverable(): RecoverableSignature;
 }
 
 export interface Machine {
-  /** Increases the sender's nonce, and runs a message with `gas`. A failure of the machine is a `FaultError`. */
-  run(world: World, environment: Environment, message: Message, gas: number): Run;
-  /** Decodes a transaction, or says what is wrong with it. It does not check that `from` has signed it. */
+  /** Increases the sender's nonce, and runs a message. A failure of the machine is a `FaultError`. */
+  run(world: World, environment: Environment, message: Message, options: RunOptions): Coroutine<Run>;
+  runVersion6(world: MeteredWorld, environment: Environment, message: Message, gas: number): Version6Run;
+  /** Decodes a transaction, or says what is wrong with it. It does not check that `from` has signed it. The result has views of `raw`. */
   decodeTransaction(raw: Bytes, from: Hex): EthereumTransaction | string;
-  /** For a transaction that decodes. */
-  signatureIn(raw: Bytes): RecoverableSignature;
   recoverSigner(signature: RecoverableSignature): Bytes | null;
 }

@@ -5,18 +5,17 @@ import { type Address, address } from '../../../ledger/types/address.ts';
 import { bigUint, bool, bytes, option, struct } from '../../../ledger/types/codec.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import { evmHash, keylessAccountOf } from './addresses.ts';
+import { CODE_BYTES_MAX } from './gas.ts';
 import type { EvmAccount, Hex } from './port.ts';
-
-/** EIP-170. */
-const CODE_BYTES_MAX = 24_576;
 
 export const evmAccounts = entry(
   struct<EvmAccount>({ nonce: bigUint(8), balance: bigUint(32), codeHash: option(evmHash) }),
   (at: Hex) => `evm/account/${at}`,
+  { cachesPaths: true },
 );
 export const codes = entry(bytes(CODE_BYTES_MAX), (hash: Hex) => `evm/code/${hash}`);
 export const slots = entry(bigUint(32), (at: Hex, slot: Hex) => `evm/slot/${at}/${slot}`);
-export const senders = entry(struct({ mayDeploy: bool }), (at: Hex) => `evm/sender/${at}`);
+export const senders = entry(struct({ mayDeploy: bool }), (at: Hex) => `evm/sender/${at}`, { cachesPaths: true });
 export const aliases = entry(address, (at: Hex) => `evm/alias/${at}`);
 
 export const nonceOf = (state: StateReader, at: Hex): bigint => evmAccounts.get(state, at)?.nonce ?? 0n;

@@ -1,23 +1,25 @@
 /** An Ethereum transaction reaches the ledger in an envelope: a transaction with this operation, and no signature. */
 
 import { machine } from '#evm';
+import type { RecoverableSignature } from '../../../ledger/crypto/port.ts';
 import { done, type Envelope, operation, refuse, weigh } from '../../../ledger/module/operation.ts';
-import { EVM_SINCE } from '../../../ledger/rules-version.ts';
+import { EVM_SINCE, GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Address } from '../../../ledger/types/address.ts';
-import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { type Bytes, equalBytes } from '../../../ledger/types/bytes.ts';
 import { bytes, struct } from '../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
+import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
-import { bytesOf, evmAddressOf, hexOf, keylessAccountOf, numericChainId } from './addresses.ts';
+import { bytesOf, evmAddressOf, keylessAccountOf, numericChainId } from './addresses.ts';
 import { emitExecution } from './events.ts';
 import { execute } from './execute.ts';
 import { gasLimitMin, INIT_CODE_BYTES_MAX, TRANSACTION_GAS_MAX } from './gas.ts';
 import type { EthereumTransaction, Hex } from './port.ts';
 import { nonceOf, senders } from './state.ts';
 
-/** Recovering the sender, and decoding the transaction for each check. */
-const SIGNATURE_WEIGHT = 150;
+/** Recovering the sender, and decoding the transaction. */
+const signatureWeight = (rulesVersion: number): number => (rulesVersion < GAS_LIMITS_RUNS ? 150 : 50);
 
 /** Returns the transaction, or what is wrong with it in the words that Ethereum's tools look for. */
 export function readTransaction(chainId: ChainId, raw: Bytes, from: Hex): EthereumTransaction | string {
@@ -28,65 +30,83 @@ export function readTransaction(chainId: ChainId, raw: Bytes, from: Hex): Ethere
   if (transaction.chainId !== BigInt(expected))
     return `invalid chain id: have ${transaction.chainId}, want ${expected}`;
   if (transaction.value !== 0n) return 'insufficient funds for transfer: this network has no ether';
-  if (gasLimit > TRANSACTION_GAS_MAX) return `transaction gas limit too high: at most ${TRANSACTION_GAS_MAX}`;
   if (gasLimit < gasLimitMin(transaction)) return `intrinsic gas too low: at least ${gasLimitMin(transaction)}`;
   if (to === null && data.length > INIT_CODE_BYTES_MAX) return 'max initcode size exceeded';
   return transaction;
 }
 
-type Intent = Pick<EthereumTransaction, 'from' | 'to' | 'nonce'>;
+export const asksForTooMuchGas = ({ signedGasLimit }: EthereumTransaction, rulesVersion: number): boolean =>
+  rulesVersion < GAS_LIMITS_RUNS && signedGasLimit > TRANSACTION_GAS_MAX;
 
 /** Whether a member has allowed the sender what the transaction does. */
-export function isAllowed(state: StateReader, { from, to }: Intent): boolean {
+export function isAllowed(state: StateReader, { from, to }: EthereumTransaction): boolean {
   const allowed = senders.get(state, from);
   return allowed !== null && (to !== null || allowed.mayDeploy);
 }
 
-function judge(state: StateReader, transaction: Intent): ReturnType<Envelope['judge']> {
-  if (!isAllowed(state, transaction)) return 'NOT_AUTHORISED';
-  const next = nonceOf(state, transaction.from);
-  if (transaction.nonce === next) return null;
-  return transaction.nonce < next ? 'NONCE_USED' : 'NONCE_AHEAD';
+/** An envelope keeps its transaction, so that it is decoded once between its arrival and its run. */
+export class EthereumEnvelope implements Envelope {
+  readonly transaction: EthereumTransaction;
+  readonly nonce: bigint;
+  readonly signer: Bytes;
+
+  constructor(transaction: EthereumTransaction) {
+    this.transaction = transaction;
+    this.nonce = transaction.nonce;
+    this.signer = bytesOf(transaction.from);
+  }
+
+  signature(): RecoverableSignature {
+    return this.transaction.recoverable();
+  }
+
+  judge(state: StateReader, rulesVersion: number): ReturnType<Envelope['judge']> {
+    if (asksForTooMuchGas(this.transaction, rulesVersion)) return 'WRONG_KEYS';
+    if (!isAllowed(state, this.transaction)) return 'NOT_AUTHORISED';
+    return this.nonce < nonceOf(state, this.transaction.from) ? 'NONCE_USED' : null;
+  }
+
+  isAhead(state: StateReader): boolean {
+    return this.nonce > nonceOf(state, this.transaction.from);
+  }
 }
 
 /** Reads a transaction as one of `sender`, without a look at its signature; null if it cannot be one. */
-function readAs(sender: Address, chainId: ChainId, raw: Bytes): EthereumTransaction | null {
+function open(sender: Address, chainId: ChainId, raw: Bytes): EthereumEnvelope | null {
   const from = evmAddressOf(sender);
-  const transaction = keylessAccountOf(from) === sender ? readTransaction(chainId, raw, from) : null;
-  return typeof transaction === 'string' ? null : transaction;
+  if (keylessAccountOf(from) !== sender) return null;
+  const transaction = readTransaction(chainId, raw, from);
+  return typeof transaction === 'string' ? null : new EthereumEnvelope(transaction);
 }
 
-function isSignedBy(from: Hex, raw: Bytes): boolean {
-  const signer = machine.recoverSigner(machine.signatureIn(raw));
-  return signer !== null && hexOf(signer) === from;
+/** If the account was given keys, and they have signed, nobody has verified the signature in the payload. */
+function verified(envelope: EthereumEnvelope | null): EthereumEnvelope | null {
+  const signer = envelope && machine.recoverSigner(envelope.signature());
+  return signer && equalBytes(signer, envelope!.signer) ? envelope : null;
 }
+
+const isNext = (state: StateReader, transaction: EthereumTransaction, rulesVersion: number): boolean =>
+  !asksForTooMuchGas(transaction, rulesVersion) &&
+  isAllowed(state, transaction) &&
+  transaction.nonce === nonceOf(state, transaction.from);
 
 /** It succeeds even if the code fails, so that the nonce is used. Its event has the outcome. */
 export const transact = operation({
   kind: 'evm.transact',
   since: EVM_SINCE,
   boundsItsWrites: true,
+  weighsItsEvents: true,
   schema: struct({ raw: bytes(TRANSACTION_BYTES_MAX) }),
-  openEnvelope({ raw }, { chainId, sender }) {
-    const transaction = readAs(sender, chainId, raw);
-    if (transaction === null) return null;
-    const { from, to, nonce } = transaction;
-    return {
-      nonce,
-      signer: bytesOf(from),
-      signature: () => machine.signatureIn(raw),
-      judge: state => judge(state, { from, to, nonce }),
-    };
-  },
+  openEnvelope: ({ raw }, { chainId, sender }) => open(sender, chainId, raw),
   refusals: ['NOT_AUTHORISED'], // it is not in an envelope
   apply(context, { raw }) {
-    const { chainId, state, sender, isEnvelope } = context;
-    weigh(context, SIGNATURE_WEIGHT);
-    const transaction = readAs(sender.address, chainId, raw);
-    // If the account was given keys, and they have signed, nobody has verified the signature in the payload.
-    const isGenuine = transaction !== null && (isEnvelope || isSignedBy(transaction.from, raw));
-    if (!isGenuine || judge(state, transaction) !== null) return refuse('NOT_AUTHORISED', sender.address);
-    emitExecution(context, transaction.hash, transaction, execute(context, transaction));
+    const { chainId, state, sender, rulesVersion } = context;
+    weigh(context, signatureWeight(rulesVersion));
+    const envelope =
+      context.envelope instanceof EthereumEnvelope ? context.envelope : verified(open(sender.address, chainId, raw));
+    const transaction = envelope?.transaction;
+    if (!transaction || !isNext(state, transaction, rulesVersion)) return refuse('NOT_AUTHORISED', sender.address);
+    emitExecution(context, transaction.hash, transaction, runToCompletion(execute(context, transaction)));
     return done;
   },
 });

@@ -1,19 +1,14 @@
-/** The ledger's state as the machine sees it, with a limit on the work that is done with it. */
+/** The ledger's state as the machine sees it. */
 
 import type { Overlay, StateReader } from '../../../ledger/state/overlay.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { LEDGER_ADDRESS, tokenAt } from './addresses.ts';
 import type { NativeContext } from './native/abi.ts';
 import { callLedger } from './native/ledger.ts';
 import { callToken } from './native/token.ts';
-import type { Hex, World } from './port.ts';
+import type { EvmAccount, Hex, NativeCall, NativeResult, Weigh, World } from './port.ts';
 import { codes, evmAccounts, slots } from './state.ts';
-
-/** Crossing into the machine and back, besides the access itself. It also keeps a run below the limit on accesses. */
-const ACCESS_WEIGHT = 2;
-const NATIVE_CALL_WEIGHT = 100;
-/** A new slot or account, and each byte of code, stay on the disks of all nodes for good. */
-const NEW_ENTRY_WEIGHT = 128;
 
 export function isNative(state: StateReader, address: Hex): boolean {
   const token = tokenAt(address);
@@ -23,50 +18,63 @@ export function isNative(state: StateReader, address: Hex): boolean {
 export const hasCode = (state: StateReader, address: Hex): boolean =>
   isNative(state, address) || Boolean(evmAccounts.get(state, address)?.codeHash);
 
-export class OutOfWork extends Error {}
+export class LedgerWorld implements World {
+  readonly #context: NativeContext;
+  readonly #state: Overlay;
+  #taken = 0;
 
-export interface MeteredWorld extends World {
-  /** The weight that the state's own meter has not counted. */
-  extraWeight(): number;
-}
-
-/** Its functions throw {@link OutOfWork} beyond `weightMax`. */
-export function createWorld(context: NativeContext, state: Overlay, weightMax: number): MeteredWorld {
-  const start = state.meter.weight;
-  let extra = 0;
-
-  function spend(weight: number): number {
-    const left = weightMax - (state.meter.weight - start) - extra - weight;
-    // Nobody is charged for the work beyond the limit, which is not done.
-    extra += weight + Math.min(left, 0);
-    if (left < 0) throw new OutOfWork();
-    return left;
+  constructor(context: NativeContext, state: Overlay) {
+    this.#context = context;
+    this.#state = state;
+    this.takeWeight();
   }
 
-  const accessing = <T>(result: T, weight = 0): T => {
-    spend(ACCESS_WEIGHT + weight);
-    return result;
-  };
+  account(address: Hex): EvmAccount | null {
+    return evmAccounts.get(this.#state, address);
+  }
 
-  return {
-    account: address => accessing(evmAccounts.get(state, address)),
-    putAccount: (address, account) => accessing(evmAccounts.set(state, account, address)),
-    code: hash => accessing(codes.get(state, hash)!),
-    putCode: (hash, code) => accessing(codes.set(state, code, hash), NEW_ENTRY_WEIGHT + code.length),
-    slot: (address, slot) => accessing(slots.get(state, address, slot) ?? 0n),
-    putSlot(address, slot, value) {
-      spend(ACCESS_WEIGHT + (value !== 0n && slots.get(state, address, slot) === null ? NEW_ENTRY_WEIGHT : 0));
-      slots.set(state, value === 0n ? null : value, address, slot);
-    },
-    checkpoint: () => state.checkpoint(),
-    rollback: checkpoint => state.rollback(checkpoint),
-    spend,
-    isNative: address => accessing(isNative(state, address)),
-    callNative(call) {
-      spend(NATIVE_CALL_WEIGHT + Math.floor(call.data.length / 4));
-      const token = tokenAt(call.address);
-      return token === null ? callLedger(context, spend, call) : callToken(context, token, call);
-    },
-    extraWeight: () => extra,
-  };
+  putAccount(address: Hex, account: EvmAccount | null): void {
+    evmAccounts.set(this.#state, account, address);
+  }
+
+  code(hash: Hex): Bytes {
+    return codes.get(this.#state, hash)!;
+  }
+
+  putCode(hash: Hex, code: Bytes): void {
+    codes.set(this.#state, code, hash);
+  }
+
+  slot(address: Hex, slot: Hex): bigint {
+    return slots.get(this.#state, address, slot) ?? 0n;
+  }
+
+  putSlot(address: Hex, slot: Hex, value: bigint): void {
+    slots.set(this.#state, value === 0n ? null : value, address, slot);
+  }
+
+  checkpoint(): number {
+    return this.#state.checkpoint();
+  }
+
+  rollback(checkpoint: number): void {
+    this.#state.rollback(checkpoint);
+  }
+
+  isNative(address: Hex): boolean {
+    return isNative(this.#state, address);
+  }
+
+  callNative(call: NativeCall, weigh: Weigh): NativeResult {
+    const token = tokenAt(call.address);
+    return token === null ? callLedger(this.#context, weigh, call) : callToken(this.#context, token, call);
+  }
+
+  /** Each access weighs 2 more than on the ledger, which keeps a run below the limit on accesses. */
+  takeWeight(): number {
+    const { weight, accesses } = this.#state.meter;
+    const before = this.#taken;
+    this.#taken = weight + 2 * accesses;
+    return this.#taken - before;
+  }
 }

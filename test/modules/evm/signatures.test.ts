@@ -71,7 +71,11 @@ describe('an envelope that names another sender than its signer', () => {
 
   it('is refused from a module, which has had the true signer recovered', async () => {
     const { intake, forged, payload } = await start();
-    const admission = await intake.submitEnvelope(machine.signatureIn(payload.raw), () => ok(forged), null);
+    const admission = await intake.submitEnvelope(
+      machine.decodeTransaction(payload.raw, SIGNER).recoverable(),
+      () => ok(forged),
+      null,
+    );
     expect(admission).toMatchObject({ fault: { code: 'BAD_SIGNATURE' } });
   });
 
@@ -104,7 +108,9 @@ describe('an envelope that names another sender than its signer', () => {
 it('a sender is recovered once on the way into the pool', async () => {
   const { intake, genuine, payload, checked, pool } = await start();
   const wrap = signer => (hexOf(signer) === SIGNER ? ok(genuine) : expect.unreachable());
-  expect(await intake.submitEnvelope(machine.signatureIn(payload.raw), wrap, null)).toMatchObject({ id: genuine.id });
+  expect(
+    await intake.submitEnvelope(machine.decodeTransaction(payload.raw, SIGNER).recoverable(), wrap, null),
+  ).toMatchObject({ id: genuine.id });
   expect([checked.length, pool.hasVerified(genuine), pool.readyCost]).toEqual([1, true, 2]);
 });
 
@@ -123,7 +129,7 @@ it('the operation checks the signature itself if keys of the account have signed
       rulesVersion: 7,
       emit() {},
     };
-    return transact.apply({ ...context, isEnvelope: false }, payload);
+    return transact.apply(context, payload);
   };
   expect([SIGNER, VICTIM].map(outcomeFor)).toMatchObject([{ ok: true }, { code: 'NOT_AUTHORISED' }]);
 });

@@ -268,6 +268,7 @@ describe('data that exceeds the limits of a receipt', () => {
     [true, emit => Array.from({ length: 2_001 }, () => emit('a.b', {}))],
   ])('is detected in events: %s', (expected, fill) => {
     const emitter = createEventCollector();
+    emitter.reset(2_000);
     fill(emitter.emit);
     expect(emitter.isTooLarge()).toBe(expected);
     const encoded = encode(receipt, {

@@ -27,12 +27,10 @@ export const returnWord = (value: bigint | Hex, logs: readonly Log[] = []): Nati
 
 export const returnText = (text: string): NativeResult => ({ isReverted: false, output: encodeText(text), logs: [] });
 
-/** Reverts with `Error(string)`. */
-export const revert = (reason: string): NativeResult => ({
-  isReverted: true,
-  output: concatBytes(bytesOf(ERROR_SELECTOR), encodeText(reason)),
-  logs: [],
-});
+/** Solidity's `Error(string)`. */
+export const errorOutput = (reason: string): Bytes => concatBytes(bytesOf(ERROR_SELECTOR), encodeText(reason));
+
+export const revert = (reason: string): NativeResult => ({ isReverted: true, output: errorOutput(reason), logs: [] });
 
 /** The arguments of a call, by position. One that is missing or malformed throws {@link BadArgument}. */
 export interface Arguments {

@@ -6,7 +6,7 @@ import { classUriOf, type Id, parseId } from '../../../supply/rules/epcis/epc-id
 import { itemLot, items, outermostPlace, placeOf } from '../../../supply/rules/items/item.ts';
 import { heldBy, insideOf, type Place } from '../../../supply/rules/items/place.ts';
 import { amountAt } from '../../../supply/rules/lots/balances.ts';
-import type { NativeCall, NativeResult, World } from '../port.ts';
+import type { NativeCall, NativeResult, Weigh } from '../port.ts';
 import { memberOf } from '../state.ts';
 import { type Arguments, dispatch, type NativeContext, Reverted, returnText, returnWord } from './abi.ts';
 import { isRecalled, isSupplyIndexed, readerOfLists } from './recalls.ts';
@@ -28,7 +28,7 @@ function nameAt(args: Arguments, position: number): string {
   return name;
 }
 
-export function callLedger(context: NativeContext, spend: World['spend'], call: NativeCall): NativeResult {
+export function callLedger(context: NativeContext, weigh: Weigh, call: NativeCall): NativeResult {
   const { state, rulesVersion, supplyIndex } = context;
 
   function holderOf({ uri }: Id): NativeResult {
@@ -60,7 +60,7 @@ export function callLedger(context: NativeContext, spend: World['spend'], call: 
     const member = readMember();
     const answer = member === null ? recallers.length > 0 : recallers.includes(member);
     if (supplyIndex === undefined) return answer;
-    if (supplyIndex !== null && isRecalled(supplyIndex, spend, id.uri, member) === answer) return answer;
+    if (supplyIndex !== null && isRecalled(supplyIndex, weigh, id.uri, member) === answer) return answer;
     throw new Reverted('RECALL_NEEDS_RULES_7');
   }
 
@@ -68,7 +68,7 @@ export function callLedger(context: NativeContext, spend: World['spend'], call: 
   function recalled(id: Id, readMember: () => string | null): NativeResult {
     if (rulesVersion < KEYS_LISTED) return returnWord(BigInt(recalledInVersion6(id, readMember)));
     if (!isSupplyIndexed(state)) throw new Reverted('SUPPLY_NOT_INDEXED');
-    return returnWord(BigInt(isRecalled(readerOfLists(state, spend), spend, id.uri, readMember())));
+    return returnWord(BigInt(isRecalled(readerOfLists(state, weigh), weigh, id.uri, readMember())));
   }
 
   return dispatch(

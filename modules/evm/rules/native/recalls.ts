@@ -18,7 +18,7 @@ import {
   UNDECIDED,
 } from '../../../supply/rules/queries/recall-lookup.ts';
 import { isEveryItemRecalled } from '../../../supply/rules/queries/recalled-lot.ts';
-import type { World } from '../port.ts';
+import type { Weigh } from '../port.ts';
 import { Reverted } from './abi.ts';
 
 /** With their weight, about half of what a run may do. */
@@ -48,11 +48,11 @@ function listOf(prefix: string): readonly [name: string, start: string] {
 }
 
 /** Lists the state as a node's index does, or throws {@link Reverted}. */
-export function readerOfLists(state: StateReader, spend: World['spend']): Reader {
+export function readerOfLists(state: StateReader, weigh: Weigh): Reader {
   const loaded = new Map<string, readonly string[]>();
 
   function get(key: string) {
-    spend(READ_WEIGHT);
+    weigh(READ_WEIGHT);
     return state.get(key);
   }
 
@@ -63,7 +63,7 @@ export function readerOfLists(state: StateReader, spend: World['spend']): Reader
     if (!loaded.has(name)) {
       const rests = readList({ get }, name);
       if (rests === null) throw new Reverted('TOO_MUCH_HISTORY');
-      spend(LISTED_KEY_WEIGHT * rests.size);
+      weigh(LISTED_KEY_WEIGHT * rests.size);
       loaded.set(name, Array.from(rests, rest => start + rest).sort(compareText));
     }
     const keys = loaded.get(name)!;
@@ -76,7 +76,7 @@ export function readerOfLists(state: StateReader, spend: World['spend']): Reader
 
   function rowsOf(keys: readonly string[], limit: number): readonly Row[] {
     const rows: Row[] = [];
-    spend(READ_WEIGHT);
+    weigh(READ_WEIGHT);
     for (const key of keys) {
       if (rows.length === limit) break;
       // The entries behind `movedTo/` are never deleted.
@@ -104,11 +104,11 @@ export function readerOfLists(state: StateReader, spend: World['spend']): Reader
 }
 
 /** Counts only the recalls of `member`, unless that is null. Throws {@link Reverted} if it cannot tell. */
-export function isRecalled(reader: Reader, spend: World['spend'], uri: string, member: string | null): boolean {
+export function isRecalled(reader: Reader, weigh: Weigh, uri: string, member: string | null): boolean {
   let steps = 0;
   function step(): void {
     if (++steps > STEPS_MAX) throw new Reverted('TOO_MUCH_HISTORY');
-    spend(STEP_WEIGHT);
+    weigh(STEP_WEIGHT);
   }
   const counts = ({ members }: FoundRecall): boolean => members.some(each => member === null || each === member);
   function* concerns(confirmedOnly: ConfirmedOnly | null): Generator<Concern, void> {

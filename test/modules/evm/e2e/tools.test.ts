@@ -29,7 +29,7 @@ import {
 import { newKey } from '../../../support/funded-network.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { type Artifact, artifactOf } from '../contracts.ts';
-import { COSTLY_CODE } from '../costly-code.ts';
+import { COSTLY_CODE } from '../machine/costly-code.ts';
 import { allowing } from '../rules/harness.ts';
 
 const [coin, deed, box, doublingBox, proxy] = ['Coin', 'Deed', 'Box', 'DoublingBox', 'Proxy'].map(name =>
@@ -204,7 +204,7 @@ it('what is not allowed or never ends has a clear result, the same on all nodes'
   await expect(deploy(probe)).rejects.toThrow('may not deploy');
   await allow(address);
   const to = await deploy(probe);
-  await expect(read(to, probe, 'spin')).rejects.toThrow('more work than a transaction may take');
+  await expect(read(to, probe, 'spin')).rejects.toThrow('out of gas');
 
   const calls = ['spin', 'dive'].map(functionName => {
     const args = functionName === 'dive' ? [0] : [];

@@ -43,13 +43,33 @@ describe('evm.call', () => {
     expect(run.logs.map(log => log.data.length)).toEqual([2 + 2 * (64 + 1_600)]);
   });
 
-  it('refuses an address without code, invalid code, and an endless loop', () => {
+  it.each([
+    [6, { code: 'HALTED', concerns: '' }, 'TOO_MUCH_WORK'],
+    [7, { code: 'HALTED', concerns: 'invalid opcode' }, 'HALTED'],
+  ])(
+    'refuses an address without code, invalid code, and an endless loop in version %i',
+    (version, invalid, endless) => {
+      const ledger = createEvmLedger(version);
+      const probe = ledger.deploy(bytecode);
+      expect(ledger.send(alice, calling(SIGNER, '0x')).verdict).toBe('UNKNOWN_CONTRACT');
+      expect(ledger.send(alice, calling(null, '0xfe')).receipt).toMatchObject(invalid);
+      expect(ledger.send(alice, calling(probe, dataOf(abi, 'spin'))).verdict).toBe(endless);
+      expect(ledger.read(probe, abi, 'count')).toBe(0n);
+    },
+  );
+
+  it('shares one budget among the calls of a transaction', () => {
     const ledger = createEvmLedger();
-    const probe = ledger.deploy(bytecode);
-    expect(ledger.send(alice, calling(SIGNER, '0x')).verdict).toBe('UNKNOWN_CONTRACT');
-    expect(ledger.send(alice, calling(null, '0xfe')).verdict).toBe('HALTED');
-    expect(ledger.send(alice, calling(probe, dataOf(abi, 'spin'))).verdict).toBe('TOO_MUCH_WORK');
-    expect(ledger.read(probe, abi, 'count')).toBe(0n);
+    const saying = calling(ledger.deploy(bytecode), dataOf(abi, 'say', 0, 2_000));
+    expect(ledger.send(alice, saying, saying).run.logs).toHaveLength(4_000);
+    expect(ledger.send(alice, saying, saying, saying, saying).receipt).toMatchObject({ code: 'TOO_MUCH_WORK' });
+  });
+
+  it('has the bound of other operations on its events if it shares their transaction', () => {
+    const ledger = createEvmLedger();
+    const saying = calling(ledger.deploy(bytecode), dataOf(abi, 'say', 0, 2_000));
+    const paying = op(transfer, { token: 'QRT', to: bob.address, amount: 1n });
+    expect(ledger.send(alice, paying, saying).verdict).toBe('RECEIPT_TOO_LARGE');
   });
 
   it('runs the opcodes of Osaka', () => {

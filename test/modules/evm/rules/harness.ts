@@ -1,6 +1,7 @@
 /** A test ledger on which accounts and Ethereum keys call contracts. */
 import { type Abi, decodeFunctionResult, encodeFunctionData, type TransactionSerializable } from 'viem';
 import { privateKeyToAccount } from 'viem/accounts';
+import { loadInterpreter } from '#evm';
 import type { IdentifiedTransaction, Operation } from '../../../../ledger/types/transaction.ts';
 import { bytesOf, numericChainId } from '../../../../modules/evm/rules/addresses.ts';
 import { allow } from '../../../../modules/evm/rules/allow.ts';
@@ -20,6 +21,8 @@ import {
   transaction,
   verdict,
 } from '../../../unit/ledger/fixtures.ts';
+
+await loadInterpreter();
 
 export const signer = privateKeyToAccount(`0x${'11'.repeat(32)}`);
 export const SIGNER = signer.address.toLowerCase() as Hex;

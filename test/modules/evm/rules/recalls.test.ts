@@ -7,7 +7,8 @@ import { type Bytes, compareText } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
 import { bytesOf, LEDGER_ADDRESS } from '../../../../modules/evm/rules/addresses.ts';
-import { type Execution, execute } from '../../../../modules/evm/rules/execute.ts';
+import { execute } from '../../../../modules/evm/rules/execute.ts';
+import type { Execution } from '../../../../modules/evm/rules/execution.ts';
 import { INDEXED_KEYS_MAX, indexSupply } from '../../../../modules/evm/rules/index-supply.ts';
 import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
 import { capture, captureOrFlag } from '../../../../modules/supply/rules/capture.ts';
@@ -61,7 +62,9 @@ function start(rulesVersion: number) {
     const data = bytesOf(member ? dataOf(abi, 'isRecalledBy', id, member) : dataOf(abi, 'isRecalled', id));
     const block = { chainId: CHAIN_ID, height: 1, time: 1, limits: ledger.rules.limits, rulesVersion };
     const message = { from: SIGNER, to: LEDGER_ADDRESS, data, value: 0n, gasLimit: 2 ** 24, accessList: [] };
-    return answerIn(execute({ ...block, state: new Overlay(tree), ...(index && { supplyIndex: index }) }, message));
+    return answerIn(
+      runToCompletion(execute({ ...block, state: new Overlay(tree), ...(index && { supplyIndex: index }) }, message)),
+    );
   }
 
   return {

@@ -16,9 +16,9 @@ import { allowing, createEvmLedger, dataOf, SIGNER } from './harness.ts';
 
 const { abi, bytecode } = artifactOf('Probe');
 
-function withSigner(mayDeploy = true) {
-  const ledger = createEvmLedger();
-  ledger.send(alice, allowing(SIGNER, 'org0', mayDeploy));
+function withSigner(rulesVersion?: number) {
+  const ledger = createEvmLedger(rulesVersion);
+  ledger.send(alice, allowing(SIGNER));
   return ledger;
 }
 
@@ -67,12 +67,18 @@ describe('an Ethereum transaction', () => {
     ['no chain', { type: 'legacy', chainId: undefined }, 'WRONG_KEYS'],
     ['ether', { value: 1n }, 'WRONG_KEYS'],
     ['too little gas', { gas: 20_999n }, 'WRONG_KEYS'],
-    ['too much gas', { gas: 2n ** 24n + 1n }, 'WRONG_KEYS'],
     ['a later nonce', { nonce: 1 }, 'NONCE_AHEAD'],
   ] as const)('makes a block invalid with %s', async (_, fields, code) => {
     const ledger = withSigner();
     const envelope = await ledger.envelope({ to: SIGNER, ...fields } as never);
     expect(() => ledger.block(envelope)).toThrow(code);
+  });
+
+  it('may ask for more gas than the network has from version 7 on, and gets what there is', async () => {
+    const [earlier, ledger] = [withSigner(6), withSigner(7)];
+    const envelope = await ledger.envelope({ data: '0xfe', gas: 2n ** 64n - 1n });
+    expect(() => earlier.block(envelope)).toThrow('WRONG_KEYS');
+    expect(ledger.block(envelope).run).toMatchObject({ outcome: 'halted', gasUsed: 2 ** 24 });
   });
 
   it('takes effect once, in whatever envelope', async () => {
@@ -86,15 +92,18 @@ describe('an Ethereum transaction', () => {
     expect(() => ledger.block(changed({ validUntil: envelope.body.validUntil + 60_000 }))).toThrow('NONCE_USED');
   });
 
-  it('uses its nonce, and changes nothing else, however it fails', async () => {
-    const ledger = withSigner();
+  it.each([
+    [6, 'overworked', 700, 4],
+    [7, 'halted', 9_000, 10],
+  ])('uses its nonce, and changes nothing else, however it fails in version %i', async (version, end, logs, long) => {
+    const ledger = withSigner(version);
     const to = ledger.deploy(bytecode);
     const failures = [
       [{ data: dataOf(abi, 'add', 101) }, 'reverted'],
       [{ data: dataOf(abi, 'add', 1), gas: 25_000n }, 'halted'],
-      [{ data: dataOf(abi, 'spin') }, 'overworked'],
-      [{ data: dataOf(abi, 'say', 0, 700) }, 'overworked'],
-      [{ data: dataOf(abi, 'say', 100_000, 4) }, 'overworked'],
+      [{ data: dataOf(abi, 'spin') }, end],
+      [{ data: dataOf(abi, 'say', 0, logs) }, end],
+      [{ data: dataOf(abi, 'say', 100_000, long) }, end],
     ] as const;
     for (const [nonce, [fields, outcome]] of failures.entries()) {
       expect(ledger.block(await ledger.envelope({ to, nonce, ...fields })).run).toMatchObject({ outcome, logs: [] });
@@ -106,8 +115,11 @@ describe('an Ethereum transaction', () => {
   it('fits into a receipt with the most logs that it can emit', async () => {
     const ledger = withSigner();
     const to = ledger.deploy(bytecode);
-    const data = dataOf(abi, 'say', 280_000, 1);
-    expect(ledger.block(await ledger.envelope({ to, data })).run.outcome).toBe('success');
+    const long = ledger.block(await ledger.envelope({ to, data: dataOf(abi, 'say', 60_000, 10) }));
+    expect(long.run.logs).toHaveLength(10);
+    // log0(0, 0), 11,000 times.
+    const many = ledger.block(await ledger.envelope({ nonce: 1, data: '0x612af85b5f5fa06001900380600357' }));
+    expect(many.run.logs).toHaveLength(11_000);
   });
 
   it('waits in the mempool for earlier nonces, and then shares their block', async () => {

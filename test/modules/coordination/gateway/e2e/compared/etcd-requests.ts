@@ -1,5 +1,5 @@
 /** Random requests of etcd's JSON API, on few keys so that they meet. Some are invalid. */
-import type { Random } from './random.ts';
+import type { Random } from '../../../../../support/random.ts';
 
 export type Call = readonly [route: string, body: object];
 

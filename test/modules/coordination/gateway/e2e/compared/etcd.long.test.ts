@@ -1,10 +1,11 @@
 /** Sends the same random requests to etcd and to a gateway, and compares the answers and the events of watches. */
 import { Etcd3, type IWatchResponse } from 'etcd3';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { randomOf } from '../../../../../support/random.ts';
 import { eventually } from '../../../../../support/wait-until.ts';
 import { type Gateways, startGateways } from '../gateway.ts';
 import { type Call, EtcdRequests } from './etcd-requests.ts';
-import { REQUESTS, randomOf, SEEDS } from './random.ts';
+import { REQUESTS, SEEDS } from './runs.ts';
 import { startEtcd } from './servers.ts';
 
 /** What names the server, and the copy of `message` for clients of etcd 3.4. */

@@ -6,7 +6,7 @@ import {
   OPCODES,
   type OpName,
 } from '../../../../../../modules/coordination/gateway/zookeeper/protocol.ts';
-import type { Random } from './random.ts';
+import type { Random } from '../../../../../support/random.ts';
 
 export type Call = readonly [op: OpName, ...body: Jute[]];
 

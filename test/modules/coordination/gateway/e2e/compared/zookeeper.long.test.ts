@@ -1,9 +1,10 @@
 /** Sends the same random requests to ZooKeeper and to a gateway, and compares the replies and the events of watches. */
 import { inspect } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { randomOf } from '../../../../../support/random.ts';
 import { type Gateways, startGateways } from '../gateway.ts';
 import { askWord } from '../zookeeper-session.ts';
-import { REQUESTS, randomOf, SEEDS } from './random.ts';
+import { REQUESTS, SEEDS } from './runs.ts';
 import { startZooKeeper } from './servers.ts';
 import { ZooKeeperRequests } from './zookeeper-requests.ts';
 import { ComparedServer } from './zookeeper-server.ts';

@@ -10,7 +10,7 @@ export function machineScript(): string {
   const beside = join(HERE, 'evm.js');
   if (existsSync(beside)) return readFileSync(beside, 'utf8');
   // The sources of a checkout run, whose program may be missing or older than they are.
-  const built = join(HERE, '../../../program/evm.js');
+  const built = join(HERE, '../../../../program/evm.js');
   const timeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const sources = readdirSync(join(HERE, 'context')).map(name => join(HERE, 'context', name));
   if (sources.every(source => timeOf(source) <= timeOf(built))) return readFileSync(built, 'utf8');

@@ -1,8 +1,5 @@
-/** The choices of a comparison. `SEEDS=7,8` runs other seeds, and `REQUESTS` sets the length of each run. */
-import { below, rng } from '../../../../../../consensus/rng.ts';
-
-export const SEEDS: readonly number[] = (process.env.SEEDS ?? '1,2,3').split(',').map(Number);
-export const REQUESTS: number = Number(process.env.REQUESTS ?? 1_000);
+/** Seeded choices, for comparisons with other implementations. */
+import { below, rng } from '../../consensus/rng.ts';
 
 export interface Random {
   below(bound: number): number;

@@ -14,8 +14,8 @@ import {
 } from '@ethereumjs/evm';
 import { type Address, concatBytes, hexToBytes } from '@ethereumjs/util';
 import { keccak_256 } from '@noble/hashes/sha3.js';
-import type { Recover } from '../../../../ledger/crypto/recovery.ts';
-import type { Environment, Log, World } from '../../rules/port.ts';
+import type { Recover } from '../../../../../ledger/crypto/recovery.ts';
+import type { Environment, Log, MeteredWorld } from '../../../rules/port.ts';
 import { stateManagerOf } from './state-adapter.ts';
 import {
   frameWeight,
@@ -45,7 +45,7 @@ const halt = (gasLimit: bigint, error: EVMError['error']): ExecResult => ({
 
 export class MeteredEvm extends EVM {
   /** Of the present run. */
-  world!: World;
+  world!: MeteredWorld;
   #instructions = 0;
   #message!: Message;
 
@@ -103,7 +103,7 @@ export class MeteredEvm extends EVM {
   }
 
   /** The library keeps the state manager that it was created with, so that one gets the methods for each run. */
-  begin(world: World): void {
+  begin(world: MeteredWorld): void {
     this.world = world;
     Object.assign(this.stateManager, stateManagerOf(world));
     this.transientStorage.clear();

@@ -1,4 +1,4 @@
-/** The library's view of a {@link World}. */
+/** The library's view of a {@link MeteredWorld}. */
 import type { StateManagerInterface } from '@ethereumjs/common';
 import {
   Account,
@@ -10,17 +10,16 @@ import {
   KECCAK256_NULL_S,
 } from '@ethereumjs/util';
 import { keccak_256 } from '@noble/hashes/sha3.js';
-import { type EvmAccount, type Hex, NATIVE_CODE, type World } from '../../rules/port.ts';
+import { type EvmAccount, type Hex, type MeteredWorld, NATIVE_CODE, NO_ACCOUNT } from '../../../rules/port.ts';
 
 const NATIVE_ACCOUNT: EvmAccount = {
   nonce: 1n,
   balance: 0n,
   codeHash: bytesToHex(keccak_256(hexToBytes(NATIVE_CODE))),
 };
-const NO_ACCOUNT: EvmAccount = { nonce: 0n, balance: 0n, codeHash: null };
 
 /** For one run. It has only the methods that the library calls. */
-export function stateManagerOf(world: World): StateManagerInterface {
+export function stateManagerOf(world: MeteredWorld): StateManagerInterface {
   const checkpoints: number[] = [];
   /** The values that slots had before this run, by address. It has all that were written. */
   const originals = new Map<Hex, Map<Hex, bigint>>();

@@ -1,18 +1,18 @@
-/** The script that runs in the machine's own context. See ../machine.ts. */
+/** The script that runs in the machine's own context. See ../run.ts. */
 import { EVMError } from '@ethereumjs/evm';
-import { bytesToHex, createAddressFromString, hexToBytes } from '@ethereumjs/util';
-import type { Recover } from '../../../../ledger/crypto/recovery.ts';
-import type { Environment, Message, Run, World } from '../../rules/port.ts';
+import { bigIntToBytes, bytesToHex, createAddressFromString, setLengthLeft } from '@ethereumjs/util';
+import type { Recover } from '../../../../../ledger/crypto/recovery.ts';
+import type { Environment, Message, MeteredWorld, Version6Run } from '../../../rules/port.ts';
 import { MeteredEvm, nativeLogs } from './metered-evm.ts';
 
 export interface Job {
-  readonly world: World;
+  readonly world: MeteredWorld;
   readonly environment: Environment;
   readonly message: Message;
   readonly gas: number;
   readonly recover: Recover;
   /** The machine sets one of these. */
-  run?: Run;
+  run?: Version6Run;
   error?: unknown;
 }
 
@@ -31,7 +31,7 @@ function warmUp(
   }
 }
 
-async function run({ world, environment, message, gas, recover }: Job): Promise<Run> {
+async function run({ world, environment, message, gas, recover }: Job): Promise<Version6Run> {
   const { fork, chainId, number, timestamp, gasLimit, gasPrice, baseFee, coinbase, prevRandao } = environment;
   const key = `${fork} ${chainId}`;
   const evm = idle?.key === key ? idle.evm : new MeteredEvm(environment, recover);
@@ -45,7 +45,7 @@ async function run({ world, environment, message, gas, recover }: Job): Promise<
     difficulty: 0n,
     baseFeePerGas: baseFee,
     coinbase: createAddressFromString(coinbase),
-    prevRandao: hexToBytes(prevRandao),
+    prevRandao: setLengthLeft(bigIntToBytes(prevRandao), 32),
     getBlobGasPrice: () => 1n,
   };
   const { execResult, createdAddress } = await evm.runCall({

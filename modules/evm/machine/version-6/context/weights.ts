@@ -1,6 +1,6 @@
 /**
  * What the machine's work weighs, in the ledger's units of about a microsecond. Gas does not tell: a unit of it takes
- * between 10 and 700 ns. These numbers are rules of the ledger (../../SPEC.md).
+ * between 10 and 700 ns. These numbers are rules of the ledger (../../../SPEC.md).
  */
 
 export const INSTRUCTIONS_PER_WEIGHT = 2;

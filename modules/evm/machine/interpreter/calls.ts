@@ -1,0 +1,144 @@
+/** The instructions that call, create and destroy. They only prepare the callee: `run.ts` runs it. */
+import { RLP } from '@ethereumjs/rlp';
+import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
+import { type Bytes, concatBytes, EMPTY } from '../../../../ledger/types/bytes.ts';
+import { bytesOf, hexOf } from '../../rules/addresses.ts';
+import { INIT_CODE_BYTES_MAX } from '../../rules/gas.ts';
+import { wordOf } from '../../rules/native/abi.ts';
+import type { CallKind } from '../../rules/port.ts';
+import { wordsIn } from '../words.ts';
+import { access, balanceOf, COLD_ACCOUNT_GAS, delegateOf } from './accounts.ts';
+import { type Call, Frame } from './frame.ts';
+import { INIT_CODE_TOO_LARGE } from './halt.ts';
+import { STIPEND_GAS } from './storage.ts';
+import { type Account, isEmpty, type Substate } from './substate.ts';
+import { CALL_WEIGHT } from './weights.ts';
+
+const DEPTH_MAX = 1_024;
+const NONCE_MAX = 2n ** 64n - 1n;
+const VALUE_GAS = 9_000;
+const NEW_ACCOUNT_GAS = 25_000;
+const INIT_CODE_WORD_GAS = 2;
+export const HASH_WORD_GAS = 6;
+
+/** EIP-150. */
+const allBut64th = (gas: number): number => gas - Math.floor(gas / 64);
+
+/**
+ * Hands gas and free weight to a callee. It gets the same share of both, but at least half of the weight: a cap on its
+ * gas then protects the caller's weight too, and a tight cap still covers a precompile.
+ */
+function handOver(frame: Frame, gas: number): Pick<Call, 'gas' | 'freeWeight'> {
+  const share = 2 * gas > frame.gas ? gas / frame.gas : 0.5;
+  const freeWeight = Math.floor(frame.freeWeight * share);
+  frame.gas -= gas;
+  frame.freeWeight -= freeWeight;
+  return { gas, freeWeight };
+}
+
+const canSend = (frame: Frame, value: bigint): boolean =>
+  frame.depth < DEPTH_MAX && (value === 0n || value <= balanceOf(frame, frame.call.account));
+
+export function call(frame: Frame, kind: Exclude<CallKind, 'CREATE' | 'CREATE2'>): void {
+  const { context, call: own } = frame;
+  const wanted = Number(frame.pop());
+  const target = frame.popAccount();
+  const sent = kind === 'CALL' || kind === 'CALLCODE' ? frame.pop() : 0n;
+  const data = frame.popBytes();
+  frame.outputAt = frame.popIndex();
+  frame.outputSize = frame.popIndex();
+  frame.expand(frame.outputAt, frame.outputSize);
+  const delegate = delegateOf(frame, access(frame, target));
+  if (delegate !== null) access(frame, delegate);
+  if (sent !== 0n) frame.useGas(VALUE_GAS);
+  if (sent !== 0n && kind === 'CALL') {
+    frame.checkWritable();
+    if (isEmpty(context.substate.recordOf(target))) frame.useGas(NEW_ACCOUNT_GAS);
+  }
+  frame.weigh(CALL_WEIGHT);
+  const stipend = sent === 0n ? 0 : STIPEND_GAS;
+  frame.returnData = EMPTY;
+  if (!canSend(frame, sent)) {
+    frame.gas += stipend;
+    frame.push(0n);
+    return;
+  }
+  const { gas, freeWeight } = handOver(frame, Math.min(wanted, allBut64th(frame.gas)));
+  const callee: Call = {
+    kind,
+    caller: kind === 'DELEGATECALL' ? own.caller : own.account,
+    account: kind === 'DELEGATECALL' || kind === 'CALLCODE' ? own.account : target,
+    target,
+    value: kind === 'DELEGATECALL' ? own.value : sent,
+    data,
+    isStatic: own.isStatic || kind === 'STATICCALL',
+    gas: gas + stipend,
+    freeWeight,
+  };
+  frame.callee = new Frame(context, callee, frame);
+}
+
+/** Uses the creator's nonce, and returns the account of its new contract. */
+export function nextContract(substate: Substate, creator: Account, initCode: Bytes, salt: bigint | null): Account {
+  const { nonce } = substate.recordOf(creator);
+  const from = bytesOf(creator.address);
+  const seed =
+    salt === null
+      ? RLP.encode([from, nonce])
+      : concatBytes(Uint8Array.of(0xff), from, bytesOf(wordOf(salt)), keccak256(initCode));
+  const contract = substate.account(hexOf(keccak256(seed).subarray(12)));
+  substate.update(creator, { nonce: nonce + 1n });
+  substate.warmUp(contract);
+  return contract;
+}
+
+export function create(frame: Frame, kind: 'CREATE' | 'CREATE2'): void {
+  const { context } = frame;
+  const { account: caller } = frame.call;
+  frame.checkWritable();
+  const value = frame.pop();
+  const data = frame.popBytes();
+  const salt = kind === 'CREATE2' ? frame.pop() : null;
+  if (data.length > INIT_CODE_BYTES_MAX) throw INIT_CODE_TOO_LARGE;
+  frame.useGas(wordsIn(data.length) * (INIT_CODE_WORD_GAS + (salt === null ? 0 : HASH_WORD_GAS)));
+  frame.returnData = EMPTY;
+  if (!canSend(frame, value) || context.substate.recordOf(caller).nonce === NONCE_MAX) {
+    frame.push(0n);
+    return;
+  }
+  const account = nextContract(context.substate, caller, data, salt);
+  frame.weigh(CALL_WEIGHT);
+  const { gas, freeWeight } = handOver(frame, allBut64th(frame.gas));
+  const callee: Call = { kind, caller, account, target: account, value, data, isStatic: false, gas, freeWeight };
+  frame.callee = new Frame(context, callee, frame);
+}
+
+/** Continues a frame whose callee has ended. */
+export function resume(frame: Frame, callee: Frame): void {
+  const hasSucceeded = callee.outcome === 'success';
+  frame.callee = null;
+  frame.gas += callee.gas;
+  frame.freeWeight += callee.freeWeight;
+  if (callee.isCreation) {
+    frame.returnData = hasSucceeded ? EMPTY : callee.output;
+    frame.push(hasSucceeded ? callee.call.account.word : 0n);
+  } else {
+    frame.returnData = callee.output;
+    frame.memory.copyFrom(callee.output, 0, frame.outputAt, Math.min(frame.outputSize, callee.output.length));
+    frame.push(hasSucceeded ? 1n : 0n);
+  }
+  frame.weighDone(0);
+}
+
+export function selfDestruct(frame: Frame): void {
+  const { substate } = frame.context;
+  const { account } = frame.call;
+  frame.checkWritable();
+  const heir = frame.popAccount();
+  if (substate.warmUp(heir)) frame.useGas(COLD_ACCOUNT_GAS);
+  const balance = balanceOf(frame, account);
+  if (balance !== 0n && isEmpty(substate.recordOf(heir))) frame.useGas(NEW_ACCOUNT_GAS);
+  substate.transfer(account, heir, balance);
+  if (account.isNew) substate.destroy(account);
+  frame.end('success', EMPTY);
+}

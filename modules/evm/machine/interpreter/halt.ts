@@ -1,0 +1,18 @@
+/** Ends a frame: its changes are undone, and its gas is used up. The message reaches receipts, so it is a rule. */
+export class Halt extends Error {}
+
+// They are created once, because a stack trace takes longer than the gas of a call pays for.
+export const OUT_OF_GAS = new Halt('out of gas');
+export const OUT_OF_GAS_BY_WEIGHT = new Halt('out of gas: beyond its free weight, heavy work costs extra gas');
+export const INVALID_OPCODE = new Halt('invalid opcode');
+export const INVALID_JUMP = new Halt('invalid jump destination');
+export const STACK_UNDERFLOW = new Halt('stack underflow');
+export const STACK_OVERFLOW = new Halt('stack limit reached');
+export const WRITE_PROTECTED = new Halt('write protection');
+export const BEYOND_RETURN_DATA = new Halt('return data out of bounds');
+export const INIT_CODE_TOO_LARGE = new Halt('max initcode size exceeded');
+export const CODE_TOO_LARGE = new Halt('max code size exceeded');
+export const RESERVED_CODE = new Halt('invalid code: must not begin with 0xef');
+export const ADDRESS_COLLISION = new Halt('contract address collision');
+export const INVALID_INPUT = new Halt('invalid input for a precompile');
+export const INDIRECT_NATIVE_CALL = new Halt('a native contract takes no delegated call');

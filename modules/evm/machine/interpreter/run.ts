@@ -1,0 +1,185 @@
+/** Runs a message. A call returns to the loop here instead of recursing, so the host's stack limits nothing. */
+import { LRUCache } from 'lru-cache';
+import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
+import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
+import { hexOf } from '../../rules/addresses.ts';
+import { CODE_BYTES_MAX } from '../../rules/gas.ts';
+import type { Hex, Machine, Message, RunOptions } from '../../rules/port.ts';
+import { PRECOMPILES, type Precompile } from '../precompiles/index.ts';
+import { codeOf, delegateOf } from './accounts.ts';
+import { nextContract, resume } from './calls.ts';
+import { Frame, type RunContext } from './frame.ts';
+import { ADDRESS_COLLISION, CODE_TOO_LARGE, Halt, INDIRECT_NATIVE_CALL, INVALID_INPUT, RESERVED_CODE } from './halt.ts';
+import { interpret } from './interpret.ts';
+import { Program } from './program.ts';
+import { NATIVE_ACCOUNT, Substate } from './substate.ts';
+import { codeWeight, HALT_WEIGHT, nativeWeight } from './weights.ts';
+
+const CODE_BYTE_GAS = 200;
+/** About what the same costs in a contract. */
+const NATIVE_READ_GAS = 3_000;
+const NATIVE_WRITE_GAS = 30_000;
+
+/** By the hash of their code. Neither a result nor a weight depends on what is here. */
+const programs = new LRUCache<Hex, Program>({
+  maxSize: 64 * 1024 * 1024,
+  sizeCalculation: ({ stream }) => 2 * stream.byteLength + 1_024,
+});
+
+function programOf({ tracer }: RunContext, hash: Hex, code: Bytes): Program {
+  if (tracer !== null) return new Program(code, true);
+  if (!programs.has(hash)) programs.set(hash, new Program(code, false));
+  return programs.get(hash)!;
+}
+
+function beginCreation(frame: Frame): void {
+  const { substate, tracer } = frame.context;
+  const { caller, account, value, data } = frame.call;
+  const { nonce, codeHash } = substate.recordOf(account);
+  if (nonce !== 0n || codeHash !== null) throw ADDRESS_COLLISION;
+  account.isNew = true;
+  substate.update(account, { nonce: 1n });
+  substate.transfer(caller, account, value);
+  frame.weigh(codeWeight(data.length));
+  frame.program = new Program(data, tracer !== null);
+}
+
+function callPrecompile(frame: Frame, precompile: Precompile): void {
+  const { data } = frame.call;
+  const gas = precompile.gas(data);
+  frame.useGas(gas);
+  frame.weigh(precompile.weight(gas, data));
+  const output = precompile.run(data);
+  if (output === null) throw INVALID_INPUT;
+  frame.end('success', output);
+}
+
+function callNative(frame: Frame): void {
+  const { world, substate } = frame.context;
+  const { caller, account, target, data, isStatic } = frame.call;
+  // Under DELEGATECALL, any contract could spend the tokens of its caller.
+  if (account !== target) throw INDIRECT_NATIVE_CALL;
+  const weigh = (weight: number): void => frame.weigh(weight);
+  weigh(nativeWeight(data.length));
+  const { isReverted, output, logs } = world.callNative(
+    { address: target.address, caller: caller.address, data, isStatic },
+    weigh,
+  );
+  frame.weighDone(0);
+  frame.useGas(logs.length === 0 ? NATIVE_READ_GAS : NATIVE_WRITE_GAS);
+  substate.logs.push(...logs);
+  frame.end(isReverted ? 'reverted' : 'success', output);
+}
+
+function loadCode(frame: Frame): void {
+  const { context, call } = frame;
+  const owner = delegateOf(frame, call.target) ?? call.target;
+  context.substate.warmUp(owner);
+  const code = codeOf(frame, owner);
+  if (code.length === 0) frame.end('success', EMPTY);
+  else frame.program = programOf(context, context.substate.recordOf(owner).codeHash!, code);
+}
+
+function beginCall(frame: Frame): void {
+  const { substate, environment } = frame.context;
+  const { kind, caller, target, value } = frame.call;
+  if (kind === 'CALL') substate.transfer(caller, target, value);
+  const precompile = PRECOMPILES[environment.fork].get(target.address);
+  if (precompile !== undefined) callPrecompile(frame, precompile);
+  else if (substate.recordOf(target) === NATIVE_ACCOUNT) callNative(frame);
+  else loadCode(frame);
+}
+
+function begin(frame: Frame): void {
+  const { substate, tracer } = frame.context;
+  const { kind, caller, target, value, data, gas } = frame.call;
+  frame.checkpoint = substate.checkpoint();
+  frame.position = 1;
+  const from = (frame.parent?.call.account ?? caller).address;
+  tracer?.enter({ kind, from, to: target.address, value, data, gas, callerGas: frame.parent?.gas ?? 0 });
+  if (frame.isCreation) beginCreation(frame);
+  else beginCall(frame);
+  frame.weighDone(0);
+}
+
+function deploy(frame: Frame): void {
+  const code = frame.output;
+  if (code.length > CODE_BYTES_MAX) throw CODE_TOO_LARGE;
+  if (code[0] === 0xef) throw RESERVED_CODE;
+  frame.useGas(CODE_BYTE_GAS * code.length);
+  if (code.length > 0) frame.context.substate.deploy(frame.call.account, hexOf(keccak256(code)), code.slice());
+  frame.weighDone(0);
+}
+
+/** Runs a frame until it has ended, waits for a callee, or pauses. */
+function advance(frame: Frame): void {
+  try {
+    if (frame.checkpoint === null) begin(frame);
+    else if (frame.callee !== null) resume(frame, frame.callee);
+    if (frame.outcome === null) interpret(frame);
+    if (frame.outcome === 'success' && frame.isCreation) deploy(frame);
+  } catch (error) {
+    if (!(error instanceof Halt)) throw error;
+    frame.end('halted', EMPTY);
+    frame.reason = error.message;
+    frame.callee = null;
+    frame.gas = 0;
+    frame.freeWeight -= HALT_WEIGHT + frame.context.world.takeWeight();
+  }
+  const { outcome, output, reason } = frame;
+  if (outcome === null) return;
+  if (outcome !== 'success') frame.context.substate.rollback(frame.checkpoint!);
+  frame.context.tracer?.exit({ outcome, reason, output, gasUsed: frame.call.gas - frame.gas });
+}
+
+/** Uses the sender's nonce, and warms what a transaction finds warm. */
+function firstFrame(context: RunContext, message: Message, { gas, freeWeight }: RunOptions): Frame {
+  const { substate, origin } = context;
+  const { to, value, data, accessList } = message;
+  const account = to === null ? nextContract(substate, origin, data, null) : substate.account(to);
+  if (to !== null) substate.update(origin, { nonce: substate.recordOf(origin).nonce + 1n });
+  substate.warmUp(origin);
+  substate.warmUp(account);
+  for (const { address, storageKeys } of accessList) {
+    const listed = substate.account(address);
+    substate.warmUp(listed);
+    for (const key of storageKeys) substate.warmUpSlot(listed, key);
+  }
+  const kind = to === null ? 'CREATE' : 'CALL';
+  return new Frame(
+    context,
+    { kind, caller: origin, account, target: account, value, data, isStatic: false, gas, freeWeight },
+    null,
+  );
+}
+
+export const run: Machine['run'] = function* (world, environment, message, options) {
+  const precompiles = PRECOMPILES[environment.fork];
+  const substate = new Substate(world, address => address === environment.coinbase || precompiles.has(address));
+  const origin = substate.account(message.from);
+  const context: RunContext = {
+    world,
+    environment,
+    substate,
+    origin,
+    tracer: options.tracer ?? null,
+    codes: new Map(),
+  };
+  const first = firstFrame(context, message, options);
+  for (let frame = first; ; yield) {
+    advance(frame);
+    if (first.outcome !== null) break;
+    frame = frame.outcome === null ? (frame.callee ?? frame) : frame.parent!;
+  }
+  substate.commit();
+  return {
+    outcome: first.outcome,
+    reason: first.reason,
+    gasUsed: options.gas - first.gas,
+    gasRefund: substate.refund,
+    weight: options.freeWeight - first.freeWeight,
+    output: first.output,
+    created: first.isCreation && first.outcome === 'success' ? first.call.account.address : null,
+    logs: substate.logs,
+  };
+};

@@ -1,0 +1,17 @@
+/**
+ * The weight of the work that gas underprices, in the ledger's units of about a microsecond. Each precompile has its
+ * own. These numbers are rules of the ledger (../../SPEC.md).
+ */
+
+export const CALL_WEIGHT = 3;
+export const HALT_WEIGHT = 8;
+export const TRANSIENT_WRITE_WEIGHT = 1;
+/** It stays on the disks of all nodes for good. */
+export const NEW_SLOT_WEIGHT = 64;
+
+export const powerWeight = (exponentBytes: number): number => 1 + exponentBytes;
+/** Decoding it, whether or not this node has done that before. */
+export const codeWeight = (bytes: number): number => Math.floor(bytes / 32);
+/** It is stored and indexed. This also keeps the logs of a transaction within the bounds of a receipt. */
+export const logWeight = (topics: number, bytes: number): number => 16 + 2 * topics + Math.floor(bytes / 4);
+export const nativeWeight = (inputBytes: number): number => 40 + Math.floor(inputBytes / 4);

@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest';
+import { Overlay } from '../../../../ledger/state/overlay.ts';
+import { hexOf, ZERO_HASH } from '../../../../modules/evm/rules/addresses.ts';
+import { intrinsicGas } from '../../../../modules/evm/rules/gas.ts';
+import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
+import { sized } from '../../../support/long.ts';
+import { COSTLY_CODE, costlyRun } from './costly-code.ts';
+import { messageTo, runOn, transactOn, worldWith } from './world.ts';
+
+const [OUTER, INNER] = ['0a', '0b'].map(byte => `0x${byte.repeat(20)}`);
+const names = Object.keys(COSTLY_CODE);
+
+describe('endless code', () => {
+  it.each(sized(['powers', 'ecrecover', 'newSlots', 'logs', 'manyContracts'], names))(
+    'ends %s below the weight of a transaction, and uses only its nonce',
+    name => {
+      const { state, execution } = costlyRun(name);
+      expect(execution).toMatchObject({ outcome: 'halted', gasUsed: 2 ** 24, logs: [] });
+      expect(state.meter.weight).toBeLessThan(245_000);
+      expect(state.writes().size).toBe(1);
+    },
+  );
+
+  it.each(['powers', 'ecrecover', 'jumps'])('is overworked by %s in version 6', name => {
+    expect(costlyRun(name, 6).execution.outcome).toBe('overworked');
+  });
+});
+
+describe('weight', () => {
+  it.each(
+    sized(
+      ['ecmul', 'logs'],
+      names.filter(name => name !== 'manyContracts'),
+    ),
+  )('of a callee with a cap on its gas, such as %s, leaves the gas of its caller as on Ethereum', name => {
+    // call(3,000,000, INNER, 0, 0, 0, 0, 0) sstore(0, 1) log0(0, 32) staticcall(6,000, ecmul, 0, 0, 0, 0), return that
+    const code = `0x5f5f5f5f5f73${INNER.slice(2)}622dc6c0f15060015f5560205fa05f5f5f5f6007611770fa5f5260205ff3`;
+    const gasWith = inner => {
+      const { state } = worldWith({ [OUTER]: { code }, [INNER]: { code: inner } });
+      const { outcome, gasUsed, output } = transactOn(state, messageTo(OUTER, '0x', 3_200_000));
+      return [outcome, gasUsed, BigInt(hexOf(output))];
+    };
+    expect(gasWith(COSTLY_CODE[name])).toEqual(['success', gasWith('0xfe')[1], 1n]);
+  });
+
+  it('costs gas only beyond what is free', () => {
+    // Ten times staticcall(gas, ecmul, 0, 0, 0, 0).
+    const message = messageTo(null, `0x${'5f5f5f5f60075afa50'.repeat(10)}`);
+    const runWith = freeWeight =>
+      runOn(worldWith().world, message, { gas: 2 ** 24 - intrinsicGas(message), freeWeight });
+    const [free, paid] = [runWith(1e6), runWith(0)];
+    expect([paid.outcome, paid.weight, paid.gasUsed]).toEqual(['success', 0, free.gasUsed + 200 * free.weight]);
+  });
+
+  it('does not depend on what the node has decoded before', () => {
+    const accounts = { [OUTER]: { code: `0x6003565b${'5f50'.repeat(5_000)}` } };
+    const weights = [0, 1].map(() => runOn(worldWith(accounts).world, messageTo(OUTER), { gas: 1e6 }).weight);
+    expect(weights[0]).toBeGreaterThan(10_000 / 32);
+    expect(weights[1]).toBe(weights[0]);
+  });
+});
+
+it.each([
+  ['0xfe', 'invalid opcode'],
+  ['0x600456605b', 'invalid jump destination'],
+  ['0x01', 'stack underflow'],
+  ['0x5b5f5f56', 'stack limit reached'],
+  ['0x5f1951', 'out of gas'],
+  ['0x60015f5f3e', 'return data out of bounds'],
+  ['0x6160015ff3', 'max code size exceeded'],
+  ['0x60ef5f5360015ff3', 'invalid code: must not begin with 0xef'],
+  ['0x61c0015f5ff0', 'max initcode size exceeded'],
+])('%s halts with the reason "%s"', (code, reason) => {
+  expect(revertReasonOf(transactOn(worldWith().state, messageTo(null, code)).output)).toBe(reason);
+});
+
+it('stops at a depth of 1,024, without using the stack of the host', () => {
+  // sstore(0, sload(0) + 1) call(gas, address, 0, 0, 0, 0, 0)
+  const { world } = worldWith({ [OUTER]: { code: '0x60015f54015f555f5f5f5f5f305af1' } });
+  expect(runOn(world, messageTo(OUTER), { gas: 1e14 }).outcome).toBe('success');
+  expect(world.slot(OUTER, ZERO_HASH)).toBe(1_025n);
+});
+
+it.each([6, 7])('takes a failure of the host for a fault in version %i, and works again afterwards', version => {
+  const failing = new Overlay({
+    get(key) {
+      if (key.startsWith('evm/slot/')) throw new RangeError('Array buffer allocation failed');
+      return null;
+    },
+  });
+  const message = messageTo(null, '0x5f54');
+  expect(() => transactOn(failing, message, version)).toThrow(expect.objectContaining({ code: 'EVM_FAILED' }));
+  expect(transactOn(worldWith().state, message, version).outcome).toBe('success');
+});
