@@ -11,8 +11,8 @@ import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type CallContext, type Method, method, resolveVersion, type StateVersion } from '../../../node/module.ts';
 import { supplyIndex as indexOfSupply } from '../../supply/indexes/supply-index.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
-import { execute, FREE_WEIGHT } from '../rules/execute.ts';
-import type { Execution } from '../rules/execution.ts';
+import { execute } from '../rules/execute.ts';
+import { type Execution, haltMessage } from '../rules/execution.ts';
 import { gasLimitMin, INIT_CODE_BYTES_MAX, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import { linkAccount } from '../rules/link.ts';
 import { errorOutput, revertReasonOf } from '../rules/native/abi.ts';
@@ -24,15 +24,13 @@ import { Lanes } from './lanes.ts';
 import type { EvmPorts } from './ports.ts';
 import { blockReference, callObject, data, evmFault, lower, quantity, quantityOf } from './schemas.ts';
 
-/** The gas of `eth_call`, which is twice that of geth. Its free weight grows in proportion. */
+/** The gas of `eth_call`, which is twice that of geth. */
 const CALL_GAS_MAX = 100_000_000;
 /** Gas is free, so an estimate is generous: the transaction may meet another state. */
 const ESTIMATE_MARGIN = 1.25;
 
 /** A contract can do more in a new second, as the price oracles of exchanges do. */
 const NEXT_SECOND_MS = 1_000;
-
-const HALT_HINT = `look for an endless loop, or divide the work: a transaction has at most ${TRANSACTION_GAS_MAX} gas`;
 
 /** A call runs in a final block, or in the next one with a time that lies `delayMs` from now. */
 type Moment = { readonly block: BlockReference | undefined } | { readonly delayMs: Millis };
@@ -63,21 +61,28 @@ function messageOf(call: v.InferOutput<typeof callObject>, gasMax: number): Resu
 }
 
 /** A halt is presented as a revert with its reason: ethers shows no other. */
-function failureOf(run: Execution): Fault {
-  const output = run.outcome === 'reverted' ? run.output : errorOutput(run.reason);
+function failureOf({ outcome, reason, output }: Execution): Fault {
+  if (outcome !== 'reverted')
+    return ethereumFault('EXECUTION_REVERTED', haltMessage(reason), {
+      hint: `if it has run out of gas, look for an endless loop, or divide the work: a transaction has at most ${TRANSACTION_GAS_MAX}`,
+      data: { output: hexOf(errorOutput(reason)) },
+    });
   const text = revertReasonOf(output);
   const message = text === null ? 'execution reverted' : `execution reverted: ${text}`;
-  return ethereumFault('EXECUTION_REVERTED', message, {
-    data: { output: hexOf(output) },
-    ...(run.outcome !== 'reverted' && { hint: HALT_HINT }),
-  });
+  return ethereumFault('EXECUTION_REVERTED', message, { data: { output: hexOf(output) } });
 }
 
 export function callMethods(ports: EvmPorts): Method[] {
   const { chain, state } = ports;
   const lanes = new Lanes();
 
-  function start(message: Trial, moment: Moment, version: StateVersion, at: Height): Coroutine<Execution> {
+  function* stepsOf(
+    message: Trial,
+    moment: Moment,
+    version: StateVersion,
+    at: Height,
+    stepWeightMax: number,
+  ): Coroutine<Execution> {
     const { chainId, now, limits } = chain.status();
     const [height, time] = 'block' in moment ? [at, chain.header(at)!.header.time] : [at + 1, now + moment.delayMs];
     const rulesVersion = rulesVersionOf(version);
@@ -87,16 +92,16 @@ export function callMethods(ports: EvmPorts): Method[] {
     // With a limit, the meter weighs what it does in a transaction.
     overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
     const gasLimit = Math.min(message.gasLimit, rulesVersion < GAS_LIMITS_RUNS ? TRANSACTION_GAS_MAX : CALL_GAS_MAX);
-    const freeWeight = Math.floor(FREE_WEIGHT * Math.max(1, gasLimit / TRANSACTION_GAS_MAX));
     const context = { chainId, state: overlay, height, time, limits, rulesVersion, supplyIndex };
-    return execute(context, { ...message, gasLimit }, freeWeight);
+    return yield* execute(context, { ...message, gasLimit }, { stepWeightMax });
   }
 
-  async function runOnce(message: Trial, moment: Moment, context: CallContext): Promise<Result<Execution, Fault>> {
-    const wanted = stateHeightOf(ports, 'block' in moment ? moment.block : 'latest');
-    const found = wanted.ok ? await resolveVersion(state, wanted.value, context) : wanted;
-    if (!found.ok) return found;
-    return lanes.run(() => start(message, moment, found.value.version, found.value.height), context);
+  function runOnce(message: Trial, moment: Moment, context: CallContext): Promise<Result<Execution, Fault>> {
+    return lanes.run(async stepWeightMax => {
+      const wanted = stateHeightOf(ports, 'block' in moment ? moment.block : 'latest');
+      const found = wanted.ok ? await resolveVersion(state, wanted.value, context) : wanted;
+      return found.ok ? ok(stepsOf(message, moment, found.value.version, found.value.height, stepWeightMax)) : found;
+    }, context);
   }
 
   /** The limit has to suffice at each of the moments. Only a failure at the first is reported. */
@@ -150,7 +155,7 @@ export function callMethods(ports: EvmPorts): Method[] {
       notes: [
         'The call sees the number and time of its block. With `pending`, these are what the next block would have now.',
         'It has up to 100,000,000 gas. With a `gas` of 16,777,216 it has the limits of a transaction.',
-        'The `data` of `EXECUTION_REVERTED` is what the contract has reverted with, in hex. Any other failure is an `Error(string)`.',
+        'The `data` of `EXECUTION_REVERTED` is what the contract has reverted with, in hex. A halt is an `Error(string)` too, and its message ends with `(halted)`.',
       ],
       result: data,
       async handler({ call, block }, context) {

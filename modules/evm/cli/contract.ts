@@ -17,7 +17,9 @@ import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { bytesOf, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
 import { call } from '../rules/call.ts';
 import { CHUNK_BYTES, runIn } from '../rules/events.ts';
+import { haltMessage } from '../rules/execution.ts';
 import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import { revertReasonOf } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
 import type { Items } from './abi.ts';
 import { linking, readAddress, withAddresses } from './addresses.ts';
@@ -122,7 +124,7 @@ async function functionCall(
 
 const TRANSACTION_GAS: Hex = `0x${TRANSACTION_GAS_MAX.toString(16)}`;
 
-/** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error. */
+/** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error, or HALTED. */
 async function tryOut(
   context: Context,
   { abi, to, data, accounts }: Invocation,
@@ -142,6 +144,9 @@ async function tryOut(
   if (result.ok || result.error.code !== 'EXECUTION_REVERTED') return unwrap(result) as Hex;
   const { revertText } = await import('./abi.ts');
   const output = result.error.data!.output as Hex;
+  const reason = revertReasonOf(bytesOf(output));
+  if (reason !== null && result.error.message === haltMessage(reason))
+    throw new FaultError({ code: 'HALTED', message: `the contract halts: ${reason}`, hint: result.error.hint });
   throw new FaultError({
     code: 'REVERTED',
     message: `the contract reverts with ${revertText(abi, output)}`,

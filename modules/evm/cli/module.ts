@@ -17,7 +17,7 @@ export const evmCli: ModuleCli = {
     MAY_NOT_DEPLOY: 'a manager of its member runs quorate evm allow WALLET --member MEMBER --deploy',
     UNKNOWN_CONTRACT: 'check the address with quorate evm show',
     REVERTED: 'nothing was changed',
-    HALTED: 'nothing was changed; look for an endless loop, or split the work',
+    HALTED: 'nothing was changed; if it has run out of gas, look for an endless loop, or split the work',
     'evm.call TOO_MUCH_WORK': 'look for an endless loop, or split the work among several transactions',
   },
   reasons: {

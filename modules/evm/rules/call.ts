@@ -8,7 +8,7 @@ import { emitExecution, outputText } from './events.ts';
 import { execute, FREE_WEIGHT } from './execute.ts';
 import { GAS_PER_WEIGHT, gasLimitMin, TRANSACTION_GAS_MAX } from './gas.ts';
 import { linkAccount } from './link.ts';
-import type { Message } from './port.ts';
+import { type Message, NO_GAS_LEFT } from './port.ts';
 import { evmAccounts, senders } from './state.ts';
 import { hasCode } from './world.ts';
 
@@ -46,9 +46,9 @@ export const call = operation({
     const { gasLimit, freeWeight } = budgetAfter(isVersion6 ? 0 : weightSoFar(context));
     const message: Message = { from, to, data, value: 0n, gasLimit, accessList: [] };
     if (!isVersion6 && gasLimit < gasLimitMin(message)) return refuse('TOO_MUCH_WORK');
-    const run = runToCompletion(execute(context, message, freeWeight));
+    const run = runToCompletion(execute(context, message, { freeWeight }));
     if (run.outcome === 'reverted') return refuse('REVERTED', outputText(run));
-    const isStarved = freeWeight < FREE_WEIGHT && run.reason.startsWith('out of gas');
+    const isStarved = freeWeight < FREE_WEIGHT && run.reason.startsWith(NO_GAS_LEFT);
     if (run.outcome === 'overworked' || isStarved) return refuse('TOO_MUCH_WORK');
     if (run.outcome === 'halted') return refuse('HALTED', isVersion6 ? '' : run.reason);
     emitExecution(context, `0x${transaction}`, message, run);

@@ -7,9 +7,9 @@ import { assert } from '../../../ledger/types/assert.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { numericChainId, ZERO_ADDRESS } from './addresses.ts';
 import { type Execution, executionOf } from './execution.ts';
-import { BLOCK_GAS_MAX, GAS_PER_WEIGHT, intrinsicGas } from './gas.ts';
+import { BLOCK_GAS_MAX, GAS_PER_WEIGHT, intrinsicGas, TRANSACTION_GAS_MAX, USED_GAS_PER_WEIGHT } from './gas.ts';
 import { errorOutput, type NativeContext } from './native/abi.ts';
-import type { Environment, Message } from './port.ts';
+import { type Environment, type Message, StepTooHeavy } from './port.ts';
 import { executeVersion6 } from './version-6.ts';
 import { LedgerWorld } from './world.ts';
 
@@ -18,6 +18,7 @@ import { LedgerWorld } from './world.ts';
  * transaction that reached that would be undone with its nonce, and anyone could send it again.
  */
 export const FREE_WEIGHT = 120_000;
+export const RUN_WEIGHT_MAX = FREE_WEIGHT + TRANSACTION_GAS_MAX / GAS_PER_WEIGHT;
 
 const environmentOf = ({ chainId, height, time }: NativeContext): Environment => ({
   fork: 'osaka',
@@ -33,17 +34,26 @@ const environmentOf = ({ chainId, height, time }: NativeContext): Environment =>
 });
 
 /** The limit of the message must cover its intrinsic gas. Whatever the outcome, the sender's nonce increases. */
-export function* execute(context: NativeContext, message: Message, freeWeight = FREE_WEIGHT): Coroutine<Execution> {
+export function* execute(
+  context: NativeContext,
+  message: Message,
+  { freeWeight = FREE_WEIGHT, stepWeightMax = Number.POSITIVE_INFINITY } = {},
+): Coroutine<Execution> {
   const { state } = context;
   assert(state instanceof Overlay, 'contracts need checkpoints');
   const world = new LedgerWorld(context, state);
   const environment = environmentOf(context);
-  if (context.rulesVersion < GAS_LIMITS_RUNS) return executeVersion6(state, world, environment, message);
+  if (context.rulesVersion < GAS_LIMITS_RUNS) {
+    // Its whole run is one step.
+    if (stepWeightMax < RUN_WEIGHT_MAX) throw new StepTooHeavy();
+    return executeVersion6(state, world, environment, message);
+  }
   const before = state.meter.weight;
   const gas = message.gasLimit - intrinsicGas(message);
-  const run = yield* machine.run(world, environment, message, { gas, freeWeight });
-  const weight = run.weight + Math.floor(run.gasUsed / GAS_PER_WEIGHT);
+  const run = yield* machine.run(world, environment, message, { gas, freeWeight, stepWeightMax });
+  const execution = executionOf(message, run.outcome === 'halted' ? { ...run, output: errorOutput(run.reason) } : run);
+  const weight = Math.max(run.weight + run.gasUsed / GAS_PER_WEIGHT, execution.gasUsed / USED_GAS_PER_WEIGHT);
   // The meter has counted the accesses already.
-  weigh(context, Math.max(0, weight - (state.meter.weight - before)));
-  return executionOf(message, run.outcome === 'halted' ? { ...run, output: errorOutput(run.reason) } : run);
+  weigh(context, Math.max(0, Math.floor(weight) - (state.meter.weight - before)));
+  return execution;
 }

@@ -1,5 +1,5 @@
 import { floorGas, intrinsicGas, netGas } from './gas.ts';
-import type { Message, Run, Version6Run } from './port.ts';
+import type { Message, Run, RunResult } from './port.ts';
 
 /** A run with the gas of its whole transaction. */
 export interface Execution extends Pick<Run, 'reason' | 'gasUsed' | 'output' | 'created' | 'logs'> {
@@ -11,9 +11,12 @@ export interface Execution extends Pick<Run, 'reason' | 'gasUsed' | 'output' | '
 
 export const OVERWORKED = 'more work than a transaction may take';
 
-export function executionOf(message: Message, run: Version6Run): Execution {
+export function executionOf(message: Message, run: RunResult): Execution {
   const { outcome, reason, output, created, logs } = run;
   const grossGas = intrinsicGas(message) + run.gasUsed;
   const gasUsed = Math.max(netGas(grossGas, run.gasRefund), floorGas(message));
   return { outcome, reason, output, created, logs, grossGas, gasUsed };
 }
+
+/** The API's message for a halt. That for a revert has nothing after its reason. */
+export const haltMessage = (reason: string): string => `execution reverted: ${reason} (halted)`;

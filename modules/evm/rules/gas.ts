@@ -5,8 +5,10 @@ import type { Message } from './port.ts';
 export const TRANSACTION_GAS_MAX = 2 ** 24;
 /** Each so much gas weighs 1. Beyond the free weight of a run, each further unit of weight costs as much. */
 export const GAS_PER_WEIGHT = 200;
-/** What contracts see as the limit of a block. No block reaches it, because its weight ends it before. */
-export const BLOCK_GAS_MAX = 80_000_000 + TRANSACTION_GAS_MAX;
+/** A run weighs at least 1 for so much of all the gas that it has used. */
+export const USED_GAS_PER_WEIGHT = 400;
+/** The weight of a full block, as gas, and one more transaction. */
+export const BLOCK_GAS_MAX = 200_000 * USED_GAS_PER_WEIGHT + TRANSACTION_GAS_MAX;
 /** EIP-170. */
 export const CODE_BYTES_MAX = 24_576;
 /** EIP-3860. */

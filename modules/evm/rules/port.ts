@@ -93,33 +93,42 @@ export interface Environment {
   blockHash(number: bigint): bigint;
 }
 
-export interface Run {
+/** Each reason that more gas would remove begins with this. */
+export const NO_GAS_LEFT = 'out of gas';
+
+export interface RunResult {
   readonly outcome: 'success' | 'reverted' | 'halted';
   /** Why it has halted. In version 6 this is the library's text, and must not reach a receipt. */
   readonly reason: string;
   /** Of the code alone. */
   readonly gasUsed: number;
   readonly gasRefund: number;
-  /** What it weighs besides its gas. */
-  readonly weight: number;
   readonly output: Bytes;
   readonly created: Hex | null;
   /** Those of native calls are the objects that the world has returned. */
   readonly logs: readonly Log[];
 }
 
-export type Version6Run = Omit<Run, 'weight'>;
+export interface Run extends RunResult {
+  /** What it weighs besides its gas. */
+  readonly weight: number;
+}
 
 export interface RunOptions {
   readonly gas: number;
   /** The weight that costs no gas. */
   readonly freeWeight: number;
+  /** For runs that are not recorded: see {@link StepTooHeavy}. */
+  readonly stepWeightMax?: number;
   readonly tracer?: Tracer;
 }
 
+/** Ends a run before a precompile or a native contract, which cannot be interrupted, weighs more than was allowed. */
+export class StepTooHeavy extends Error {}
+
 export type CallKind = 'CALL' | 'CALLCODE' | 'DELEGATECALL' | 'STATICCALL' | 'CREATE' | 'CREATE2';
 
-/** Watches a run without changing its result. It must copy the bytes that it keeps. */
+/** Watches a run. That changes at most which of two reasons halts it. It must copy the bytes that it keeps. */
 export interface Tracer {
   enter(call: TracedCall): void;
   /** Comes before the instruction, and before its gas is paid. */
@@ -162,7 +171,7 @@ export interface EthereumTransaction extends Message {
 export interface Machine {
   /** Increases the sender's nonce, and runs a message. A failure of the machine is a `FaultError`. */
   run(world: World, environment: Environment, message: Message, options: RunOptions): Coroutine<Run>;
-  runVersion6(world: MeteredWorld, environment: Environment, message: Message, gas: number): Version6Run;
+  runVersion6(world: MeteredWorld, environment: Environment, message: Message, gas: number): RunResult;
   /** Decodes a transaction, or says what is wrong with it. It does not check that `from` has signed it. The result has views of `raw`. */
   decodeTransaction(raw: Bytes, from: Hex): EthereumTransaction | string;
   recoverSigner(signature: RecoverableSignature): Bytes | null;

@@ -4,7 +4,7 @@ import { weigh } from '../../../ledger/module/operation.ts';
 import type { Overlay } from '../../../ledger/state/overlay.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { type Execution, executionOf, OVERWORKED } from './execution.ts';
-import { intrinsicGas } from './gas.ts';
+import { intrinsicGas, USED_GAS_PER_WEIGHT } from './gas.ts';
 import { type Environment, type Message, type MeteredWorld, NO_ACCOUNT, type World } from './port.ts';
 
 /**
@@ -12,7 +12,6 @@ import { type Environment, type Message, type MeteredWorld, NO_ACCOUNT, type Wor
  * transaction that reached that would be undone with its nonce, and anyone could send it again.
  */
 const RUN_WEIGHT_MAX = 150_000;
-const GAS_PER_WEIGHT = 400;
 /** Besides the access itself. It also keeps a run below the limit on accesses. */
 const ACCESS_WEIGHT = 2;
 const NATIVE_CALL_WEIGHT = 100;
@@ -78,6 +77,6 @@ export function executeVersion6(state: Overlay, world: World, environment: Envir
     const nothing = { output: EMPTY, created: null, logs: [] };
     execution = { outcome: 'overworked', reason: OVERWORKED, gasUsed: gasLimit, grossGas: gasLimit, ...nothing };
   }
-  weigh({ state }, extra + Math.floor(execution.gasUsed / GAS_PER_WEIGHT));
+  weigh({ state }, extra + Math.floor(execution.gasUsed / USED_GAS_PER_WEIGHT));
   return execution;
 }

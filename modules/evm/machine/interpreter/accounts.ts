@@ -6,7 +6,7 @@ import { NATIVE_CODE } from '../../rules/port.ts';
 import { wordAt } from '../words.ts';
 import type { Frame } from './frame.ts';
 import { type Account, isEmpty, NATIVE_ACCOUNT } from './substate.ts';
-import { codeWeight } from './weights.ts';
+import { CODE_WEIGHT_MAX, codeWeight } from './weights.ts';
 
 export const WARM_GAS = 100;
 export const COLD_ACCOUNT_GAS = 2_600;
@@ -28,9 +28,11 @@ export function codeOf(frame: Frame, account: Account): Bytes {
   if (record === NATIVE_ACCOUNT) return NATIVE_BYTES;
   let code = codes.get(codeHash);
   if (code === undefined) {
+    // Its size is not known before it is read, and a callee must not leave that to its caller to pay.
+    frame.checkAffordable(CODE_WEIGHT_MAX);
     code = world.code(codeHash);
     codes.set(codeHash, code);
-    frame.weighDone(codeWeight(code.length));
+    frame.settle(codeWeight(code.length));
   }
   return code;
 }

@@ -12,7 +12,7 @@ import { type Call, Frame } from './frame.ts';
 import { INIT_CODE_TOO_LARGE } from './halt.ts';
 import { STIPEND_GAS } from './storage.ts';
 import { type Account, isEmpty, type Substate } from './substate.ts';
-import { CALL_WEIGHT } from './weights.ts';
+import { CALL_WEIGHT, reservedWeight } from './weights.ts';
 
 const DEPTH_MAX = 1_024;
 const NONCE_MAX = 2n ** 64n - 1n;
@@ -25,12 +25,11 @@ export const HASH_WORD_GAS = 6;
 const allBut64th = (gas: number): number => gas - Math.floor(gas / 64);
 
 /**
- * Hands gas and free weight to a callee. It gets the same share of both, but at least half of the weight: a cap on its
- * gas then protects the caller's weight too, and a tight cap still covers a precompile.
+ * A callee gets the free weight but for a reserve, with which its caller can finish whatever the callee does. That must
+ * not depend on gas: a higher limit could then make a call fail.
  */
 function handOver(frame: Frame, gas: number): Pick<Call, 'gas' | 'freeWeight'> {
-  const share = 2 * gas > frame.gas ? gas / frame.gas : 0.5;
-  const freeWeight = Math.floor(frame.freeWeight * share);
+  const freeWeight = frame.freeWeight - Math.min(reservedWeight(frame.depth), Math.floor(frame.freeWeight / 2));
   frame.gas -= gas;
   frame.freeWeight -= freeWeight;
   return { gas, freeWeight };
@@ -101,13 +100,13 @@ export function create(frame: Frame, kind: 'CREATE' | 'CREATE2'): void {
   const salt = kind === 'CREATE2' ? frame.pop() : null;
   if (data.length > INIT_CODE_BYTES_MAX) throw INIT_CODE_TOO_LARGE;
   frame.useGas(wordsIn(data.length) * (INIT_CODE_WORD_GAS + (salt === null ? 0 : HASH_WORD_GAS)));
+  frame.weigh(CALL_WEIGHT);
   frame.returnData = EMPTY;
   if (!canSend(frame, value) || context.substate.recordOf(caller).nonce === NONCE_MAX) {
     frame.push(0n);
     return;
   }
   const account = nextContract(context.substate, caller, data, salt);
-  frame.weigh(CALL_WEIGHT);
   const { gas, freeWeight } = handOver(frame, allBut64th(frame.gas));
   const callee: Call = { kind, caller, account, target: account, value, data, isStatic: false, gas, freeWeight };
   frame.callee = new Frame(context, callee, frame);
@@ -127,7 +126,7 @@ export function resume(frame: Frame, callee: Frame): void {
     frame.memory.copyFrom(callee.output, 0, frame.outputAt, Math.min(frame.outputSize, callee.output.length));
     frame.push(hasSucceeded ? 1n : 0n);
   }
-  frame.weighDone(0);
+  frame.settle();
 }
 
 export function selfDestruct(frame: Frame): void {

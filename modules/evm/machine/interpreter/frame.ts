@@ -15,6 +15,9 @@ export interface RunContext {
   readonly tracer: Tracer | null;
   /** The code that has been read and weighed, by its hash. */
   readonly codes: Map<Hex, Bytes>;
+  /** The same for code that has run. It is weighed once, so it must not be decoded again if the cache drops it. */
+  readonly programs: Map<Hex, DecodedCode>;
+  readonly stepWeightMax: number;
 }
 
 /** See `program.ts`. */
@@ -124,12 +127,16 @@ export class Frame {
 
   /** Pays for work before it is done: from the free weight, and then with gas. */
   weigh(weight: number): void {
-    if (weight > this.freeWeight + this.gas / GAS_PER_WEIGHT) throw OUT_OF_GAS_BY_WEIGHT;
-    this.weighDone(weight);
+    this.checkAffordable(weight);
+    this.settle(weight);
   }
 
-  /** Pays for work that is done already, and for the accesses to the world so far. What it cannot pay, its caller will. */
-  weighDone(weight: number): void {
+  checkAffordable(weight: number): void {
+    if (weight > this.freeWeight + this.gas / GAS_PER_WEIGHT) throw OUT_OF_GAS_BY_WEIGHT;
+  }
+
+  /** Pays for the accesses so far, and for `weight`. What it cannot pay, its caller will. */
+  settle(weight = 0): void {
     this.freeWeight -= weight + this.context.world.takeWeight();
     if (this.freeWeight >= 0) return;
     const bought = Math.min(-this.freeWeight, Math.floor(this.gas / GAS_PER_WEIGHT));

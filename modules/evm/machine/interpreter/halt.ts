@@ -1,9 +1,11 @@
+import { NO_GAS_LEFT } from '../../rules/port.ts';
+
 /** Ends a frame: its changes are undone, and its gas is used up. The message reaches receipts, so it is a rule. */
 export class Halt extends Error {}
 
 // They are created once, because a stack trace takes longer than the gas of a call pays for.
-export const OUT_OF_GAS = new Halt('out of gas');
-export const OUT_OF_GAS_BY_WEIGHT = new Halt('out of gas: beyond its free weight, heavy work costs extra gas');
+export const OUT_OF_GAS = new Halt(NO_GAS_LEFT);
+export const OUT_OF_GAS_BY_WEIGHT = new Halt(`${NO_GAS_LEFT}: beyond its free weight, heavy work costs extra gas`);
 export const INVALID_OPCODE = new Halt('invalid opcode');
 export const INVALID_JUMP = new Halt('invalid jump destination');
 export const STACK_UNDERFLOW = new Halt('stack underflow');

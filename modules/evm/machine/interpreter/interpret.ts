@@ -60,7 +60,7 @@ export function interpret(frame: Frame): void {
         frame.height = top + 1;
         frame.position = position;
         OPCODES[operand]!.execute!(frame);
-        frame.weighDone(0);
+        frame.settle();
         if (frame.outcome !== null || frame.callee !== null) return;
         top = frame.height - 1;
         break;

@@ -4,16 +4,25 @@ import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { hexOf } from '../../rules/addresses.ts';
 import { CODE_BYTES_MAX } from '../../rules/gas.ts';
-import type { Hex, Machine, Message, RunOptions } from '../../rules/port.ts';
+import { type Hex, type Machine, type Message, type RunOptions, StepTooHeavy } from '../../rules/port.ts';
 import { PRECOMPILES, type Precompile } from '../precompiles/index.ts';
 import { codeOf, delegateOf } from './accounts.ts';
 import { nextContract, resume } from './calls.ts';
-import { Frame, type RunContext } from './frame.ts';
-import { ADDRESS_COLLISION, CODE_TOO_LARGE, Halt, INDIRECT_NATIVE_CALL, INVALID_INPUT, RESERVED_CODE } from './halt.ts';
+import { type DecodedCode, Frame, type RunContext } from './frame.ts';
+import {
+  ADDRESS_COLLISION,
+  CODE_TOO_LARGE,
+  Halt,
+  INDIRECT_NATIVE_CALL,
+  INVALID_INPUT,
+  OUT_OF_GAS,
+  OUT_OF_GAS_BY_WEIGHT,
+  RESERVED_CODE,
+} from './halt.ts';
 import { interpret } from './interpret.ts';
 import { Program } from './program.ts';
 import { NATIVE_ACCOUNT, Substate } from './substate.ts';
-import { codeWeight, HALT_WEIGHT, nativeWeight } from './weights.ts';
+import { codeWeight, nativeWeight } from './weights.ts';
 
 const CODE_BYTE_GAS = 200;
 /** About what the same costs in a contract. */
@@ -21,14 +30,14 @@ const NATIVE_READ_GAS = 3_000;
 const NATIVE_WRITE_GAS = 30_000;
 
 /** By the hash of their code. Neither a result nor a weight depends on what is here. */
-const programs = new LRUCache<Hex, Program>({
+const cache = new LRUCache<Hex, Program, Bytes>({
   maxSize: 64 * 1024 * 1024,
-  sizeCalculation: ({ stream }) => 2 * stream.byteLength + 1_024,
+  sizeCalculation: ({ stream, code }) => 2 * stream.byteLength + 8 * code.length + 1_024,
+  memoMethod: (_hash, _stale, { context: code }) => new Program(code, false),
 });
 
-function programOf({ tracer }: RunContext, hash: Hex, code: Bytes): Program {
-  if (tracer !== null) return new Program(code, true);
-  if (!programs.has(hash)) programs.set(hash, new Program(code, false));
+function programOf({ programs, tracer }: RunContext, hash: Hex, code: Bytes): DecodedCode {
+  if (!programs.has(hash)) programs.set(hash, tracer ? new Program(code, true) : cache.memo(hash, { context: code }));
   return programs.get(hash)!;
 }
 
@@ -48,7 +57,9 @@ function callPrecompile(frame: Frame, precompile: Precompile): void {
   const { data } = frame.call;
   const gas = precompile.gas(data);
   frame.useGas(gas);
-  frame.weigh(precompile.weight(gas, data));
+  const weight = precompile.weight(gas, data);
+  frame.weigh(weight);
+  if (weight > frame.context.stepWeightMax) throw new StepTooHeavy();
   const output = precompile.run(data);
   if (output === null) throw INVALID_INPUT;
   frame.end('success', output);
@@ -59,13 +70,18 @@ function callNative(frame: Frame): void {
   const { caller, account, target, data, isStatic } = frame.call;
   // Under DELEGATECALL, any contract could spend the tokens of its caller.
   if (account !== target) throw INDIRECT_NATIVE_CALL;
-  const weigh = (weight: number): void => frame.weigh(weight);
+  let weighed = 0;
+  function weigh(weight: number): void {
+    frame.weigh(weight);
+    weighed += weight;
+    if (weighed > frame.context.stepWeightMax) throw new StepTooHeavy();
+  }
   weigh(nativeWeight(data.length));
   const { isReverted, output, logs } = world.callNative(
     { address: target.address, caller: caller.address, data, isStatic },
     weigh,
   );
-  frame.weighDone(0);
+  frame.settle();
   frame.useGas(logs.length === 0 ? NATIVE_READ_GAS : NATIVE_WRITE_GAS);
   substate.logs.push(...logs);
   frame.end(isReverted ? 'reverted' : 'success', output);
@@ -99,7 +115,7 @@ function begin(frame: Frame): void {
   tracer?.enter({ kind, from, to: target.address, value, data, gas, callerGas: frame.parent?.gas ?? 0 });
   if (frame.isCreation) beginCreation(frame);
   else beginCall(frame);
-  frame.weighDone(0);
+  frame.settle();
 }
 
 function deploy(frame: Frame): void {
@@ -108,7 +124,7 @@ function deploy(frame: Frame): void {
   if (code[0] === 0xef) throw RESERVED_CODE;
   frame.useGas(CODE_BYTE_GAS * code.length);
   if (code.length > 0) frame.context.substate.deploy(frame.call.account, hexOf(keccak256(code)), code.slice());
-  frame.weighDone(0);
+  frame.settle();
 }
 
 /** Runs a frame until it has ended, waits for a callee, or pauses. */
@@ -121,10 +137,10 @@ function advance(frame: Frame): void {
   } catch (error) {
     if (!(error instanceof Halt)) throw error;
     frame.end('halted', EMPTY);
-    frame.reason = error.message;
+    frame.reason = (error === OUT_OF_GAS && frame.freeWeight <= 0 ? OUT_OF_GAS_BY_WEIGHT : error).message;
     frame.callee = null;
     frame.gas = 0;
-    frame.freeWeight -= HALT_WEIGHT + frame.context.world.takeWeight();
+    frame.freeWeight -= frame.context.world.takeWeight();
   }
   const { outcome, output, reason } = frame;
   if (outcome === null) return;
@@ -164,6 +180,8 @@ export const run: Machine['run'] = function* (world, environment, message, optio
     origin,
     tracer: options.tracer ?? null,
     codes: new Map(),
+    programs: new Map(),
+    stepWeightMax: options.stepWeightMax ?? Number.POSITIVE_INFINITY,
   };
   const first = firstFrame(context, message, options);
   for (let frame = first; ; yield) {

@@ -71,6 +71,17 @@ it('estimates enough gas for a contract that does more in the next second', asyn
   expect(await client.waitForTransactionReceipt({ hash })).toMatchObject({ status: 'success' });
 });
 
+it('gives a call far more gas than a transaction, but no precompile more work', async () => {
+  // Counts a million down, which takes 26 million gas.
+  const data = '0x620f42405b6001900380600457';
+  expect(await rpc('eth_call', { data })).toBe('0x');
+  const outOfGas = { code: 3, message: 'execution reverted: out of gas (halted)' };
+  expect(await rpc('eth_call', { data, gas: toHex(2 ** 24) })).toMatchObject(outOfGas);
+  expect(await rpc('eth_estimateGas', { data })).toMatchObject(outOfGas);
+  const blake2 = { to: pad('0x09', { size: 20 }), data: pad(toHex(200_000, { size: 4 }), { size: 213, dir: 'right' }) };
+  expect((await rpc('eth_call', blake2)).message).toContain('more work than a whole transaction');
+});
+
 it('matches null with any topic that a log has', async () => {
   const { blockHash, logs } = await send(dataOf('add', 1));
   const [event, by] = logs[0]!.topics;

@@ -83,6 +83,8 @@ export const COSTLY_CODE = {
   longInitCode: looping(`${push(40_000)}5f5ff050`, '5b'.repeat(40_000)),
   // Calls the addresses from 2¹⁶ on.
   manyContracts: '0x620100005b5f5f5f5f845afa50600101600456',
+  // Calls 80 of them in turn, which are more than the cache of decoded code holds.
+  sameContracts: '0x5f5b5f5f5f5f6050850662010000015afa50600101600156',
   ledgerCalls: calling(0x7172, `3b4c9891${number(1)}`),
   balances: looping('5a3150'),
   ecrecover: calling(1, toHex(HASH) + number(27 + signed[0]!) + toHex(signed.subarray(1))),
@@ -117,18 +119,20 @@ export const COSTLY_CODE = {
   ),
 } as const;
 
-/** Distinct contracts of the largest size, in which every instruction is a block to decode. */
-const manyContracts = () =>
+/** Distinct contracts of the largest size, in which every instruction is a block to decode. They begin with `start`. */
+const largeContracts = (start: string) =>
   Object.fromEntries(
     Array.from({ length: 400 }, (_, at) => [
       `0x${number(2 ** 16 + at, 20)}`,
-      { code: `0x61${number(at, 2)}50${'5b'.repeat(24_570)}` },
+      { code: `0x${`${start}61${number(at, 2)}50`.padEnd(2 * 24_576, '5b')}` },
     ]),
   );
 
+const CONTRACTS = { manyContracts: () => largeContracts(''), sameContracts: () => largeContracts('6001615fff57') };
+
 /** Runs one of them as a transaction, and returns how long that took. */
 export function costlyRun(name: keyof typeof COSTLY_CODE, rulesVersion?: number) {
-  const { state } = worldWith(name === 'manyContracts' ? manyContracts() : {});
+  const { state } = worldWith(CONTRACTS[name as keyof typeof CONTRACTS]?.());
   const began = performance.now();
   const execution = transactOn(state, messageTo(null, COSTLY_CODE[name]), rulesVersion);
   return { state, execution, ms: performance.now() - began };

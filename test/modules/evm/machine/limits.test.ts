@@ -3,15 +3,16 @@ import { Overlay } from '../../../../ledger/state/overlay.ts';
 import { hexOf, ZERO_HASH } from '../../../../modules/evm/rules/addresses.ts';
 import { intrinsicGas } from '../../../../modules/evm/rules/gas.ts';
 import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
+import { StepTooHeavy } from '../../../../modules/evm/rules/port.ts';
 import { sized } from '../../../support/long.ts';
 import { COSTLY_CODE, costlyRun } from './costly-code.ts';
-import { messageTo, runOn, transactOn, worldWith } from './world.ts';
+import { messageTo, number, runOn, transactOn, worldWith } from './world.ts';
 
 const [OUTER, INNER] = ['0a', '0b'].map(byte => `0x${byte.repeat(20)}`);
 const names = Object.keys(COSTLY_CODE);
 
 describe('endless code', () => {
-  it.each(sized(['powers', 'ecrecover', 'newSlots', 'logs', 'manyContracts'], names))(
+  it.each(sized(['powers', 'ecrecover', 'newSlots', 'logs', 'manyContracts', 'sameContracts'], names))(
     'ends %s below the weight of a transaction, and uses only its nonce',
     name => {
       const { state, execution } = costlyRun(name);
@@ -30,7 +31,7 @@ describe('weight', () => {
   it.each(
     sized(
       ['ecmul', 'logs'],
-      names.filter(name => name !== 'manyContracts'),
+      names.filter(name => !/Contracts|longInitCode/.test(name)),
     ),
   )('of a callee with a cap on its gas, such as %s, leaves the gas of its caller as on Ethereum', name => {
     // call(3,000,000, INNER, 0, 0, 0, 0, 0) sstore(0, 1) log0(0, 32) staticcall(6,000, ecmul, 0, 0, 0, 0), return that
@@ -41,6 +42,45 @@ describe('weight', () => {
       return [outcome, gasUsed, BigInt(hexOf(output))];
     };
     expect(gasWith(COSTLY_CODE[name])).toEqual(['success', gasWith('0xfe')[1], 1n]);
+  });
+
+  it('of a callee is not left to its caller, even when none is free', () => {
+    const LARGE = `0x${'0c'.repeat(20)}`;
+    // call(10,000, INNER, 0, 0, 0, 0, 0), which asks for the size of LARGE.
+    const gasWith = inner => {
+      const { world } = worldWith({
+        [OUTER]: { code: `0x5f5f5f5f5f73${INNER.slice(2)}612710f1` },
+        [INNER]: { code: inner },
+        [LARGE]: { code: `0x${'00'.repeat(24_576)}` },
+      });
+      return runOn(world, messageTo(OUTER), { gas: 1e6, freeWeight: 0 }).gasUsed;
+    };
+    expect(gasWith(`0x73${LARGE.slice(2)}3b`) - gasWith('0xfe')).toBeLessThan(2_000);
+  });
+
+  it('of one precompile can be bounded, for a run that is not recorded', () => {
+    const blake2 = rounds => messageTo(`0x${number(9, 20)}`, `0x${number(rounds, 4)}${'00'.repeat(209)}`);
+    const runWith = rounds => runOn(worldWith().world, blake2(rounds), { gas: 1e6, stepWeightMax: 100 });
+    expect(runWith(45).outcome).toBe('success');
+    expect(() => runWith(46)).toThrow(StepTooHeavy);
+  });
+
+  it('that a capped callee may use does not shrink with a higher limit', () => {
+    // if (!call(2,000,000, INNER, 0, 0, 0, 0, 0)) invalid, where INNER checks 40 times a pairing of nothing.
+    const accounts = {
+      [OUTER]: { code: `0x5f5f5f5f5f73${INNER.slice(2)}621e8480f1602357fe5b` },
+      [INNER]: { code: `0x${'5f5f5f5f60085afa50'.repeat(40)}` },
+    };
+    const runWith = gasLimit => transactOn(worldWith(accounts).state, messageTo(OUTER, '0x', gasLimit));
+    expect(runWith(2_100_000).outcome).toBe('success');
+    expect(runWith(2 ** 24)).toEqual(runWith(2_100_000));
+  });
+
+  it('is named as the reason whenever it has cost gas', () => {
+    for (const gasLimit of [16_000_000, 16_000_700, 16_001_400, 16_002_100, 16_002_800]) {
+      const { reason } = transactOn(worldWith().state, messageTo(null, COSTLY_CODE.logs, gasLimit));
+      expect(reason).toContain('beyond its free weight');
+    }
   });
 
   it('costs gas only beyond what is free', () => {

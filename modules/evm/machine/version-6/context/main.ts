@@ -2,7 +2,7 @@
 import { EVMError } from '@ethereumjs/evm';
 import { bigIntToBytes, bytesToHex, createAddressFromString, setLengthLeft } from '@ethereumjs/util';
 import type { Recover } from '../../../../../ledger/crypto/recovery.ts';
-import type { Environment, Message, MeteredWorld, Version6Run } from '../../../rules/port.ts';
+import type { Environment, Message, MeteredWorld, RunResult } from '../../../rules/port.ts';
 import { MeteredEvm, nativeLogs } from './metered-evm.ts';
 
 export interface Job {
@@ -12,7 +12,7 @@ export interface Job {
   readonly gas: number;
   readonly recover: Recover;
   /** The machine sets one of these. */
-  run?: Version6Run;
+  run?: RunResult;
   error?: unknown;
 }
 
@@ -31,7 +31,7 @@ function warmUp(
   }
 }
 
-async function run({ world, environment, message, gas, recover }: Job): Promise<Version6Run> {
+async function run({ world, environment, message, gas, recover }: Job): Promise<RunResult> {
   const { fork, chainId, number, timestamp, gasLimit, gasPrice, baseFee, coinbase, prevRandao } = environment;
   const key = `${fork} ${chainId}`;
   const evm = idle?.key === key ? idle.evm : new MeteredEvm(environment, recover);
