@@ -1,6 +1,7 @@
 /** What tools ask before they send: the network, the node, and fees, which are 0. */
-import { keccak_256 } from '@noble/hashes/sha3.js';
+
 import * as v from 'valibot';
+import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import { integer, type Method, method, textLike, type ValueOf, VERSION } from '../../../node/module.ts';
 import { bytesOf, hexOf, numericChainId } from '../rules/addresses.ts';
@@ -37,7 +38,7 @@ export function networkMethods({ chain, viewAt }: EvmPorts): Method[] {
       summary: 'Returns the Keccak-256 hash of up to 32 KiB.',
       params: { data: v.pipe(data, v.maxLength(2 + 65_536)) },
       result: hash,
-      handler: params => ok(hexOf(keccak_256(bytesOf(lower(params.data))))),
+      handler: params => ok(hexOf(keccak256(bytesOf(lower(params.data))))),
     }),
     method({
       name: 'eth_feeHistory',

@@ -85,6 +85,7 @@ function verified(envelope: EthereumEnvelope | null): EthereumEnvelope | null {
   return signer && equalBytes(signer, envelope!.signer) ? envelope : null;
 }
 
+/** What `judge` and `isAhead` say together, but it reads the nonce once: accesses are part of the rules. */
 const isNext = (state: StateReader, transaction: EthereumTransaction, rulesVersion: number): boolean =>
   !asksForTooMuchGas(transaction, rulesVersion) &&
   isAllowed(state, transaction) &&

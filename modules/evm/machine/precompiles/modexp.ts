@@ -1,8 +1,10 @@
 /** Modular exponentiation: EIP-198, with the prices of EIP-2565 in Cancun, and EIP-7823 and EIP-7883 in Osaka. */
+
 import { pow } from '@noble/curves/abstract/modular.js';
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
+import { hexOf } from '../../rules/addresses.ts';
 import { bitLength, wordAt } from '../words.ts';
-import { bytesOfNumber, numberIn, type Precompile, padded } from './precompile.ts';
+import { bytesOfNumber, type Precompile, padded } from './precompile.ts';
 
 const HEADER_BYTES = 96;
 const OPERAND_BYTES_MAX = 1_024;
@@ -23,9 +25,11 @@ const limbsOf = ({ base, modulus }: Lengths): number => Math.ceil(Math.max(base,
 
 /** `perByte` counts for each byte of the exponent after the first 32. */
 function iterationsOf(input: Bytes, { base, exponent }: Lengths, perByte: number): number {
-  const head = numberIn(padded(input, HEADER_BYTES + base, Math.min(exponent, 32)));
+  const head = wordAt(input, HEADER_BYTES + base, Math.min(exponent, 32));
   return Math.max(1, perByte * Math.max(0, exponent - 32) + Math.max(0, bitLength(head) - 1));
 }
+
+const numberIn = (bytes: Bytes): bigint => (bytes.length === 0 ? 0n : BigInt(hexOf(bytes)));
 
 function run(input: Bytes): Bytes {
   const { base, exponent, modulus } = lengthsIn(input);

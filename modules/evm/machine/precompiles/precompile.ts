@@ -1,5 +1,5 @@
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
-import { bytesOf, hexOf } from '../../rules/addresses.ts';
+import { bytesOf } from '../../rules/addresses.ts';
 
 export interface Precompile {
   /** Its time must not depend on the length of the input, which a call gets for nothing. */
@@ -22,7 +22,6 @@ export function padded(input: Bytes, at: number, length: number): Bytes {
   return part;
 }
 
-export const numberIn = (bytes: Bytes): bigint => (bytes.length === 0 ? 0n : BigInt(hexOf(bytes)));
 export const bytesOfNumber = (value: bigint, length: number): Bytes =>
   bytesOf(`0x${value.toString(16).padStart(2 * length, '0')}`);
 

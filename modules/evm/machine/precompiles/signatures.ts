@@ -2,13 +2,14 @@ import { p256 } from '@noble/curves/nist.js';
 import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
 import { recover } from '../../../../ledger/crypto/recovery.ts';
 import { concatBytes, EMPTY } from '../../../../ledger/types/bytes.ts';
-import { bytesOfNumber, numberIn, type Precompile, padded } from './precompile.ts';
+import { wordAt } from '../words.ts';
+import { bytesOfNumber, type Precompile, padded } from './precompile.ts';
 
 export const ecrecover: Precompile = {
   gas: () => 3_000,
   weight: () => 60,
   run(input) {
-    const v = numberIn(padded(input, 32, 32));
+    const v = wordAt(input, 32);
     const key = v === 27n || v === 28n ? recover(padded(input, 0, 32), padded(input, 64, 64), v === 27n ? 0 : 1) : null;
     return key === null ? EMPTY : keccak256(key).fill(0, 0, 12);
   },
