@@ -95,6 +95,8 @@ export class Substate {
   }
 
   update(account: Account, fields: Partial<EvmAccount>): void {
+    // `eth_call` can name a native contract as its sender, which must stay one.
+    if (this.recordOf(account) === NATIVE_ACCOUNT) return;
     const record = { ...this.recordOf(account), ...fields };
     this.#change(account, 'record', record);
     this.#world.putAccount(account.address, isEmpty(record) ? null : record);

@@ -24,6 +24,7 @@ import { alice, bob, clerk, key, op, type TestAccount } from '../../../unit/ledg
 import { commission, declared, inspect, pack, ship } from '../../supply/rules/event-builders.ts';
 import { amount, LOT, PALLET, SERIAL } from '../../supply/rules/ids.ts';
 import { artifactOf } from '../contracts.ts';
+import { messageTo, transactOn, worldWith } from '../machine/world.ts';
 import { allowing, calling, createEvmLedger, dataOf, SIGNER } from './harness.ts';
 
 const QRT = tokenAddressOf('QRT');
@@ -174,4 +175,9 @@ describe('the ledger contract', () => {
     record(alice, inspect(2, [], { quantityList: [amount(LOT('A'))], disposition: 'recalled' }));
     expect(ask('isRecalled', 'urn:epc:id:sgtin:4012345.022222.7')).toBe(true);
   });
+});
+
+it('answers a call that names the native contract itself as its sender', () => {
+  const message = { ...messageTo(LEDGER_ADDRESS, `0x3b4c9891${'00'.repeat(32)}`), from: LEDGER_ADDRESS };
+  expect(transactOn(worldWith().state, message).outcome).toBe('success');
 });
