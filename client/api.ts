@@ -438,7 +438,10 @@ export interface ValidatorState {
   readonly name: string;
 }
 
-/** A proposed change of the validators, of the administrators or of the ledger’s rules, and its votes. */
+/**
+ * A proposed change of the validators, of the administrators, of the ledger’s rules or of its ether, and
+ * its votes.
+ */
 export interface ProposalState {
   readonly id: Hash;
   readonly change:
@@ -447,6 +450,7 @@ export interface ProposalState {
     | { readonly type: 'remove'; readonly key: string }
     | { readonly type: 'administrator'; readonly account: string; readonly administers: boolean }
     | { readonly type: 'rules'; readonly version: number }
+    | { readonly type: 'ether'; readonly token: string }
     | { readonly type: 'replace'; readonly key: string; readonly newKey: string };
   readonly proposer: string;
   readonly until: string;

@@ -84,3 +84,15 @@ export const DELIVERIES_KEPT = 7;
 export const GAS_LIMITS_RUNS = 7;
 /** Operations that weigh their events may emit more of them. */
 export const LONG_RECEIPTS = 7;
+/** A network can have a token as its ether, and a limit of its own on code: `validators.proposeEther`. */
+export const PARAMETERS_SINCE = 7;
+/** Accounts are linked to their Ethereum addresses when they are registered. */
+export const ACCOUNTS_LINKED = 7;
+/** The state keeps the hashes that blocks have in Ethereum's API. */
+export const ETHEREUM_HEADERS = 7;
+/** The CREATE2 deployer and Multicall3 exist. */
+export const PREDEPLOYS_SINCE = 7;
+/** A genesis can bring the accounts and contracts of an Ethereum network. */
+export const STATE_IMPORTED = 7;
+/** The sources of contracts can be published. */
+export const SOURCES_SINCE = 7;

@@ -25,6 +25,7 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["ALREADY_PROPOSED","the member has already proposed the same"],
   ["NOTHING_TO_CHANGE","there was nothing to change"],
   ["NOT_NEXT_VERSION","the ledger's rules change one version at a time, and never back"],
+  ["ETHER_CHOSEN","the network has an ether already, and keeps it"],
   ["ALREADY_VOTED","the member had already voted"],
   ["NOT_VOTED","the member has not voted for the proposal"],
   ["ALREADY_CHANGED","the validators had already changed in this block"],

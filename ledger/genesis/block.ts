@@ -3,11 +3,12 @@ import { blockId, validatorSetHash } from '../crypto/ids.ts';
 import { EMPTY_FRONTIER, EMPTY_ROOT } from '../crypto/merkle.ts';
 import { createDedupWindow } from '../dedup-window.ts';
 import type { ModuleState } from '../module/operation.ts';
-import { GENESIS_RULES_KEPT } from '../rules-version.ts';
+import { ACCOUNTS_LINKED, GENESIS_RULES_KEPT } from '../rules-version.ts';
 import { createSenderCache } from '../sender-cache.ts';
 import { Overlay } from '../state/overlay.ts';
 import { emptyTree, treeRoot, update } from '../state/tree.ts';
 import { putAccount } from '../system/members/account.ts';
+import { aliases, evmAddressOf } from '../system/members/alias.ts';
 import { noteGenesis } from '../system/members/confirmation.ts';
 import { putMember } from '../system/members/member.ts';
 import { putNode } from '../system/members/network-node.ts';
@@ -72,6 +73,8 @@ function install(state: ModuleState, genesis: Genesis): void {
     putMember(state, id, { name, roles, administrators: 0, nodes: 0, validatorNodes: 0 });
     for (const account of accounts) putAccount(state, addressOf(account), { ...account, member: id, suspended: false });
     const listed = accounts.map(account => ({ address: addressOf(account), roles: account.roles }));
+    if (genesis.rulesVersion >= ACCOUNTS_LINKED)
+      for (const { address } of listed) aliases.set(state, address, evmAddressOf(address));
     noteGenesis({ state, rulesVersion: genesis.rulesVersion }, id, listed);
     for (const digits of gs1Prefixes) registerPrefix(state, id, digits);
   }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { evmAddressOf } from '../../modules/evm/rules/addresses.ts';
+import { evmAddressOf } from '../../ledger/system/members/alias.ts';
 import { nonceOf } from '../../modules/evm/rules/state.ts';
 import { runTrial } from './trial.ts';
 import type { World } from './world.ts';

@@ -6,7 +6,9 @@ import { bool, struct, type TypeOf, union } from '../../types/codec.ts';
 import { publicKey } from '../../types/ids.ts';
 import { TOTAL_POWER_MAX, totalPower, VALIDATORS_MAX, type ValidatorSet } from '../../types/validator.ts';
 import { canVote, lacksNode, memberExists } from '../members/member.ts';
+import { tokenId } from '../tokens/token.ts';
 import { type ActiveSet, findValidator, power, type RegisteredValidator, registeredValidator } from './active-set.ts';
+import type { EtherChange } from './parameters.ts';
 import { type RulesChange, rulesVersionNumber } from './rules.ts';
 
 const firstChanges = {
@@ -21,16 +23,23 @@ export const firstChange = union(firstChanges);
 export type FirstChange = TypeOf<typeof firstChange>;
 
 export const replacementFields = { key: publicKey, newKey: publicKey };
+export const etherFields = { token: tokenId };
 
-/** A change that validators vote on: of the validator set, of who administers the network, or of the ledger's rules. */
-export const change = union({ ...firstChanges, replace: [5, struct(replacementFields)] });
+/** A change that validators vote on: of the validator set, of the administrators, of the rules, or of the ether. */
+export const change = union({
+  ...firstChanges,
+  replace: [5, struct(replacementFields)],
+  ether: [6, struct(etherFields)],
+});
 export type Change = TypeOf<typeof change>;
 export type AdministratorChange = Extract<Change, { readonly type: 'administrator' }>;
-type SetChange = Exclude<Change, AdministratorChange | RulesChange>;
+type SetChange = Exclude<Change, AdministratorChange | RulesChange | EtherChange>;
 
 /** Why a change can be impossible. Which of these apply, and in which order, depends on its type. */
 export const CHANGE_REFUSALS: readonly string[] = [
   'NOT_NEXT_VERSION',
+  'ETHER_CHOSEN',
+  'UNKNOWN_TOKEN',
   'UNKNOWN_ACCOUNT',
   'UNKNOWN_VALIDATOR',
   'NOTHING_TO_CHANGE',
@@ -44,9 +53,10 @@ export const CHANGE_REFUSALS: readonly string[] = [
   'MOVES_TOO_MUCH_POWER',
 ];
 
-/** Returns the validator's key, the address of the account, or the version of the rules. */
+/** Returns the validator's key, the address of the account, the version of the rules, or `ether` and the token. */
 export function changeTarget(change: Change): string {
   if (change.type === 'administrator') return change.account;
+  if (change.type === 'ether') return `ether/${change.token}`;
   return change.type === 'rules' ? String(change.version) : change.key;
 }
 

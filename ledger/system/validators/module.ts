@@ -1,7 +1,9 @@
 import { ledgerModule } from '../../module/module.ts';
 import { activeSet, setHistory } from './active-set.ts';
+import { parameters } from './parameters.ts';
 import { changedAt, openProposals, proposals } from './proposal.ts';
 import { propose } from './propose.ts';
+import { proposeEther } from './propose-ether.ts';
 import { proposeReplacement } from './propose-replacement.ts';
 import { adopted, genesisRules } from './rules.ts';
 import { succeed } from './succeed.ts';
@@ -11,8 +13,8 @@ import { withdraw } from './withdraw.ts';
 /** Votes of the current validators on the validator set and on who administers the network. */
 export const validators = ledgerModule({
   name: 'validators',
-  uses: ['members', 'staking'],
-  operations: [propose, proposeReplacement, vote, withdraw, succeed],
+  uses: ['members', 'tokens', 'staking'],
+  operations: [propose, proposeReplacement, proposeEther, vote, withdraw, succeed],
   state: {
     'validators/set': {
       entry: activeSet,
@@ -25,12 +27,16 @@ export const validators = ledgerModule({
       entry: changedAt,
       text:
         "The height at which a vote last changed the target: a validator's `<public key>`, whether the account at " +
-        'an `<address>` administers the network, or the rules to a `<version>`. For a `<member>`, the height at ' +
-        'which an account of another member last changed who represents it.',
+        'an `<address>` administers the network, the rules to a `<version>`, or `ether/<symbol>`. For a `<member>`, ' +
+        'the height at which an account of another member last changed who represents it.',
     },
     'validators/genesisRules': {
       entry: genesisRules,
       text: 'The version of the rules that genesis names, if that is 7 or later. Only genesis writes it.',
+    },
+    'validators/parameters': {
+      entry: parameters,
+      text: 'The token that is the ether of contracts, and the size of their code. Absent for none and 24,576 bytes.',
     },
     'validators/rules': {
       entry: adopted,
@@ -59,6 +65,7 @@ export const validators = ledgerModule({
       text: "the ledger's rules change one version at a time, and never back",
       concerns: 'the next version of the rules',
     },
+    ETHER_CHOSEN: { text: 'the network has an ether already, and keeps it', concerns: 'the symbol of that token' },
     ALREADY_VOTED: { text: 'the member had already voted', concerns: "the sender's member" },
     NOT_VOTED: { text: 'the member has not voted for the proposal', concerns: "the sender's member" },
     ALREADY_CHANGED: { text: 'the validators had already changed in this block', concerns: 'the height of this block' },

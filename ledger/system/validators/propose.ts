@@ -13,6 +13,7 @@ import {
   firstChange,
   validatorsAfter,
 } from './change.ts';
+import { checkEtherChange } from './parameters.ts';
 import { addProposal, findOpenProposal, findSameProposal, PROPOSAL_LIFETIME_MS, type Proposal } from './proposal.ts';
 import { checkRulesChange } from './rules.ts';
 import { castVote, VOTE_REFUSALS } from './tally.ts';
@@ -20,6 +21,7 @@ import { castVote, VOTE_REFUSALS } from './tally.ts';
 /** Refuses what the change would be refused for if it were made now. */
 function checkChange(state: StateReader, validators: readonly RegisteredValidator[], change: Change): Outcome {
   if (change.type === 'rules') return checkRulesChange(state, change);
+  if (change.type === 'ether') return checkEtherChange(state, change);
   return change.type === 'administrator'
     ? administratorAfter(state, change)
     : validatorsAfter(state, validators, change);

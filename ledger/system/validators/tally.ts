@@ -11,6 +11,7 @@ import { closeStake, stakes } from '../staking/stake.ts';
 import { type ActiveSet, activeSet, powerOf, putActiveSet } from './active-set.ts';
 import { setAdministrator } from './administrator.ts';
 import { CHANGE_REFUSALS, type Change, changeTarget, validatorsAfter } from './change.ts';
+import { changeEther } from './parameters.ts';
 import { changedAt, type Proposal, proposals, removeProposal } from './proposal.ts';
 import { changeRules } from './rules.ts';
 
@@ -75,6 +76,7 @@ export function castVote(context: Context, id: TransactionId, proposal: Proposal
 function applyChange(context: Context, { since, validators }: ActiveSet, change: Change): Outcome {
   if (change.type === 'administrator') return setAdministrator(context, change);
   if (change.type === 'rules') return changeRules(context, change);
+  if (change.type === 'ether') return changeEther(context, change);
   const { state, time, height } = context;
   const staking = stakingParams.get(state);
   // With staking, votes can only remove validators. The removal counts towards the power that bonds move in this block,

@@ -1,12 +1,13 @@
 /** Finds addresses by their beginning, as lists show no more of them. */
 import * as v from 'valibot';
+import { aliases, evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import { holdingIndex } from '../../../ledger/system/tokens/token.ts';
 import { ADDRESS_LENGTH, type Address } from '../../../ledger/types/address.ts';
 import { ok } from '../../../ledger/types/errors.ts';
 import { type Method, method, note, showing, text } from '../../../node/module.ts';
-import { evmAddressOf, keylessAccountOf, LEDGER_ADDRESS } from '../rules/addresses.ts';
+import { keylessAccountOf, LEDGER_ADDRESS } from '../rules/addresses.ts';
 import type { Hex } from '../rules/port.ts';
-import { aliases, evmAccounts, senders } from '../rules/state.ts';
+import { evmAccounts, senders } from '../rules/state.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, lower } from './schemas.ts';
 

@@ -1,12 +1,13 @@
 /** Reads addresses of the EVM, which people can also give as a wallet, an account, a token or `ledger`. */
 import { type Context, readAccountNames, type SigningContext, usageError } from '../../../cli/module.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
+import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import { isTokenId } from '../../../ledger/system/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { evmAddressOf, keylessAccountOf, LEDGER_ADDRESS, tokenAddressOf } from '../rules/addresses.ts';
+import { keylessAccountOf, LEDGER_ADDRESS, tokenAddressOf } from '../rules/addresses.ts';
 import { link } from '../rules/link.ts';
 import type { Hex } from '../rules/port.ts';
 import type { ReadAddress } from './abi.ts';

@@ -1,8 +1,9 @@
 /** Says on the page of an account that it is the one of a contract or of an Ethereum key. */
 import type { AccountState } from '../../../client/api.ts';
 import { accountUrl, html, type KeylessAccount, link, type RpcCall } from '../../../explorer/module.ts';
+import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
-import { evmAddressOf, isDeadEnd, keylessAccountOf } from '../rules/addresses.ts';
+import { isDeadEnd, keylessAccountOf } from '../rules/addresses.ts';
 import { addressLink } from './links.ts';
 
 export async function keylessAccount(

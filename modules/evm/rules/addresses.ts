@@ -1,13 +1,7 @@
 /** How the names of the ledger appear to contracts: accounts, tokens and the network. */
 import { sha256Hex } from '#crypto';
 import { isTokenId } from '../../../ledger/system/tokens/token.ts';
-import {
-  ACCOUNT_KIND,
-  ADDRESS_VERSION,
-  type Address,
-  addressBytes,
-  addressText,
-} from '../../../ledger/types/address.ts';
+import { ACCOUNT_KIND, ADDRESS_VERSION, type Address, addressText } from '../../../ledger/types/address.ts';
 import { type Bytes, concatBytes, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { type Codec, fixed, mapped } from '../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
@@ -21,9 +15,6 @@ export const ZERO_HASH: Hex = `0x${'0'.repeat(64)}`;
 
 export const evmAddress: Codec<Hex> = mapped(fixed(20), hexOf, bytesOf);
 export const evmHash: Codec<Hex> = mapped(fixed(32), hexOf, bytesOf);
-
-/** The address under which an account appears to contracts: the end of its hash. */
-export const evmAddressOf = (account: Address): Hex => hexOf(addressBytes(account)!.subarray(-20));
 
 const KEYLESS_PREFIX = Uint8Array.of(ADDRESS_VERSION, ACCOUNT_KIND, ...new Uint8Array(12));
 

@@ -1,9 +1,10 @@
 import { done, operation, refuse, weightSoFar } from '../../../ledger/module/operation.ts';
 import { EVM_SINCE, GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
+import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import { bytes, option, struct } from '../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
-import { evmAddress, evmAddressOf } from './addresses.ts';
+import { evmAddress } from './addresses.ts';
 import { emitExecution, outputText } from './events.ts';
 import { execute, FREE_WEIGHT } from './execute.ts';
 import { GAS_PER_WEIGHT, gasLimitMin, TRANSACTION_GAS_MAX } from './gas.ts';

@@ -3,11 +3,12 @@ import { machine } from '#evm';
 import { envelopeStepMs } from '../../../ledger/admission.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import type { Limits } from '../../../ledger/module/operation.ts';
+import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, SALT_BYTES } from '../../../ledger/types/transaction.ts';
-import { evmAddressOf, keylessAccountOf, ZERO_ADDRESS } from './addresses.ts';
+import { keylessAccountOf, ZERO_ADDRESS } from './addresses.ts';
 import type { EthereumTransaction, Hex } from './port.ts';
 import { transact } from './transact.ts';
 

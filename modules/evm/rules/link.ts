@@ -3,10 +3,11 @@
 import { done, type ModuleState, operation, refuse } from '../../../ledger/module/operation.ts';
 import { EVM_SINCE } from '../../../ledger/rules-version.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
+import { aliases, evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { struct } from '../../../ledger/types/codec.ts';
-import { evmAddressOf, keylessAccountOf } from './addresses.ts';
-import { aliases, evmAccounts } from './state.ts';
+import { keylessAccountOf } from './addresses.ts';
+import { evmAccounts } from './state.ts';
 
 /** Returns false unless the account is registered: anybody can make up one that ends like the address of another. */
 export function linkAccount(state: ModuleState, account: Address): boolean {

@@ -1,11 +1,12 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
+import { aliases } from '../../../ledger/system/members/alias.ts';
 import { allow, revoke } from './allow.ts';
 import { call } from './call.ts';
 import { indexSupply } from './index-supply.ts';
 import { link } from './link.ts';
 import { supplyIndexed } from './native/recalls.ts';
 import { allowances } from './native/token.ts';
-import { aliases, codes, evmAccounts, senders, slots } from './state.ts';
+import { codes, evmAccounts, senders, slots, tokenAddresses, tokensByAddress } from './state.ts';
 import { transact } from './transact.ts';
 
 /** Smart contracts for the Ethereum Virtual Machine. */
@@ -29,6 +30,11 @@ export const evm = ledgerModule({
       entry: allowances,
       text: 'An ERC-20 allowance, unless it is 0, with the hash of the keys that its owner had.',
     },
+    'evm/tokenAddress/<token>': {
+      entry: tokenAddresses,
+      text: 'The address of the ERC-20 contract that a token has replaced at genesis.',
+    },
+    'evm/tokenAt/<address>': { entry: tokensByAddress, text: 'The token that has replaced the contract.' },
     'evm/supplyIndexed': { entry: supplyIndexed, text: 'An administrator has sent the last `evm.indexSupply`.' },
   },
   events: {

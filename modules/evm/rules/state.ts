@@ -1,11 +1,13 @@
 import { entry } from '../../../ledger/module/entry.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
-import { type Address, address } from '../../../ledger/types/address.ts';
+import { aliases } from '../../../ledger/system/members/alias.ts';
+import { tokenId } from '../../../ledger/system/tokens/token.ts';
+import { CODE_BYTES_LIMIT } from '../../../ledger/system/validators/parameters.ts';
+import type { Address } from '../../../ledger/types/address.ts';
 import { bigUint, bool, bytes, option, struct } from '../../../ledger/types/codec.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
-import { evmHash, keylessAccountOf } from './addresses.ts';
-import { CODE_BYTES_MAX } from './gas.ts';
+import { evmAddress, evmHash, keylessAccountOf } from './addresses.ts';
 import type { EvmAccount, Hex } from './port.ts';
 
 export const evmAccounts = entry(
@@ -13,10 +15,12 @@ export const evmAccounts = entry(
   (at: Hex) => `evm/account/${at}`,
   { cachesPaths: true },
 );
-export const codes = entry(bytes(CODE_BYTES_MAX), (hash: Hex) => `evm/code/${hash}`);
+export const codes = entry(bytes(CODE_BYTES_LIMIT), (hash: Hex) => `evm/code/${hash}`);
 export const slots = entry(bigUint(32), (at: Hex, slot: Hex) => `evm/slot/${at}/${slot}`);
 export const senders = entry(struct({ mayDeploy: bool }), (at: Hex) => `evm/sender/${at}`, { cachesPaths: true });
-export const aliases = entry(address, (at: Hex) => `evm/alias/${at}`);
+/** The two directions for a token that has replaced an ERC-20 contract at genesis, and answers at its address. */
+export const tokenAddresses = entry(evmAddress, (token: string) => `evm/tokenAddress/${token}`);
+export const tokensByAddress = entry(tokenId, (at: Hex) => `evm/tokenAt/${at}`);
 
 export const nonceOf = (state: StateReader, at: Hex): bigint => evmAccounts.get(state, at)?.nonce ?? 0n;
 

@@ -64,12 +64,13 @@ const changeObject = v.union([
     administers: v.boolean(),
   }),
   v.object({ type: v.literal('rules'), version: countNumber }),
+  v.object({ type: v.literal('ether'), token: textLike('QRT') }),
   v.object({ type: v.literal('replace'), key: keyText, newKey: keyText }),
 ]);
 
 const proposalObject = named(
   'ProposalState',
-  'A proposed change of the validators, of the administrators or of the ledger’s rules, and its votes.',
+  'A proposed change of the validators, of the administrators, of the ledger’s rules or of its ether, and its votes.',
   v.object({
     id: hashText,
     change: changeObject,

@@ -2,6 +2,7 @@ import { type Fields, fieldsOf, type ModuleCli, NOT_ASKED, NOT_KNOWN } from '../
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
 import { propose } from '../../../ledger/system/validators/propose.ts';
+import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts';
 import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -18,6 +19,7 @@ export const validatorsCli: ModuleCli = {
     ALREADY_PROPOSED: 'the others have to vote for it: see quorate validators proposals',
     TOO_MANY_PROPOSALS: 'withdraw one of them: see quorate validators proposals and quorate validators withdraw',
     ALREADY_VOTED: 'your member has already voted: now others have to',
+    ETHER_CHOSEN: 'use other tokens as ERC-20 contracts: see quorate evm show',
     NO_VOTING_POWER: 'members without a validator have no vote',
     MOVES_TOO_MUCH_POWER: 'change the set in smaller steps: less than a third of the power at a time',
   },
@@ -29,6 +31,8 @@ async function changeVotedOn({ kind, proposal }: Fields, rpc: Rpc | null): Promi
   if (rpc === null) return { change: NOT_ASKED };
   const known = await fetchTransaction(rpc, proposal as TransactionId);
   if (!known.ok) return { change: NOT_KNOWN };
+  const [first] = known.value.body.operations;
+  if (first?.kind === proposeEther.kind) return { change: { type: 'ether', token: fieldsOf(first, []).token } };
   const proposing = known.value.body.operations.find(operation => operation.kind === propose.kind);
   return proposing ? { change: fieldsOf(proposing, []).change } : null;
 }

@@ -19,7 +19,7 @@ export const ANYWAY_OPTION = [
 type Change = ProposalState['change'];
 type NewValidator = Extract<Change, { readonly type: 'add' }>;
 type AnnouncedKeys = Pick<Peer, 'nodeKey' | 'validatorKey'>;
-export type SetChange = Exclude<Change, { readonly type: 'administrator' | 'rules' }>;
+export type SetChange = Exclude<Change, { readonly type: 'administrator' | 'rules' | 'ether' }>;
 
 /** Returns the validators after the change. */
 function validatorsAfter(validators: readonly ValidatorState[], change: SetChange): readonly ValidatorState[] {
@@ -67,8 +67,9 @@ async function checkKeyInUse(
  */
 export async function checkQuorumConnected({ rpc, chainInfo, output }: SigningContext, change: Change): Promise<void> {
   const { engine } = chainInfo;
+  if (change.type === 'administrator' || change.type === 'ether') return;
   // With proof of work anyone can make blocks, whoever is a validator.
-  if (change.type === 'administrator' || (change.type !== 'rules' && !CERTIFICATE_RULES.has(engine))) return;
+  if (change.type !== 'rules' && !CERTIFICATE_RULES.has(engine)) return;
   const quorum = quorumForEngine(engine);
   const [self, peers, before] = await Promise.all([
     rpc.call('node_getInfo', {}).then(unwrap),

@@ -14,6 +14,7 @@ import {
   parseHash,
   parseKey,
   parseMemberId,
+  parseTokenSymbol,
   type SendOptions,
   type SigningContext,
   send,
@@ -29,6 +30,7 @@ import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { RegisteredValidator } from '../../../ledger/system/validators/active-set.ts';
 import type { Change } from '../../../ledger/system/validators/change.ts';
 import { propose } from '../../../ledger/system/validators/propose.ts';
+import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts';
 import { proposeReplacement } from '../../../ledger/system/validators/propose-replacement.ts';
 import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
@@ -182,6 +184,7 @@ function proposalRow(
   if (change.type === 'administrator')
     return [id, change.administers ? 'administrator' : 'no administrator', '-', '-', '-', change.account, ...rest];
   if (change.type === 'rules') return [id, `rules ${change.version}`, '-', '-', '-', '-', ...rest];
+  if (change.type === 'ether') return [id, `ether ${change.token}`, '-', '-', '-', '-', ...rest];
   const validator = change.type === 'add' ? change : validators.find(validator => validator.key === change.key);
   const { name = '-', member = '-', power = '-' } = validator ?? {};
   const shown = change.type === 'power' ? `${power} → ${change.power}` : power;
@@ -252,6 +255,11 @@ function registerPropose(validators: Command): void {
     .action((version: string, options: SendOptions, command: Command) =>
       sendChange(command, options, { type: 'rules', version: rulesVersion(version) }),
     );
+  proposal(group.command('ether <token>').description('make a token the ether of contracts, for good'))
+    .addHelpText('after', '\nExample:\n  quorate validators propose ether QRT --wallet org0')
+    .action((token: string, options: SendOptions, command: Command) =>
+      sendChange(command, options, { type: 'ether', token: parseTokenSymbol(token) }),
+    );
 }
 
 const power = integer(1, TOTAL_POWER_MAX);
@@ -260,13 +268,14 @@ const rulesVersion = integer(2, 999);
 function sendChange(command: Command, options: SendOptions, change: Change): Promise<void> {
   return send(contextOf(command), options, async context => {
     if (isChecked(options)) await checkQuorumConnected(context, asListed(change));
+    if (change.type === 'ether') return [operationOf(proposeEther, change)];
     return [change.type === 'replace' ? operationOf(proposeReplacement, change) : operationOf(propose, { change })];
   });
 }
 
 /** Converts a change to the form in which nodes list it once it is proposed. */
 function asListed(change: Change): ProposalState['change'] {
-  if (change.type === 'administrator' || change.type === 'rules') return change;
+  if (change.type === 'administrator' || change.type === 'rules' || change.type === 'ether') return change;
   const key = publicKeyText(change.key);
   return change.type === 'replace' ? { ...change, key, newKey: publicKeyText(change.newKey) } : { ...change, key };
 }

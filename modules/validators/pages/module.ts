@@ -41,6 +41,9 @@ export const validatorsPages: ModulePages = {
     'validators.proposeReplacement': described<{ key: string; newKey: string }>(
       (change, names) => html`Proposal ${changeWords({ ...change, type: 'replace' }, names)}`,
     ),
+    'validators.proposeEther': described<{ token: string }>(
+      ({ token }, names) => html`Proposal ${changeWords({ type: 'ether', token }, names)}`,
+    ),
     'validators.vote': described<{ proposal: string }>(
       ({ proposal }) => html`Vote for the proposal ${transactionLink(proposal)}`,
     ),

@@ -121,6 +121,7 @@ export function changeWords(change: ProposalState['change'], names: Names): Html
     return html`that ${accountLink(names, change.account)} ${verb} an administrator of the network`;
   }
   if (change.type === 'rules') return html`that the network follows version ${change.version} of the rules`;
+  if (change.type === 'ether') return html`that ${change.token} becomes the ether of contracts`;
   const { type, key } = change;
   const validator = type !== 'add' || names.validators.has(key) ? validatorLink(names, key) : html`${change.name}`;
   if (type === 'remove') return html`that ${validator} is no longer a validator`;

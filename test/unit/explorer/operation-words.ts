@@ -222,6 +222,7 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     { key, newKey: key },
     new RegExp(`^Proposal that ${name} gets the key ed25519:\\w+$`),
   ],
+  ['validators.proposeEther', { token: 'QRT' }, /^Proposal that QRT becomes the ether of contracts$/],
   ['validators.vote', { proposal: PROPOSAL_ID }, /^Vote for the proposal 5a5a5a5a…$/],
   ['validators.withdraw', { proposal: PROPOSAL_ID }, /^Withdrawal of support for the proposal 5a5a5a5a…$/],
   [

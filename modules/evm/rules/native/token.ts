@@ -4,6 +4,7 @@ import { sha256Hex } from '#crypto';
 import { entry } from '../../../../ledger/module/entry.ts';
 import type { Context } from '../../../../ledger/module/operation.ts';
 import { accounts } from '../../../../ledger/system/members/account.ts';
+import { aliases } from '../../../../ledger/system/members/alias.ts';
 import { AMOUNT_MAX, balanceOf, holdingOf, tokens } from '../../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
@@ -13,7 +14,7 @@ import { hash } from '../../../../ledger/types/ids.ts';
 import type { LedgerEvent } from '../../../../ledger/types/receipt.ts';
 import { bytesOf, isDeadEnd, keylessAccountOf } from '../addresses.ts';
 import type { Hex, Log, NativeCall, NativeResult } from '../port.ts';
-import { accountAt, aliases, evmAccounts } from '../state.ts';
+import { accountAt, evmAccounts } from '../state.ts';
 import { dispatch, type NativeContext, returnText, returnWord, revert, wordOf } from './abi.ts';
 
 export const TRANSFER_TOPIC = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef';

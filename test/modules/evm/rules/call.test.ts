@@ -1,7 +1,7 @@
 import { encodeErrorResult, getContractAddress } from 'viem';
 import { describe, expect, it } from 'vitest';
+import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
-import { evmAddressOf } from '../../../../modules/evm/rules/addresses.ts';
 import { alice, board, bob, clerk, manager, op } from '../../../unit/ledger/fixtures.ts';
 import { artifactOf } from '../contracts.ts';
 import { allowing, calling, createEvmLedger, dataOf, SIGNER } from './harness.ts';

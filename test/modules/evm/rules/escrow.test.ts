@@ -1,10 +1,11 @@
 import { type Abi, encodeDeployData, erc20Abi } from 'viem';
 import { expect, it } from 'vitest';
+import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import { balanceOf } from '../../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
-import { bytesOf, evmAddressOf, keylessAccountOf, tokenAddressOf } from '../../../../modules/evm/rules/addresses.ts';
+import { bytesOf, keylessAccountOf, tokenAddressOf } from '../../../../modules/evm/rules/addresses.ts';
 import { link } from '../../../../modules/evm/rules/link.ts';
 import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
 import type { Hex } from '../../../../modules/evm/rules/port.ts';

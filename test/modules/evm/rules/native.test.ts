@@ -1,5 +1,6 @@
 import { type Abi, erc20Abi, toFunctionSelector } from 'viem';
 import { describe, expect, it } from 'vitest';
+import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
 import { updateAccount } from '../../../../ledger/system/members/update-account.ts';
 import { freeze } from '../../../../ledger/system/tokens/freeze.ts';
@@ -9,7 +10,6 @@ import { type Address, addressBytes, addressText } from '../../../../ledger/type
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
 import {
   bytesOf,
-  evmAddressOf,
   keylessAccountOf,
   LEDGER_ADDRESS,
   tokenAddressOf,

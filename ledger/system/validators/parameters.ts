@@ -1,0 +1,44 @@
+/** What a network has chosen for its contracts, at genesis or by vote. */
+import { entry } from '../../module/entry.ts';
+import { type Context, done, type Outcome, refuse } from '../../module/operation.ts';
+import type { StateReader } from '../../state/overlay.ts';
+import { option, struct, uint } from '../../types/codec.ts';
+import { tokenId, tokens } from '../tokens/token.ts';
+
+export interface Parameters {
+  /** The token that contracts know as ether. One wei is one of its base units. */
+  readonly ether: string | null;
+  /** The size of a contract's code. Init code may have twice as many bytes. */
+  readonly codeBytesMax: number;
+}
+
+/** The size is that of EIP-170, and the least that a network can choose. */
+export const PARAMETERS_DEFAULT: Parameters = { ether: null, codeBytesMax: 24_576 };
+/** The most that a network can choose, as in GoQuorum. */
+export const CODE_BYTES_LIMIT = 128 * 1024;
+
+/** Absent while the network has the defaults. */
+export const parameters = entry(
+  struct<Parameters>({ ether: option(tokenId), codeBytesMax: uint(CODE_BYTES_LIMIT) }),
+  () => 'validators/parameters',
+);
+
+export const parametersOf = (state: StateReader): Parameters => parameters.get(state) ?? PARAMETERS_DEFAULT;
+
+export interface EtherChange {
+  readonly type: 'ether';
+  readonly token: string;
+}
+
+/** The ether is chosen once: contracts count on the balances that they have. */
+export function checkEtherChange(state: StateReader, { token }: EtherChange): Outcome {
+  const { ether } = parametersOf(state);
+  if (ether !== null) return refuse('ETHER_CHOSEN', ether);
+  return tokens.get(state, token) === null ? refuse('UNKNOWN_TOKEN', token) : done;
+}
+
+export function changeEther({ state }: Context, change: EtherChange): Outcome {
+  const outcome = checkEtherChange(state, change);
+  if (outcome.ok) parameters.set(state, { ...parametersOf(state), ether: change.token });
+  return outcome;
+}
