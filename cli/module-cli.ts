@@ -57,11 +57,16 @@ export interface ModuleCli {
   readonly statement?: Extension<
     (events: readonly ReceiptEvent[], query: StatementQuery) => Promise<ReadonlyMap<ReceiptEvent, string>>
   >;
+  /** Adds options to `network create`, and returns what they make it do to the new genesis; null if nothing. */
+  readonly genesis?: Extension<(options: OptionValues, output: Output) => AmendGenesis | null>;
   /** Adds an option to `simulate`, with which `run` replaces the test of an engine. It returns false if stopped early. */
   readonly simulation?: { option(): Option; run(simulation: Simulation): Promise<boolean> };
   /** At most one module has them. */
   readonly idempotency?: IdempotencyKeys;
 }
+
+/** Changes the genesis.json at a path, and may write its state file. Returns the fields to show. */
+export type AmendGenesis = (path: string) => Promise<Fields>;
 
 export interface CommandPlace {
   /** The command that these follow in --help, such as `wallet proof`. They are added to its group. */

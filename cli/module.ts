@@ -4,8 +4,9 @@
  */
 
 export { endpointText, isLoopback, loadConfig } from '../node/home/config.ts';
+export { stateFileOf } from '../node/home/imported-state.ts';
 export { loadKey } from '../node/home/keys.ts';
-export { replaceFile } from '../node/home/replace-file.ts';
+export { replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
 export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
 export { type Context, contextOf, redactedUrls, rpcOptionText } from './context.ts';
@@ -69,7 +70,8 @@ export {
   type Simulation,
   type StatementQuery,
 } from './module-cli.ts';
-export { hideFromGit } from './network/directory.ts';
+export { CODE_BYTES_OPTION } from './network/contract-options.ts';
+export { hideFromGit, homeWithData } from './network/directory.ts';
 export { checkNotRunning } from './network/process.ts';
 export {
   type Display,
@@ -82,6 +84,7 @@ export {
 } from './output/display-values.ts';
 export { eventDescription } from './output/event-text.ts';
 export { paragraph } from './output/help.ts';
+export { indentedText } from './output/indented-text.ts';
 export { fieldTable, printable, printableLines, table } from './output/layout.ts';
 export type { Output } from './output/output.ts';
 export { syncToDisk, writeOutputFile } from './output/output-file.ts';

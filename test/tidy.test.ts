@@ -144,9 +144,10 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^jose(\/.+)?$/, file: /^node\/rpc\/auth\// },
   { library: /^undici$/, file: /^cli\/auth\/undici\.ts$/ },
   { library: /^tar-stream$/, file: /^node\/backup\/archive\.ts$/ },
-  { library: /^@ethereumjs\//, file: /^modules\/evm\/machine\// },
+  { library: /^@ethereumjs\//, file: /^modules\/evm\/(machine\/|cli\/import\/state-root\.ts)/ },
   { library: /^@ethereumjs\/(?!rlp)/, file: /^modules\/evm\/machine\/version-6\// },
   { library: /^viem/, file: /^modules\/evm\/cli\/abi\.ts$/ },
+  { library: /^stream-json/, file: /^modules\/evm\/cli\/import\/json-stream\.ts$/ },
   { library: /^saxes$/, file: /^modules\/supply\/capture\/documents\/xml\.ts$/ },
   { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },
   { library: /^negotiator$/, file: /^modules\/supply\/gateway\/http\/negotiation\.ts$/ },
@@ -286,7 +287,7 @@ describe('imports', () => {
 
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
-      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|owner|resources|home|keys|config|change-config|replace-file)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
+      /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|owner|resources|home|keys|config|change-config|replace-file|imported-state)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
     for (const path of product.filter(each => /^(cli|gateways)\//.test(each))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
         expect(specifier, path).toMatch(entries);

@@ -8,8 +8,10 @@ import { ROLES } from '../../ledger/module/operation.ts';
 import { toHex } from '../../ledger/types/bytes.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { ENGINE_NAMES, ownParamsOf } from '../../node/engines.ts';
-import { contextOf, RPC_URL_DEFAULT } from '../context.ts';
-import { integer, parseNamedNumbers } from '../input/parse.ts';
+import { contextOf, modulesOf, RPC_URL_DEFAULT } from '../context.ts';
+import { integer, parseNamedNumbers, parseTokenSymbol } from '../input/parse.ts';
+import type { AmendGenesis } from '../module-cli.ts';
+import { CODE_BYTES_OPTION } from '../network/contract-options.ts';
 import { type CreatedNetwork, createNetwork } from '../network/create.ts';
 import { ignoreOwnAddresses, nodeDirectories } from '../network/directory.ts';
 import { checkNewDirectory } from '../network/new-directory.ts';
@@ -19,6 +21,7 @@ import { runningPid, stopNode } from '../network/process.ts';
 import { type NodeState, networkStatus } from '../network/status.ts';
 import { networkUp } from '../network/up.ts';
 import { paragraph } from '../output/help.ts';
+import { indentedText } from '../output/indented-text.ts';
 import { fieldTable, pairsText, table } from '../output/layout.ts';
 import type { Output } from '../output/output.ts';
 import { COMMAND, quoted, settingOf } from '../output/shell.ts';
@@ -37,6 +40,8 @@ export const BASE_PORT_OPTION = [
 ] as const;
 /** What the treasury of a new network holds: a million tokens with two decimals. */
 const TREASURY_BASE_UNITS = 100_000_000n;
+/** A million ether, if that is a token of its own. */
+const TREASURY_WEI = 10n ** 24n;
 
 export function registerNetwork(program: Command): void {
   const network = program
@@ -80,10 +85,13 @@ interface CreateOptions extends PassphraseOptions {
   readonly chainId?: string;
   readonly params?: readonly string[];
   readonly limits?: readonly string[];
+  readonly ether?: string;
+  readonly codeBytesMax?: number;
 }
 
 function registerCreate(network: Command): void {
-  network
+  const extensions = modulesOf(network).flatMap(({ genesis }) => genesis ?? []);
+  const command = network
     .command('create')
     .description('create the genesis, keys, settings and wallets of a new network')
     .option('--validators <n>', 'number of nodes, each of its own member', integer(1, NODES_MAX), 4)
@@ -93,6 +101,12 @@ function registerCreate(network: Command): void {
     .option('--params <name=value...>', 'engine parameters that differ from the defaults')
     .option('--limits <name=value...>', 'ledger limits that differ from the defaults; they cannot be changed later')
     .option('--chain-id <id>', 'the chain id, which no other network may have used (default: a random one)')
+    .option(
+      '--ether <symbol>',
+      'the token that contracts know as ether: QRT, or a new one with 18 decimals',
+      parseTokenSymbol,
+    )
+    .option(...CODE_BYTES_OPTION)
     .option(
       '--passphrase-file <file>',
       'file with the passphrase of the wallets (default: QUORATE_PASSPHRASE, or a random one, which is printed)',
@@ -106,10 +120,18 @@ function registerCreate(network: Command): void {
       ),
     )
     .addHelpText('after', '\nExample:\n  quorate network create --validators 4 --engine pbft --out net')
-    .action(async (options: CreateOptions, command: Command) => create(options, contextOf(command).output));
+    .action(async (options: CreateOptions, command: Command) => {
+      const { output } = contextOf(command);
+      await create(
+        options,
+        extensions.flatMap(({ run }) => run(options, output) ?? []),
+        output,
+      );
+    });
+  for (const option of extensions.flatMap(each => each.options())) command.addOption(option);
 }
 
-async function create(options: CreateOptions, output: Output): Promise<void> {
+async function create(options: CreateOptions, amendments: readonly AmendGenesis[], output: Output): Promise<void> {
   const { validators, engine, basePort, out, chainId = `quorate-${toHex(randomBytes(4))}` } = options;
   const params = paramsFor(engine, options.params ?? []);
   const limits = parseNamedNumbers(options.limits ?? [], Object.keys(LIMITS_DEFAULT));
@@ -121,10 +143,16 @@ async function create(options: CreateOptions, output: Output): Promise<void> {
   for (let i = 0; i < validators; i++) organisations.push({ name: `org${i}`, wallet: await newWallet() });
   const treasury = { name: 'treasury', wallet: await newWallet() };
   const all = [...organisations, treasury];
-  const plan = { ...planOf(chainId, engine, organisations, treasury), ...params, limits };
+  const usual = { ...planOf(chainId, engine, organisations, treasury), ...params, limits };
+  // An import takes these options itself, and brings the holders of its ether.
+  const plan = amendments.length > 0 ? usual : withContractOptions(usual, options, treasury);
+  const imported: Record<string, unknown> = {};
   const created = await createNetwork(out, plan, {
     validators,
     basePort,
+    async amendGenesis(path) {
+      for (const amend of amendments) Object.assign(imported, await amend(path));
+    },
     async saveWallets(home) {
       const showProgress = output.progress('Making wallets', all.length);
       for (const [i, { name, wallet }] of all.entries()) {
@@ -142,9 +170,10 @@ async function create(options: CreateOptions, output: Output): Promise<void> {
     given === null
       ? `The passphrase of these wallets, which is not stored anywhere:\n  ${passphrase}`
       : `The passphrase of these wallets: ${passphraseSource(options)}`;
-  output.answer(createdJson(created, all, given === null ? passphrase : null), () =>
-    createdText(created, all, passphraseText, out),
-  );
+  const json = createdJson(created, all, given === null ? passphrase : null);
+  const text = createdText(created, all, passphraseText, out);
+  if (amendments.length === 0) output.answer(json, () => text);
+  else output.answer({ ...json, imported }, () => `${indentedText({ imported })}\n\n${text}`);
 }
 
 /** Separates the parameters that all engines have from those of this engine alone. */
@@ -177,6 +206,19 @@ function planOf(
   const holders = [{ address: treasury.address, amount: TREASURY_BASE_UNITS }];
   const token = { symbol: 'QRT', name: 'Quorate Token', decimals: 2, admins: [treasury.address], holders };
   return withToken({ chainId, genesisTime: Date.now(), engine, members }, token);
+}
+
+function withContractOptions(
+  plan: NetworkPlan,
+  { ether, codeBytesMax }: CreateOptions,
+  { wallet: { address } }: NamedWallet,
+): NetworkPlan {
+  if (ether === undefined && codeBytesMax === undefined) return plan;
+  const evm = { ether, codeBytesMax };
+  if (ether === undefined || plan.tokens.some(({ symbol }) => symbol === ether)) return { ...plan, evm };
+  const holders = [{ address, amount: TREASURY_WEI }];
+  const token = { symbol: ether, name: 'Ether', decimals: 18, admins: [address], holders };
+  return { ...plan, evm, tokens: [...plan.tokens, token] };
 }
 
 type NamedWallet = { readonly name: string; readonly wallet: Wallet };

@@ -9,6 +9,7 @@ import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { configText, LOG_LEVELS } from '../../node/home/config.ts';
+import { copyStateFile, readStateFile, stateFileOf } from '../../node/home/imported-state.ts';
 import { createKey, createValidatorKey } from '../../node/home/keys.ts';
 import { administeredNode } from '../auth/own-node.ts';
 import { type Context, contextOf } from '../context.ts';
@@ -32,7 +33,10 @@ export function registerNode(program: Command): void {
     .command('create')
     .description('create the keys and settings of a new node in --home, and print its public keys')
     .option('--observer', 'create an observer, which has no validator key and does not vote')
-    .option('--genesis <file>', 'the genesis.json of its network, which is copied to --home')
+    .option(
+      '--genesis <file>',
+      'the genesis.json of its network, which is copied to --home with its genesis.state, if any',
+    )
     .addHelpText(
       'after',
       paragraph(
@@ -109,7 +113,8 @@ function withNames(answer: object, validators: readonly ValidatorState[]): unkno
 async function create({ observer, genesis }: { observer?: true; genesis?: string }, command: Command): Promise<void> {
   const { home, output } = contextOf(command);
   const genesisText = genesis === undefined ? null : readTextBytes(genesis);
-  if (genesisText !== null) unwrap(parseGenesis(genesisText));
+  const state = genesisText && unwrap(parseGenesis(genesisText)).evm?.state;
+  if (state) readStateFile(stateFileOf(genesis!), state.hash);
   const { nodeKey, validatorKey } = await createDirectory(home, 'HOME_EXISTS', draft => {
     const keys = {
       nodeKey: publicKeyText(publicKeyOf(createKey(join(draft, 'keys', 'node.key')))),
@@ -117,6 +122,7 @@ async function create({ observer, genesis }: { observer?: true; genesis?: string
     };
     writeFileSync(join(draft, 'config.toml'), configText({ network: { listen: '127.0.0.1:7400', peers: [] } }));
     if (genesisText !== null) writeFileSync(join(draft, 'genesis.json'), genesisText);
+    if (state) copyStateFile(genesis!, draft);
     return keys;
   });
   output.answer({ home, nodeKey, validatorKey }, () =>

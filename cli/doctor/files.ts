@@ -7,10 +7,11 @@ import { dirname, join, resolve } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
-import type { PublicKey } from '../../ledger/types/ids.ts';
+import type { Hash, PublicKey } from '../../ledger/types/ids.ts';
 import { foreignOwnedFiles, hasData } from '../../node/composition/preflight.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
 import { genesisTimeFault, type Home, lastFault, loadGenesis, loadHome, loadKeys } from '../../node/home/home.ts';
+import { readStateFile, STATE_FILE } from '../../node/home/imported-state.ts';
 import { faultOf } from '../fault.ts';
 import { runningPid } from '../network/process.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
@@ -59,6 +60,7 @@ export async function examineFiles(home: string) {
   );
   // Some faults only show when all parts are loaded together.
   const loaded = config && genesis && keys && read('settings', () => loadHome(home, process.env));
+  if (loaded && genesis.evm?.state) findings.push(examineStateFile(loaded, genesis.evm.state.hash));
   if (loaded) findings.push(await runCheck('data', () => examineData(loaded)));
   const last = lastFault(home);
   if (last && findings.every(finding => finding.code !== last.code))
@@ -69,6 +71,17 @@ export async function examineFiles(home: string) {
       }),
     );
   return { config, genesis, keys, findings };
+}
+
+/** A node that has a database starts without the file, but could not start again if it lost that. */
+function examineStateFile({ path, dataDirectory }: Home, hash: Hash): Finding {
+  const file = join(path, STATE_FILE);
+  try {
+    readStateFile(file, hash);
+    return fine('import', file);
+  } catch (error) {
+    return (existsSync(join(dataDirectory, 'level')) ? warning : atFault)('import', faultOf(error));
+  }
 }
 
 /** How many files of another owner are named. */

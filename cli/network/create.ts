@@ -2,13 +2,15 @@
  * Creates the files of a new network on this machine, with a directory for each node. Creates either everything or
  * nothing.
  */
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
 import { configText, verificationWorkers } from '../../node/home/config.ts';
+import { loadGenesis } from '../../node/home/home.ts';
+import { copyStateFile } from '../../node/home/imported-state.ts';
 import { createKey, createValidatorKey } from '../../node/home/keys.ts';
 import { peerAddress } from '../../node/network/multiaddr.ts';
 import { createDirectory } from './new-directory.ts';
@@ -20,6 +22,8 @@ interface CreateNetworkOptions {
   readonly validators: number;
   /** Node i listens at basePort + 10i; 0 picks free ports. */
   readonly basePort: number;
+  /** Changes the genesis.json at this path, before the nodes get their copies. */
+  amendGenesis?(path: string): Promise<void>;
   /** Writes the wallets to a home. This takes a while, so it is called last, when all other files are complete. */
   saveWallets?(home: string): Promise<void>;
 }
@@ -45,12 +49,12 @@ export interface CreatedNetwork {
 export async function createNetwork(
   directory: string,
   plan: NetworkPlan,
-  { basePort, validators, saveWallets }: CreateNetworkOptions,
+  { basePort, validators, amendGenesis, saveWallets }: CreateNetworkOptions,
 ): Promise<CreatedNetwork> {
   const target = resolve(directory);
   const ports = await choosePorts(basePort, validators);
   const genesis = await createDirectory(target, 'NETWORK_EXISTS', async draft => {
-    const written = writeNodes(draft, plan, ports);
+    const written = await writeNodes(draft, plan, ports, amendGenesis);
     await saveWallets?.(draft);
     return written;
   });
@@ -58,19 +62,27 @@ export async function createNetwork(
   return { directory: target, genesis, genesisId: genesisId(genesis), nodes };
 }
 
-function writeNodes(draft: string, plan: NetworkPlan, ports: readonly NodePorts[]): Genesis {
+async function writeNodes(
+  draft: string,
+  plan: NetworkPlan,
+  ports: readonly NodePorts[],
+  amendGenesis: CreateNetworkOptions['amendGenesis'],
+): Promise<Genesis> {
   const homes = ports.map((_, i) => join(draft, nodeName(i)));
   const keys: NodeKeys[] = homes.map(home => ({
     node: publicKeyOf(createKey(join(home, 'keys', 'node.key'))),
     validator: publicKeyOf(createValidatorKey(home)),
   }));
   const { text, genesis } = genesisOf(plan, keys);
+  const path = join(draft, 'genesis.json');
+  writeFileSync(path, text);
+  await amendGenesis?.(path);
   for (const [i, home] of homes.entries()) {
-    writeFileSync(join(home, 'genesis.json'), text);
+    copyFileSync(path, join(home, 'genesis.json'));
+    copyStateFile(path, home);
     writeFileSync(join(home, 'config.toml'), configOf(ports, keys, i));
   }
-  writeFileSync(join(draft, 'genesis.json'), text);
-  return genesis;
+  return amendGenesis === undefined ? genesis : loadGenesis(path);
 }
 
 function configOf(ports: readonly NodePorts[], keys: readonly NodeKeys[], i: number): string {

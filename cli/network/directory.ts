@@ -1,5 +1,5 @@
 /** Reads a directory that `network create` made: its nodes, in order, and their addresses. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
@@ -36,6 +36,15 @@ export function nodeDirectories(directory: string): NodeDirectory[] {
 /** Returns the nodes of a network. Throws NETWORK_MISSING, and the faults of the settings of a node. */
 export const nodeHomes = (directory: string): NodeHome[] =>
   nodeDirectories(directory).map(node => ({ ...node, rpcUrl: rpcUrlOf(node.home) }));
+
+/** Returns a home that has run: the directory itself, or one of its nodes. */
+export function homeWithData(directory: string): string | null {
+  const nodes = listDirectory(directory).filter(name => NODE_NAME.test(name));
+  const homes = [resolve(directory), ...nodes.map(name => resolve(directory, name))];
+  const hasRun = (home: string): boolean => existsSync(resolve(home, configOf(home).storage.directory, 'level'));
+  const isHome = (home: string): boolean => ['config.toml', 'keys'].every(name => existsSync(join(home, name)));
+  return homes.filter(isHome).find(hasRun) ?? null;
+}
 
 /** Keeps a directory with keys out of every commit, whichever repository it is in. */
 export const hideFromGit = (directory: string): void => writeFileSync(join(directory, GIT_IGNORE), '*\n');

@@ -78,6 +78,7 @@ export interface NetworkPlan {
   /** The same for parameters that only this engine has. */
   readonly own?: OwnParams;
   readonly limits?: Partial<Limits>;
+  readonly evm?: { readonly ether?: string | undefined; readonly codeBytesMax?: number | undefined };
 }
 
 /** The public keys of a node: `node` identifies it to its peers, `validator` signs its votes. */
@@ -101,7 +102,7 @@ export function genesisOf(plan: NetworkPlan, nodes: readonly NodeKeys[]): { text
 }
 
 function genesisJson(plan: NetworkPlan, nodes: readonly NodeKeys[]): unknown {
-  const { chainId, genesisTime, engine, members, tokens, staking, params, limits } = plan;
+  const { chainId, genesisTime, engine, members, tokens, staking, params, limits, evm } = plan;
   const own = ownParamsOf(engine, plan.own);
   const memberOf = (i: number) => members[i % members.length]!.id;
   return {
@@ -130,6 +131,7 @@ function genesisJson(plan: NetworkPlan, nodes: readonly NodeKeys[]): unknown {
       tokens: tokens.map(tokenJson),
       supply: {},
       ...(staking && { staking: stakingJson(staking, plan, nodes) }),
+      ...(evm && { evm }),
     },
     limits: { ...LIMITS_DEFAULT, ...limits },
   };

@@ -13,3 +13,13 @@ export function normaliseUtf8(bytes: Bytes): Bytes {
     return bytes;
   }
 }
+
+/** Like {@link decodeText}, for a file that is read in pieces. */
+export async function* decodeTextPieces(pieces: AsyncIterable<Bytes>): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | null = null;
+  for await (const piece of pieces) {
+    decoder ??= new TextDecoder(getBOMEncoding(piece) ?? 'utf-8');
+    yield decoder.decode(piece, { stream: true });
+  }
+  if (decoder !== null) yield decoder.decode();
+}

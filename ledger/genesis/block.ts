@@ -5,9 +5,8 @@ import { createDedupWindow } from '../dedup-window.ts';
 import type { ModuleState } from '../module/operation.ts';
 import { ACCOUNTS_LINKED, GENESIS_RULES_KEPT } from '../rules-version.ts';
 import { createSenderCache } from '../sender-cache.ts';
-import { Overlay } from '../state/overlay.ts';
-import { emptyTree, treeRoot, update } from '../state/tree.ts';
-import { putAccount } from '../system/members/account.ts';
+import { treeFrom, treeRoot } from '../state/tree.ts';
+import { accounts, keylessSenderOf, putAccount } from '../system/members/account.ts';
 import { aliases, evmAddressOf } from '../system/members/alias.ts';
 import { noteGenesis } from '../system/members/confirmation.ts';
 import { putMember } from '../system/members/member.ts';
@@ -17,10 +16,21 @@ import { rewardPool, stakingParams } from '../system/staking/params.ts';
 import { stakes } from '../system/staking/stake.ts';
 import { addToHolding, holdingOf, putHolding, tokens } from '../system/tokens/token.ts';
 import { putActiveSet } from '../system/validators/active-set.ts';
+import { parameters } from '../system/validators/parameters.ts';
 import { genesisRules, putRulesVersion, rulesVersionOf } from '../system/validators/rules.ts';
+import { assert } from '../types/assert.ts';
 import { type Bytes, EMPTY } from '../types/bytes.ts';
 import { HEADER_VERSION, type Header } from '../types/header.ts';
-import { addressOf, type Genesis, type GenesisStaking, genesisId, supplyOf } from './genesis.ts';
+import {
+  addressOf,
+  type Genesis,
+  type GenesisEvm,
+  type GenesisStaking,
+  genesisId,
+  hasDefaultParameters,
+  supplyOf,
+} from './genesis.ts';
+import type { ImportedState } from './imported-state.ts';
 
 /** Block 0. It has no transactions; its state is what genesis defines. */
 export interface GenesisBlock {
@@ -29,11 +39,17 @@ export interface GenesisBlock {
   readonly changes: ReadonlyMap<string, Bytes | null>;
 }
 
-export function genesisBlock(genesis: Genesis): GenesisBlock {
-  const entries = new Overlay(emptyTree);
+/** `imported` must be the content of the file that the genesis names, if it names one. */
+export function genesisBlock(genesis: Genesis, imported: ImportedState | null = null): GenesisBlock {
+  const changes = new Map<string, Bytes>();
+  // An overlay would keep each value several times, and an imported state can have millions.
+  const entries: ModuleState = {
+    get: key => changes.get(key) ?? null,
+    set: (key, value) => void (value === null ? changes.delete(key) : changes.set(key, value)),
+  };
   install(entries, genesis);
-  const changes = entries.writes();
-  const tree = update(emptyTree, changes);
+  if (genesis.evm !== null) installEvm(entries, genesis.evm, imported);
+  const tree = treeFrom(changes);
   const validators = validatorsOf(tree);
   const header: Header = {
     version: HEADER_VERSION,
@@ -90,6 +106,17 @@ function install(state: ModuleState, genesis: Genesis): void {
       addToHolding(state, symbol, address, holdingOf(state, symbol, address), amount);
   }
   if (genesis.staking !== null) installStaking(state, genesis, genesis.staking);
+}
+
+function installEvm(state: ModuleState, evm: GenesisEvm, imported: ImportedState | null): void {
+  const { ether, codeBytesMax } = evm;
+  if (!hasDefaultParameters(evm)) parameters.set(state, { ether, codeBytesMax });
+  if (evm.state === null) return;
+  assert(imported !== null, 'block 0 of this genesis needs its imported state');
+  const sender = keylessSenderOf(evm.state.member);
+  for (const address of imported.accounts)
+    if (accounts.get(state, address) === null) putAccount(state, address, sender);
+  for (const [key, value] of imported.entries) state.set(key, value);
 }
 
 function installStaking(

@@ -8,6 +8,7 @@ import { quorumForEngine } from '../types/certificate.ts';
 import { unwrap } from '../types/errors.ts';
 import type { MemberId, PublicKey } from '../types/ids.ts';
 import { TOTAL_POWER_MAX, totalPower } from '../types/validator.ts';
+import { checkEvm } from './evm-checks.ts';
 import { addressOf, type Genesis, supplyOf } from './genesis.ts';
 import { fault } from './reader.ts';
 import { checkStaking } from './staking-checks.ts';
@@ -18,7 +19,7 @@ import { checkStaking } from './staking-checks.ts';
  * `GENESIS_DUPLICATE` (a validator and a node have the same key), `GENESIS_NO_QUORUM` (too few of the validators could
  * connect), `GENESIS_DUPLICATE` (two members have the same account), `GENESIS_UNKNOWN_ACCOUNT` (an admin of a token),
  * `GENESIS_NO_ADMINISTRATOR`, `GENESIS_PREFIX_OVERLAP`, `GENESIS_SUPPLY_TOO_LARGE`, `GENESIS_LIMITS`, and those of
- * {@link checkStaking}. Before these, `RULES_TOO_NEW`.
+ * {@link checkStaking} and {@link checkEvm}. Before these, `RULES_TOO_NEW`.
  */
 export function checkGenesis(genesis: Genesis): void {
   unwrap(checkRulesKnown(genesis.rulesVersion, RULES_VERSION_MAX));
@@ -31,6 +32,7 @@ export function checkGenesis(genesis: Genesis): void {
   checkSupplies(genesis);
   checkLimits(genesis);
   checkStaking(genesis, accounts);
+  checkEvm(genesis);
 }
 
 function checkValidators({ validators }: Genesis): void {

@@ -9,6 +9,7 @@ import { REWARD_PPT_MAX, SLASH_PERCENT_MAX, UNBONDING_MS_MAX } from '../system/s
 import { BONDS_MAX } from '../system/staking/stake.ts';
 import { AMOUNT_MAX, DECIMALS_MAX, isTokenId, TOKEN_ADMINS_MAX } from '../system/tokens/token.ts';
 import type { RegisteredValidator } from '../system/validators/active-set.ts';
+import { CODE_BYTES_LIMIT, PARAMETERS_DEFAULT } from '../system/validators/parameters.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRANSACTIONS_MAX } from '../types/block.ts';
 import { type Bytes, fromHex } from '../types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../types/errors.ts';
@@ -25,8 +26,11 @@ import {
   bondKey,
   ENGINE_PARAMS_DEFAULT,
   type EngineParams,
+  evmSectionOf,
   type Genesis,
   type GenesisAccount,
+  type GenesisEvm,
+  type GenesisImport,
   type GenesisMember,
   type GenesisNode,
   type GenesisStaking,
@@ -118,7 +122,7 @@ function readGenesis(part: JsonNode): Genesis {
   ] as const;
   const file = fields(part, KEYS);
   const consensus = fields(file.consensus, ['engine', 'params', 'own']);
-  const modules = fields(file.modules, ['tokens', 'supply', 'staking']);
+  const modules = fields(file.modules, ['tokens', 'supply', 'staking', 'evm']);
   fields(modules.supply, []);
   return {
     chainId: text(file.chainId, isChainId, '1 to 64 of a-z 0-9 . _ -, beginning with a letter or digit'),
@@ -139,6 +143,7 @@ function readGenesis(part: JsonNode): Genesis {
     tokens: sortedUnique(items(modules.tokens, TOKENS_MAX).map(readToken), 'modules.tokens', each => each.symbol),
     staking: modules.staking.value === undefined ? null : readStaking(modules.staking),
     rulesVersion: integer(file.rulesVersion, FIRST_VERSION, Number.MAX_SAFE_INTEGER, FIRST_VERSION),
+    evm: readEvm(modules.evm),
     successions: sortedUnique(items(file.successions, SUCCESSIONS_MAX).map(readSuccession), 'successions', heightText),
   };
 }
@@ -241,6 +246,24 @@ function readStaking(part: JsonNode): GenesisStaking {
     rewardPpt: integer(given.rewardPpt, 0, REWARD_PPT_MAX, 0),
     rewards: given.rewards.value === undefined ? 0n : wholeAmount(given.rewards, AMOUNT_MAX),
     bonds: sortedUnique(items(given.bonds, BONDS_MAX * VALIDATORS_MAX).map(bond), given.bonds.path, bondKey),
+  };
+}
+
+function readEvm(part: JsonNode): GenesisEvm | null {
+  const given = fields(part, ['ether', 'codeBytesMax', 'state']);
+  const least = PARAMETERS_DEFAULT.codeBytesMax;
+  return evmSectionOf({
+    ether: given.ether.value === undefined ? null : text(given.ether, isTokenId, 'the symbol of a token'),
+    codeBytesMax: integer(given.codeBytesMax, least, CODE_BYTES_LIMIT, least),
+    state: given.state.value === undefined ? null : readImport(given.state),
+  });
+}
+
+function readImport(part: JsonNode): GenesisImport {
+  const given = fields(part, ['hash', 'member']);
+  return {
+    hash: text(given.hash, isHash, 'the SHA-256 of the state file: 64 lower-case hex digits'),
+    member: member(given.member),
   };
 }
 

@@ -8,7 +8,7 @@ import type { Rules } from '../admission.ts';
 import { accountAddress } from '../crypto/keys.ts';
 import { type LedgerModule, operationsByKind } from '../module/module.ts';
 import type { Limits } from '../module/operation.ts';
-import { FIRST_VERSION, RULES_VERSION_MAX } from '../rules-version.ts';
+import { FIRST_VERSION, PARAMETERS_SINCE, RULES_VERSION_MAX } from '../rules-version.ts';
 import { type Holders, holders } from '../system/members/account.ts';
 import { type NetworkNode, nodeRole } from '../system/members/network-node.ts';
 import { prefixDigits } from '../system/members/prefixes.ts';
@@ -18,16 +18,18 @@ import { type StakingTerms, termsFields } from '../system/staking/params.ts';
 import { BONDS_MAX } from '../system/staking/stake.ts';
 import { admins, amount, decimals, positiveAmount, tokenId } from '../system/tokens/token.ts';
 import { type RegisteredValidator, registeredValidator } from '../system/validators/active-set.ts';
+import { CODE_BYTES_LIMIT, PARAMETERS_DEFAULT, type Parameters } from '../system/validators/parameters.ts';
 import { rulesVersionNumber } from '../system/validators/rules.ts';
 import { type Address, address } from '../types/address.ts';
 import { compareText } from '../types/bytes.ts';
 import { quorumForEngine } from '../types/certificate.ts';
-import { ascending, type Codec, encode, mapped, struct, text, uint } from '../types/codec.ts';
+import { ascending, type Codec, encode, mapped, option, struct, text, uint } from '../types/codec.ts';
 import { tagPrefix } from '../types/domain-tags.ts';
 import {
   type ChainId,
   chainId,
   type Hash,
+  hash,
   type MemberId,
   type Millis,
   memberId,
@@ -93,6 +95,18 @@ export interface GenesisStaking extends StakingTerms {
   readonly bonds: readonly GenesisBond[];
 }
 
+/** Names the file of imported-state.ts. */
+export interface GenesisImport {
+  /** The SHA-256 of the file. */
+  readonly hash: Hash;
+  /** The member of the accounts in it. */
+  readonly member: MemberId;
+}
+
+export interface GenesisEvm extends Parameters {
+  readonly state: GenesisImport | null;
+}
+
 export interface Genesis {
   readonly chainId: ChainId;
   readonly genesisTime: Millis;
@@ -110,6 +124,8 @@ export interface Genesis {
   readonly staking: GenesisStaking | null;
   /** The version of the ledger's rules with which the network begins. */
   readonly rulesVersion: number;
+  /** Null if contracts have the default parameters, and no state is imported. */
+  readonly evm: GenesisEvm | null;
   /**
    * In ascending order of height. Successions are added to genesis.json while the network runs, so they are not part of
    * the genesis encoding or id.
@@ -242,9 +258,29 @@ const staking: Codec<GenesisStaking> = struct({
   ),
 });
 
+export const hasDefaultParameters = ({ ether, codeBytesMax }: Parameters): boolean =>
+  ether === PARAMETERS_DEFAULT.ether && codeBytesMax === PARAMETERS_DEFAULT.codeBytesMax;
+
+/** A section that changes nothing is absent, so that a genesis has one encoding. */
+export const evmSectionOf = (section: GenesisEvm): GenesisEvm | null =>
+  section.state === null && hasDefaultParameters(section) ? null : section;
+
+const evm: Codec<GenesisEvm> = mapped(
+  struct<GenesisEvm>({
+    codeBytesMax: uint(CODE_BYTES_LIMIT),
+    ether: option(tokenId),
+    state: option(struct<GenesisImport>({ hash, member: memberId })),
+  }),
+  (section, reader) => {
+    if (section.codeBytesMax < PARAMETERS_DEFAULT.codeBytesMax) reader.fail('a limit on code below that of Ethereum');
+    return evmSectionOf(section) ?? reader.fail('a section of defaults');
+  },
+  section => section,
+);
+
 /** The fields that every genesis has. */
 const body: Codec<
-  Omit<Genesis, 'consensus' | 'staking' | 'rulesVersion' | 'successions'> & {
+  Omit<Genesis, 'consensus' | 'staking' | 'rulesVersion' | 'evm' | 'successions'> & {
     consensus: Omit<Genesis['consensus'], 'own'>;
   }
 > = struct({
@@ -272,9 +308,9 @@ function readSection<T>(reader: Reader, section: Codec<T>): T | null {
 }
 
 /**
- * The canonical binary form (docs/protocol/genesis.md). The staking section, the engine's own parameters and a later
- * version of the rules come last and are omitted if there are none, so that a genesis without them has the same id in
- * all releases.
+ * The canonical binary form (docs/protocol/genesis.md). The staking section, the engine's own parameters, a later
+ * version of the rules and the section for contracts come last and are omitted if there are none, so that a genesis
+ * without them has the same id in all releases.
  */
 export const genesis: Codec<Genesis> = {
   write(writer, value) {
@@ -287,13 +323,17 @@ export const genesis: Codec<Genesis> = {
     if (hasOwnParams) ownParams.write(writer, own);
     else if (hasVersion) writer.u8(ABSENT);
     if (hasVersion) rulesVersionNumber.write(writer, value.rulesVersion);
+    if (value.evm !== null) evm.write(writer, value.evm);
   },
   read(reader) {
     const value = body.read(reader);
     const stakingSection = readSection(reader, staking);
     const own = readSection(reader, ownParams) ?? {};
     const rulesVersion = readSection(reader, rulesVersionNumber) ?? FIRST_VERSION;
-    return { ...value, consensus: { ...value.consensus, own }, staking: stakingSection, rulesVersion, successions: [] };
+    // `deals.trust` decodes a genesis, and must refuse what the releases of earlier versions have refused.
+    const evmSection = rulesVersion >= PARAMETERS_SINCE ? readSection(reader, evm) : null;
+    const consensus = { ...value.consensus, own };
+    return { ...value, consensus, staking: stakingSection, rulesVersion, evm: evmSection, successions: [] };
   },
 };
 

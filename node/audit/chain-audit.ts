@@ -13,7 +13,7 @@ import { FaultError } from '../../ledger/types/errors.ts';
 import type { Hash, Height } from '../../ledger/types/ids.ts';
 import { headerFault } from '../../ledger/types/work/header-rule.ts';
 import { isDamage } from '../home/disk-faults.ts';
-import { executeGenesis } from '../state/resume.ts';
+import type { ExecutedGenesis } from '../state/resume.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import type { Store } from '../storage/store.ts';
 import { createDatabaseAudit, type ExecutedBlock } from './database-audit.ts';
@@ -41,7 +41,7 @@ const BLOCKS_PER_TURN = 16;
 
 /** The store must have all blocks. Rejects with WRONG_GENESIS or UNKNOWN_SUCCESSION. */
 export async function auditChain(
-  genesis: Genesis,
+  { genesis, first }: { readonly genesis: Genesis; readonly first: ExecutedGenesis },
   rules: Rules,
   store: Store,
   cache: StateCache,
@@ -56,7 +56,7 @@ export async function auditChain(
   let height = 0;
   let transactions = 0;
   const report: Report = (code, message) => void findings.push({ code, height, message });
-  const { chain, execute } = createExecutor(genesis, rules, report);
+  const { chain, execute } = createExecutor(genesis, first, rules, report);
   const database = createDatabaseAudit(store, last, report);
 
   /** Returns whether the next block can be verified. */
@@ -100,8 +100,7 @@ export async function auditChain(
   };
 }
 
-function createExecutor(genesis: Genesis, rules: Rules, report: Report) {
-  const first = executeGenesis(genesis);
+function createExecutor(genesis: Genesis, first: ExecutedGenesis, rules: Rules, report: Report) {
   const chain = createChain(rules, first.state);
   const rule = engines.get(genesis.consensus.engine)!.spec.certificate;
   const { work } = trustedGenesis(genesis);

@@ -10,9 +10,10 @@ import { rulesOf } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import { type Home, loadHome } from '../home/home.ts';
+import { loadImportedState } from '../home/imported-state.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { startVerificationPool, type VerificationPool } from '../signatures/verification-pool.ts';
-import { applySuccessions, resumeChain } from '../state/resume.ts';
+import { applySuccessions, executeGenesis, resumeChain } from '../state/resume.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { withTemporaryCopy } from '../storage/temporary-copy.ts';
 import { auditChain, type Verification } from './chain-audit.ts';
@@ -38,9 +39,11 @@ export async function verifyStore(
   return withStore(opened, async (store, cache, modules) => {
     if (store.recovered.final === null && store.recovered.replay.length === 0) throw noData(dataDirectory);
     if (store.oldest > 0) throw pruned(store.oldest);
+    const first = executeGenesis(genesis, loadImportedState(opened.path, genesis));
     const pool = await startThreads();
     const rules = rulesOf(genesis, modules);
-    return auditChain(genesis, rules, store, cache, createSignatureAudit(rules, pool), onProgress).finally(pool?.stop);
+    const signatures = createSignatureAudit(rules, pool);
+    return auditChain({ genesis, first }, rules, store, cache, signatures, onProgress).finally(pool?.stop);
   });
 }
 
@@ -68,7 +71,8 @@ export async function dryRunStart(home: Home, forMs: Millis): Promise<'whole' | 
     await withTemporaryCopy(dataDirectory, replica =>
       withStore({ ...home, dataDirectory: replica }, async (store, cache, modules) => {
         const readOnlyStore = { ...store, commit: async () => {} };
-        const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress);
+        const loadImported = () => loadImportedState(home.path, genesis);
+        const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress, loadImported);
         await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore, cache);
       }),
     );

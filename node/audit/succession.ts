@@ -24,6 +24,7 @@ import type { Succession } from '../../ledger/types/succession.ts';
 import { runToCompletion } from '../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
 import { loadHome } from '../home/home.ts';
+import { loadImportedState } from '../home/imported-state.ts';
 import { replaceFile } from '../home/replace-file.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
 import { conflictingSuccessions, resumeChain } from '../state/resume.ts';
@@ -71,7 +72,8 @@ export async function makeSuccession({ home: path, keep, lost, sign }: Successio
     // again.
     const conflicting = conflictingSuccessions(home.genesis, store);
     const successions = home.genesis.successions.filter(succession => !conflicting.includes(succession));
-    const chain = await resumeChain({ ...home.genesis, successions }, modules, store, cache, () => {});
+    const loadImported = () => loadImportedState(home.path, home.genesis);
+    const chain = await resumeChain({ ...home.genesis, successions }, modules, store, cache, () => {}, loadImported);
     const { validators } = activeSet.get(chain.final.tree)!;
     const time = Math.max(Date.now(), chain.final.header.time + 1);
     checkAge(home.genesis, chain, time);

@@ -12,6 +12,7 @@ import { withStore } from '../audit/stopped-node.ts';
 import { loadConfig } from '../home/config.ts';
 import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
 import { type Home, loadGenesis } from '../home/home.ts';
+import { STATE_FILE } from '../home/imported-state.ts';
 import { loadKey } from '../home/keys.ts';
 import { isRunning } from '../home/owner.ts';
 import { hasDatabase } from '../storage/level/level.ts';
@@ -151,7 +152,7 @@ async function privateEntries(home: string, dataDirectory: string, services: rea
 
 const LINK_HINT = 'run it as the user of the node, and keep data/ on one file system that has hard links';
 
-/** The small files, which the node replaces as a whole. */
+/** The small files, which the node replaces as a whole, and the imported state, which never changes. */
 async function homeEntries(home: string, dataDirectory: string, withKeys: boolean): Promise<Entry[]> {
   const paths = new Map(['config.toml', 'genesis.json'].map(name => [name, join(home, name)]));
   for (const directory of ['auth', ...(withKeys ? ['keys'] : [])].filter(name => existsSync(join(home, name))))
@@ -164,6 +165,8 @@ async function homeEntries(home: string, dataDirectory: string, withKeys: boolea
     paths.set(`data/${name}`, join(dataDirectory, name));
   const entries: Entry[] = [];
   for (const [name, path] of paths) entries.push(bytesEntry(name, await readFile(path)));
+  const state = join(home, STATE_FILE);
+  if (existsSync(state)) entries.push(fileEntry(STATE_FILE, state, (await stat(state)).size));
   return entries;
 }
 

@@ -1,5 +1,5 @@
 /** Restores a node from its backup: see docs/backup.md. */
-import { createWriteStream, existsSync, readFileSync } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -11,15 +11,18 @@ import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { loadConfig, parseConfig } from '../home/config.ts';
 import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
 import { loadGenesis } from '../home/home.ts';
+import { STATE_FILE } from '../home/imported-state.ts';
 import { loadKey } from '../home/keys.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
+import { replaceLargeFile } from '../home/replace-file.ts';
 import { DESCRIPTION, damaged, type Entry, readArchive } from './archive.ts';
 import { isHomeFile } from './backup.ts';
 import { type Description, type Progress, parseDescription } from './description.ts';
 import { hasFiles, isSealedDirectory, sealedDirectory, unseal } from './sealing.ts';
 
 const DATA_FILE = /^data\/(evidence|peers|(log|level|level\/blobs|(sealed-[\da-f]+\/)?module-[a-z]+)\/\w[\w.-]*)$/;
-/** The files outside `data/` are kept in memory. A genesis with many accounts is the largest. */
+const isStreamed = (name: string): boolean => name === STATE_FILE || DATA_FILE.test(name);
+/** The other files are kept in memory. A genesis with many accounts is the largest. */
 const HOME_BYTES_MAX = 512 * 1024 * 1024;
 
 interface Checked {
@@ -34,7 +37,7 @@ export async function checkBackup(file: string, { stage, signal }: Progress): Pr
   let homeBytes = 0;
 
   async function visit({ name, size, read }: Entry): Promise<void> {
-    if (DATA_FILE.test(name)) {
+    if (isStreamed(name)) {
       for await (const _ of read());
       return;
     }
@@ -97,6 +100,7 @@ export async function restoreBackup(file: string, home: string, progress: Progre
   try {
     await extractData(file, draft, progress);
     for (const [name, bytes] of homeFiles) if (!kept.includes(name)) await writeDurably(join(home, name), bytes);
+    await restoreStateFile(join(draft, STATE_FILE), join(home, STATE_FILE));
     const names = await readdir(draft);
     const isPrivate = (name: string): boolean => isSealedDirectory(name) || isServiceDirectory(name);
     for (const name of names.filter(isPrivate)) {
@@ -121,17 +125,23 @@ export async function restoreBackup(file: string, home: string, progress: Progre
 async function extractData(file: string, to: string, { stage, signal }: Progress): Promise<void> {
   const directories = new Set<string>();
   async function visit({ name, read }: Entry): Promise<void> {
-    if (!DATA_FILE.test(name)) {
+    if (!isStreamed(name)) {
       for await (const _ of read());
       return;
     }
-    const path = join(to, name.slice('data/'.length));
+    const path = join(to, name.replace(/^data\//, ''));
     if (!directories.has(dirname(path))) await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     directories.add(dirname(path));
     await pipeline(read(), createWriteStream(path, { mode: 0o600, flush: true }));
   }
   await readArchive(file, visit, stage('Restoring', (await stat(file)).size), signal);
   for (const directory of directories) await syncDirectory(directory);
+}
+
+/** Copies it, as the data may have a disk of its own. */
+async function restoreStateFile(extracted: string, path: string): Promise<void> {
+  if (existsSync(extracted) && !existsSync(path)) await replaceLargeFile(path, createReadStream(extracted));
+  await rm(extracted, { force: true });
 }
 
 async function writeDurably(path: string, bytes: Buffer): Promise<void> {

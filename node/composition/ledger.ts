@@ -1,4 +1,5 @@
 import type { FinalBlock } from '../../ledger/chain.ts';
+import { loadImportedState } from '../home/imported-state.ts';
 import { stateCacheMb } from '../home/resources.ts';
 import { MIB, SNAPSHOT_AGE_MS_MAX } from '../limits.ts';
 import { watchDisk } from '../monitoring/disk-watch.ts';
@@ -39,7 +40,10 @@ export async function openLedger(context: Context) {
   const cache = await openStateCache(dataDirectory, stateCacheMb(home.config) * MIB, fatal);
   onStop(() => cache.close());
   const progress = progressLog(log);
-  const chain = await resumeChain(genesis, context.modules.rules, store, cache, progress);
+  if (genesis.evm?.state && store.recovered.final === null)
+    log.info({}, 'the node is building block 0 from genesis.state');
+  const loadImported = () => loadImportedState(home.path, genesis);
+  const chain = await resumeChain(genesis, context.modules.rules, store, cache, progress, loadImported);
   await applySuccessions(chain, module.spec.certificate, store, cache);
   const stateIndexes = new Map<StateIndex, OpenStateIndex>();
   for (const index of indexes.state) {

@@ -7,6 +7,7 @@ import type { PublicKey } from '../../ledger/types/ids.ts';
 import { configText } from '../home/config.ts';
 import { syncDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
+import { copyStateFile } from '../home/imported-state.ts';
 import { createKey } from '../home/keys.ts';
 import { endpointText, moduleValuesOf } from '../home/settings.ts';
 import { peerAddress } from '../network/multiaddr.ts';
@@ -64,5 +65,6 @@ export function writeStandbyHome(directory: string, primary: Home, { signer, por
   });
   writeFileSync(join(directory, 'config.toml'), config);
   copyFileSync(join(primary.path, 'genesis.json'), join(directory, 'genesis.json'));
+  copyStateFile(join(primary.path, 'genesis.json'), directory);
   return publicKeyOf(createKey(join(directory, 'keys', 'node.key')));
 }

@@ -10,6 +10,7 @@ import { EMPTY_FRONTIER, type Frontier, frontierRoot } from '../../ledger/crypto
 import { type BlockTransactionIds, createDedupWindow } from '../../ledger/dedup-window.ts';
 import { genesisBlock } from '../../ledger/genesis/block.ts';
 import { type Genesis, rulesOf } from '../../ledger/genesis/genesis.ts';
+import type { ImportedState } from '../../ledger/genesis/imported-state.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
 import { successionBlock, unsignedCertificate } from '../../ledger/proof/succession.ts';
 import { resumeState, windowStart } from '../../ledger/restore.ts';
@@ -57,7 +58,7 @@ const missing = (what: string, height: Height): FaultError =>
 /**
  * Returns the chain that `store` contains, after writing block 0 to a new store. Throws STORE_DAMAGED if the stored
  * data is inconsistent, and SUCCESSION_DIFFERS or UNKNOWN_SUCCESSION if it does not agree with the successions of
- * `genesis`.
+ * `genesis`. `loadImported` is called only for a new store.
  */
 export async function resumeChain(
   genesis: Genesis,
@@ -65,11 +66,12 @@ export async function resumeChain(
   store: Store,
   cache: StateCache,
   progress: ResumeProgress,
+  loadImported: () => ImportedState | null = () => null,
 ): Promise<Chain> {
   const rules = rulesOf(genesis, modules);
   const chain =
     store.recovered.final === null
-      ? await createFromGenesis(rules, genesis, store, cache)
+      ? await createFromGenesis(rules, executeGenesis(genesis, loadImported()), store, cache)
       : await loadFromStore(rules, store, cache, progress);
   await cache.update(chain.final.tree, []);
   const [differing] = conflictingSuccessions(genesis, store);
@@ -189,16 +191,26 @@ function successionDiffers({ height, block }: Succession, store: Store): FaultEr
   });
 }
 
-/** Returns block 0 in the form that the store takes, and the state after it. */
-export function executeGenesis(genesis: Genesis): { readonly committed: CommittedBlock; readonly state: BlockState } {
-  const { state, changes } = genesisBlock(genesis);
+/** Block 0 in the form that the store takes, and the state after it. */
+export interface ExecutedGenesis {
+  readonly committed: CommittedBlock;
+  readonly state: BlockState;
+}
+
+export function executeGenesis(genesis: Genesis, imported: ImportedState | null): ExecutedGenesis {
+  const { state, changes } = genesisBlock(genesis, imported);
   const block = { id: state.id, header: state.header, transactions: [] };
-  const undo = new Map([...changes.keys()].map(key => [key, null]));
+  // No state precedes block 0, so the record is never applied. That of an import would list millions of keys.
+  const undo = new Map(imported === null ? changes.keys().map(key => [key, null]) : []);
   return { committed: { block, receipts: [], certificate: null, changes, undo }, state };
 }
 
-async function createFromGenesis(rules: Rules, genesis: Genesis, store: Store, cache: StateCache): Promise<Chain> {
-  const { committed, state } = executeGenesis(genesis);
+async function createFromGenesis(
+  rules: Rules,
+  { committed, state }: ExecutedGenesis,
+  store: Store,
+  cache: StateCache,
+): Promise<Chain> {
   await store.commit(committed);
   return createChain(rules, { ...state, dedupWindow: createDedupWindow([], cache.idChunks) });
 }

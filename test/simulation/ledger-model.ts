@@ -84,6 +84,7 @@ export function newLedgerModel(
     ],
     staking: null,
     rulesVersion: withContracts ? RULES_VERSION_MAX : 1,
+    evm: null,
     successions: [],
   };
   const balances = new Map(accounts.map(each => [each, BALANCE]));

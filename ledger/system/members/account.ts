@@ -37,6 +37,18 @@ export interface Account extends Holders {
   readonly suspended: boolean;
 }
 
+/** An account must have a key. This one is a point of small order, under which no signature is valid. */
+export const NO_KEY = `01${'0'.repeat(64)}` as PublicKey;
+
+/** The account of an Ethereum address that may send. */
+export const keylessSenderOf = (member: MemberId): Account => ({
+  member,
+  roles: ['submit'],
+  suspended: false,
+  threshold: 1,
+  keys: [NO_KEY],
+});
+
 export const ACCOUNT_PREFIX = 'members/account/';
 
 export const accounts = entry(

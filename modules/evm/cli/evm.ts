@@ -16,6 +16,7 @@ import type { MemberId } from '../../../ledger/types/ids.ts';
 import { isDeadEnd, numericChainId } from '../rules/addresses.ts';
 import { allow, revoke } from '../rules/allow.ts';
 import { linking, readAddress } from './addresses.ts';
+import { registerImport } from './import/command.ts';
 import { registerIndexSupply } from './index-supply.ts';
 
 interface AllowOptions extends SendOptions {
@@ -27,7 +28,9 @@ const WALLET = ['--wallet <name>', 'a manager of the member, or an administrator
 const EXAMPLE = '0x70997970C51812dc3A010C7d01b50e0d17dc79C8';
 
 export function registerEvm(program: Command): void {
-  const evm = program.command('evm').description('let Ethereum addresses send transactions, and look them up');
+  const evm = program
+    .command('evm')
+    .description('let Ethereum addresses send transactions, look them up, and import a state');
   withSendOptions(evm.command('allow <address>').description('let an address send, as an account of a member'))
     .requiredOption('--member <id>', 'the member that answers for it', parseMemberId)
     .option('--deploy', 'let it deploy contracts too; without this, it loses that right')
@@ -76,5 +79,6 @@ export function registerEvm(program: Command): void {
         output.note(`the address does not stand for that account yet: run quorate evm link ${text} --wallet NAME`);
       output.answer(shown, () => fieldTable(Object.entries(shown).filter(([, value]) => value !== null)));
     });
+  registerImport(evm);
   registerIndexSupply(evm);
 }

@@ -3,6 +3,7 @@ import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hex } from '../rules/port.ts';
 import { registerContract } from './contract.ts';
 import { registerEvm } from './evm.ts';
+import { importAtCreation } from './import/command.ts';
 import { provableSlot, verifyRun } from './proof.ts';
 
 export const evmCli: ModuleCli = {
@@ -43,4 +44,5 @@ export const evmCli: ModuleCli = {
   showField: (_kind, _name, text) => (text.startsWith('0x') ? text : null),
   provable: [provableSlot],
   verify: verifyRun,
+  genesis: importAtCreation,
 };

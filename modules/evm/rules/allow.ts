@@ -1,15 +1,12 @@
 import { done, operation, refuse } from '../../../ledger/module/operation.ts';
 import { EVM_SINCE } from '../../../ledger/rules-version.ts';
-import { accounts, putAccount } from '../../../ledger/system/members/account.ts';
+import { accounts, keylessSenderOf, NO_KEY, putAccount } from '../../../ledger/system/members/account.ts';
 import { members, missingRoles } from '../../../ledger/system/members/member.ts';
 import { mayManage } from '../../../ledger/system/members/permissions.ts';
 import { bool, struct } from '../../../ledger/types/codec.ts';
-import { memberId, type PublicKey } from '../../../ledger/types/ids.ts';
+import { memberId } from '../../../ledger/types/ids.ts';
 import { evmAddress } from './addresses.ts';
 import { accountAt, senders } from './state.ts';
-
-/** An account must have a key. This one is a point of small order, under which no signature is valid. */
-const NO_KEY = `01${'0'.repeat(64)}` as PublicKey;
 
 /** Lets an Ethereum address send transactions as an account of a member, or changes whether it may deploy. */
 export const allow = operation({
@@ -33,7 +30,7 @@ export const allow = operation({
     const isFree = account === null || (account.keys[0] === NO_KEY && account.roles.length === 0);
     if (!isFree && account.member !== id) return refuse('ADDRESS_TAKEN', account.member);
     if (isFree) {
-      putAccount(state, at, { member: id, roles: ['submit'], suspended: false, threshold: 1, keys: [NO_KEY] });
+      putAccount(state, at, keylessSenderOf(id));
       emit('members.accountAdded', { account: at, member: id, roles: 'submit' });
     }
     senders.set(state, { mayDeploy }, address);

@@ -1,0 +1,152 @@
+/** Reads one account of a dump. The programs agree on the names of its fields, but not on how they write numbers. */
+import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
+import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { FaultError } from '../../../../ledger/types/errors.ts';
+import { bytesOf, hexOf } from '../../rules/addresses.ts';
+import type { Hex } from '../../rules/port.ts';
+import { badDump, noPreimages } from './faults.ts';
+import { eachMember, type Reading, scan, type Token, textOf } from './json-stream.ts';
+import { isEmpty, keyPart, type Slot, slotKey, slotOf } from './storage.ts';
+
+export interface DumpedAccount {
+  readonly address: Hex;
+  readonly nonce: bigint;
+  readonly balance: bigint;
+  readonly codeHash: Hex | null;
+  /** In ascending order, without those that are 0. */
+  readonly slots: readonly Slot[];
+  /** Only geth and its forks state it. */
+  readonly storageRoot: Hex | null;
+}
+
+export const EMPTY_CODE_HASH: Hex = hexOf(keccak256(new Uint8Array()));
+
+const FIELDS: readonly string[] = ['address', 'key', 'nonce', 'balance', 'code', 'codeHash', 'root'];
+const ADDRESS = /^(?:0x)?([\da-f]{40})$/i;
+const HASH = /^(?:0x)?([\da-f]{64})$/i;
+const WORD = /^(?:0x)?([\da-f]{0,64})$/i;
+const CODE = /^(?:0x)?([\da-f]*)$/i;
+const NUMBER = /^(0x[\da-f]{0,80}|\d{1,80})$/i;
+
+const hexIn = (pattern: RegExp, text: string): Hex | null => {
+  const digits = pattern.exec(text)?.[1];
+  // A slice would keep the piece of the file in memory.
+  return digits === undefined || digits.length % 2 === 1 ? null : hexOf(Buffer.from(digits, 'hex'));
+};
+
+export const addressIn = (text: string): Hex | null => hexIn(ADDRESS, text);
+export const hashIn = (text: string): Hex | null => hexIn(HASH, text);
+
+const shown = (text: string): string => JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
+
+/** The fields of an object, which are collected before it is known whether it is an account. */
+export class AccountFields {
+  readonly #tokens = new Map<string, Token>();
+  readonly #slots: Slot[] = [];
+  readonly #countSlot: () => void;
+  /** The first one. It is reported later, because a line of geth has its address last. */
+  #problem: string | null = null;
+
+  constructor(countSlot: () => void) {
+    this.#countSlot = countSlot;
+  }
+
+  has(name: string): boolean {
+    return this.#tokens.has(name);
+  }
+
+  text(name: string): string | null {
+    const token = this.#tokens.get(name);
+    return token === undefined ? null : textOf(token);
+  }
+
+  /** Other members, such as the `privateKey` and `comment` of Besu, are skipped. */
+  *read(name: string, first: Token): Reading {
+    if (first.name === 'nullValue') return;
+    if (name === 'storage' && first.name === 'startObject')
+      return yield* eachMember((key, value) => this.#readSlot(key, value));
+    if (name === 'storage') this.#problem ??= 'its storage is not an object';
+    if (FIELDS.includes(name)) {
+      if (this.has(name)) this.#problem ??= `it has ${name} twice`;
+      if (textOf(first) === null) this.#problem ??= `its ${name} is neither a text nor a number`;
+      this.#tokens.set(name, first);
+    }
+    yield* scan(first);
+  }
+
+  *#readSlot(name: string, first: Token): Reading {
+    const key = WORD.exec(name)?.[1];
+    const value = first.name === 'stringValue' ? WORD.exec(first.value)?.[1] : undefined;
+    if (key === undefined || value === undefined) {
+      this.#problem ??= `its slot ${shown(name)} needs a key and a value of up to 64 hex digits, in quotation marks`;
+      return yield* scan(first);
+    }
+    this.#countSlot();
+    this.#slots.push(slotOf(key, value));
+  }
+
+  /** `name` is that of the account in its list, if it is in one. The code is added to `codes`. */
+  toAccount(name: string | null, codes: Map<Hex, Bytes>): DumpedAccount {
+    const address = this.#address(name ?? this.text('address'));
+    const invalid = (what: string): FaultError => badDump(`the account ${address}: ${what}`);
+    if (this.#problem !== null) throw invalid(this.#problem);
+    const slots = this.#slots.sort();
+    const repeated = slots.find((slot, i) => i > 0 && slots[i - 1]!.startsWith(keyPart(slot)));
+    if (repeated !== undefined) throw invalid(`it has the slot ${slotKey(repeated)} twice`);
+    const root = this.text('root');
+    const storageRoot = root === null ? null : hashIn(root);
+    if (root !== null && storageRoot === null) throw invalid('its root is not a hash');
+    return {
+      address,
+      nonce: this.#nonce(invalid),
+      balance: this.#number('balance', 256, invalid),
+      codeHash: this.#codeHash(address, codes, invalid),
+      slots: slots.filter(slot => !isEmpty(slot)),
+      storageRoot,
+    };
+  }
+
+  #address(name: string | null): Hex {
+    const address = name === null ? null : addressIn(name);
+    const key = this.text('key');
+    // In place of an address that it does not know, geth writes nothing, `pre(…)` or zeros, depending on its release.
+    if (key !== null && (address === null || hashIn(key) !== hexOf(keccak256(bytesOf(address)))))
+      throw noPreimages(`the address of the account with the key ${shown(key)}`);
+    if (address !== null) return address;
+    throw badDump(name === null ? 'an account has no address' : `${shown(name)} is not an address of 40 hex digits`);
+  }
+
+  #number(name: string, bits: number, invalid: (what: string) => FaultError): bigint {
+    const text = this.text(name) ?? '0';
+    const value = NUMBER.test(text) ? BigInt(text.replace(/^0x/i, '0x0')) : null;
+    if (value !== null && value >> BigInt(bits) === 0n) return value;
+    throw invalid(`its ${name} ${shown(text)} is not a whole number below 2^${bits}, in decimal or after 0x`);
+  }
+
+  #nonce(invalid: (what: string) => FaultError): bigint {
+    const nonce = this.#number('nonce', 64, invalid);
+    const token = this.#tokens.get('nonce');
+    if (token?.name === 'stringValue' && nonce > 9n && !/^0x/i.test(token.value))
+      throw invalid(`its nonce ${shown(token.value)} could be decimal or hex: write it in hex, after 0x`);
+    return nonce;
+  }
+
+  #codeHash(address: Hex, codes: Map<Hex, Bytes>, invalid: (what: string) => FaultError): Hex | null {
+    const hex = hexIn(CODE, this.text('code') ?? '');
+    if (hex === null) throw invalid('its code is not whole bytes in hex');
+    const code = bytesOf(hex);
+    const hash = hexOf(keccak256(code));
+    const stated = this.text('codeHash');
+    if (stated !== null && hashIn(stated) !== hash)
+      throw code.length > 0
+        ? invalid('its code does not have its codeHash')
+        : new FaultError({
+            code: 'DUMP_INCOMPLETE',
+            message: `the dump lacks the code of ${address}`,
+            hint: 'run geth dump without --nocode',
+          });
+    if (code.length === 0) return null;
+    codes.set(hash, code);
+    return hash;
+  }
+}

@@ -1,0 +1,134 @@
+/** Imports the state of an Ethereum network into a genesis. Import this file dynamically: it loads the machine. */
+import { createHash } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import {
+  type Fields,
+  homeWithData,
+  type Output,
+  readText,
+  replaceLargeFile,
+  stateFileOf,
+} from '../../../../cli/module.ts';
+import { parseGenesis } from '../../../../ledger/genesis/file.ts';
+import { type Genesis, genesisId } from '../../../../ledger/genesis/genesis.ts';
+import { encodeImportedState, type ImportedState } from '../../../../ledger/genesis/imported-state.ts';
+import { PARAMETERS_DEFAULT } from '../../../../ledger/system/validators/parameters.ts';
+import { utf8 } from '../../../../ledger/types/bytes.ts';
+import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
+import type { Hash } from '../../../../ledger/types/ids.ts';
+import { numericChainId } from '../../rules/addresses.ts';
+import type { DumpedAccount } from './account.ts';
+import { readAddressList } from './address-list.ts';
+import { checkedRootOf } from './completeness.ts';
+import { type Conversion, convert } from './conversion.ts';
+import { type Dump, readDump } from './dump.ts';
+import { type GenesisFile, supplyIn, withImport } from './genesis-update.ts';
+import type { ImportOptions } from './options.ts';
+
+/**
+ * Writes the state file, and then the genesis that names it, so that an interruption leaves the genesis as it was. The
+ * same import can be run again, and writes the same files. Returns what to report.
+ */
+export async function importState(
+  dumpFile: string,
+  genesisFile: string,
+  options: ImportOptions,
+  output: Output,
+): Promise<Fields> {
+  const text = readText(genesisFile);
+  const genesis = unwrap(parseGenesis(utf8(text)));
+  const before = { text, genesis };
+  checkOpen(genesisFile, before, options);
+  const listed = options.addresses === undefined ? [] : readAddressList(options.addresses);
+  const dump = await readDump(dumpFile, output.progress('Reading bytes', statSync(dumpFile).size));
+  checkChainId(dump, genesis);
+  const root = checkedRootOf(dump, output.progress('Checking slots', slotsIn(dump.accounts.values())));
+  const conversion = await convert({ dump, listed, genesis, options }, output);
+  const { hash, bytes } = digestOf(conversion.state);
+  const evm = { ...conversion.parameters, state: { hash, member: options.member } };
+  const after = withImport(before, conversion.tokens, evm);
+  const id = genesisId(after.genesis);
+  if (genesis.evm?.state && id !== genesisId(genesis)) throw importedAlready(genesisFile);
+  await replaceLargeFile(stateFileOf(genesisFile), counted(conversion.state, output.progress('Writing bytes', bytes)));
+  if (!genesis.evm?.state) await replaceLargeFile(genesisFile, [utf8(after.text)]);
+  warnOfDelegations(conversion, output);
+  return { genesisId: id, stateRoot: root, isRootCompared: dump.root !== null, ...summaryOf(conversion, genesis) };
+}
+
+/** Refuses, before the long work, a genesis that can take no import. */
+function checkOpen(path: string, before: GenesisFile, { member }: ImportOptions): void {
+  if (before.genesis.evm?.state) return;
+  withImport(before, [], { ...PARAMETERS_DEFAULT, state: { hash: '0'.repeat(64) as Hash, member } });
+  const home = homeWithData(dirname(path));
+  if (home === null && before.genesis.successions.length === 0) return;
+  throw new FaultError({
+    code: 'NETWORK_BEGUN',
+    message: `${home === null ? `${path} has successions` : `${home} has data`}, and an import makes another network`,
+    hint: 'import into the genesis of a network that has not started, such as with quorate network create --evm-state',
+  });
+}
+
+/** Other dumps have the nonces that refuse the old transactions, and do not name their chain. */
+function checkChainId({ chainId }: Dump, genesis: Genesis): void {
+  if (chainId !== numericChainId(genesis.chainId)) return;
+  throw new FaultError({
+    code: 'CHAIN_ID_REUSED',
+    message: `both networks have the chain id ${chainId}, and a genesis has the nonces from before all transactions: anyone could send those again`,
+    hint: 'choose another chain id; if no chain has ever run with that file, remove chainId from its config',
+  });
+}
+
+function digestOf(state: ImportedState): { readonly hash: Hash; readonly bytes: number } {
+  const hasher = createHash('sha256');
+  let bytes = 0;
+  for (const piece of encodeImportedState(state)) {
+    hasher.update(piece);
+    bytes += piece.length;
+  }
+  return { hash: hasher.digest('hex') as Hash, bytes };
+}
+
+function* counted(state: ImportedState, onWritten: (bytes: number) => void): Generator<Uint8Array> {
+  let bytes = 0;
+  for (const piece of encodeImportedState(state)) {
+    yield piece;
+    bytes += piece.length;
+    onWritten(bytes);
+  }
+}
+
+const slotsIn = (accounts: Iterable<DumpedAccount>): number =>
+  Iterator.from(accounts).reduce((sum, { slots }) => sum + slots.length, 0);
+
+function summaryOf({ accounts, state, parameters, tokens, undelegated }: Conversion, { chainId }: Genesis): Fields {
+  return {
+    chainId: numericChainId(chainId),
+    accounts: accounts.length,
+    contracts: accounts.filter(({ codeHash }) => codeHash !== null).length,
+    slots: slotsIn(accounts),
+    senders: state.accounts.length,
+    ...parameters,
+    tokens: tokens.map(token => ({
+      symbol: token.symbol,
+      holders: token.balances.size,
+      supply: String(supplyIn(token)),
+    })),
+    undelegated,
+  };
+}
+
+function warnOfDelegations({ undelegated }: Conversion, output: Output): void {
+  if (undelegated.length > 0)
+    output.warn(
+      `warning: the delegations (EIP-7702) of ${undelegated.length} addresses, such as ${undelegated[0]}, are left out: ` +
+        'only their own keys can send for them',
+    );
+}
+
+const importedAlready = (path: string): FaultError =>
+  new FaultError({
+    code: 'ALREADY_IMPORTED',
+    message: `${path} has an import of another dump, or with other options`,
+    hint: 'begin again with a copy of the genesis from before that import',
+  });
