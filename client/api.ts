@@ -925,7 +925,37 @@ export interface EvmCall {
   readonly accounts?: readonly Address[];
 }
 
-/** A transaction that runs a contract. One that an account has signed with its own keys has `r` and `s` 0. */
+/**
+ * Without `tracer`, the trace has each instruction. `limit` ends it after about so many bytes. `timeout`
+ * is ignored.
+ */
+export interface EvmTraceOptions {
+  readonly tracer?: ('callTracer' | '') | null;
+  readonly tracerConfig?: { readonly onlyTopCall?: boolean | null; readonly withLog?: boolean | null } | null;
+  readonly enableMemory?: boolean | null;
+  readonly enableReturnData?: boolean | null;
+  readonly disableStack?: boolean | null;
+  readonly disableStorage?: boolean | null;
+  readonly limit?: number | null;
+  readonly stateOverrides?: Readonly<
+    Record<
+      string,
+      {
+        readonly balance?: string | null;
+        readonly nonce?: string | null;
+        readonly code?: string | null;
+        readonly state?: Readonly<Record<string, string>> | null;
+        readonly stateDiff?: Readonly<Record<string, string>> | null;
+      }
+    >
+  > | null;
+  readonly blockOverrides?: null;
+}
+
+/**
+ * A transaction that runs a contract, or reports payments. If no Ethereum key has signed it, it is a
+ * stand-in.
+ */
 export interface EvmTransaction {
   readonly hash: string;
   readonly type: string;
@@ -946,6 +976,7 @@ export interface EvmTransaction {
   readonly s: string;
   readonly blockNumber: string | null;
   readonly blockHash: string | null;
+  readonly blockTimestamp?: string;
   readonly transactionIndex: string | null;
 }
 
@@ -961,6 +992,8 @@ export interface EvmLog {
   readonly transactionIndex: string;
   readonly logIndex: string;
   readonly removed: boolean;
+  /** For a payment on the ledger, the id of its transaction. */
+  readonly quorateTransaction?: TransactionId;
 }
 
 /** The outcome of such a transaction. */
@@ -981,13 +1014,13 @@ export interface EvmReceipt {
   readonly logsBloom: string;
   /** The first 500 bytes with which it has reverted. Any other failure is an `Error(string)`. */
   readonly revertReason?: string;
-  /** Its id on the ledger, for `tx_get` and `tx_getProof`. */
+  /** Its id on the ledger, for `tx_get` and `tx_getProof`; zeros if it only reports payments. */
   readonly quorateTransaction: TransactionId;
 }
 
 /**
- * A block of the ledger. Its hash and roots are the ledger’s, and what Quorate lacks is 0. If it has run
- * no contract, its transactions and receipts have Ethereum’s empty root.
+ * A block of the ledger, whose id is in `extraData`. Its roots are the ledger’s, or Ethereum’s empty one
+ * if it lists no transactions. What Quorate lacks is 0.
  */
 export interface EvmHeader {
   readonly number: string;
@@ -1007,15 +1040,17 @@ export interface EvmHeader {
   readonly mixHash: string;
   readonly sha3Uncles: string;
   readonly extraData: string;
+  readonly withdrawalsRoot: string;
   readonly excessBlobGas: string;
   readonly blobGasUsed: string;
   readonly parentBeaconBlockRoot: string;
 }
 
-/** A block with those of its transactions that have run a contract. */
+/** A block with those of its transactions that have run a contract, and then the one that reports payments. */
 export interface EvmBlock extends EvmHeader {
   readonly size: string;
   readonly uncles: readonly string[];
+  readonly withdrawals: readonly unknown[];
   readonly transactions: readonly (string | EvmTransaction)[];
 }
 
@@ -1907,12 +1942,12 @@ export interface Methods {
     } & PageRequest,
     Page<{ readonly address: string; readonly codeHash: string }>
   >;
-  /** Returns 0: there is no ether. Tokens are ERC-20 contracts. */
+  /** Returns the base units that an address has of the token that is the ether; 0 if the network has none. */
   readonly eth_getBalance: Method<
     { address: string; block?: string | { blockNumber: string } | { blockHash: string } },
     string
   >;
-  /** Returns the next nonce. With `pending`, it counts the waiting transactions that were sent to this node. */
+  /** Returns the next nonce. With `pending`, it counts the waiting transactions. */
   readonly eth_getTransactionCount: Method<
     { address: string; block?: string | { blockNumber: string } | { blockHash: string } },
     string
@@ -1971,7 +2006,18 @@ export interface Methods {
     {
       call: EvmCall;
       block?: string | { blockNumber: string } | { blockHash: string };
-      overrides?: Readonly<Record<string, unknown>>;
+      overrides?: Readonly<
+        Record<
+          string,
+          {
+            balance?: string | null;
+            nonce?: string | null;
+            code?: string | null;
+            state?: Readonly<Record<string, string>> | null;
+            stateDiff?: Readonly<Record<string, string>> | null;
+          }
+        >
+      > | null;
     },
     string
   >;
@@ -1980,30 +2026,104 @@ export interface Methods {
     {
       call: EvmCall;
       block?: string | { blockNumber: string } | { blockHash: string };
-      overrides?: Readonly<Record<string, unknown>>;
+      overrides?: Readonly<
+        Record<
+          string,
+          {
+            balance?: string | null;
+            nonce?: string | null;
+            code?: string | null;
+            state?: Readonly<Record<string, string>> | null;
+            stateDiff?: Readonly<Record<string, string>> | null;
+          }
+        >
+      > | null;
     },
     string
   >;
+  /** Returns the addresses and slots that a call touches, and the gas that it uses with that list. */
+  readonly eth_createAccessList: Method<
+    {
+      call: EvmCall;
+      block?: string | { blockNumber: string } | { blockHash: string };
+      overrides?: Readonly<
+        Record<
+          string,
+          {
+            balance?: string | null;
+            nonce?: string | null;
+            code?: string | null;
+            state?: Readonly<Record<string, string>> | null;
+            stateDiff?: Readonly<Record<string, string>> | null;
+          }
+        >
+      > | null;
+    },
+    {
+      readonly accessList: readonly { readonly address: string; readonly storageKeys: readonly string[] }[];
+      readonly gasUsed: string;
+      readonly error?: string;
+    }
+  >;
+  /** Runs a recorded transaction again, and returns its instructions or its calls. */
+  readonly debug_traceTransaction: Method<{ hash: string; options?: EvmTraceOptions | null }, unknown>;
+  /** Does the same for a call, which runs as in `eth_call`. */
+  readonly debug_traceCall: Method<
+    {
+      call: EvmCall;
+      block?: string | { blockNumber: string } | { blockHash: string };
+      options?: EvmTraceOptions | null;
+    },
+    unknown
+  >;
   /** Submits a signed Ethereum transaction of an allowed address, and returns its hash. */
   readonly eth_sendRawTransaction: Method<{ transaction: string }, string>;
-  /** Returns a final transaction, or a waiting one that was sent to this node. */
+  /** Returns a final or waiting transaction. */
   readonly eth_getTransactionByHash: Method<{ hash: string }, EvmTransaction | null>;
+  /** Returns its signed bytes; `0x` if there is none. */
+  readonly eth_getRawTransactionByHash: Method<{ hash: string }, string>;
   /** Returns the receipt of a transaction once it is final. */
   readonly eth_getTransactionReceipt: Method<{ hash: string }, EvmReceipt | null>;
+  /** Returns the waiting Ethereum transactions by sender and nonce. Those behind a gap are `queued`. */
+  readonly txpool_content: Method<
+    None,
+    {
+      readonly pending: Readonly<Record<string, Readonly<Record<string, EvmTransaction>>>>;
+      readonly queued: Readonly<Record<string, Readonly<Record<string, EvmTransaction>>>>;
+    }
+  >;
+  /** Returns those of one sender, by nonce. */
+  readonly txpool_contentFrom: Method<
+    { address: string },
+    {
+      readonly pending: Readonly<Record<string, EvmTransaction>>;
+      readonly queued: Readonly<Record<string, EvmTransaction>>;
+    }
+  >;
+  /** Counts them. */
+  readonly txpool_status: Method<None, { readonly pending: string; readonly queued: string }>;
   /** Returns the final height. */
   readonly eth_blockNumber: Method<None, string>;
   /** Returns a final block. */
   readonly eth_getBlockByNumber: Method<{ block: string; full?: boolean }, EvmBlock | null>;
-  /** Returns how many transactions of a block have run a contract. */
+  /** Returns how many transactions a block lists. */
   readonly eth_getBlockTransactionCountByNumber: Method<{ block: string }, string | null>;
   /** Returns one of those transactions. */
   readonly eth_getTransactionByBlockNumberAndIndex: Method<{ block: string; index: string }, EvmTransaction | null>;
+  /** Returns 0 for a final block: there are no uncles. */
+  readonly eth_getUncleCountByBlockNumber: Method<{ block: string }, string | null>;
+  /** Returns null. */
+  readonly eth_getUncleByBlockNumberAndIndex: Method<{ block: string; index: string }, EvmBlock | null>;
   /** Returns a final block. */
   readonly eth_getBlockByHash: Method<{ block: string; full?: boolean }, EvmBlock | null>;
-  /** Returns how many transactions of a block have run a contract. */
+  /** Returns how many transactions a block lists. */
   readonly eth_getBlockTransactionCountByHash: Method<{ block: string }, string | null>;
   /** Returns one of those transactions. */
   readonly eth_getTransactionByBlockHashAndIndex: Method<{ block: string; index: string }, EvmTransaction | null>;
+  /** Returns 0 for a final block: there are no uncles. */
+  readonly eth_getUncleCountByBlockHash: Method<{ block: string }, string | null>;
+  /** Returns null. */
+  readonly eth_getUncleByBlockHashAndIndex: Method<{ block: string; index: string }, EvmBlock | null>;
   /** Returns the receipts of a block. */
   readonly eth_getBlockReceipts: Method<
     { block: string | { blockNumber: string } | { blockHash: string } },
@@ -2031,8 +2151,10 @@ export interface Methods {
   readonly eth_newFilter: Method<{ filter: EvmLogFilter }, string>;
   /** Installs a filter of blocks. */
   readonly eth_newBlockFilter: Method<None, string>;
-  /** Returns the logs, or the hashes, of up to 256 blocks since the last poll. */
-  readonly eth_getFilterChanges: Method<{ id: string }, readonly (EvmLog | string)[]>;
+  /** Installs a filter of the transactions that arrive in the mempool. It remembers the last 16,384. */
+  readonly eth_newPendingTransactionFilter: Method<{ full?: boolean }, string>;
+  /** Returns the logs, or the hashes, of up to 256 blocks since the last poll, or the new transactions. */
+  readonly eth_getFilterChanges: Method<{ id: string }, readonly (EvmLog | string | EvmTransaction)[]>;
   /** Returns all logs of an installed filter. */
   readonly eth_getFilterLogs: Method<{ id: string }, readonly EvmLog[]>;
   /** Removes a filter. Returns false if there is none. */
@@ -2043,6 +2165,8 @@ export interface Methods {
   readonly net_version: Method<None, string>;
   /** Returns true. */
   readonly net_listening: Method<None, boolean>;
+  /** Returns how many nodes are connected. */
+  readonly net_peerCount: Method<None, string>;
   /** Returns the release. */
   readonly web3_clientVersion: Method<None, string>;
   /** Returns an empty list: a node holds no keys. */

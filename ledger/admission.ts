@@ -6,11 +6,13 @@
 
 import type { BlockState } from './block-state.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
+import type { LedgerModule } from './module/module.ts';
 import type { Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
 import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
 import { cachedSenderState, type SenderCache, type SenderState } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
 import { hasThresholdKeys } from './system/members/account.ts';
+import type { Address } from './types/address.ts';
 import { decodeInPlace } from './types/codec.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { ChainId, Millis, TransactionId } from './types/ids.ts';
@@ -23,6 +25,7 @@ export interface Rules {
   readonly versionMax: number;
   /** By kind. */
   readonly operations: ReadonlyMap<string, OperationDefinition>;
+  readonly modules: readonly LedgerModule[];
   readonly chainId: ChainId;
   readonly limits: Limits;
   readonly successions: readonly Succession[];
@@ -215,14 +218,17 @@ function judgeEnvelope(
 export interface Ordering {
   readonly name: string;
   readonly awaited: string | null;
+  readonly envelope: Envelope | null;
 }
+
+export const nonceName = (sender: Address, nonce: bigint): string => `${sender}/${nonce}`;
 
 /** The names are ids, except that envelopes follow each other by their sender and nonce. */
 export function orderingOf(rules: Rules, transaction: IdentifiedTransaction): Ordering {
   const { sender, after } = summaryOf(transaction);
   const envelope = openEnvelope(rules, transaction);
-  if (envelope === null) return { name: transaction.id, awaited: after };
-  return { name: `${sender}/${envelope.nonce}`, awaited: `${sender}/${envelope.nonce - 1n}` };
+  if (envelope === null) return { name: transaction.id, awaited: after, envelope };
+  return { name: nonceName(sender, envelope.nonce), awaited: nonceName(sender, envelope.nonce - 1n), envelope };
 }
 
 /**

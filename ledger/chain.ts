@@ -24,7 +24,7 @@ import { type Coroutine, runToCompletion } from './types/support/coroutine.ts';
 export const CANDIDATES_MAX = 256;
 
 /** A block that has become final, in the form that storage takes. */
-export interface FinalBlock extends Pick<ExecutionResult, 'receipts' | 'changes' | 'undo' | 'failures'> {
+export interface FinalBlock extends Pick<ExecutionResult, 'receipts' | 'changes' | 'undo' | 'inputs' | 'failures'> {
   readonly block: IdentifiedBlock;
 }
 
@@ -80,9 +80,9 @@ export function createChain(rules: Rules, start: BlockState): Chain {
   function addCandidate(
     block: IdentifiedBlock,
     state: BlockState,
-    { receipts, changes, undo, failures }: ExecutionResult,
+    { receipts, changes, undo, inputs, failures }: ExecutionResult,
   ): Candidate {
-    const candidate = { block, state, receipts, changes, undo, failures };
+    const candidate = { block, state, receipts, changes, undo, inputs, failures };
     if (candidates.size >= CANDIDATES_MAX) evict(block.header.parent);
     candidates.set(block.id, candidate);
     return candidate;
@@ -113,8 +113,8 @@ export function createChain(rules: Rules, start: BlockState): Chain {
   function finalise(candidate: Candidate): FinalBlock {
     final = candidate.state;
     finaliseDedupWindow(final.dedupWindow, rules.limits.windowMs);
-    const { block, receipts, changes, undo, failures } = candidate;
-    return { block, receipts, changes, undo, failures };
+    const { block, receipts, changes, undo, inputs, failures } = candidate;
+    return { block, receipts, changes, undo, inputs, failures };
   }
 
   /** Removes the candidates that do not descend from the final block. */

@@ -3,6 +3,7 @@
  * the parent's state and the block. Each transaction is either recorded, with a receipt that says whether it succeeded,
  * or makes the block invalid.
  */
+
 import {
   type AdmissionContext,
   checkAgainstState,
@@ -17,6 +18,7 @@ import {
 import type { BlockState } from './block-state.ts';
 import { extendDedupWindow } from './dedup-window.ts';
 import { clipConcerns, createEventCollector } from './event-collector.ts';
+import type { OpenBlock } from './module/module.ts';
 import { type Context, type Outcome, refuse, type Sender } from './module/operation.ts';
 import { storeOfflineId } from './offline-transactions.ts';
 import { ACCESSES_LIMITED, LONG_RECEIPTS, TRANSACTION_WEIGHT_LIMITED, WEIGHT_LIMITED } from './rules-version.ts';
@@ -59,9 +61,15 @@ export interface ExecutionResult {
   readonly changes: ReadonlyMap<string, Bytes | null>;
   /** The previous values under the keys of `changes`. Writing them restores the parent's state. */
   readonly undo: ReadonlyMap<string, Bytes | null>;
+  /** What traceable operations have read from earlier ones of the block, by {@link inputKey}. */
+  readonly inputs?: ReadonlyMap<string, Bytes | null> | undefined;
   /** For the developers of the modules. The ledger treats a failed operation as refused. */
   readonly failures: readonly ModuleFailure[];
 }
+
+/** Names an entry of the state as an operation has found it, by its place in the block. */
+export const inputKey = (transaction: number, operation: number, key: string): string =>
+  `${transaction} ${operation} ${key}`;
 
 const invalid = (transaction: TransactionId, { code, concerns }: Omit<InvalidTransaction, 'transaction'>) =>
   err({ code, concerns, transaction });
@@ -117,6 +125,8 @@ export class BlockExecution {
   /** Number of transactions in this block by sender. */
   readonly #senderCounts = new Map<Address, number>();
   readonly #successors: readonly Successor[];
+  readonly #inputs = new Map<string, Bytes | null>();
+  readonly #openBlocks: readonly OpenBlock[];
   #admission: AdmissionContext;
   #bytes = 0;
   #weight = 0;
@@ -133,6 +143,8 @@ export class BlockExecution {
     const dedupWindow = extendDedupWindow(parent.dedupWindow, time, this.#ids);
     const { senders, rulesVersion } = parent;
     this.#admission = { state: this.#state, senders, dedupWindow, time, rulesVersion };
+    const context = { state: this.#state, height: this.#height, rulesVersion, parent };
+    this.#openBlocks = rules.modules.flatMap(module => module.openBlock?.(context) ?? []);
   }
 
   /** Whether no further transaction may follow, however small it is. */
@@ -197,8 +209,9 @@ export class BlockExecution {
       accessesMaxOf(rulesVersion, operations),
       rulesVersion >= TRANSACTION_WEIGHT_LIMITED ? TRANSACTION_WEIGHT_MAX : null,
     );
-    const receipt = applyOperations(state, context, operations, this.#failures);
+    const receipt = applyOperations(state, context, operations, this.#apply);
     state.meter.stop();
+    for (const block of this.#openBlocks) block.add(receipt);
     this.#weight += state.meter.weight;
     // The next transaction must see a changed record, and the states that share the cache must not.
     if (state.wroteSince(checkpoint, changesSenderRecord)) {
@@ -209,6 +222,15 @@ export class BlockExecution {
     return receipt;
   }
 
+  readonly #apply: Apply = (context, operation, index) => {
+    const { meter } = this.#state;
+    if (!operation.operation.isTraceable) return applyOne(meter, context, operation, this.#failures);
+    return this.#state.watch(
+      () => applyOne(meter, context, operation, this.#failures),
+      (key, value) => this.#inputs.set(inputKey(this.#receipts.length, index, key), value),
+    );
+  };
+
   /** The work of the transaction that {@link applyTransaction} has just recorded. */
   lastWork(): Work {
     const { accesses, weight, changes } = this.#state.meter;
@@ -217,12 +239,14 @@ export class BlockExecution {
 
   finish(): ExecutionResult {
     const state = this.#state;
+    for (const block of this.#openBlocks) block.close();
     return {
       transactions: this.#transactions,
       receipts: this.#receipts,
       ids: this.#ids,
       changes: state.writes(),
       undo: state.undoData(),
+      inputs: this.#inputs,
       failures: this.#failures,
     };
   }
@@ -309,6 +333,8 @@ const writesTooMuch = (
   !operation.boundsItsWrites &&
   writtenBytes > FREE_BYTES + WRITTEN_PER_BYTE * payloadBytes + WRITTEN_PER_REPLACED * replacedBytes;
 
+type Apply = (context: Context, operation: DecodedOperation, index: number) => Outcome;
+
 /**
  * Applies all operations or none. If one is refused, those before it are rolled back, and the receipt has the code of
  * the refusal.
@@ -317,7 +343,7 @@ function applyOperations(
   state: Overlay,
   context: Context,
   operations: readonly DecodedOperation[],
-  failures: ModuleFailure[],
+  apply: Apply,
 ): Receipt {
   const start = state.checkpoint();
   const { transaction } = context;
@@ -326,7 +352,7 @@ function applyOperations(
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index]!;
     const before = state.checkpoint();
-    let outcome = applyOne(state.meter, context, operation, failures);
+    let outcome = apply(context, operation, index);
     if (outcome.ok && collector.isTooLarge()) outcome = refuse('RECEIPT_TOO_LARGE');
     // Most operations write only a few entries. That is cheap to detect, whereas measuring the changes is not.
     if (outcome.ok && !state.hasFewWritesSince(before)) {

@@ -88,10 +88,8 @@ export const LONG_RECEIPTS = 7;
 export const PARAMETERS_SINCE = 7;
 /** Accounts are linked to their Ethereum addresses when they are registered. */
 export const ACCOUNTS_LINKED = 7;
-/** The state keeps the hashes that blocks have in Ethereum's API. */
+/** The state keeps the hashes that blocks have in Ethereum's API, the CREATE2 deployer and Multicall3. */
 export const ETHEREUM_HEADERS = 7;
-/** The CREATE2 deployer and Multicall3 exist. */
-export const PREDEPLOYS_SINCE = 7;
 /** A genesis can bring the accounts and contracts of an Ethereum network. */
 export const STATE_IMPORTED = 7;
 /** The sources of contracts can be published. */

@@ -3,5 +3,9 @@ import { BlockExecution } from './execute.ts';
 import { retainHiddenClass } from './types/support/hidden-class.ts';
 
 retainHiddenClass(
-  new BlockExecution({ versionMax: 1 } as never, { header: {}, dedupWindow: {}, rulesVersion: 1 } as never, 0),
+  new BlockExecution(
+    { versionMax: 1, modules: [] } as never,
+    { header: {}, dedupWindow: {}, rulesVersion: 1 } as never,
+    0,
+  ),
 );

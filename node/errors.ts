@@ -208,6 +208,11 @@ export const ERRORS = {
     status: 409,
     hint: 'sign it with the next nonce of its sender',
   },
+  NONCE_TAKEN: {
+    number: LEDGER_REFUSAL,
+    status: 409,
+    hint: 'to replace the transaction that waits with this nonce, offer a higher fee; it is not charged',
+  },
   NONCE_AHEAD: {
     number: LEDGER_REFUSAL,
     status: 409,
@@ -350,10 +355,15 @@ export interface ErrorObject {
   readonly data: { readonly code: string; readonly hint: string } & Readonly<Record<string, unknown>>;
 }
 
-export function errorObject(reason: Fault): ErrorObject {
+/** A fault for which another protocol has a number of its own. */
+export interface NumberedFault extends Fault {
+  readonly number?: number;
+}
+
+export function errorObject(reason: NumberedFault): ErrorObject {
   const { code, message, hint, data } = reason;
   const row = rows.get(code);
-  const number = row?.number ?? LEDGER_REFUSAL;
+  const number = reason.number ?? row?.number ?? LEDGER_REFUSAL;
   if (row?.dataOf) return { code: number, message, data: row.dataOf(reason) as never };
   const retry = number === BUSY ? { retryAfterMs: RETRY_MS_DEFAULT } : {};
   return { code: number, message, data: { ...retry, ...data, code, hint: hint === '' ? hintOf(code) : hint } };

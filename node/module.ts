@@ -21,7 +21,6 @@ export type {
   BlockSummary,
   ChainReader,
   LazyList,
-  PoolReader,
   RecordedTransaction,
   StateEntry,
   StateReader,
@@ -53,7 +52,6 @@ export {
   parsePeriod,
   readVersion,
   recentHeight,
-  resolveVersion,
 } from './rpc/history.ts';
 export { beginError, JSON_HEADERS } from './rpc/http/response.ts';
 export {
@@ -122,7 +120,6 @@ export {
   refusalFault,
   responseBacklogFull,
 } from './errors.ts';
-export { noBlock } from './rpc/methods/chain.ts';
 
 // Subscriptions of another protocol.
 
@@ -143,7 +140,9 @@ export type { ModuleWork } from './scheduling/work.ts';
 
 // The database of a service, and caches.
 
+export type { NumberedFault } from './errors.ts';
 export { isDamage, storeDamaged } from './home/disk-faults.ts';
 export { PageTooLarge } from './storage/level/checked-page.ts';
 export { hasDatabase, type Level, openLevel } from './storage/level/level.ts';
+export type { PastIndex } from './storage/past/past-state.ts';
 export { recentValues } from './storage/recent-blocks.ts';

@@ -343,6 +343,7 @@ export const rulesOf = (
 ): Rules => ({
   versionMax: RULES_VERSION_MAX,
   operations: operationsByKind(modules),
+  modules,
   limits,
   successions,
   // It is a slice of the genesis file, which takes several times as long to compare with each transaction's.

@@ -1,9 +1,11 @@
 /** The transactions in the mempool: which are ready for a block, which are held back, and the totals of both. */
+
 import type { Ordering } from '../admission.ts';
 import type { InvalidTransaction } from '../execute.ts';
 import type { Millis, TransactionId } from '../types/ids.ts';
 import { append, appendLink, type Link, type LinkedList, remove } from '../types/support/linked-list.ts';
 import { type IdentifiedTransaction, summaryOf } from '../types/transaction.ts';
+import { Envelopes } from './envelopes.ts';
 import type { MempoolLimits } from './limits.ts';
 import { createQueues, type Queue, type Queues, type Waiting } from './queues.ts';
 
@@ -15,6 +17,7 @@ export class PoolContents {
   /** Transactions that could go into a block, longest waiting first. */
   readonly ready: LinkedList<Link<Waiting>> = { first: null, last: null };
   readonly queues: Queues = createQueues();
+  readonly envelopes = new Envelopes();
   /** Ids of held transactions by the name that they wait for. */
   readonly held = new Map<string, Set<TransactionId>>();
   /** The same transactions, in the order in which they are checked again. */
@@ -41,13 +44,14 @@ export class PoolContents {
     queue: Queue,
     transaction: IdentifiedTransaction,
     isVerified: boolean,
-    { name, awaited }: Ordering,
+    { name, awaited, envelope }: Ordering,
   ): void {
     const summary = summaryOf(transaction);
     const waiting: Waiting = {
       transaction,
       name,
       awaited,
+      envelope,
       queue,
       isVerified,
       since: now,
@@ -56,6 +60,7 @@ export class PoolContents {
       next: null,
     };
     this.all.set(transaction.id, waiting);
+    if (envelope !== null) this.envelopes.add(waiting, envelope);
     this.queues.countIn(queue, summary.sender, transaction.size, summary.signatureCost);
     this.nextSweep = Math.min(this.nextSweep, sweepAfter(summary.validUntil));
     if (awaited === null) this.#makeReady(waiting, now);
@@ -76,9 +81,10 @@ export class PoolContents {
   drop(id: TransactionId): void {
     const waiting = this.all.get(id);
     if (waiting === undefined) return;
-    const { transaction, queue, awaited } = waiting;
+    const { transaction, queue, awaited, envelope } = waiting;
     const { sender, signatureCost } = summaryOf(transaction);
     this.all.delete(id);
+    if (envelope !== null) this.envelopes.remove(waiting, envelope);
     if (waiting === this.leftOut) this.leftOut = null;
     if (this.suspects.size > 0) this.suspects.delete(id);
     if (waiting.readyLink !== null) {

@@ -1,6 +1,7 @@
 /**
  * Transactions that wait for a block. The pool is bounded in bytes and number: in total, for each member, and for each
- * sender. When it is full, it refuses new transactions; it never evicts accepted ones.
+ * sender. When it is full, it refuses new transactions; it never evicts accepted ones. Only an envelope replaces
+ * another, if it has the same sender and nonce, and a higher bid.
  *
  * Members and senders take turns to fill a block: see `queues.ts`.
  *
@@ -28,13 +29,17 @@ import type { MemberId, Millis, TransactionId } from '../types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../types/transaction.ts';
 import { cleanUp } from './cleanup.ts';
 import { PoolContents } from './contents.ts';
+import type { EnvelopeReader } from './envelopes.ts';
 import { countedCost, isOver, MEMPOOL_LIMITS, type MempoolLimits, NO_LOAD } from './limits.ts';
 import type { Queue, Waiting } from './queues.ts';
 import { selectFrom } from './selection.ts';
 
 export type PoolRefusal =
   | TransactionRefusal
-  | { readonly code: 'ALREADY_WAITING' | 'POOL_FULL' | 'MEMBER_FULL' | 'SENDER_FULL'; readonly concerns: string };
+  | {
+      readonly code: 'ALREADY_WAITING' | 'NONCE_TAKEN' | 'POOL_FULL' | 'MEMBER_FULL' | 'SENDER_FULL';
+      readonly concerns: string;
+    };
 
 export interface Mempool extends TransactionSource {
   readonly transactions: number;
@@ -59,9 +64,9 @@ export interface Mempool extends TransactionSource {
   /**
    * Adds a transaction whose signatures are valid. It replaces one with the same id, unless that {@link isSigned}.
    * `now` is a time of the clock that {@link oldestWaitingSince} uses. Refuses, in this order: ALREADY_WAITING,
-   * POOL_FULL, MEMBER_FULL, SENDER_FULL, and what `checkForm` and `checkAgainstState` refuse. A caller that has run
-   * both passes the context that it used as `checkedIn`. The first is then skipped, and so is the second if it is
-   * `context`.
+   * POOL_FULL, MEMBER_FULL, SENDER_FULL, what `checkForm` and `checkAgainstState` refuse, and NONCE_TAKEN. A caller
+   * that has run both passes the context that it used as `checkedIn`. The first is then skipped, and so is the second
+   * if it is `context`.
    */
   admit(
     now: Millis,
@@ -85,6 +90,9 @@ export interface Mempool extends TransactionSource {
    */
   applySignatureVerdict(transaction: IdentifiedTransaction, isValid: boolean): void;
   has(id: TransactionId): boolean;
+  /** Whether it would replace another, which only a verified one does. */
+  hasRival(transaction: IdentifiedTransaction): boolean;
+  readonly envelopes: EnvelopeReader;
   readonly senders: number;
   costBySender(sender: Address): number;
   /** Returns the member to which a sender's transactions are counted; null if it has none in the pool. */
@@ -120,6 +128,8 @@ export function* recordedNames(rules: Rules, transactions: readonly IdentifiedTr
 }
 
 const alreadyWaiting = (id: TransactionId): Result<null, PoolRefusal> => err({ code: 'ALREADY_WAITING', concerns: id });
+
+const NO_RIVALS: readonly Waiting[] = [];
 
 const errorOf = <E>(result: Result<unknown, E>): E | null => (result.ok ? null : result.error);
 
@@ -164,8 +174,12 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       (checkedIn === undefined ? errorOf(checkForm(rules, transaction)) : null) ??
       (checkedIn === context ? null : errorOf(checkAgainstState(rules, context, transaction)));
     if (refusal !== null) return err(refusal);
-    const { name, awaited } = orderingOf(rules, transaction);
-    pool.add(now, queue, transaction, isVerified, { name, awaited: isHeld ? awaited : null });
+    const { name, awaited, envelope } = orderingOf(rules, transaction);
+    const rivals = envelope === null ? NO_RIVALS : pool.envelopes.rivalsOf(name, envelope);
+    if (rivals.some(rival => rival.isVerified && rival.envelope!.bid >= envelope!.bid))
+      return err({ code: 'NONCE_TAKEN', concerns: String(envelope!.nonce) });
+    pool.add(now, queue, transaction, isVerified, { name, awaited: isHeld ? awaited : null, envelope });
+    for (const rival of rivals) if (isVerified && rival.envelope!.bid < envelope!.bid) pool.drop(rival.transaction.id);
     return ok(null);
   }
 
@@ -192,6 +206,11 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return refusal === null || all.has(transaction.id) ? null : refusal;
     },
     has: id => all.has(id),
+    hasRival(transaction) {
+      const { name, envelope } = orderingOf(rules, transaction);
+      return all.has(transaction.id) || (envelope !== null && pool.envelopes.rivalsOf(name, envelope).length > 0);
+    },
+    envelopes: pool.envelopes,
     get senders() {
       return bySender.size;
     },

@@ -3,7 +3,9 @@
  * within each member its senders do, and each sender's transactions come in order of arrival. So whoever floods the
  * pool delays only itself, however many accounts it has (docs/decisions/fairness.md).
  */
+
 import type { AdmissionContext } from '../admission.ts';
+import type { Envelope } from '../module/operation.ts';
 import { memberOf } from '../sender-cache.ts';
 import type { Address } from '../types/address.ts';
 import type { MemberId, Millis } from '../types/ids.ts';
@@ -16,6 +18,7 @@ export interface Waiting extends Linked<Waiting> {
   /** See `orderingOf`. `awaited` is null unless the transaction was held back. */
   readonly name: string;
   readonly awaited: string | null;
+  readonly envelope: Envelope | null;
   isVerified: boolean;
   /** When the transaction was added, or released after being held back. */
   since: Millis;

@@ -1,8 +1,11 @@
 /** What a module of the ledger declares. docs/modules.md explains the contract. */
+
 import { assert } from '../types/assert.ts';
+import type { IdentifiedHeader } from '../types/header.ts';
+import type { Receipt } from '../types/receipt.ts';
 import type { Meaning } from '../types/shape.ts';
 import type { StateEntry } from './entry.ts';
-import type { OperationDefinition } from './operation.ts';
+import type { Context, OperationDefinition } from './operation.ts';
 
 export interface LedgerModule {
   /** The prefix of its operations, events and state keys. */
@@ -10,6 +13,8 @@ export interface LedgerModule {
   /** The modules whose state it reads or writes, and whose events and refusals it may pass on. */
   readonly uses: readonly string[];
   readonly operations: readonly OperationDefinition[];
+  /** Is called before the transactions of each block. Nothing limits its work, so that must be small. */
+  openBlock?(context: BlockContext): OpenBlock | null;
   /** By the form of their keys, with a `<placeholder>` for each part that varies. */
   readonly state: Readonly<Record<string, StateDefinition>>;
   /** By kind, such as `kv.changed`. */
@@ -18,6 +23,17 @@ export interface LedgerModule {
   readonly refusals: Readonly<Record<string, RefusalDefinition>>;
   /** Sentences for the codes that its events carry and that are no refusals. */
   readonly reasons?: Readonly<Record<string, string>>;
+}
+
+export interface BlockContext extends Pick<Context, 'state' | 'height' | 'rulesVersion'> {
+  readonly parent: IdentifiedHeader;
+}
+
+/** Follows a block while it is executed. */
+export interface OpenBlock {
+  /** Is called after each transaction. */
+  add(receipt: Receipt): void;
+  close(): void;
 }
 
 export interface StateDefinition {

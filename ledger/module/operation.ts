@@ -107,6 +107,10 @@ export const refuse = (code: string, concerns = ''): Refusal => ({ ok: false, co
  */
 export interface Envelope {
   readonly nonce: bigint;
+  /** Names what was signed, which can arrive in several envelopes. */
+  readonly hash: string;
+  /** In a mempool it replaces those with its nonce and a lower bid. */
+  readonly bid: bigint;
   /** The address that must have made the signature, if the transaction is from its sender. */
   readonly signer: Bytes;
   /** Nodes verify it like the signatures of any transaction, so rules do not. */
@@ -129,6 +133,8 @@ export interface OperationDefinition<P = unknown> {
   readonly boundsItsWrites?: true;
   /** Set if each of its events weighs at least 16. A transaction of such operations may emit as many as fit its weight. */
   readonly weighsItsEvents?: true;
+  /** Set if nodes keep what it has read from earlier operations of its block, so that they can run it again alone. */
+  readonly isTraceable?: true;
   /** Returns null if the payload cannot be from that sender on that network. The result is kept while it waits. */
   openEnvelope?(payload: P, transaction: { readonly chainId: ChainId; readonly sender: Address }): Envelope | null;
   readonly schema: Codec<P>;

@@ -126,6 +126,8 @@ export class Overlay implements StateReader {
   readonly #undoContents: Content[] = [];
   /** How many entries of the undo log are valid. The arrays keep their room for the next transaction. */
   #undoCount = 0;
+  /** While it watches: the cells that were accessed, with the content that each had then. */
+  #watched: Map<Cell, Content> | null = null;
 
   /** Creates an empty overlay. `base` must not change while it is used. */
   constructor(base: StateReader) {
@@ -251,6 +253,18 @@ export class Overlay implements StateReader {
     return changes;
   }
 
+  /** Runs `work`, and passes on each entry that it has accessed and found different from the base. */
+  watch<T>(work: () => T, found: (key: string, value: Bytes | null) => void): T {
+    const watched = new Map<Cell, Content>();
+    this.#watched = watched;
+    this.#newer = null;
+    this.#older = null;
+    const result = work();
+    this.#watched = null;
+    for (const [{ key, base }, content] of watched) if (content !== base) found(key, content.encoded());
+    return result;
+  }
+
   #lookUp(key: string): Content {
     const { content } = this.#cellOf(key);
     this.meter.weighRead(content.knownLength(), key.length);
@@ -273,6 +287,7 @@ export class Overlay implements StateReader {
       cell = new Cell(key, contentOf(this.#base.get(key)));
       this.#cells.set(key, cell);
     }
+    if (this.#watched !== null && !this.#watched.has(cell)) this.#watched.set(cell, cell.content);
     return cell;
   }
 

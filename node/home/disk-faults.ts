@@ -98,3 +98,9 @@ export function diskFault(code: string, path: string, error: NodeJS.ErrnoExcepti
     data: { path, cause: error.code ?? error.name },
   });
 }
+
+/** For work that can go on without what is damaged. */
+export function ignoreDamage(error: unknown): null {
+  if (isDamage(error)) return null;
+  throw error;
+}

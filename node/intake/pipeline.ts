@@ -165,8 +165,8 @@ export class Pipeline {
   async #verify(source: Source, candidates: readonly Candidate[], checkedIn: AdmissionContext): Promise<void> {
     const { rules, pool, verifier, peerSignatures, admissionContext, arrived } = this.#ports;
     const isTrusted = source.type === 'peer' && source.isTrusted;
-    // Other signatures for a transaction in the pool are always verified, so that valid ones replace invalid ones.
-    const due = candidates.filter(each => !each.isVerified && (!isTrusted || pool.has(each.transaction.id)));
+    // The rival of a transaction in the pool is always verified, so that only a valid one replaces it.
+    const due = candidates.filter(each => !each.isVerified && (!isTrusted || pool.hasRival(each.transaction)));
     if (due.length === 0) return;
     const transactions = transactionsOf(due);
     const isFromPeer = source.type === 'peer';

@@ -30,6 +30,7 @@ import { chargedMs, createTimeShare } from '../proposer/member-time.ts';
 import { createWorkTimer } from '../proposer/work-timer.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { OpenStateIndex, StateIndex } from '../state/ordered/state-index.ts';
+import { pastVersions } from '../state/past-versions.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import type { StateVersions } from '../state/state-versions.ts';
 import type { TokenNames } from '../state/token-names.ts';
@@ -193,6 +194,7 @@ export function stateReader(
     range: () => ({ oldest: versions.oldest, newest: versions.newest }),
     at: versions.at,
     newest: () => versions.final,
+    past: pastVersions(versions, store.past),
     list: store.listState,
     tokens: names.names,
     index: index => indexes.get(index)!.reader,
@@ -210,6 +212,7 @@ export function poolReader(pool: Mempool): PoolReader {
       oldestSince: pool.oldestWaitingSince(),
     }),
     get: id => pool.get(id),
+    envelopes: pool.envelopes,
   };
 }
 

@@ -7,15 +7,13 @@ import { parseTime } from '../../ledger/types/timestamp.ts';
 import { cancelled, type ErrorCode, fault, invalidValue, notFinalYet } from '../errors.ts';
 import { createPageLimiter } from '../json.ts';
 import type { Requester } from '../scheduling/scheduler.ts';
+import { prunedState } from '../state/past-versions.ts';
 import type { TransactionPosition } from '../storage/block-store.ts';
 import type { HistoryId } from '../storage/indexes/history-entries.ts';
 import type { CallContext } from './method.ts';
 import { encodeCursor, numericCursor, type Page, pageObject, pageParams } from './pagination.ts';
 import type { ChainReader, RecordedTransaction, StateReader, StateVersion } from './ports.ts';
 import { anyTimeText, extended, heightNumber, note, showing } from './schemas.ts';
-
-const pruned = (height: Height, oldestHeight: Height): Fault =>
-  fault('PRUNED', `this node no longer has the state at height ${height}`, { data: { oldestHeight } });
 
 /**
  * Reads the state at the height `wanted`, or the newest one by default. Returns NOT_FINAL_YET or PRUNED if this node
@@ -31,7 +29,7 @@ export async function resolveVersion(
   if (height > newest) return err(notFinalYet(height, newest));
   const version = height < oldest ? null : await state.at(height, requester);
   if (version !== null) return ok({ height, version });
-  return err(requester.isCancelled ? cancelled() : pruned(height, state.range().oldest));
+  return err(requester.isCancelled ? cancelled() : prunedState(height, state.range().oldest));
 }
 
 /** Like {@link resolveVersion}, but passes the state to `read` once a slice has time for it. */

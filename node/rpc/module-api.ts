@@ -2,6 +2,7 @@
  * What a module adds to a node. Each module declares it in `modules/<name>/api`, and `modules/api.ts` lists them. No
  * other file of the node knows which modules there are.
  */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
 import type { StateIndex } from '../state/ordered/state-index.ts';
@@ -9,9 +10,10 @@ import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-inde
 import type { HistoryIndex } from '../storage/indexes/history-entries.ts';
 import type { StoredIndexes } from '../storage/indexes/module-indexes.ts';
 import { nonEmptyIndex } from '../storage/indexes/non-empty-blocks.ts';
+import type { PastIndex } from '../storage/past/past-state.ts';
 import type { Lag } from './lag.ts';
 import type { CallContext, Method } from './method.ts';
-import type { ChainReader, PoolReader, Reporter, StateReader, Submitter } from './ports.ts';
+import type { ChainReader, NodeReader, PoolReader, Reporter, StateReader, Submitter } from './ports.ts';
 import type { Service, ServicePorts } from './services.ts';
 import type { PayloadMention, Subjects } from './subscriptions/concerns-filter.ts';
 import type { Feed, Frame } from './subscriptions/subscriber.ts';
@@ -30,8 +32,8 @@ export interface ModuleApi {
   readonly topics?: readonly Topic[];
   /** Adds HTTP routes. The checks of host and origin, and the limits of connections, apply to them. */
   routes?(app: FastifyInstance, ports: RoutePorts): void;
-  /** Read with `chain.index`, `state.index` and `historyPage`. */
-  readonly indexes?: readonly (BlockIndex | StateIndex | HistoryIndex)[];
+  /** Read with `chain.index`, `state.index`, `historyPage` and `state.past`. */
+  readonly indexes?: readonly (BlockIndex | StateIndex | HistoryIndex | PastIndex)[];
   /** What the filter `concerns` finds besides the attributes of events. */
   readonly subjects?: Subjects;
   readonly purpose?: Purpose;
@@ -46,6 +48,7 @@ export interface ModuleMethodPorts extends ModulePorts {
   /** For the transactions of another protocol, which come signed by their sender. */
   readonly submitter: Submitter;
   readonly pool: PoolReader;
+  readonly node: Pick<NodeReader, 'peers'>;
   /** What `start` has returned, by the name of the module. */
   readonly services: ReadonlyMap<string, Service>;
   /** For the subscriptions of another protocol: sends the items of a topic from the next block on, each in a frame. */
@@ -73,6 +76,7 @@ export function indexesOf(modules: readonly ModuleApi[]): StoredIndexes & { read
   return {
     blocks: [...indexes.filter(index => index.type === 'blocks'), nonEmptyIndex],
     histories: indexes.filter(index => index.type === 'history'),
+    past: indexes.filter(index => index.type === 'past'),
     state: indexes.filter(index => index.type === 'state'),
   };
 }

@@ -5,6 +5,7 @@
 
 import type { Evidence, Status } from '../../consensus/core.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
+import type { EnvelopeReader } from '../../ledger/mempool/envelopes.ts';
 import type { Limits, ModuleState } from '../../ledger/module/operation.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -24,6 +25,7 @@ import type { CallerId } from '../scheduling/caller.ts';
 import type { Requester, Waiter } from '../scheduling/scheduler.ts';
 import type { Standby } from '../standby/standby.ts';
 import type { OrderedReader, StateIndex } from '../state/ordered/state-index.ts';
+import type { PastVersions } from '../state/past-versions.ts';
 import type { AccountHistory } from '../storage/indexes/account-history.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
 import type { FindNonEmpty } from '../storage/indexes/non-empty-blocks.ts';
@@ -176,6 +178,7 @@ export interface StateReader {
   /** The state after the block at `height`; null if it is not or no longer in range, or the request is cancelled. */
   at(height: Height, requester: Requester): Awaitable<StateVersion | null>;
   newest(): StateVersion;
+  readonly past: PastVersions;
   /**
    * The entries whose keys begin with `prefix` and come after `after`, in order, at `minHeight` or any later height.
    */
@@ -211,6 +214,7 @@ export interface PoolStatus {
 export interface PoolReader {
   status(): PoolStatus;
   get(id: TransactionId): IdentifiedTransaction | null;
+  readonly envelopes: EnvelopeReader;
 }
 
 export interface NodeInfo {

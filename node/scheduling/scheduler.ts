@@ -283,6 +283,10 @@ export async function runInSlices<T>({ steps, isWanted, onDone }: Task<T>): Prom
   }
 }
 
+/** The same for steps that are always wanted. */
+export const completeInSlices = <T>(steps: Coroutine<T>): Promise<T> =>
+  new Promise((onDone, reject) => void runInSlices({ steps, isWanted: () => true, onDone }).catch(reject));
+
 /**
  * The least time between two yields. Shorter steps are joined: each yield resumes several coroutines, and reads the
  * clock twice more.

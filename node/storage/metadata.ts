@@ -58,6 +58,12 @@ export const HISTORY: Meta<{ readonly from: Height; readonly open: Height }> = {
   codec: struct({ from: height, open: height }),
 };
 
+/** The first block whose replaced values are kept, and the block up to which their index is built. */
+export const PAST: Meta<{ readonly from: Height; readonly indexed: Height }> = {
+  name: 'past',
+  codec: struct({ from: height, indexed: height }),
+};
+
 /** The height from which on the index of a module is complete. Its name must be none of the others in this file. */
 export const indexStart = (name: string): Meta<{ readonly from: Height }> => ({ name, codec: OLDEST_KEPT.codec });
 

@@ -1,5 +1,5 @@
 /**
- * Deletes old blocks while the node runs: their transactions and receipts, and the index entries for them. Headers and
+ * Deletes old blocks while the node runs: their transactions, receipts, past state and index entries. Headers and
  * certificates stay, as they prove that later blocks belong to the chain.
  */
 
@@ -8,7 +8,7 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import { isDamage } from '../home/disk-faults.ts';
+import { ignoreDamage } from '../home/disk-faults.ts';
 import { type BlockStore, pruneBlock, prunePositions } from './block-store.ts';
 import { heightAtTime } from './height-at-time.ts';
 import { type BlockEntries, computeEntries, pruneEntries } from './indexes/block-index.ts';
@@ -17,6 +17,7 @@ import type { StoredIndexes } from './indexes/module-indexes.ts';
 import { BUCKET, type Bucket, heightKey, heightOf } from './level/database-keys.ts';
 import type { Level, LevelBatch } from './level/level.ts';
 import { OLDEST_KEPT, putMeta, readMeta, SNAPSHOT_BASE } from './metadata.ts';
+import { prunePast } from './past/span-index.ts';
 
 export interface RetentionOptions {
   /** Blocks older than this, compared with the latest ones, are deleted. `Infinity` keeps all. */
@@ -64,15 +65,6 @@ function deleteEntries(
   for (const ofIndex of entries) pruneEntries(batch, ofIndex);
 }
 
-/**
- * A damaged block is deleted like any other: it must not stop the node now. Its index entries stay, and are ignored as
- * all entries of deleted blocks are.
- */
-function ignoreDamage(error: unknown): null {
-  if (isDamage(error)) return null;
-  throw error;
-}
-
 export async function createRetention(
   level: Level,
   blocks: BlockStore,
@@ -110,7 +102,9 @@ export class Retention {
     this.#keptMs = keptMs;
     this.#keptBlocks = keptBlocks;
     this.#stepBlocks = stepBlocks;
-    this.#compactors = [BUCKET.body, BUCKET.receipts].map(bucket => createCompactor(level, bucket, compactionBytes));
+    this.#compactors = [BUCKET.body, BUCKET.receipts, BUCKET.past].map(bucket =>
+      createCompactor(level, bucket, compactionBytes),
+    );
     this.#deletedBelow = firstBody;
     // A snapshot comes with its last blocks only. Deletion begins with them, because each step below would be a synced
     // write that deletes nothing.
@@ -190,8 +184,10 @@ export class Retention {
     while (this.#deletedBelow < this.#oldest && !this.#stopped.signal.aborted) {
       const began = performance.now();
       const pruned: (IndexedBlock | null)[] = [];
+      // A damaged block is deleted like any other. Its index entries stay, and are ignored as those of all deleted blocks.
       do pruned.push(await this.#read(this.#deletedBelow + pruned.length).catch(ignoreDamage));
       while (this.#deletedBelow + pruned.length < this.#oldest && performance.now() - began < SLICE_MS);
+      await prunePast(this.#level, this.#deletedBelow, this.#deletedBelow + pruned.length);
       await this.#level.write(batch => {
         for (const [i, each] of pruned.entries()) {
           pruneBlock(batch, this.#deletedBelow + i);

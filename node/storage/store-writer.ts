@@ -1,4 +1,5 @@
 /** The writing half of the store. `Store` in store.ts says what its methods promise. */
+
 import type { Write } from '../../consensus/core.ts';
 import type { FinalBlock } from '../../ledger/chain.ts';
 import { assert } from '../../ledger/types/assert.ts';
@@ -6,6 +7,7 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { UnusedKey } from '../home/unused-key.ts';
+import { completeInSlices } from '../scheduling/scheduler.ts';
 import { putBlock } from './block-store.ts';
 import type { GrowingAccountHistory } from './indexes/account-history.ts';
 import { type GrowingBlockHistory, putFrontier } from './indexes/block-history.ts';
@@ -15,6 +17,8 @@ import type { BlockRef } from './log/recovery.ts';
 import type { LogState } from './log/state.ts';
 import type { WriteAheadLog } from './log/write-ahead-log.ts';
 import { CAUGHT_UP, CHECKPOINT, FINAL, putMeta, readMeta } from './metadata.ts';
+import type { EncodedPage } from './past/pages.ts';
+import type { PastState } from './past/past-state.ts';
 import type { Retention } from './retention.ts';
 import { putState } from './state-store.ts';
 import { createWriteBehind, type UnwrittenBlock, type WriteBehind } from './write-behind.ts';
@@ -33,6 +37,7 @@ export interface WriterParts {
   readonly history: GrowingAccountHistory | null;
   readonly blockHistory: GrowingBlockHistory;
   readonly retention: Retention;
+  readonly past: PastState;
 }
 
 export class StoreWriter {
@@ -110,9 +115,10 @@ export class StoreWriter {
   }
 
   async close(): Promise<void> {
-    const { level, log, retention } = this.#parts;
+    const { level, log, retention, past } = this.#parts;
     try {
       await retention.stop();
+      await past.stop();
       await this.flush();
       await this.#checkpoint();
     } finally {
@@ -122,20 +128,24 @@ export class StoreWriter {
 
   /** Writes consecutive blocks to the database in one batch, with their index entries and their changes of the state. */
   async #write(blocks: readonly UnwrittenBlock[]): Promise<void> {
-    const { level, log, history, blockHistory, retention } = this.#parts;
+    const { level, log, history, blockHistory, retention, past } = this.#parts;
     const { id, header } = blocks.at(-1)!.block;
     const indexed: BlockEntries[] = [];
     for (const { block, receipts } of blocks) indexed.push(...(await computeEntries(this.#indexes, block, receipts)));
+    const pastPages: EncodedPage[][] = [];
+    for (const block of blocks) pastPages.push(await completeInSlices(past.pagesOf(block)));
     const diffs = blocks.map(({ block, changes, undo }) => ({ height: block.header.height, changes, undo }));
     await level.write(batch => {
       for (const each of blocks) putBlock(batch, each);
       history?.put(batch, blocks);
       for (const entries of indexed) putEntries(batch, entries);
+      for (const [key, value] of pastPages.flat()) batch.put(key, value);
       putState(batch, diffs);
       putMeta(batch, FINAL, { height: header.height, id, logged: log.durable });
     });
     this.#written = header.height;
     await blockHistory.append(blocks.map(({ block }) => block.header));
+    past.advance(header.height).catch(this.#failed);
     retention.advance(header).catch(this.#failed);
     // The next blocks do not wait for a checkpoint, which may have to wait for a compaction.
     this.checkpointIfDue().catch(this.#failed);

@@ -8,6 +8,7 @@
  * both, `write-behind.ts` stands between them, `retention.ts` deletes old blocks, and `snapshot-stage.ts` replaces the
  * database.
  */
+
 import { join } from 'node:path';
 import type { Write } from '../../consensus/core.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
@@ -42,6 +43,7 @@ import {
 import { createLogState } from './log/state.ts';
 import { type LogOptions, readLog, startLog } from './log/write-ahead-log.ts';
 import { checkDatabase, FINAL, readMeta, rebaseOnSnapshot, SNAPSHOT_BASE, setUpDatabase } from './metadata.ts';
+import { type Change, openPastState, type PastState } from './past/past-state.ts';
 import { type RecentBlocks, recentBlocks, recentValues } from './recent-blocks.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
@@ -140,10 +142,17 @@ export interface Store extends BlockReaders, Pick<WriteBehind, 'totalStallMs'> {
   stateView(): StateView | null;
   /** The state values that the block at `height` replaced; null if they are no longer kept. */
   undo(height: Height): StateValues | null;
+  readonly past: PastReader;
   /** Starts a comparison of the indexes in the database with its blocks. */
   compareIndexes(): IndexComparison;
   /** Writes everything to the database and releases the directory. */
   close(): Promise<void>;
+}
+
+/** See {@link PastState}. */
+export interface PastReader extends Pick<PastState, 'oldest' | 'isKept'> {
+  firstChange(key: string, after: Height, upTo: Height): Change | null;
+  input(height: Height, key: string): Bytes | null | undefined;
 }
 
 export interface StateView {
@@ -251,7 +260,8 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();
     const blockHistory = openBlockHistory(level, blocks, options.damaged);
-    const writerParts: WriterParts = { level, log, logState, unused, history, blockHistory, retention };
+    const past = await openPastState(level, indexes.past, oldest);
+    const writerParts: WriterParts = { level, log, logState, unused, history, blockHistory, retention, past };
     return await startStore({ ...writerParts, oldest, blocks, indexStarts, recovered }, options);
   } catch (error) {
     await log.close().catch(() => {});
@@ -339,7 +349,20 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
       return null;
     },
     undo: height => writeBehind.at(height)?.undo ?? state.undo(height),
+    past: pastReader(parts.past, writeBehind),
     compareIndexes: () => compareIndexes(level, indexes, history?.from ?? null, indexedFrom),
+  };
+}
+
+function pastReader(past: PastState, writeBehind: WriteBehind): PastReader {
+  const unwritten = (height: Height): UnwrittenBlock | null => writeBehind.at(height);
+  return {
+    get oldest() {
+      return past.oldest;
+    },
+    isKept: key => past.isKept(key),
+    firstChange: (key, after, upTo) => past.firstChange(key, after, upTo, unwritten),
+    input: (height, key) => past.input(height, key, unwritten),
   };
 }
 

@@ -56,6 +56,7 @@ const patienceMs = (voteSyncMs: Millis): Millis => Math.min(2 * LINGER_MS + 4 * 
 export interface UnwrittenBlock extends StoredBlock {
   readonly changes: StateValues;
   readonly undo: StateValues;
+  readonly inputs?: StateValues | undefined;
 }
 
 interface QueuedBlock extends UnwrittenBlock {

@@ -104,6 +104,7 @@ function apply(world: World, env: Json, transaction: EthereumTransaction): Hex {
     gasPrice,
     baseFee,
     coinbase: env.currentCoinbase,
+    codeBytesMax: 24_576,
     blockHash: number => BigInt(hexOf(keccak_256(Buffer.from(String(number))))),
     prevRandao: BigInt(env.currentRandom),
   } as const;

@@ -1,10 +1,11 @@
 /** Reads the state of addresses and contracts. */
 
 import * as v from 'valibot';
-import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
+import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
+import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import {
   addressText,
-  type CallContext,
   consistencyParam,
   countNumber,
   listPage,
@@ -16,41 +17,37 @@ import {
   pageObject,
   pageParams,
   presentPage,
-  readVersion,
   type StateEntry,
   type StateVersion,
 } from '../../../node/module.ts';
-import { hexOf, tokenAt } from '../rules/addresses.ts';
+import { hexOf } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
+import { balanceAt } from '../rules/payments.ts';
 import { type Hex, NATIVE_CODE } from '../rules/port.ts';
+import { PREDEPLOYS } from '../rules/predeploys.ts';
 import { accountAt, codes, evmAccounts, memberOf, nonceOf, senders, slots } from '../rules/state.ts';
-import { isNative } from '../rules/world.ts';
-import { type BlockReference, finalHeightOf, isTagOfNewest } from './block-views.ts';
+import { isNative, symbolAt } from '../rules/world.ts';
+import type { BlockReference } from './block-names.ts';
+import { freeNonce } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, blockReference, data, hash, lower, quantity, quantityOf } from './schemas.ts';
+import { STATE_ERRORS, stateAt } from './states.ts';
 
 const PREFIX = 'evm/account/';
 
 function codeAt(state: StateVersion, at: Hex): Hex {
-  if (isNative(state, at)) return NATIVE_CODE;
+  if (isNative(state, RULES_VERSION_MAX, at)) return NATIVE_CODE;
   const codeHash = evmAccounts.get(state, at)?.codeHash;
   return codeHash ? hexOf(codes.get(state, codeHash)!) : '0x';
 }
 
-export const STATE_ERRORS = ['EVM_REFUSED', 'NOT_FINAL_YET', 'PRUNED'] as const;
-
-/** undefined stands for the newest state, which is never out of reach. */
-export function stateHeightOf({ chain }: EvmPorts, block?: BlockReference): Result<number | undefined, Fault> {
-  return isTagOfNewest(block) ? ok(undefined) : finalHeightOf(chain, block);
-}
-
 export function accountMethods(ports: EvmPorts): Method[] {
-  const { state, pending } = ports;
+  const { state } = ports;
   const block = v.optional(blockReference);
 
-  function read<T>(at: BlockReference | undefined, context: CallContext, get: (version: StateVersion) => T) {
-    const height = stateHeightOf(ports, at);
-    return height.ok ? readVersion(state, height.value, context, version => ok(get(version))) : height;
+  function read<T>(at: BlockReference | undefined, get: (version: StateVersion) => T): Result<T, Fault> {
+    const found = stateAt(ports, at);
+    return found.ok ? ok(get(found.value.version)) : found;
   }
 
   return [
@@ -70,7 +67,7 @@ export function accountMethods(ports: EvmPorts): Method[] {
       }),
       handler(params) {
         const at = lower(params.address);
-        const newest = state.newest();
+        const newest = unwrap(stateAt(ports)).version;
         const account = accountAt(newest, at);
         const allowed = senders.get(newest, at);
         return ok({
@@ -81,7 +78,7 @@ export function accountMethods(ports: EvmPorts): Method[] {
           mayDeploy: allowed?.mayDeploy ?? false,
           nonce: Number(nonceOf(newest, at)),
           codeBytes: codeAt(newest, at).length / 2 - 1,
-          token: isNative(newest, at) ? tokenAt(at) : null,
+          token: isNative(newest, RULES_VERSION_MAX, at) ? symbolAt(newest, RULES_VERSION_MAX, at) : null,
         });
       },
     }),
@@ -95,30 +92,34 @@ export function accountMethods(ports: EvmPorts): Method[] {
         const entries = await listPage(state, PREFIX, page, state.range().newest);
         const present = ([path, bytes]: StateEntry) => {
           const { codeHash } = evmAccounts.get({ get: () => bytes }, '0x')!;
-          return codeHash && { address: path.slice(PREFIX.length), codeHash };
+          const at = path.slice(PREFIX.length) as Hex;
+          return codeHash && !PREDEPLOYS.has(at) ? { address: at, codeHash } : null;
         };
         return ok(await presentPage(entries, PREFIX, page, context, present));
       },
     }),
     method({
       name: 'eth_getBalance',
-      summary: 'Returns 0: there is no ether. Tokens are ERC-20 contracts.',
-      params: { address, block },
-      result: quantity,
-      handler: () => ok('0x0'),
-    }),
-    method({
-      name: 'eth_getTransactionCount',
-      summary:
-        'Returns the next nonce. With `pending`, it counts the waiting transactions that were sent to this node.',
+      summary: 'Returns the base units that an address has of the token that is the ether; 0 if the network has none.',
       params: { address, block },
       result: quantity,
       errors: STATE_ERRORS,
-      handler: (params, context) =>
-        read(params.block, context, version => {
+      handler: params =>
+        read(params.block, version => {
+          const { ether } = parametersOf(version);
+          return quantityOf(ether === null ? 0 : balanceAt(version, ether, lower(params.address)));
+        }),
+    }),
+    method({
+      name: 'eth_getTransactionCount',
+      summary: 'Returns the next nonce. With `pending`, it counts the waiting transactions.',
+      params: { address, block },
+      result: quantity,
+      errors: STATE_ERRORS,
+      handler: params =>
+        read(params.block, version => {
           const at = lower(params.address);
-          const isPending = params.block === 'pending';
-          return quantityOf(isPending ? pending.freeNonce(at, nonceOf(state.newest(), at)) : nonceOf(version, at));
+          return quantityOf(params.block === 'pending' ? freeNonce(ports, at) : nonceOf(version, at));
         }),
     }),
     method({
@@ -127,7 +128,7 @@ export function accountMethods(ports: EvmPorts): Method[] {
       params: { address, block },
       result: data,
       errors: STATE_ERRORS,
-      handler: (params, context) => read(params.block, context, version => codeAt(version, lower(params.address))),
+      handler: params => read(params.block, version => codeAt(version, lower(params.address))),
     }),
     method({
       name: 'eth_getStorageAt',
@@ -135,8 +136,8 @@ export function accountMethods(ports: EvmPorts): Method[] {
       params: { address, slot: quantity, block },
       result: hash,
       errors: STATE_ERRORS,
-      handler: (params, context) =>
-        read(params.block, context, version =>
+      handler: params =>
+        read(params.block, version =>
           wordOf(slots.get(version, lower(params.address), wordOf(lower(params.slot))) ?? 0n),
         ),
     }),

@@ -1,85 +1,101 @@
-/** Final blocks as Ethereum's tools see them: only the transactions that have run a contract, numbered among those. */
-import type * as v from 'valibot';
-import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import type { Header } from '../../../ledger/types/header.ts';
-import type { BlockId, Height, TransactionId } from '../../../ledger/types/ids.ts';
-import { type ChainReader, recentValues, type ValueOf } from '../../../node/module.ts';
+/** Final blocks as Ethereum's tools see them: the transactions that have run a contract, and then one for payments. */
+import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
+import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
+import type { Receipt } from '../../../ledger/types/receipt.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { type ModulePorts, recentValues, type ValueOf } from '../../../node/module.ts';
+import { standInForCall, standInForPayments } from '../machine/stand-in.ts';
+import { decodeEnvelope } from '../rules/envelope.ts';
 import { type RecordedRun, runIn } from '../rules/events.ts';
-import type { Hex } from '../rules/port.ts';
-import { type blockReference, evmFault, type transactionObject } from './schemas.ts';
+import type { EthereumTransaction, Hex } from '../rules/port.ts';
+import { type NamedBlock, namedBlockAt } from './block-names.ts';
+import { type PaymentLog, paymentLogs } from './payment-logs.ts';
+import type { transactionObject } from './schemas.ts';
 
-export interface PlacedRun extends RecordedRun {
-  readonly id: TransactionId;
-  /** Among all transactions of the block. */
-  readonly ledgerIndex: number;
+export interface PlacedRun extends Omit<RecordedRun, 'logs'> {
+  /** The transaction on the ledger, with its place among all of the block; null for the one that reports payments. */
+  readonly recorded: { readonly id: TransactionId; readonly index: number } | null;
   readonly index: number;
   readonly firstLogIndex: number;
   readonly cumulativeGas: number;
+  logs(): Coroutine<readonly PaymentLog[]>;
+  signed(): EthereumTransaction;
   /** These are kept once they were asked for; a transaction only if it is short. */
   bloom?: Hex;
   transaction?: ValueOf<typeof transactionObject>;
 }
 
-export interface BlockView {
-  readonly hash: Hex;
-  readonly header: Header;
+export interface BlockView extends NamedBlock {
   readonly runs: readonly PlacedRun[];
-  /** Computed when it is first asked for. */
-  bloom?: Hex;
+  readonly bytes: number;
 }
 
-/** Returns null for a block that is not final. One of which the node has only the header appears empty. */
+/** Returns null for a block that is not final, or pruned. */
 export type BlockViews = (height: Height) => BlockView | null;
 
 const VIEW_BYTES = 1_024;
-const LOG_BYTES = 512;
+const EVENT_BYTES = 512;
 const RUN_BYTES = 3_072;
 
-const sizeOf = ({ runs }: BlockView): number =>
-  runs.reduce(
-    (sum, { logs }) => logs.reduce((all, log) => all + LOG_BYTES + log.data.length, sum + RUN_BYTES),
-    VIEW_BYTES,
+const eventBytesOf = (receipts: readonly Receipt[]): number =>
+  receipts.reduce(
+    (sum, { events }) =>
+      events.reduce((all, { attributes }) => all + EVENT_BYTES + (attributes.data?.length ?? 0), sum),
+    0,
   );
 
-export const createBlockViews = (chain: ChainReader): BlockViews =>
-  recentValues(height => {
-    const stored = height > chain.finalHeight ? null : chain.header(height);
-    if (stored === null) return null;
-    const runs: PlacedRun[] = [];
-    let firstLogIndex = 0;
-    let cumulativeGas = 0;
-    for (const [ledgerIndex, { transaction: id, events }] of (chain.receipts(height) ?? []).entries()) {
-      const run = runIn(events);
-      if (run === null) continue;
-      cumulativeGas += run.gasUsed;
-      runs.push({ ...run, id, ledgerIndex, index: runs.length, firstLogIndex, cumulativeGas });
-      firstLogIndex += run.logs.length;
-    }
-    return { hash: `0x${stored.id}`, header: stored.header, runs };
-  }, sizeOf);
+type Place = Pick<PlacedRun, 'index' | 'firstLogIndex' | 'cumulativeGas'>;
 
-export type BlockReference = v.InferOutput<typeof blockReference>;
-
-/** Whether a reference follows the newest block, as `latest` does, instead of naming one. */
-export function isTagOfNewest(reference: BlockReference | null = null): boolean {
-  const tag = tagIn(reference ?? 'latest');
-  return !tag.startsWith('0x') && tag !== 'earliest';
+function paymentsOf(ports: ModulePorts, block: NamedBlock, receipts: readonly Receipt[], place: Place): PlacedRun {
+  const transaction = standInForPayments(block);
+  const { hash, from, to } = transaction;
+  let known: readonly PaymentLog[] | undefined;
+  function* logs(): Coroutine<readonly PaymentLog[]> {
+    known ??= yield* paymentLogs(ports, block.header.height, receipts);
+    return known;
+  }
+  const result = { created: null, outcome: 'success', output: '0x', gasUsed: 0 } as const;
+  return { ...result, ...place, hash, from, to, recorded: null, logs, signed: () => transaction };
 }
 
-const tagIn = (given: BlockReference): string =>
-  typeof given === 'string' ? given : 'blockHash' in given ? given.blockHash : given.blockNumber;
-
-/** The height that a reference names, which may be yet to come; null for an unknown hash. */
-export function heightOf(chain: ChainReader, reference: BlockReference | null = null): Height | null {
-  const tag = tagIn(reference ?? 'latest');
-  if (!tag.startsWith('0x')) return tag === 'earliest' ? 0 : chain.finalHeight;
-  if (tag.length < 66) return Number(tag);
-  return chain.blockSummary(tag.slice(2).toLowerCase() as BlockId)?.header.height ?? null;
+function runsOf(ports: ModulePorts, block: NamedBlock, receipts: readonly Receipt[]): PlacedRun[] {
+  const runs: PlacedRun[] = [];
+  let firstLogIndex = 0;
+  let cumulativeGas = 0;
+  for (const [index, { transaction: id, events }] of receipts.entries()) {
+    const run = runIn(events);
+    if (run === null) continue;
+    const isCall = run.hash.endsWith(id);
+    const signed = (): EthereumTransaction =>
+      (isCall ? standInForCall : decodeEnvelope)(ports.chain.lazyTransactions(block.header.height)!.at(index)!);
+    const hash = isCall && block.summary !== null ? signed().hash : run.hash;
+    cumulativeGas += run.gasUsed;
+    const place = { index: runs.length, firstLogIndex, cumulativeGas };
+    runs.push({ ...run, ...place, hash, recorded: { id, index }, logs: () => completed(run.logs), signed });
+    firstLogIndex += run.logs.length;
+  }
+  if (block.summary?.hasPayments)
+    runs.push(paymentsOf(ports, block, receipts, { index: runs.length, firstLogIndex, cumulativeGas }));
+  return runs;
 }
 
-export function finalHeightOf(chain: ChainReader, reference?: BlockReference | null): Result<Height, Fault> {
-  const height = heightOf(chain, reference);
-  return height !== null && height <= chain.finalHeight
-    ? ok(height)
-    : err(evmFault('header not found', 'name a block that this node has reached, or latest'));
+function* completed<T>(value: T): Coroutine<T> {
+  yield;
+  return value;
 }
+
+export const createBlockViews = (ports: ModulePorts): BlockViews =>
+  recentValues(
+    height => {
+      const block = namedBlockAt(ports, height);
+      if (block === null) return null;
+      const { header, summary } = block;
+      const isEmpty = summary ? !summary.hasRuns && !summary.hasPayments : header.transactionsRoot === EMPTY_ROOT;
+      // Blocks that the node has no longer must not appear empty.
+      if (!isEmpty && height < ports.chain.oldestHeight) return null;
+      const receipts = isEmpty ? [] : ports.chain.receipts(height)!;
+      const runs = runsOf(ports, block, receipts);
+      return { ...block, runs, bytes: VIEW_BYTES + RUN_BYTES * runs.length + eventBytesOf(receipts) };
+    },
+    view => view.bytes,
+  );

@@ -1,11 +1,12 @@
 import * as v from 'valibot';
-import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { type Method, method, noBlock, nullable } from '../../../node/module.ts';
-import { type BlockReference, type BlockView, heightOf, type PlacedRun } from './block-views.ts';
+import { type Method, method, nullable, type ValueOf } from '../../../node/module.ts';
+import { type BlockReference, finalHeightOf, heightOf } from './block-names.ts';
+import type { BlockView, PlacedRun } from './block-views.ts';
+import { prunedHistory } from './errors.ts';
 import type { EvmPorts } from './ports.ts';
-import { type BlockBody, presentHeader, presentReceipt, presentTransaction } from './presentation.ts';
+import { presentHeader, presentReceipt, presentTransaction } from './presentation.ts';
 import {
   blockObject,
   blockReference,
@@ -17,43 +18,36 @@ import {
   transactionObject,
 } from './schemas.ts';
 
-type Answer<T> = Coroutine<Result<T | null, Fault>>;
+function* eachRun<T>(view: BlockView, present: (view: BlockView, run: PlacedRun) => Coroutine<T>): Coroutine<T[]> {
+  const all: T[] = [];
+  for (const run of view.runs) all.push(yield* present(view, run));
+  return all;
+}
 
-export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
-  function viewOf(reference: BlockReference): BlockView | null {
-    const height = heightOf(chain, reference);
-    return height === null ? null : viewAt(height);
+function* transaction(view: BlockView, run: PlacedRun): Coroutine<ReturnType<typeof presentTransaction>> {
+  yield;
+  return presentTransaction(view, run);
+}
+
+function* presentBlock(view: BlockView, isFull: boolean): Coroutine<ValueOf<typeof blockObject>> {
+  const transactions = isFull ? yield* eachRun(view, transaction) : view.runs.map(run => run.hash);
+  return { ...(yield* presentHeader(view)), size: '0x0', uncles: [], withdrawals: [], transactions };
+}
+
+export function blockMethods(ports: EvmPorts): Method[] {
+  const { chain, viewAt } = ports;
+
+  /** Answers null for an unknown block. */
+  function viewOf(reference: BlockReference): Result<BlockView | null, Fault> {
+    const height = heightOf(ports, reference);
+    if (height === null || height > chain.finalHeight) return ok(null);
+    const view = viewAt(height);
+    return view === null ? err(prunedHistory(chain.oldestHeight)) : ok(view);
   }
 
-  /** Blocks that the node has no longer must not appear empty. */
-  const prunedFault = ({ header: { height, transactionsRoot } }: BlockView): Fault | null =>
-    height < chain.oldestHeight && transactionsRoot !== EMPTY_ROOT ? noBlock(height, chain) : null;
-
-  function* eachRun<T>(
-    view: BlockView | null,
-    present: (body: BlockBody, view: BlockView, run: PlacedRun) => Coroutine<T>,
-  ): Answer<T[]> {
-    if (view === null) return ok(null);
-    const pruned = prunedFault(view);
-    if (pruned) return err(pruned);
-    const body = view.runs.length === 0 ? null : chain.lazyTransactions(view.header.height);
-    const all: T[] = [];
-    for (const run of view.runs) all.push(yield* present(body!, view, run));
-    return ok(all);
-  }
-
-  function* transaction(body: BlockBody, view: BlockView, run: PlacedRun) {
-    yield;
-    return presentTransaction(body, view, run);
-  }
-
-  function* block(view: BlockView | null, isFull: boolean) {
-    if (view === null) return ok(null);
-    const pruned = prunedFault(view);
-    if (pruned) return err(pruned);
-    const listed = isFull ? yield* eachRun(view, transaction) : ok(view.runs.map(run => run.hash));
-    if (!listed.ok) return listed;
-    return ok({ ...(yield* presentHeader(view)), size: '0x0', uncles: [], transactions: listed.value! });
+  function read<T>(reference: BlockReference, get: (view: BlockView) => T): Result<T | null, Fault> {
+    const view = viewOf(reference);
+    return view.ok ? ok(view.value && get(view.value)) : view;
   }
 
   const byNumberAndHash = [
@@ -78,20 +72,17 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
         errors: ['PRUNED'],
         work: 'search',
         *handler(params) {
-          return yield* block(viewOf(params.block), params.full ?? false);
+          const view = viewOf(params.block);
+          return view.ok ? ok(view.value && (yield* presentBlock(view.value, params.full ?? false))) : view;
         },
       }),
       method({
         name: `eth_getBlockTransactionCountBy${by}`,
-        summary: 'Returns how many transactions of a block have run a contract.',
+        summary: 'Returns how many transactions a block lists.',
         params: { block: reference },
         result: nullable(quantity),
         errors: ['PRUNED'],
-        handler(params) {
-          const view = viewOf(params.block);
-          const pruned = view && prunedFault(view);
-          return pruned ? err(pruned) : ok(view && quantityOf(view.runs.length));
-        },
+        handler: params => read(params.block, view => quantityOf(view.runs.length)),
       }),
       method({
         name: `eth_getTransactionByBlock${by}AndIndex`,
@@ -99,14 +90,25 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
         params: { block: reference, index: quantity },
         result: nullable(transactionObject),
         errors: ['PRUNED'],
-        handler(params) {
-          const view = viewOf(params.block);
-          const pruned = view && prunedFault(view);
-          const run = view?.runs[Number(params.index)];
-          return pruned
-            ? err(pruned)
-            : ok(run ? presentTransaction(chain.lazyTransactions(view!.header.height)!, view!, run) : null);
-        },
+        handler: params =>
+          read(params.block, view => {
+            const run = view.runs[Number(params.index)];
+            return run ? presentTransaction(view, run) : null;
+          }),
+      }),
+      method({
+        name: `eth_getUncleCountByBlock${by}`,
+        summary: 'Returns 0 for a final block: there are no uncles.',
+        params: { block: reference },
+        result: nullable(quantity),
+        handler: params => ok(finalHeightOf(ports, params.block).ok ? '0x0' : null),
+      }),
+      method({
+        name: `eth_getUncleByBlock${by}AndIndex`,
+        summary: 'Returns null.',
+        params: { block: reference, index: quantity },
+        result: nullable(blockObject),
+        handler: () => ok(null),
       }),
     ]),
     method({
@@ -117,7 +119,8 @@ export function blockMethods({ chain, viewAt }: EvmPorts): Method[] {
       errors: ['PRUNED'],
       work: 'search',
       *handler(params) {
-        return yield* eachRun(viewOf(params.block), presentReceipt);
+        const view = viewOf(params.block);
+        return view.ok ? ok(view.value && (yield* eachRun(view.value, presentReceipt))) : view;
       },
     }),
   ];

@@ -1,8 +1,9 @@
-/** The methods that return logs, and the filters that clients poll for new logs and blocks. */
+/** The methods that return logs, and the filters that clients poll for new logs, blocks and transactions. */
+
 import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import type { Height, Millis } from '../../../ledger/types/ids.ts';
+import type { Millis } from '../../../ledger/types/ids.ts';
 import {
   type CallContext,
   type CallerId,
@@ -15,6 +16,8 @@ import {
   nullable,
   Quota,
 } from '../../../node/module.ts';
+import type { Hex } from '../rules/port.ts';
+import { namedBlockAt } from './block-names.ts';
 import {
   allLogs,
   boundsOf,
@@ -25,8 +28,10 @@ import {
   type Range,
   searchLogs,
 } from './logs.ts';
+import { waitingWithHash } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
-import { address, evmFault, hash, logFilterObject, logObject, lower, quantity } from './schemas.ts';
+import { presentPending } from './presentation.ts';
+import { address, evmFault, hash, logFilterObject, logObject, lower, quantity, transactionObject } from './schemas.ts';
 
 /** Callers share them. One can take 100 KB. */
 const FILTERS_MAX = 500;
@@ -37,10 +42,10 @@ const PAGE_LOGS = 25;
 
 interface Installed {
   readonly caller: CallerId;
-  /** null for a filter of blocks. */
-  readonly filter: LogFilter | null;
+  readonly filter: LogFilter | 'blocks' | 'pending' | 'fullPending';
   readonly bounds: Range;
-  next: Height;
+  /** The next height, or the number of transactions that have arrived. */
+  next: number;
   polledAt: Millis;
 }
 
@@ -48,7 +53,7 @@ const notFound = (): Fault =>
   evmFault('filter not found', 'install it again: a node forgets it after five idle minutes');
 
 export function filterMethods(ports: EvmPorts): Method[] {
-  const { chain } = ports;
+  const { chain, pool } = ports;
   const filters = new Map<string, Installed>();
   const quota = new Quota();
 
@@ -57,15 +62,16 @@ export function filterMethods(ports: EvmPorts): Method[] {
     return filters.delete(id);
   }
 
-  function install(filter: LogFilter | null, { caller }: CallContext): Result<string, Fault> {
-    const bounds = boundsOf(ports, filter ?? {}, OPEN_RANGE);
+  function install(filter: Installed['filter'], { caller }: CallContext): Result<string, Fault> {
+    const bounds = boundsOf(ports, typeof filter === 'string' ? {} : filter, OPEN_RANGE);
     if (!bounds.ok) return bounds;
     const polledAt = performance.now();
     for (const [id, each] of filters) if (polledAt - each.polledAt > IDLE_MS_MAX) uninstall(id);
     if (quota.availableTo(caller, FILTERS_MAX) === 0)
       return err(fault('BUSY', 'too many filters are installed', { hint: 'end some with eth_uninstallFilter' }));
     const id = `0x1${randomBytes(16).toString('hex').slice(1)}`;
-    filters.set(id, { caller, filter, bounds: bounds.value, next: chain.finalHeight + 1, polledAt });
+    const next = filter === 'pending' || filter === 'fullPending' ? pool.envelopes.arrivals : chain.finalHeight + 1;
+    filters.set(id, { caller, filter, bounds: bounds.value, next, polledAt });
     quota.add(caller, 1);
     return ok(id);
   }
@@ -76,13 +82,22 @@ export function filterMethods(ports: EvmPorts): Method[] {
     return installed;
   }
 
+  /** In full it has only those that still wait. */
+  function arrivalsOf(installed: Installed) {
+    const hashes = pool.envelopes.arrivedSince(installed.next) as Hex[];
+    installed.next = pool.envelopes.arrivals;
+    if (installed.filter === 'pending') return ok(hashes);
+    return ok(hashes.flatMap(each => waitingWithHash(ports, each) ?? []).map(presentPending));
+  }
+
   async function changesOf(installed: Installed, context: CallContext) {
     const { filter, bounds, next } = installed;
+    if (filter === 'pending' || filter === 'fullPending') return arrivalsOf(installed);
     const last = Math.min(chain.finalHeight, next + POLL_BLOCKS_MAX - 1);
     // Moved at once, so that two polls do not get the same.
     installed.next = last + 1;
-    if (filter === null)
-      return ok(Array.from({ length: last + 1 - next }, (_, i) => `0x${chain.header(next + i)!.id}`));
+    if (filter === 'blocks')
+      return ok(Array.from({ length: last + 1 - next }, (_, i) => namedBlockAt(ports, next + i)!.hash));
     const range = [Math.max(next, bounds[0]), Math.min(last, bounds[1])] as const;
     const found = await firstLogs(ports, criteriaOf(filter), range, context);
     // What did not fit is left to the next poll.
@@ -140,14 +155,22 @@ export function filterMethods(ports: EvmPorts): Method[] {
       params: {},
       result: quantity,
       errors: ['BUSY'],
-      handler: (_, context) => install(null, context),
+      handler: (_, context) => install('blocks', context),
+    }),
+    method({
+      name: 'eth_newPendingTransactionFilter',
+      summary: 'Installs a filter of the transactions that arrive in the mempool. It remembers the last 16,384.',
+      params: { full: v.optional(v.boolean()) },
+      result: quantity,
+      errors: ['BUSY'],
+      handler: ({ full }, context) => install(full ? 'fullPending' : 'pending', context),
     }),
     method({
       ...searching,
       name: 'eth_getFilterChanges',
-      summary: `Returns the logs, or the hashes, of up to ${POLL_BLOCKS_MAX} blocks since the last poll.`,
+      summary: `Returns the logs, or the hashes, of up to ${POLL_BLOCKS_MAX} blocks since the last poll, or the new transactions.`,
       params: { id: quantity },
-      result: v.array(v.union([logObject, hash])),
+      result: v.array(v.union([logObject, hash, transactionObject])),
       handler({ id }, context) {
         const installed = polled(id);
         return installed ? changesOf(installed, context) : err(notFound());
@@ -161,7 +184,7 @@ export function filterMethods(ports: EvmPorts): Method[] {
       result: logs,
       handler({ id }, context) {
         const filter = polled(id)?.filter;
-        return filter ? allLogs(ports, filter, context) : err(notFound());
+        return typeof filter === 'object' ? allLogs(ports, filter, context) : err(notFound());
       },
     }),
     method({

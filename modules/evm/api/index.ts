@@ -1,6 +1,7 @@
 import { loadInterpreter } from '#evm';
 import type { ModuleApi } from '../../../node/module.ts';
 import { callIndex } from '../indexes/calls.ts';
+import { pastIndex, tokenIndex } from '../indexes/past.ts';
 import { runIndex } from '../indexes/runs.ts';
 import { accountMethods } from './accounts.ts';
 import { addressSearchMethods } from './address-search.ts';
@@ -10,16 +11,20 @@ import { callMethods } from './calls.ts';
 import { contractCallMethods } from './contract-calls.ts';
 import { filterMethods } from './filters.ts';
 import { networkMethods } from './network.ts';
-import { createPending } from './pending.ts';
+import { poolMethods } from './pool.ts';
 import { subscriptionMethods } from './subscriptions.ts';
+import { traceMethods } from './traces.ts';
 import { transactionMethods } from './transactions.ts';
+import { Trials } from './trials.ts';
 
 const GROUPS = [
   accountMethods,
   addressSearchMethods,
   contractCallMethods,
   callMethods,
+  traceMethods,
   transactionMethods,
+  poolMethods,
   blockMethods,
   filterMethods,
   subscriptionMethods,
@@ -29,10 +34,9 @@ const GROUPS = [
 export const evmApi: ModuleApi = {
   name: 'evm',
   load: loadInterpreter,
-  methods({ chain, state, submitter, pool, feedOf }) {
-    const viewAt = createBlockViews(chain);
-    const pending = createPending(pool);
-    return GROUPS.flatMap(methodsOf => methodsOf({ chain, state, submitter, feedOf, viewAt, pending }));
+  methods(given) {
+    const ports = { ...given, viewAt: createBlockViews(given), trials: new Trials(given) };
+    return GROUPS.flatMap(methodsOf => methodsOf(ports));
   },
-  indexes: [runIndex, callIndex],
+  indexes: [runIndex, callIndex, pastIndex, tokenIndex],
 };

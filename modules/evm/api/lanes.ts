@@ -1,10 +1,20 @@
 /** Gives the runs of clients their time: short ones at once, and long ones in slices, one after another. */
-import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { type CallContext, type ModuleWork, resumeCall, runInTurn, runSteps, sleep } from '../../../node/module.ts';
+import {
+  type CallContext,
+  type ModuleWork,
+  resumeCall,
+  runInTurn,
+  runSteps,
+  type StateVersion,
+  sleep,
+} from '../../../node/module.ts';
 import { RUN_WEIGHT_MAX } from '../rules/execute.ts';
 import type { Execution } from '../rules/execution.ts';
 import { StepTooHeavy } from '../rules/port.ts';
+import { TraceTooLarge } from '../tracing/trace-size.ts';
 import { evmFault } from './schemas.ts';
 
 /** A long run can hold much memory. */
@@ -15,58 +25,80 @@ const SHORT_WEIGHT = 3_000;
 /** After a step of this length the lane rests so many times as long, which leaves consensus its time. */
 const LONG_STEP_MS = 20;
 const PAUSE_FACTOR = 3;
+/** How long one step may wait for the disk. Only native contracts and version 6 read enough in a step to reach it. */
+const READING_MS_MAX = 100;
+
+type Ran = Result<Execution, Fault>;
 
 /** Begins the same run each time. It throws {@link StepTooHeavy} instead of a step that may weigh more than given. */
-type Start = (stepWeightMax: number) => Promise<Result<Coroutine<Execution>, Fault>>;
+type Start = (stepWeightMax: number) => Coroutine<Ran>;
+
+class ReadTooLong extends Error {}
+
+/** For a state on the disk. It ends a step that reads for too long, and remembers what it has read for the next try. */
+export function pacedReader(version: StateVersion): StateVersion {
+  const known = new Map<string, Bytes | null>();
+  let usedMs = 0;
+  return {
+    get(key) {
+      if (known.has(key)) return known.get(key)!;
+      if (usedMs > READING_MS_MAX) throw new ReadTooLong();
+      if (usedMs === 0)
+        queueMicrotask(() => {
+          usedMs = 0;
+        });
+      const began = performance.now();
+      known.set(key, version.get(key));
+      usedMs += performance.now() - began;
+      return known.get(key)!;
+    },
+  };
+}
 
 /** Returns null if the run is not short. */
-function runIfShort(steps: Coroutine<Execution>): Execution | null {
+function runIfShort(steps: Coroutine<Ran>): Ran | null {
   try {
     for (const until = performance.now() + SHORT_MS; performance.now() < until; ) {
       const step = steps.next();
       if (step.done) return step.value;
     }
   } catch (error) {
-    if (!(error instanceof StepTooHeavy)) throw error;
+    if (![StepTooHeavy, ReadTooLong, TraceTooLarge].some(kind => error instanceof kind)) throw error;
   }
   return null;
 }
 
-async function tryAtOnce(start: Start, context: CallContext): Promise<Result<Execution, Fault> | null> {
-  const steps = await start(SHORT_WEIGHT);
-  if (!steps.ok) return steps;
-  const execution = await resumeCall(context, () => (context.isCancelled ? null : runIfShort(steps.value)));
-  return execution && ok(execution);
+function faultOf(error: unknown): Fault {
+  if (error instanceof TraceTooLarge) return evmFault(error.message);
+  if (!(error instanceof StepTooHeavy)) throw error;
+  return evmFault('one call of a precompile needs more work than a whole transaction may take', 'divide its input');
 }
 
 export class Lanes {
   #restsUntil = 0;
 
-  /** A run that is not short is dropped, and started again in its turn. It holds no state while it waits. */
-  async run(start: Start, context: CallContext): Promise<Result<Execution, Fault>> {
-    return (await tryAtOnce(start, context)) ?? runInTurn(LONG_RUN, context, () => this.#runLong(start, context));
+  /** A run that is not short is dropped, and started again in its turn. */
+  async run(start: Start, context: CallContext): Promise<Ran> {
+    const short = await resumeCall(context, () => (context.isCancelled ? null : runIfShort(start(SHORT_WEIGHT))));
+    return short ?? runInTurn(LONG_RUN, context, () => this.#runLong(start, context));
   }
 
-  async #runLong(start: Start, context: CallContext): Promise<Result<Execution, Fault>> {
-    const steps = await start(RUN_WEIGHT_MAX);
-    if (!steps.ok) return steps;
-    try {
-      for (;;) {
+  async #runLong(start: Start, context: CallContext): Promise<Ran> {
+    for (let steps = start(RUN_WEIGHT_MAX); ; )
+      try {
         if (this.#restsUntil > performance.now()) await sleep(this.#restsUntil - performance.now(), context.signal);
-        const ran = await runSteps(LONG_RUN, context, this.#untilLongStep(steps.value));
+        const ran = await runSteps(LONG_RUN, context, this.#untilLongStep(steps));
         if (!ran.ok) return ran;
-        if (ran.value !== null) return ok(ran.value);
+        if (ran.value !== null) return ran.value;
+      } catch (error) {
+        if (!(error instanceof ReadTooLong)) return err(faultOf(error));
+        this.#restsUntil = performance.now() + PAUSE_FACTOR * READING_MS_MAX;
+        steps = start(RUN_WEIGHT_MAX);
       }
-    } catch (error) {
-      if (!(error instanceof StepTooHeavy)) throw error;
-      return err(
-        evmFault('one call of a precompile needs more work than a whole transaction may take', 'divide its input'),
-      );
-    }
   }
 
   /** Returns null if the run has not ended. */
-  *#untilLongStep(steps: Coroutine<Execution>): Coroutine<Execution | null> {
+  *#untilLongStep(steps: Coroutine<Ran>): Coroutine<Ran | null> {
     for (; ; yield) {
       const began = performance.now();
       const step = steps.next();

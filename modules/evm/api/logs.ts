@@ -1,13 +1,21 @@
 /** Searches the logs of contracts. */
+
 import type * as v from 'valibot';
+import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { type CallContext, cancelled, fault, noBlock, runInTurn, runSteps } from '../../../node/module.ts';
-import { ANY_LOG, ascendingBlocksWith, blocksWith, runIndex, topicTerm } from '../indexes/runs.ts';
+import { type CallContext, cancelled, fault, type ModulePorts, runInTurn, runSteps } from '../../../node/module.ts';
+import { PAYMENTS_NAME } from '../indexes/past.ts';
+import { ANY_LOG, ascendingBlocksWith, blocksWith, runIndex, type Step, topicTerm } from '../indexes/runs.ts';
 import type { RecordedLog } from '../rules/events.ts';
+import { TRANSFER_TOPIC } from '../rules/native/token.ts';
 import type { Hex } from '../rules/port.ts';
-import { type BlockView, heightOf, isTagOfNewest } from './block-views.ts';
+import { isNative } from '../rules/world.ts';
+import { heightOf, isTagOfNewest } from './block-names.ts';
+import type { BlockView, PlacedRun } from './block-views.ts';
+import { prunedHistory } from './errors.ts';
+import { OPENING_TOPIC, type PaymentLog } from './payment-logs.ts';
 import type { EvmPorts } from './ports.ts';
 import { type LogJson, presentLog } from './presentation.ts';
 import { evmFault, type logFilterObject, lower, quantityOf } from './schemas.ts';
@@ -43,13 +51,50 @@ export const matches = ({ addresses, topics }: Criteria, log: RecordedLog): bool
   topics.length <= log.topics.length &&
   topics.every((choices, at) => isAmong(choices, log.topics[at]));
 
-function* logsIn(view: BlockView, criteria: Criteria): Coroutine<LogJson[]> {
+/** Whether the logs that report payments can match. */
+function wantsPayments({ state }: ModulePorts, { addresses, topics: [kinds = []] }: Criteria): boolean {
+  const hasKind = [TRANSFER_TOPIC, OPENING_TOPIC].some(topic => isAmong(kinds, topic as Hex));
+  return hasKind && (addresses.length === 0 || addresses.some(at => isNative(state.newest(), RULES_VERSION_MAX, at)));
+}
+
+/** The logs of a run. Those of payments take long to make, and are left out if none can match. */
+export function* logsFor(ports: ModulePorts, criteria: Criteria, run: PlacedRun): Coroutine<readonly PaymentLog[]> {
+  return run.recorded === null && !wantsPayments(ports, criteria) ? [] : yield* run.logs();
+}
+
+function* logsIn(
+  ports: ModulePorts,
+  view: BlockView,
+  runs: readonly PlacedRun[],
+  criteria: Criteria,
+): Coroutine<LogJson[]> {
   const found: LogJson[] = [];
-  for (const run of view.runs) {
-    for (const [at, log] of run.logs.entries()) if (matches(criteria, log)) found.push(presentLog(view, run, at));
-    yield;
-  }
+  for (const run of runs)
+    for (const [at, log] of (yield* logsFor(ports, criteria, run)).entries())
+      if (matches(criteria, log)) found.push(presentLog(view, run, log, at));
   return found;
+}
+
+/** Adds the blocks that report payments to those that the index of runs names, in ascending order. */
+async function* withPayments(
+  { state }: ModulePorts,
+  steps: AsyncIterable<Step>,
+  [from, to]: Range,
+): AsyncGenerator<Step> {
+  const nextFrom = (height: Height): Height => state.past.heightOf(PAYMENTS_NAME, height) ?? Number.POSITIVE_INFINITY;
+  let next = nextFrom(from);
+  let yielded = -1;
+  function* paymentsUpTo(height: Height): Generator<Step> {
+    for (; next <= height; next = nextFrom(next + 1)) {
+      yielded = next;
+      yield { height: next, isCandidate: true };
+    }
+  }
+  for await (const step of steps) {
+    yield* paymentsUpTo(step.height);
+    if (step.height !== yielded) yield step;
+  }
+  yield* paymentsUpTo(to);
 }
 
 function termsOf({ addresses, topics }: Criteria): (readonly string[])[] {
@@ -64,12 +109,12 @@ export type Range = readonly [from: Height, to: Height];
 const rangeFault = (message: string, hint: string): Fault => fault('INVALID_PARAMS', message, { hint });
 
 /** The blocks that a filter names. An end that is missing, or a tag such as `latest`, is taken from `open`. */
-export function boundsOf({ chain }: Pick<EvmPorts, 'chain'>, filter: LogFilter, open: Range): Result<Range, Fault> {
+export function boundsOf(ports: ModulePorts, filter: LogFilter, open: Range): Result<Range, Fault> {
   const { blockHash, fromBlock, toBlock } = filter;
   if (blockHash && (fromBlock || toBlock))
     return err(rangeFault('cannot specify both BlockHash and FromBlock/ToBlock', 'give one or the other'));
   const [from, to] = [fromBlock, toBlock].map((end, at) =>
-    isTagOfNewest(blockHash ?? end) ? open[at]! : heightOf(chain, blockHash ?? end),
+    isTagOfNewest(blockHash ?? end) ? open[at]! : heightOf(ports, blockHash ?? end),
   ) as [Height | null, Height | null];
   if (from === null || to === null) return err(evmFault('unknown block', 'name a block that this node has reached'));
   return from > to
@@ -87,14 +132,19 @@ export interface Found {
   readonly stoppedAt: Height | null;
 }
 
-/** Searches until it has more logs than an answer takes. With `latestCount` it begins at the end, and stops at so many. */
+/**
+ * Searches until it has more logs than an answer takes. With `latestCount` it begins at the end, stops at so many, and
+ * leaves out the logs that report payments.
+ */
 export function searchLogs(
-  { chain, viewAt }: EvmPorts,
+  ports: EvmPorts,
   criteria: Criteria,
   [from, to]: Range,
   context: CallContext,
   latestCount?: number,
 ): Promise<Result<Found, Fault>> {
+  const { chain, viewAt } = ports;
+  const hasPayments = latestCount === undefined && wantsPayments(ports, criteria);
   const search = latestCount === undefined ? ascendingBlocksWith : blocksWith;
   return runInTurn('search', context, async () => {
     const blocks: LogJson[][] = [];
@@ -104,12 +154,15 @@ export function searchLogs(
     let count = 0;
     let length = 0;
     const last = Math.min(to, chain.finalHeight);
-    for await (const { height, isCandidate } of search(chain.index(runIndex), termsOf(criteria), from, last)) {
+    const ofRuns = search(chain.index(runIndex), termsOf(criteria), from, last);
+    for await (const { height, isCandidate } of hasPayments ? withPayments(ports, ofRuns, [from, last]) : ofRuns) {
       const limited = context.isCancelled ? cancelled() : ++steps % BLOCKS_PER_CALL === 0 && context.charge(1);
       if (limited) return err(limited);
-      if (!isCandidate) continue;
+      const view = isCandidate ? viewAt(height) : null;
+      if (view === null) continue;
       if (latestCount !== undefined && count >= latestCount) return found(height);
-      const logs = await runSteps('search', context, logsIn(viewAt(height)!, criteria));
+      const runs = view.runs.filter(({ recorded }) => hasPayments || recorded !== null);
+      const logs = await runSteps('search', context, logsIn(ports, view, runs, criteria));
       if (!logs.ok) return logs;
       count += logs.value.length;
       length = logs.value.reduce((sum, log) => sum + log.data.length, length);
@@ -130,7 +183,7 @@ export async function firstLogs(
   const found = await searchLogs(ports, criteria, range, context);
   // Blocks can be pruned during the search.
   const first = Math.max(1, range[0]);
-  return first <= range[1] && first < ports.chain.oldestHeight ? err(noBlock(first, ports.chain)) : found;
+  return first <= range[1] && first < ports.chain.oldestHeight ? err(prunedHistory(ports.chain.oldestHeight)) : found;
 }
 
 export async function allLogs(

@@ -6,7 +6,7 @@ import { err, ok } from '../../../ledger/types/errors.ts';
 import { integer, type Method, method, textLike, type ValueOf, VERSION } from '../../../node/module.ts';
 import { bytesOf, hexOf, numericChainId } from '../rules/addresses.ts';
 import { BLOCK_GAS_MAX } from '../rules/gas.ts';
-import { finalHeightOf } from './block-views.ts';
+import { finalHeightOf } from './block-names.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, blockTag, data, evmFault, hash, lower, quantity, quantityOf } from './schemas.ts';
 
@@ -16,13 +16,15 @@ const HISTORY_BLOCKS_MAX = 32;
 const fact = <S extends v.GenericSchema>(name: string, summary: string, result: S, read: () => ValueOf<S>): Method =>
   method({ name, summary, params: {}, result, handler: () => ok(read()) });
 
-export function networkMethods({ chain, viewAt }: EvmPorts): Method[] {
+export function networkMethods(ports: EvmPorts): Method[] {
+  const { chain, node, viewAt } = ports;
   const chainId = (): number => numericChainId(chain.status().chainId);
   const progress = v.object({ startingBlock: quantity, currentBlock: quantity, highestBlock: quantity });
   return [
     fact('eth_chainId', 'Returns the numeric chain id.', quantity, () => quantityOf(chainId())),
     fact('net_version', 'Returns the same in decimal.', textLike('1337'), () => String(chainId())),
     fact('net_listening', 'Returns true.', v.boolean(), () => true),
+    fact('net_peerCount', 'Returns how many nodes are connected.', quantity, () => quantityOf(node.peers().length)),
     fact('web3_clientVersion', 'Returns the release.', textLike('Quorate/v0.1.0'), () => `Quorate/v${VERSION}`),
     fact('eth_accounts', 'Returns an empty list: a node holds no keys.', v.array(address), () => []),
     fact('eth_gasPrice', 'Returns 0.', quantity, () => '0x0'),
@@ -57,12 +59,12 @@ export function networkMethods({ chain, viewAt }: EvmPorts): Method[] {
       errors: ['EVM_REFUSED'],
       work: 'search',
       *handler({ count, newest, percentiles = [] }) {
-        const last = finalHeightOf(chain, newest);
+        const last = finalHeightOf(ports, newest);
         if (!last.ok) return last;
         const oldest = Math.max(0, last.value + 1 - Math.min(Number(count), HISTORY_BLOCKS_MAX));
         const gasUsedRatio: number[] = [];
         for (let height = oldest; height <= last.value; height++) {
-          gasUsedRatio.push((viewAt(height)!.runs.at(-1)?.cumulativeGas ?? 0) / BLOCK_GAS_MAX);
+          gasUsedRatio.push((viewAt(height)?.runs.at(-1)?.cumulativeGas ?? 0) / BLOCK_GAS_MAX);
           yield;
         }
         const baseFeePerGas = [0, ...gasUsedRatio].map(() => '0x0');

@@ -1,9 +1,9 @@
 import type { ModuleMethodPorts } from '../../../node/module.ts';
 import type { BlockViews } from './block-views.ts';
-import type { Pending } from './pending.ts';
+import type { Trials } from './trials.ts';
 
 /** What the methods of this module share. */
-export interface EvmPorts extends Omit<ModuleMethodPorts, 'pool' | 'services'> {
+export interface EvmPorts extends ModuleMethodPorts {
   readonly viewAt: BlockViews;
-  readonly pending: Pending;
+  readonly trials: Trials;
 }

@@ -44,8 +44,8 @@ export const blockReference = v.pipe(
   v.description(v.getDescription(blockTag)!),
 );
 
-const maybe = <S extends v.GenericSchema>(schema: S) => v.optional(nullable(schema));
-const accessList = v.array(v.object({ address, storageKeys: v.array(hash) }));
+export const maybe = <S extends v.GenericSchema>(schema: S) => v.optional(nullable(schema));
+export const accessList = v.array(v.object({ address, storageKeys: v.array(hash) }));
 
 export const callObject = v.pipe(
   named(
@@ -104,12 +104,13 @@ export const logObject = named(
     transactionIndex: quantity,
     logIndex: quantity,
     removed: v.boolean(),
+    quorateTransaction: v.optional(note('For a payment on the ledger, the id of its transaction.', transactionIdText)),
   }),
 );
 
 export const transactionObject = named(
   'EvmTransaction',
-  'A transaction that runs a contract. One that an account has signed with its own keys has `r` and `s` 0.',
+  'A transaction that runs a contract, or reports payments. If no Ethereum key has signed it, it is a stand-in.',
   v.object({
     hash,
     type: quantity,
@@ -130,6 +131,7 @@ export const transactionObject = named(
     s: quantity,
     blockNumber: nullable(quantity),
     blockHash: nullable(hash),
+    blockTimestamp: v.optional(quantity),
     transactionIndex: nullable(quantity),
   }),
 );
@@ -155,14 +157,17 @@ export const receiptObject = named(
     revertReason: v.optional(
       note('The first 500 bytes with which it has reverted. Any other failure is an `Error(string)`.', data),
     ),
-    quorateTransaction: note('Its id on the ledger, for `tx_get` and `tx_getProof`.', transactionIdText),
+    quorateTransaction: note(
+      'Its id on the ledger, for `tx_get` and `tx_getProof`; zeros if it only reports payments.',
+      transactionIdText,
+    ),
   }),
 );
 
 export const headerObject = named(
   'EvmHeader',
-  'A block of the ledger. Its hash and roots are the ledger’s, and what Quorate lacks is 0. If it has run no ' +
-    'contract, its transactions and receipts have Ethereum’s empty root.',
+  'A block of the ledger, whose id is in `extraData`. Its roots are the ledger’s, or Ethereum’s empty one if it lists ' +
+    'no transactions. What Quorate lacks is 0.',
   v.object({
     number: quantity,
     hash,
@@ -181,6 +186,7 @@ export const headerObject = named(
     mixHash: hash,
     sha3Uncles: hash,
     extraData: data,
+    withdrawalsRoot: hash,
     excessBlobGas: quantity,
     blobGasUsed: quantity,
     parentBeaconBlockRoot: hash,
@@ -189,10 +195,11 @@ export const headerObject = named(
 
 export const blockObject = named(
   'EvmBlock',
-  'A block with those of its transactions that have run a contract.',
+  'A block with those of its transactions that have run a contract, and then the one that reports payments.',
   extended(headerObject, {
     size: quantity,
     uncles: v.array(hash),
+    withdrawals: v.array(v.unknown()),
     transactions: v.array(v.union([hash, transactionObject])),
   }),
 );

@@ -9,7 +9,7 @@ import {
   type Topic,
   tooManySubscriptions,
 } from '../../../node/module.ts';
-import { boundsOf, type Criteria, criteriaOf, matches, OPEN_RANGE, type Range } from './logs.ts';
+import { boundsOf, type Criteria, criteriaOf, logsFor, matches, OPEN_RANGE, type Range } from './logs.ts';
 import type { EvmPorts } from './ports.ts';
 import { presentHeader, presentLog } from './presentation.ts';
 import { logFilterObject, quantity, quantityOf } from './schemas.ts';
@@ -20,7 +20,8 @@ const frame: Frame = (subscription, result) => ({
   params: { subscription: quantityOf(subscription), result },
 });
 
-export function subscriptionMethods({ chain, viewAt, feedOf }: EvmPorts): Method[] {
+export function subscriptionMethods(ports: EvmPorts): Method[] {
+  const { viewAt, feedOf } = ports;
   const heads: Pick<Topic, 'read'> = {
     *read(_chain, height, index) {
       if (index === 0) yield { index, result: yield* presentHeader(viewAt(height)!) as Generator<undefined> };
@@ -32,10 +33,9 @@ export function subscriptionMethods({ chain, viewAt, feedOf }: EvmPorts): Method
       if (height < first || height > last) return;
       const view = viewAt(height)!;
       for (const run of view.runs) {
-        yield undefined;
-        for (const [at, log] of run.logs.entries()) {
+        for (const [at, log] of (yield* logsFor(ports, criteria, run) as Generator<undefined>).entries()) {
           const index = run.firstLogIndex + at;
-          if (index >= from && matches(criteria, log)) yield { index, result: presentLog(view, run, at) };
+          if (index >= from && matches(criteria, log)) yield { index, result: presentLog(view, run, log, at) };
         }
       }
     },
@@ -51,7 +51,7 @@ export function subscriptionMethods({ chain, viewAt, feedOf }: EvmPorts): Method
       errors: ['TOO_MANY_SUBSCRIPTIONS', 'EVM_REFUSED'],
       handler({ topic, filter = {} }, { subscriptions }) {
         if (subscriptions === null) return err(needsWebSocket('eth_subscribe'));
-        const bounds = boundsOf({ chain }, filter, OPEN_RANGE);
+        const bounds = boundsOf(ports, filter, OPEN_RANGE);
         if (!bounds.ok) return bounds;
         const id = subscriptions.add(feedOf(topic === 'logs' ? logs(criteriaOf(filter), bounds.value) : heads, frame));
         return id === null ? err(tooManySubscriptions()) : ok(quantityOf(id));

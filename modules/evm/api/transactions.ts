@@ -3,107 +3,124 @@
 import { keepOpened } from '../../../ledger/admission.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { Height } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { type CallContext, type Method, method, nullable, runInTurn, runSteps } from '../../../node/module.ts';
+import { standInName } from '../indexes/past.ts';
 import { blocksWith, runIndex } from '../indexes/runs.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import { envelopeOf } from '../rules/envelope.ts';
-import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
-import { memberOf, nonceOf, senders } from '../rules/state.ts';
-import { asksForTooMuchGas, EthereumEnvelope, isAllowed, readTransaction, transact } from '../rules/transact.ts';
+import { EthereumEnvelope, readTransaction } from '../rules/transact.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
+import { waitingWithHash } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
-import { type BlockBody, presentPending, presentReceipt, presentTransaction } from './presentation.ts';
+import { presentPending, presentReceipt, presentTransaction } from './presentation.ts';
+import { senderFault, underpriced, unfitFault } from './refusals.ts';
 import { data, evmFault, hash, lower, receiptObject, transactionObject } from './schemas.ts';
 
 /** More than an envelope adds to a transaction. */
 const ENVELOPE_BYTES = 256;
 
-/** Most tools show only the message, so it has the hint too. */
-const refusal = (what: string, hint: string): Fault => evmFault(`${what}; ${hint}`, hint);
+interface FoundRun {
+  readonly view: BlockView;
+  readonly run: PlacedRun;
+}
 
-export function transactionMethods({ chain, state, submitter, pending, viewAt }: EvmPorts): Method[] {
-  function refusalOf(transaction: EthereumTransaction): Fault | null {
-    const { from, nonce } = transaction;
-    const newest = state.newest();
-    const { rulesVersion } = chain.status();
-    if (rulesVersion < transact.since!)
-      return refusal(
-        'contracts need version 6 of the rules',
-        'validators vote for it: quorate validators propose rules 6',
-      );
-    if (asksForTooMuchGas(transaction, rulesVersion))
-      return refusal(
-        `transaction gas limit too high: at most ${TRANSACTION_GAS_MAX}`,
-        'lower it, or vote for version 7 of the rules',
-      );
-    const allow = `a manager of a member runs quorate evm allow ${from}`;
-    if (senders.get(newest, from) === null) return refusal('the sender is not allowed', `${allow} --member MEMBER`);
-    if (!isAllowed(newest, transaction))
-      return refusal('the sender may not deploy contracts', `${allow} --member ${memberOf(newest, from)} --deploy`);
-    const next = nonceOf(newest, from);
-    return nonce < next ? evmFault(`nonce too low: next nonce ${next}, tx nonce ${nonce}`) : null;
+/** Finds a final transaction by its hash. For the call of an account, that can also be its id on the ledger. */
+export function findRun(ports: EvmPorts, wanted: Hex, context: CallContext): Promise<Result<FoundRun | null, Fault>> {
+  const { chain, state, viewAt } = ports;
+  function runAt(height: Height | null): FoundRun | null {
+    const view = height === null ? null : viewAt(height);
+    const run = view?.runs.find(({ hash, recorded }) => hash === wanted || recorded?.id === wanted.slice(2));
+    return run ? { view: view!, run } : null;
   }
+  return runInTurn('index', context, async () => {
+    for await (const { height } of blocksWith(chain.index(runIndex), [[wanted]], 0, chain.finalHeight)) {
+      const found = runAt(height);
+      if (found !== null) return ok(found);
+    }
+    return ok(runAt(state.past.heightOf(standInName(wanted))));
+  });
+}
 
-  async function send(raw: Hex, { caller }: CallContext): Promise<Result<Hex, Fault>> {
-    const status = chain.status();
-    const bytes = bytesOf(raw);
-    if (bytes.length > status.limits.transactionBytesMax - ENVELOPE_BYTES) return err(evmFault('oversized data'));
-    const unattributed = readTransaction(status.chainId, bytes, ZERO_ADDRESS);
-    if (typeof unattributed === 'string') return err(evmFault(unattributed));
-    if (pending.withHash(unattributed.hash)) return ok(unattributed.hash);
-    let transaction: EthereumTransaction | undefined;
-    function wrap(signer: Bytes | null): Result<IdentifiedTransaction, Fault> {
-      if (signer === null) return err(evmFault('invalid sender'));
-      transaction = { ...(unattributed as EthereumTransaction), from: hexOf(signer) };
-      const wrapped = envelopeOf(status, transaction.from, bytes);
-      keepOpened(wrapped, new EthereumEnvelope(transaction));
-      return ok(wrapped);
-    }
-    const admission = await submitter.submitEnvelope(unattributed.recoverable(), wrap, caller);
-    if (admission.type === 'admitted') {
-      pending.add(transaction!, admission.id);
-      return ok(unattributed.hash);
-    }
-    const refused = (transaction && refusalOf(transaction)) ?? (admission.type === 'refused' ? admission.fault : null);
-    return refused ? err(refused) : ok(unattributed.hash);
+async function send(ports: EvmPorts, raw: Hex, { caller }: CallContext): Promise<Result<Hex, Fault>> {
+  const { chain, state, submitter } = ports;
+  const status = chain.status();
+  const { chainId, limits, rulesVersion } = status;
+  const bytes = bytesOf(raw);
+  if (bytes.length > limits.transactionBytesMax - ENVELOPE_BYTES) return err(evmFault('oversized data'));
+  const unattributed = readTransaction(chainId, bytes, ZERO_ADDRESS);
+  if (typeof unattributed === 'string') return err(evmFault(unattributed));
+  const { hash } = unattributed;
+  if (waitingWithHash(ports, hash)) return ok(hash);
+  let transaction: EthereumTransaction | undefined;
+  function wrap(signer: Bytes | null): Result<IdentifiedTransaction, Fault> {
+    if (signer === null) return err(evmFault('invalid sender'));
+    transaction = { ...(unattributed as EthereumTransaction), from: hexOf(signer) };
+    const unfit = unfitFault(state.newest(), rulesVersion, transaction);
+    if (unfit !== null) return err(unfit);
+    const wrapped = envelopeOf(status, transaction.from, bytes);
+    keepOpened(wrapped, new EthereumEnvelope(transaction));
+    return ok(wrapped);
   }
+  const admission = await submitter.submitEnvelope(unattributed.recoverable(), wrap, caller);
+  if (admission.type === 'admitted') return ok(hash);
+  const explained = transaction && senderFault(state.newest(), rulesVersion, transaction);
+  if (explained) return err(explained);
+  if (admission.type === 'final') return ok(hash);
+  return err(admission.fault.code === 'NONCE_TAKEN' ? underpriced() : admission.fault);
+}
 
-  const findRun = (
-    wanted: Hex,
+export function transactionMethods(ports: EvmPorts): Method[] {
+  /** Answers with a waiting transaction, a final one, or null. */
+  async function lookUp<T>(
+    hash: Hex,
     context: CallContext,
-  ): Promise<Result<readonly [BlockBody, BlockView, PlacedRun] | null, Fault>> =>
-    runInTurn('index', context, async () => {
-      for await (const { height } of blocksWith(chain.index(runIndex), [[wanted]], 0, chain.finalHeight)) {
-        const view = height < chain.oldestHeight ? null : viewAt(height);
-        const run = view?.runs.find(each => each.hash === wanted);
-        if (run) return ok([chain.lazyTransactions(height)!, view!, run] as const);
-      }
-      return ok(null);
-    });
+    ofWaiting: (transaction: EthereumTransaction) => T,
+    ofFinal: (found: FoundRun) => T,
+  ): Promise<Result<T | null, Fault>> {
+    const waiting = waitingWithHash(ports, hash);
+    if (waiting) return ok(ofWaiting(waiting));
+    const found = await findRun(ports, hash, context);
+    return found.ok ? ok(found.value && ofFinal(found.value)) : found;
+  }
 
   return [
     method({
       name: 'eth_sendRawTransaction',
       scope: 'submit',
       summary: 'Submits a signed Ethereum transaction of an allowed address, and returns its hash.',
-      notes: ['If earlier nonces are missing, it waits for them for half of the network’s `windowMs`.'],
+      notes: [
+        'If earlier nonces are missing, it waits for them for half of the network’s `windowMs`.',
+        'It replaces a waiting transaction with the same nonce and a lower fee.',
+      ],
       params: { transaction: data },
       result: hash,
       errors: ['EVM_REFUSED', 'BUSY', 'POOL_FULL', 'MEMBER_FULL', 'SENDER_FULL', 'NOT_AUTHORISED'],
-      handler: ({ transaction }, context) => send(lower(transaction), context),
+      handler: ({ transaction }, context) => send(ports, lower(transaction), context),
     }),
     method({
       name: 'eth_getTransactionByHash',
-      summary: 'Returns a final transaction, or a waiting one that was sent to this node.',
+      summary: 'Returns a final or waiting transaction.',
       params: { hash },
       result: nullable(transactionObject),
+      handler: (params, context) =>
+        lookUp(lower(params.hash), context, presentPending, ({ view, run }) => presentTransaction(view, run)),
+    }),
+    method({
+      name: 'eth_getRawTransactionByHash',
+      summary: 'Returns its signed bytes; `0x` if there is none.',
+      params: { hash },
+      result: data,
       async handler(params, context) {
-        const waiting = pending.withHash(lower(params.hash));
-        if (waiting) return ok(presentPending(waiting));
-        const found = await findRun(lower(params.hash), context);
-        return found.ok ? ok(found.value && presentTransaction(...found.value)) : found;
+        const found = await lookUp(
+          lower(params.hash),
+          context,
+          waiting => waiting,
+          ({ run }) => run.signed(),
+        );
+        return found.ok ? ok(found.value ? hexOf(found.value.raw) : '0x') : found;
       },
     }),
     method({
@@ -112,9 +129,9 @@ export function transactionMethods({ chain, state, submitter, pending, viewAt }:
       params: { hash },
       result: nullable(receiptObject),
       async handler(params, context) {
-        const found = await findRun(lower(params.hash), context);
+        const found = await findRun(ports, lower(params.hash), context);
         if (!found.ok) return found;
-        return found.value ? runSteps('call', context, presentReceipt(...found.value)) : ok(null);
+        return found.value ? runSteps('call', context, presentReceipt(found.value.view, found.value.run)) : ok(null);
       },
     }),
   ];

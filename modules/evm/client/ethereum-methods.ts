@@ -1,10 +1,11 @@
 /** How recent the answers of Ethereum's methods have to be, and how its errors read. */
 import type { MethodFamily, NamedParams, Subject } from '../../../client/module.ts';
 
-const TIMELESS = /^(net_|web3_|eth_(send|chainId|accounts|gasPrice|maxPriorityFeePerGas|uninstallFilter|unsubscribe))/;
+const TIMELESS =
+  /^(net_|web3_|txpool_|eth_(send|chainId|accounts|gasPrice|maxPriorityFeePerGas|uninstallFilter|unsubscribe))/;
 
 /** `eth_syncing` is among them because only its `false` says that the node is up to date. */
-const LOOKUPS = /^eth_(getTransactionByHash|getTransactionReceipt|syncing)$/;
+const LOOKUPS = /^(eth_(get(Raw)?TransactionByHash|getTransactionReceipt|syncing)|debug_traceTransaction)$/;
 
 const fieldsOf = (value: unknown): NamedParams => Object(value);
 
@@ -18,13 +19,13 @@ function blockSubject(given: unknown): Subject {
 }
 
 export const ethereumMethods: MethodFamily = {
-  names: /^(eth|net|web3)_/,
+  names: /^(eth|net|web3|txpool|debug)_/,
   subjectOf(method, { block, filter }) {
     if (TIMELESS.test(method)) return 'nothing';
     if (LOOKUPS.test(method)) return 'record';
     return blockSubject(method === 'eth_getLogs' ? (fieldsOf(filter).blockHash ?? fieldsOf(filter).toBlock) : block);
   },
-  isPending: ({ blockNumber }) => blockNumber === null,
+  isPending: record => record.blockNumber === null || String(record) === '0x',
   errorDataOf: ({ code, data }) =>
     code === 3 && typeof data === 'string' ? { code: 'EXECUTION_REVERTED', output: data } : null,
 };

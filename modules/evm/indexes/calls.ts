@@ -1,11 +1,11 @@
 /** Finds the transactions that have deployed or called a contract, also those that have failed. */
 import { BLOCK_TRANSACTIONS_MAX } from '../../../ledger/types/block.ts';
-import { decode, list, uint } from '../../../ledger/types/codec.ts';
+import { list, uint } from '../../../ledger/types/codec.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { summaryOf, type Transaction } from '../../../ledger/types/transaction.ts';
 import type { BlockIndex } from '../../../node/module.ts';
-import { call } from '../rules/call.ts';
+import { callIn } from '../rules/call.ts';
 import type { Hex } from '../rules/port.ts';
 
 /** The calls of a contract include its deployment. */
@@ -25,9 +25,9 @@ function keysOfRuns({ events }: Receipt): string[] {
 
 /** A refused transaction has no events, so only its operations tell which contracts it was for. */
 function keysOfRefused(transaction: Transaction): string[] {
-  return summaryOf(transaction).operations.flatMap(({ kind, payload }) => {
-    const decoded = kind === call.kind ? decode(call.schema, payload) : null;
-    return decoded?.ok && decoded.value.to !== null ? [callsKey(decoded.value.to)] : [];
+  return summaryOf(transaction).operations.flatMap(operation => {
+    const to = callIn(operation)?.to;
+    return to ? [callsKey(to)] : [];
   });
 }
 

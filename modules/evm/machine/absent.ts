@@ -11,4 +11,6 @@ export const machine: Machine = {
   runVersion6: absent,
   decodeTransaction: absent,
   recoverSigner: absent,
+  keccak256: absent,
+  encodeList: absent,
 };

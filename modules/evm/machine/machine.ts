@@ -1,4 +1,6 @@
 /** The machine of a node. Its interpreter is loaded apart, because commands that execute no blocks never need it. */
+import { RLP } from '@ethereumjs/rlp';
+import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import { recoverSigner } from '../../../ledger/crypto/recovery.ts';
 import type { Machine } from '../rules/port.ts';
 import { machineFault } from './fault.ts';
@@ -15,6 +17,8 @@ export async function loadInterpreter(): Promise<void> {
 export const machine: Machine = {
   decodeTransaction,
   recoverSigner,
+  keccak256,
+  encodeList: items => RLP.encode([...items]),
   runVersion6,
   *run(world, environment, message, options) {
     if (interpreter === null) throw machineFault('it is not loaded');

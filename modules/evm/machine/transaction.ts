@@ -70,6 +70,7 @@ function decode(raw: Bytes, from: Hex): EthereumTransaction {
   check(type !== 0 || signature.v >= 35n, 'only replay-protected (EIP-155) transactions allowed');
   check((type === 0 || signature.v <= 1n) && signature.s <= S_MAX, 'invalid transaction v, r, s values');
   const transaction: EthereumTransaction = {
+    raw,
     hash: hexOf(keccak256(raw)),
     type,
     chainId: namedChainId ?? (signature.v - 35n) / 2n,

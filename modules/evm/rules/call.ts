@@ -1,9 +1,9 @@
-import { done, operation, refuse, weightSoFar } from '../../../ledger/module/operation.ts';
-import { EVM_SINCE, GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
+import { type Context, done, type Outcome, operation, refuse, weightSoFar } from '../../../ledger/module/operation.ts';
+import { EVM_SINCE, GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
 import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
-import { bytes, option, struct } from '../../../ledger/types/codec.ts';
+import { bigUint, bytes, decodeTrusted, option, struct } from '../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
-import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
+import { type Operation, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { evmAddress } from './addresses.ts';
 import { emitExecution, outputText } from './events.ts';
 import { execute, FREE_WEIGHT } from './execute.ts';
@@ -25,34 +25,59 @@ function budgetAfter(weight: number): { readonly gasLimit: number; readonly free
   };
 }
 
-/** Calls a contract as the sender's account, or with `to` null deploys one. If that fails, so does the transaction. */
-export const call = operation({
-  kind: 'evm.call',
-  since: EVM_SINCE,
+type Call = Pick<Message, 'to' | 'data' | 'value'>;
+
+function applyCall(context: Context, { to, data, value }: Call): Outcome {
+  const { state, sender, transaction, rulesVersion } = context;
+  const from = evmAddressOf(sender.address);
+  // A manager could give itself the right.
+  const mayDeploy = () => sender.roles.includes('manage') || senders.get(state, from)?.mayDeploy;
+  if (to === null && !mayDeploy()) return refuse('MAY_NOT_DEPLOY', from);
+  if (to !== null && !hasCode(state, rulesVersion, to)) return refuse('UNKNOWN_CONTRACT', to);
+  // Nobody may act for a contract (EIP-3607), even with keys whose hash ends like its address.
+  if (evmAccounts.get(state, from)?.codeHash) return refuse('HALTED');
+  linkAccount(context, sender.address);
+  const isVersion6 = rulesVersion < GAS_LIMITS_RUNS;
+  const { gasLimit, freeWeight } = budgetAfter(isVersion6 ? 0 : weightSoFar(context));
+  const message: Message = { from, to, data, value, gasLimit, accessList: [] };
+  if (!isVersion6 && gasLimit < gasLimitMin(message)) return refuse('TOO_MUCH_WORK');
+  const run = runToCompletion(execute(context, message, { freeWeight }));
+  if (run.outcome === 'reverted') return refuse('REVERTED', outputText(run));
+  const isStarved = freeWeight < FREE_WEIGHT && run.reason.startsWith(NO_GAS_LEFT);
+  if (run.outcome === 'overworked' || isStarved) return refuse('TOO_MUCH_WORK');
+  if (run.outcome === 'halted') return refuse('HALTED', isVersion6 ? '' : run.reason);
+  emitExecution(context, `0x${transaction}`, message, run);
+  return done;
+}
+
+const fields = { to: option(evmAddress), data: bytes(TRANSACTION_BYTES_MAX) };
+const traits = {
   boundsItsWrites: true,
   weighsItsEvents: true,
-  schema: struct({ to: option(evmAddress), data: bytes(TRANSACTION_BYTES_MAX) }),
+  isTraceable: true,
   refusals: ['MAY_NOT_DEPLOY', 'UNKNOWN_CONTRACT', 'REVERTED', 'HALTED', 'TOO_MUCH_WORK'],
-  apply(context, { to, data }) {
-    const { state, sender, transaction } = context;
-    const from = evmAddressOf(sender.address);
-    // A manager could give itself the right.
-    const mayDeploy = () => sender.roles.includes('manage') || senders.get(state, from)?.mayDeploy;
-    if (to === null && !mayDeploy()) return refuse('MAY_NOT_DEPLOY', from);
-    if (to !== null && !hasCode(state, to)) return refuse('UNKNOWN_CONTRACT', to);
-    // Nobody may act for a contract (EIP-3607), even with keys whose hash ends like its address.
-    if (evmAccounts.get(state, from)?.codeHash) return refuse('HALTED');
-    linkAccount(state, sender.address);
-    const isVersion6 = context.rulesVersion < GAS_LIMITS_RUNS;
-    const { gasLimit, freeWeight } = budgetAfter(isVersion6 ? 0 : weightSoFar(context));
-    const message: Message = { from, to, data, value: 0n, gasLimit, accessList: [] };
-    if (!isVersion6 && gasLimit < gasLimitMin(message)) return refuse('TOO_MUCH_WORK');
-    const run = runToCompletion(execute(context, message, { freeWeight }));
-    if (run.outcome === 'reverted') return refuse('REVERTED', outputText(run));
-    const isStarved = freeWeight < FREE_WEIGHT && run.reason.startsWith(NO_GAS_LEFT);
-    if (run.outcome === 'overworked' || isStarved) return refuse('TOO_MUCH_WORK');
-    if (run.outcome === 'halted') return refuse('HALTED', isVersion6 ? '' : run.reason);
-    emitExecution(context, `0x${transaction}`, message, run);
-    return done;
-  },
+} as const;
+
+/** Calls a contract as the sender's account, or with `to` null deploys one. If that fails, so does the transaction. */
+export const call = operation({
+  ...traits,
+  kind: 'evm.call',
+  since: EVM_SINCE,
+  schema: struct(fields),
+  apply: (context, { to, data }) => applyCall(context, { to, data, value: 0n }),
 });
+
+/** The same with an amount of the network's ether. */
+export const callWithValue = operation({
+  ...traits,
+  kind: 'evm.callWithValue',
+  since: PARAMETERS_SINCE,
+  schema: struct({ ...fields, value: bigUint(16) }),
+  apply: applyCall,
+});
+
+/** What an operation of a valid transaction calls; null if it is neither of the above. */
+export function callIn({ kind, payload }: Operation): Call | null {
+  if (kind === call.kind) return { ...decodeTrusted(call.schema, payload), value: 0n };
+  return kind === callWithValue.kind ? decodeTrusted(callWithValue.schema, payload) : null;
+}

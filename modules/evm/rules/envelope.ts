@@ -33,7 +33,7 @@ export function envelopeOf(
 /** For an envelope that was admitted. */
 export const decodeEnvelope = ({ body }: IdentifiedTransaction): EthereumTransaction =>
   machine.decodeTransaction(
-    decodeTrusted(transact.schema, body.operations[0]!.payload).raw,
+    decodeTrusted(transact.schema, body.operations.find(({ kind }) => kind === transact.kind)!.payload).raw,
     evmAddressOf(body.sender),
   ) as EthereumTransaction;
 

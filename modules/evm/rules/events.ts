@@ -1,5 +1,7 @@
 /** What a run leaves in a receipt, and how to read it back. */
+
 import type { Context } from '../../../ledger/module/operation.ts';
+import { ETHEREUM_HEADERS } from '../../../ledger/rules-version.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { hexOf } from './addresses.ts';
 import { type Execution, OVERWORKED } from './execution.ts';
@@ -13,8 +15,9 @@ export const CHUNK_BYTES = 500;
 /** The beginning of what a run has returned or reverted with. */
 export const outputText = ({ output }: Execution): Hex => hexOf(output.subarray(0, CHUNK_BYTES));
 
-export function emitExecution({ emit }: Pick<Context, 'emit'>, hash: Hex, { from, to }: Message, run: Execution): void {
-  const { outcome, created } = run;
+export function emitExecution({ emit, rulesVersion }: Context, hash: Hex, { from, to }: Message, run: Execution): void {
+  const { outcome, created, payments = [] } = run;
+  const logs: readonly TokenLog[] = run.logs;
   const output = created === null ? outputText(run) : '0x';
   emit('evm.executed', {
     hash,
@@ -25,12 +28,15 @@ export function emitExecution({ emit }: Pick<Context, 'emit'>, hash: Hex, { from
     gasUsed: String(run.gasUsed),
     output,
   });
-  for (const { address, topics, data, events = [] } of run.logs as readonly TokenLog[]) {
+  for (const { address, topics, data, events = [] } of logs) {
     emit('evm.logged', { address, topics: topics.join(' '), data: hexOf(data.subarray(0, CHUNK_BYTES)) });
     for (let at = CHUNK_BYTES; at < data.length; at += CHUNK_BYTES)
       emit('evm.continued', { data: hexOf(data.subarray(at, at + CHUNK_BYTES)) });
     for (const { kind, attributes } of events) emit(kind, attributes);
   }
+  // It tells the payments that have a log from those that follow.
+  if (rulesVersion >= ETHEREUM_HEADERS && logs.some(log => log.events?.length)) emit('evm.returned', {});
+  for (const { kind, attributes } of payments) emit(kind, attributes);
 }
 
 export interface RecordedLog {

@@ -1,15 +1,18 @@
 /** Runs a message on the ledger's state. Transactions do it, and so does a node for `eth_call`. */
+
 import { machine } from '#evm';
 import { weigh } from '../../../ledger/module/operation.ts';
-import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
+import { GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
+import { PARAMETERS_DEFAULT, parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { numericChainId, ZERO_ADDRESS } from './addresses.ts';
 import { type Execution, executionOf } from './execution.ts';
 import { BLOCK_GAS_MAX, GAS_PER_WEIGHT, intrinsicGas, TRANSACTION_GAS_MAX, USED_GAS_PER_WEIGHT } from './gas.ts';
+import { blockHashes } from './headers.ts';
 import { errorOutput, type NativeContext } from './native/abi.ts';
-import { type Environment, type Message, StepTooHeavy } from './port.ts';
+import { type Environment, type Message, type RunOptions, StepTooHeavy } from './port.ts';
 import { executeVersion6 } from './version-6.ts';
 import { LedgerWorld } from './world.ts';
 
@@ -20,7 +23,7 @@ import { LedgerWorld } from './world.ts';
 export const FREE_WEIGHT = 120_000;
 export const RUN_WEIGHT_MAX = FREE_WEIGHT + TRANSACTION_GAS_MAX / GAS_PER_WEIGHT;
 
-const environmentOf = ({ chainId, height, time }: NativeContext): Environment => ({
+const environmentOf = ({ chainId, height, time, state }: NativeContext, codeBytesMax: number): Environment => ({
   fork: 'osaka',
   chainId: numericChainId(chainId),
   number: BigInt(height),
@@ -30,30 +33,33 @@ const environmentOf = ({ chainId, height, time }: NativeContext): Environment =>
   baseFee: 0n,
   coinbase: ZERO_ADDRESS,
   prevRandao: 0n,
-  blockHash: () => 0n,
+  codeBytesMax,
+  blockHash: number => BigInt(blockHashes.get(state, Number(number)) ?? 0),
 });
 
 /** The limit of the message must cover its intrinsic gas. Whatever the outcome, the sender's nonce increases. */
 export function* execute(
   context: NativeContext,
   message: Message,
-  { freeWeight = FREE_WEIGHT, stepWeightMax = Number.POSITIVE_INFINITY } = {},
+  { freeWeight = FREE_WEIGHT, stepWeightMax = Number.POSITIVE_INFINITY, tracer }: Partial<RunOptions> = {},
 ): Coroutine<Execution> {
   const { state } = context;
   assert(state instanceof Overlay, 'contracts need checkpoints');
-  const world = new LedgerWorld(context, state);
-  const environment = environmentOf(context);
-  if (context.rulesVersion < GAS_LIMITS_RUNS) {
+  const { ether, codeBytesMax } = context.rulesVersion < PARAMETERS_SINCE ? PARAMETERS_DEFAULT : parametersOf(state);
+  const world = new LedgerWorld(context, state, ether);
+  const environment = environmentOf(context, codeBytesMax);
+  // Only our own interpreter can be traced.
+  if (context.rulesVersion < GAS_LIMITS_RUNS && tracer === undefined) {
     // Its whole run is one step.
     if (stepWeightMax < RUN_WEIGHT_MAX) throw new StepTooHeavy();
-    return executeVersion6(state, world, environment, message);
+    return executeVersion6(state, world, { ...environment, blockHash: () => 0n }, message);
   }
   const before = state.meter.weight;
   const gas = message.gasLimit - intrinsicGas(message);
-  const run = yield* machine.run(world, environment, message, { gas, freeWeight, stepWeightMax });
+  const run = yield* machine.run(world, environment, message, { gas, freeWeight, stepWeightMax, tracer });
   const execution = executionOf(message, run.outcome === 'halted' ? { ...run, output: errorOutput(run.reason) } : run);
   const weight = Math.max(run.weight + run.gasUsed / GAS_PER_WEIGHT, execution.gasUsed / USED_GAS_PER_WEIGHT);
   // The meter has counted the accesses already.
   weigh(context, Math.max(0, Math.floor(weight) - (state.meter.weight - before)));
-  return execution;
+  return { ...execution, payments: world.payments };
 }

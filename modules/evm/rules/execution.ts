@@ -1,3 +1,4 @@
+import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { floorGas, intrinsicGas, netGas } from './gas.ts';
 import type { Message, Run, RunResult } from './port.ts';
 
@@ -7,6 +8,8 @@ export interface Execution extends Pick<Run, 'reason' | 'gasUsed' | 'output' | '
   readonly outcome: Run['outcome'] | 'overworked';
   /** Before the refund: no lower limit can be enough. */
   readonly grossGas: number;
+  /** The ledger's events for the ether that it has moved. */
+  readonly payments?: readonly LedgerEvent[];
 }
 
 export const OVERWORKED = 'more work than a transaction may take';

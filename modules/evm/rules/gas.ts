@@ -9,10 +9,7 @@ export const GAS_PER_WEIGHT = 200;
 export const USED_GAS_PER_WEIGHT = 400;
 /** The weight of a full block, as gas, and one more transaction. */
 export const BLOCK_GAS_MAX = 200_000 * USED_GAS_PER_WEIGHT + TRANSACTION_GAS_MAX;
-/** EIP-170. */
-export const CODE_BYTES_MAX = 24_576;
-/** EIP-3860. */
-export const INIT_CODE_BYTES_MAX = 49_152;
+export const CODE_BYTE_GAS = 200;
 
 const BASE_GAS = 21_000;
 

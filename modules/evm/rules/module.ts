@@ -1,9 +1,11 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import { aliases } from '../../../ledger/system/members/alias.ts';
 import { allow, revoke } from './allow.ts';
-import { call } from './call.ts';
+import { openBlock } from './block.ts';
+import { call, callWithValue } from './call.ts';
+import { blockHashes, summaries } from './headers.ts';
 import { indexSupply } from './index-supply.ts';
-import { link } from './link.ts';
+import { link, linkHeights } from './link.ts';
 import { supplyIndexed } from './native/recalls.ts';
 import { allowances } from './native/token.ts';
 import { codes, evmAccounts, senders, slots, tokenAddresses, tokensByAddress } from './state.ts';
@@ -13,7 +15,8 @@ import { transact } from './transact.ts';
 export const evm = ledgerModule({
   name: 'evm',
   uses: ['members', 'validators', 'tokens', 'supply'],
-  operations: [allow, revoke, link, call, transact, indexSupply],
+  operations: [allow, revoke, link, call, callWithValue, transact, indexSupply],
+  openBlock,
   state: {
     'evm/account/<address>': {
       entry: evmAccounts,
@@ -25,6 +28,15 @@ export const evm = ledgerModule({
     'evm/alias/<address>': {
       entry: aliases,
       text: 'The account with keys that the address stands for.',
+    },
+    'evm/linkedAt/<address>': {
+      entry: linkHeights,
+      text: 'The block that has set the alias. Absent if that was genesis, or under version 6.',
+    },
+    'evm/block': { entry: summaries, text: 'What the Ethereum header of the last block needs besides the ledger’s.' },
+    'evm/blockHash/<position>': {
+      entry: blockHashes,
+      text: 'The Ethereum hash of one of the 256 blocks before the last, at its height modulo 256.',
     },
     'evm/allowance/<token>/<owner>/<spender>': {
       entry: allowances,
@@ -40,6 +52,7 @@ export const evm = ledgerModule({
   events: {
     'evm.allowed': { address: 'text', account: 'address', member: 'member', mayDeploy: 'text' },
     'evm.revoked': { address: 'text', account: 'address' },
+    'evm.linked': { account: 'address', address: 'text' },
     'evm.executed': {
       hash: 'text',
       from: 'text',
@@ -51,6 +64,7 @@ export const evm = ledgerModule({
     },
     'evm.logged': { address: 'text', topics: 'text', data: 'text' },
     'evm.continued': { data: 'text' },
+    'evm.returned': {},
   },
   refusals: {
     ADDRESS_TAKEN: { text: 'the address belongs to another member', concerns: 'that member' },

@@ -15,7 +15,7 @@ export const NATIVE_CODE: Hex = '0xfe';
 
 export interface EvmAccount {
   readonly nonce: bigint;
-  /** Always 0 on a ledger, which has no ether. */
+  /** Always 0 on a ledger, whose ether is a token: see {@link World.balance}. */
   readonly balance: bigint;
   readonly codeHash: Hex | null;
 }
@@ -49,6 +49,13 @@ export interface World {
   putCode(hash: Hex, code: Bytes): void;
   slot(address: Hex, slot: Hex): bigint;
   putSlot(address: Hex, slot: Hex, value: bigint): void;
+  balance(address: Hex): bigint;
+  /** Moves an amount above 0. Returns the code of a refusal, or null. */
+  pay(from: Hex, to: Hex, amount: bigint): string | null;
+  /** Is told of each contract that destroys itself, whose balance Ethereum burns. */
+  burn(address: Hex): void;
+  /** Whether the code of `factory` may create a contract in a transaction of `origin`. */
+  mayCreate(factory: Hex, origin: Hex): boolean;
   checkpoint(): number;
   rollback(checkpoint: number): void;
   /** Whether the contract at an address is part of the ledger's rules. */
@@ -62,7 +69,8 @@ export interface World {
 export type Weigh = (weight: number) => void;
 
 /** The world of version 6 of the rules, which weighs each access itself. */
-export interface MeteredWorld extends Omit<World, 'callNative' | 'takeWeight'> {
+export interface MeteredWorld
+  extends Omit<World, 'callNative' | 'takeWeight' | 'balance' | 'pay' | 'burn' | 'mayCreate'> {
   /** A {@link Weigh} that returns the weight that is left. */
   spend(weight: number): number;
   callNative(call: NativeCall): NativeResult;
@@ -89,6 +97,8 @@ export interface Environment {
   readonly baseFee: bigint;
   readonly coinbase: Hex;
   readonly prevRandao: bigint;
+  /** Init code may have twice as many. */
+  readonly codeBytesMax: number;
   /** For one of the 256 blocks before this one. */
   blockHash(number: bigint): bigint;
 }
@@ -120,7 +130,7 @@ export interface RunOptions {
   readonly freeWeight: number;
   /** For runs that are not recorded: see {@link StepTooHeavy}. */
   readonly stepWeightMax?: number;
-  readonly tracer?: Tracer;
+  readonly tracer?: Tracer | undefined;
 }
 
 /** Ends a run before a precompile or a native contract, which cannot be interrupted, weighs more than was allowed. */
@@ -132,12 +142,15 @@ export type CallKind = 'CALL' | 'CALLCODE' | 'DELEGATECALL' | 'STATICCALL' | 'CR
 export interface Tracer {
   enter(call: TracedCall): void;
   /** Comes before the instruction, and before its gas is paid. */
-  step(step: TracedStep): void;
-  exit(result: Pick<Run, 'outcome' | 'reason' | 'output' | 'gasUsed'>): void;
+  step?(step: TracedStep): void;
+  log?(log: Log): void;
+  exit(result: TracedResult): void;
 }
 
+export type TracedResult = Pick<Run, 'outcome' | 'reason' | 'output' | 'gasUsed'>;
+
 export interface TracedCall extends Pick<Message, 'from' | 'data' | 'value'> {
-  readonly kind: CallKind;
+  readonly kind: CallKind | 'SELFDESTRUCT';
   readonly to: Hex;
   readonly gas: number;
   /** What the caller has kept. */
@@ -148,6 +161,10 @@ export interface TracedStep {
   readonly pc: number;
   readonly name: string;
   readonly gas: number;
+  /** What the instruction costs at least. */
+  readonly fixedGas: number;
+  readonly refund: number;
+  readonly returnData: Bytes;
   readonly depth: number;
   /** The topmost item is the last. */
   readonly stack: readonly bigint[];
@@ -158,6 +175,7 @@ export interface TracedStep {
 export interface EthereumTransaction extends Message {
   /** The limit that was signed. `gasLimit` is no more than the network allows. */
   readonly signedGasLimit: bigint;
+  readonly raw: Bytes;
   readonly hash: Hex;
   readonly type: 0 | 1 | 2;
   readonly chainId: bigint;
@@ -175,4 +193,7 @@ export interface Machine {
   /** Decodes a transaction, or says what is wrong with it. It does not check that `from` has signed it. The result has views of `raw`. */
   decodeTransaction(raw: Bytes, from: Hex): EthereumTransaction | string;
   recoverSigner(signature: RecoverableSignature): Bytes | null;
+  keccak256(bytes: Bytes): Bytes;
+  /** Encodes a list in RLP. */
+  encodeList(items: readonly (Hex | number)[]): Bytes;
 }

@@ -1,13 +1,13 @@
 import { entry } from '../../../ledger/module/entry.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
-import { accounts } from '../../../ledger/system/members/account.ts';
+import { accounts, senderOf } from '../../../ledger/system/members/account.ts';
 import { aliases } from '../../../ledger/system/members/alias.ts';
 import { tokenId } from '../../../ledger/system/tokens/token.ts';
 import { CODE_BYTES_LIMIT } from '../../../ledger/system/validators/parameters.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { bigUint, bool, bytes, option, struct } from '../../../ledger/types/codec.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
-import { evmAddress, evmHash, keylessAccountOf } from './addresses.ts';
+import { evmAddress, evmHash, keylessAccountOf, tokenAddressOf } from './addresses.ts';
 import type { EvmAccount, Hex } from './port.ts';
 
 export const evmAccounts = entry(
@@ -31,4 +31,15 @@ export const accountAt = (state: StateReader, at: Hex): Address => aliases.get(s
 export function memberOf(state: StateReader, at: Hex): MemberId | null {
   const account = aliases.get(state, at) ?? (senders.get(state, at) && keylessAccountOf(at));
   return account && accounts.get(state, account)!.member;
+}
+
+/** The address from which the logs of a token come. */
+export const contractOf = (state: StateReader, token: string): Hex =>
+  tokenAddresses.get(state, token) ?? tokenAddressOf(token);
+
+/** A manager needs no permission, because it could give itself one. */
+export function mayDeploy(state: StateReader, at: Hex): boolean {
+  const alias = aliases.get(state, at);
+  const isManager = alias !== null && senderOf(state, alias, accounts.get(state, alias)!).roles.includes('manage');
+  return isManager || senders.get(state, at)?.mayDeploy === true;
 }

@@ -3,9 +3,10 @@
 import { machine } from '#evm';
 import type { RecoverableSignature } from '../../../ledger/crypto/port.ts';
 import { done, type Envelope, operation, refuse, weigh } from '../../../ledger/module/operation.ts';
-import { EVM_SINCE, GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
+import { EVM_SINCE, GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
+import { PARAMETERS_DEFAULT, parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Bytes, equalBytes } from '../../../ledger/types/bytes.ts';
 import { bytes, struct } from '../../../ledger/types/codec.ts';
@@ -15,8 +16,8 @@ import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { bytesOf, keylessAccountOf, numericChainId } from './addresses.ts';
 import { emitExecution } from './events.ts';
 import { execute } from './execute.ts';
-import { gasLimitMin, INIT_CODE_BYTES_MAX, TRANSACTION_GAS_MAX } from './gas.ts';
-import type { EthereumTransaction, Hex } from './port.ts';
+import { gasLimitMin, TRANSACTION_GAS_MAX } from './gas.ts';
+import type { EthereumTransaction, Hex, Message } from './port.ts';
 import { nonceOf, senders } from './state.ts';
 
 /** Recovering the sender, and decoding the transaction. */
@@ -26,18 +27,28 @@ const signatureWeight = (rulesVersion: number): number => (rulesVersion < GAS_LI
 export function readTransaction(chainId: ChainId, raw: Bytes, from: Hex): EthereumTransaction | string {
   const transaction = machine.decodeTransaction(raw, from);
   if (typeof transaction === 'string') return transaction;
-  const { gasLimit, to, data } = transaction;
+  const { gasLimit } = transaction;
   const expected = numericChainId(chainId);
   if (transaction.chainId !== BigInt(expected))
     return `invalid chain id: have ${transaction.chainId}, want ${expected}`;
-  if (transaction.value !== 0n) return 'insufficient funds for transfer: this network has no ether';
   if (gasLimit < gasLimitMin(transaction)) return `intrinsic gas too low: at least ${gasLimitMin(transaction)}`;
-  if (to === null && data.length > INIT_CODE_BYTES_MAX) return 'max initcode size exceeded';
   return transaction;
 }
 
 export const asksForTooMuchGas = ({ signedGasLimit }: EthereumTransaction, rulesVersion: number): boolean =>
   rulesVersion < GAS_LIMITS_RUNS && signedGasLimit > TRANSACTION_GAS_MAX;
+
+/** EIP-3860. */
+export function hasTooMuchInitCode(state: StateReader, { to, data }: Message, rulesVersion: number): boolean {
+  if (to !== null) return false;
+  const { codeBytesMax } = rulesVersion < PARAMETERS_SINCE ? PARAMETERS_DEFAULT : parametersOf(state);
+  return data.length > 2 * codeBytesMax;
+}
+
+const exceedsRules = (state: StateReader, transaction: EthereumTransaction, rulesVersion: number): boolean =>
+  asksForTooMuchGas(transaction, rulesVersion) ||
+  (rulesVersion < PARAMETERS_SINCE && transaction.value !== 0n) ||
+  hasTooMuchInitCode(state, transaction, rulesVersion);
 
 /** Whether a member has allowed the sender what the transaction does. */
 export function isAllowed(state: StateReader, { from, to }: EthereumTransaction): boolean {
@@ -50,11 +61,15 @@ export class EthereumEnvelope implements Envelope {
   readonly transaction: EthereumTransaction;
   readonly nonce: bigint;
   readonly signer: Bytes;
+  readonly hash: Hex;
+  readonly bid: bigint;
 
   constructor(transaction: EthereumTransaction) {
     this.transaction = transaction;
     this.nonce = transaction.nonce;
     this.signer = bytesOf(transaction.from);
+    this.hash = transaction.hash;
+    this.bid = transaction.fees[0]! + transaction.fees.at(-1)!;
   }
 
   signature(): RecoverableSignature {
@@ -62,7 +77,7 @@ export class EthereumEnvelope implements Envelope {
   }
 
   judge(state: StateReader, rulesVersion: number): ReturnType<Envelope['judge']> {
-    if (asksForTooMuchGas(this.transaction, rulesVersion)) return 'WRONG_KEYS';
+    if (exceedsRules(state, this.transaction, rulesVersion)) return 'WRONG_KEYS';
     if (!isAllowed(state, this.transaction)) return 'NOT_AUTHORISED';
     return this.nonce < nonceOf(state, this.transaction.from) ? 'NONCE_USED' : null;
   }
@@ -88,7 +103,7 @@ function verified(envelope: EthereumEnvelope | null): EthereumEnvelope | null {
 
 /** What `judge` and `isAhead` say together, but it reads the nonce once: accesses are part of the rules. */
 const isNext = (state: StateReader, transaction: EthereumTransaction, rulesVersion: number): boolean =>
-  !asksForTooMuchGas(transaction, rulesVersion) &&
+  !exceedsRules(state, transaction, rulesVersion) &&
   isAllowed(state, transaction) &&
   transaction.nonce === nonceOf(state, transaction.from);
 
@@ -98,6 +113,7 @@ export const transact = operation({
   since: EVM_SINCE,
   boundsItsWrites: true,
   weighsItsEvents: true,
+  isTraceable: true,
   schema: struct({ raw: bytes(TRANSACTION_BYTES_MAX) }),
   openEnvelope: ({ raw }, { chainId, sender }) => open(sender, chainId, raw),
   refusals: ['NOT_AUTHORISED'], // it is not in an envelope

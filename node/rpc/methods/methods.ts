@@ -65,7 +65,7 @@ export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Meth
     ...txMethods(ports, operations),
     ...stateMethods(state, prover),
     ...accountMethods(ports, purposes),
-    ...modules.flatMap(module => module.methods?.({ chain, state, submitter, pool, feedOf, services }) ?? []),
+    ...modules.flatMap(module => module.methods?.({ chain, state, submitter, pool, node, feedOf, services }) ?? []),
     ...mempoolMethods(pool),
     ...nodeMethods(node, ports.log),
     promote(node, chain),

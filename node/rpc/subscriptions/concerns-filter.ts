@@ -63,8 +63,8 @@ export function concernsFilter(
   subjects: readonly Subjects[],
   state: Pick<StateReader, 'newest'>,
 ): Result<ConcernsFilter, Fault> {
-  // The ledger writes public keys differently from the API.
-  const forms = new Set([concern, parsePublicKey(concern) ?? concern]);
+  // The ledger writes public keys differently from the API, and hex in lower case.
+  const forms = new Set([concern, parsePublicKey(concern) ?? concern.replace(/^0x\w+$/, hex => hex.toLowerCase())]);
   const member = isMemberId(concern) ? concern : null;
   const ids: string[] = [];
   for (const { idOf } of isLedgerId(concern) ? [] : subjects) {

@@ -9,7 +9,7 @@ import type { Height } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { storeDamaged } from '../../home/disk-faults.ts';
-import { runInSlices } from '../../scheduling/scheduler.ts';
+import { completeInSlices } from '../../scheduling/scheduler.ts';
 import { type Bucket, heightInKey, idKey, newestFirstKey } from '../level/database-keys.ts';
 import { type Level, type LevelBatch, PAGE_ENTRIES_MAX } from '../level/level.ts';
 import { FINAL, indexStart, putMeta, readMeta } from '../metadata.ts';
@@ -64,9 +64,7 @@ export async function computeEntries(
 ): Promise<BlockEntries[]> {
   const computed: BlockEntries[] = [];
   for (const index of indexes) {
-    const entries = await new Promise<BlockEntries['entries']>((onDone, reject) => {
-      runInSlices({ steps: index.entriesOf(block, receipts), isWanted: () => true, onDone }).catch(reject);
-    });
+    const entries = await completeInSlices(index.entriesOf(block, receipts));
     computed.push({ index, height: block.header.height, entries });
   }
   return computed;

@@ -1,5 +1,6 @@
 import { assert } from '../../../ledger/types/assert.ts';
 import { BUCKET } from '../level/database-keys.ts';
+import type { PastIndex } from '../past/past-state.ts';
 import type { BlockIndex } from './block-index.ts';
 import type { HistoryIndex } from './history-entries.ts';
 
@@ -7,9 +8,10 @@ import type { HistoryIndex } from './history-entries.ts';
 export interface StoredIndexes {
   readonly blocks: readonly BlockIndex[];
   readonly histories: readonly HistoryIndex[];
+  readonly past: readonly PastIndex[];
 }
 
-export const NO_INDEXES: StoredIndexes = { blocks: [], histories: [] };
+export const NO_INDEXES: StoredIndexes = { blocks: [], histories: [], past: [] };
 
 /** Two indexes in one bucket would overwrite each other's entries. */
 export function assertDistinctBuckets({ blocks }: StoredIndexes): void {

@@ -35,6 +35,8 @@ export const BUCKET = {
   historyNode: 12,
   /** account or id of a module, descending height → the transactions that concern it: history-entries.ts */
   history: 13,
+  /** height, level, page → values that a block replaced, or where in a span keys have changed: past/pages.ts */
+  past: 17,
 } as const;
 export type Bucket = number;
 

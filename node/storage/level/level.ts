@@ -34,8 +34,8 @@ import { isLogFile, markSynced } from './integrity/synced-log.ts';
 export const UNDO_BLOCKS = 128;
 
 /**
- * Bodies and receipts, which are kept until retention deletes them. In a busy network a file grows to some gigabytes,
- * in a quiet one to megabytes.
+ * Bodies, receipts and the past state, which are kept until retention deletes them. In a busy network a file grows to
+ * some gigabytes, in a quiet one to megabytes.
  */
 const HISTORY: BlobSeries = { name: 'blocks', heights: 4_096, filesMax: Number.POSITIVE_INFINITY };
 const UNDO: BlobSeries = { name: 'undo', heights: UNDO_BLOCKS, filesMax: 2 };
@@ -44,6 +44,7 @@ const UNDO: BlobSeries = { name: 'undo', heights: UNDO_BLOCKS, filesMax: 2 };
 const SERIES: ReadonlyMap<number, BlobSeries> = new Map([
   [BUCKET.body, HISTORY],
   [BUCKET.receipts, HISTORY],
+  [BUCKET.past, HISTORY],
   [BUCKET.undo, UNDO],
 ]);
 /**

@@ -5,8 +5,8 @@ import { bytesOf, hexOf } from '../../rules/addresses.ts';
 import { NATIVE_CODE } from '../../rules/port.ts';
 import { wordAt } from '../words.ts';
 import type { Frame } from './frame.ts';
-import { type Account, isEmpty, NATIVE_ACCOUNT } from './substate.ts';
-import { CODE_WEIGHT_MAX, codeWeight } from './weights.ts';
+import { type Account, NATIVE_ACCOUNT } from './substate.ts';
+import { codeWeight, codeWeightMax } from './weights.ts';
 
 export const WARM_GAS = 100;
 export const COLD_ACCOUNT_GAS = 2_600;
@@ -21,7 +21,7 @@ export function access(frame: Frame, account: Account): Account {
 
 /** Each distinct code is weighed once in a run. */
 export function codeOf(frame: Frame, account: Account): Bytes {
-  const { substate, world, codes } = frame.context;
+  const { substate, world, codes, environment } = frame.context;
   const record = substate.recordOf(account);
   const { codeHash } = record;
   if (codeHash === null) return EMPTY;
@@ -29,7 +29,7 @@ export function codeOf(frame: Frame, account: Account): Bytes {
   let code = codes.get(codeHash);
   if (code === undefined) {
     // Its size is not known before it is read, and a callee must not leave that to its caller to pay.
-    frame.checkAffordable(CODE_WEIGHT_MAX);
+    frame.checkAffordable(codeWeightMax(environment.codeBytesMax));
     code = world.code(codeHash);
     codes.set(codeHash, code);
     frame.settle(codeWeight(code.length));
@@ -45,10 +45,10 @@ export function delegateOf(frame: Frame, account: Account): Account | null {
   return isDelegation ? substate.account(hexOf(code.subarray(3))) : null;
 }
 
-export const balanceOf = ({ context }: Frame, account: Account): bigint => context.substate.recordOf(account).balance;
+export const balanceOf = ({ context }: Frame, account: Account): bigint => context.world.balance(account.address);
 
 export function codeHashOf({ context }: Frame, account: Account): bigint {
   const record = context.substate.recordOf(account);
   if (record.codeHash !== null) return BigInt(record.codeHash);
-  return isEmpty(record) ? 0n : NO_CODE_HASH;
+  return context.substate.isEmpty(account) ? 0n : NO_CODE_HASH;
 }

@@ -3,15 +3,14 @@ import { RLP } from '@ethereumjs/rlp';
 import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
 import { type Bytes, concatBytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { bytesOf, hexOf } from '../../rules/addresses.ts';
-import { INIT_CODE_BYTES_MAX } from '../../rules/gas.ts';
 import { wordOf } from '../../rules/native/abi.ts';
-import type { CallKind } from '../../rules/port.ts';
+import type { CallKind, TracedCall } from '../../rules/port.ts';
 import { wordsIn } from '../words.ts';
 import { access, balanceOf, COLD_ACCOUNT_GAS, delegateOf } from './accounts.ts';
 import { type Call, Frame } from './frame.ts';
-import { INIT_CODE_TOO_LARGE } from './halt.ts';
+import { INIT_CODE_TOO_LARGE, PAYMENT_REFUSED } from './halt.ts';
 import { STIPEND_GAS } from './storage.ts';
-import { type Account, isEmpty, type Substate } from './substate.ts';
+import type { Account, Substate } from './substate.ts';
 import { CALL_WEIGHT, reservedWeight } from './weights.ts';
 
 const DEPTH_MAX = 1_024;
@@ -38,6 +37,15 @@ function handOver(frame: Frame, gas: number): Pick<Call, 'gas' | 'freeWeight'> {
 const canSend = (frame: Frame, value: bigint): boolean =>
   frame.depth < DEPTH_MAX && (value === 0n || value <= balanceOf(frame, frame.call.account));
 
+/** Tells a tracer of a call that runs no code. */
+function traceOnly({ context, call, gas }: Frame, traced: Omit<TracedCall, 'from' | 'callerGas'>, reason = ''): void {
+  context.tracer?.enter({ ...traced, from: call.account.address, callerGas: gas - traced.gas });
+  context.tracer?.exit({ outcome: reason === '' ? 'success' : 'reverted', reason, output: EMPTY, gasUsed: 0 });
+}
+
+const whyNotSent = ({ depth }: Frame): string =>
+  depth < DEPTH_MAX ? 'insufficient balance for transfer' : 'max call depth exceeded';
+
 export function call(frame: Frame, kind: Exclude<CallKind, 'CREATE' | 'CREATE2'>): void {
   const { context, call: own } = frame;
   const wanted = Number(frame.pop());
@@ -52,13 +60,15 @@ export function call(frame: Frame, kind: Exclude<CallKind, 'CREATE' | 'CREATE2'>
   if (sent !== 0n) frame.useGas(VALUE_GAS);
   if (sent !== 0n && kind === 'CALL') {
     frame.checkWritable();
-    if (isEmpty(context.substate.recordOf(target))) frame.useGas(NEW_ACCOUNT_GAS);
+    if (context.substate.isEmpty(target)) frame.useGas(NEW_ACCOUNT_GAS);
   }
   frame.weigh(CALL_WEIGHT);
   const stipend = sent === 0n ? 0 : STIPEND_GAS;
   frame.returnData = EMPTY;
   if (!canSend(frame, sent)) {
+    const gas = Math.min(wanted, allBut64th(frame.gas)) + stipend;
     frame.gas += stipend;
+    traceOnly(frame, { kind, to: target.address, value: sent, data, gas }, whyNotSent(frame));
     frame.push(0n);
     return;
   }
@@ -98,7 +108,7 @@ export function create(frame: Frame, kind: 'CREATE' | 'CREATE2'): void {
   const value = frame.pop();
   const data = frame.popBytes();
   const salt = kind === 'CREATE2' ? frame.pop() : null;
-  if (data.length > INIT_CODE_BYTES_MAX) throw INIT_CODE_TOO_LARGE;
+  if (data.length > 2 * context.environment.codeBytesMax) throw INIT_CODE_TOO_LARGE;
   frame.useGas(wordsIn(data.length) * (INIT_CODE_WORD_GAS + (salt === null ? 0 : HASH_WORD_GAS)));
   frame.weigh(CALL_WEIGHT);
   frame.returnData = EMPTY;
@@ -130,14 +140,15 @@ export function resume(frame: Frame, callee: Frame): void {
 }
 
 export function selfDestruct(frame: Frame): void {
-  const { substate } = frame.context;
+  const { substate, world } = frame.context;
   const { account } = frame.call;
   frame.checkWritable();
   const heir = frame.popAccount();
   if (substate.warmUp(heir)) frame.useGas(COLD_ACCOUNT_GAS);
   const balance = balanceOf(frame, account);
-  if (balance !== 0n && isEmpty(substate.recordOf(heir))) frame.useGas(NEW_ACCOUNT_GAS);
-  substate.transfer(account, heir, balance);
+  if (balance !== 0n && substate.isEmpty(heir)) frame.useGas(NEW_ACCOUNT_GAS);
+  if (balance !== 0n && world.pay(account.address, heir.address, balance) !== null) throw PAYMENT_REFUSED;
+  traceOnly(frame, { kind: 'SELFDESTRUCT', to: heir.address, value: balance, data: EMPTY, gas: 0 });
   if (account.isNew) substate.destroy(account);
   frame.end('success', EMPTY);
 }

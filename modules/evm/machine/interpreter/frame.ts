@@ -1,6 +1,6 @@
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { GAS_PER_WEIGHT } from '../../rules/gas.ts';
-import type { CallKind, Environment, Hex, Run, Tracer, World } from '../../rules/port.ts';
+import type { CallKind, Environment, Hex, Log, Run, Tracer, World } from '../../rules/port.ts';
 import { addressIn, toIndex } from '../words.ts';
 import { OUT_OF_GAS, OUT_OF_GAS_BY_WEIGHT, WRITE_PROTECTED } from './halt.ts';
 import { Memory } from './memory.ts';
@@ -147,6 +147,11 @@ export class Frame {
 
   checkWritable(): void {
     if (this.call.isStatic) throw WRITE_PROTECTED;
+  }
+
+  log(log: Log): void {
+    this.context.substate.logs.push(log);
+    this.context.tracer?.log?.(log);
   }
 
   end(outcome: Run['outcome'], output: Bytes): void {

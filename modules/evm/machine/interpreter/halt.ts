@@ -18,3 +18,5 @@ export const RESERVED_CODE = new Halt('invalid code: must not begin with 0xef');
 export const ADDRESS_COLLISION = new Halt('contract address collision');
 export const INVALID_INPUT = new Halt('invalid input for a precompile');
 export const INDIRECT_NATIVE_CALL = new Halt('a native contract takes no delegated call');
+export const PAYMENT_REFUSED = new Halt('the ether of a destroyed contract cannot be paid');
+export const MAY_NOT_DEPLOY = new Halt('the sender may not deploy contracts');

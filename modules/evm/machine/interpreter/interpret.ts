@@ -8,16 +8,20 @@ import { STACK_MAX, type Step } from './program.ts';
 
 /** A frame pauses after about so much gas, so that a node can run a long call in slices. */
 const SLICE_GAS = 200_000;
+const TRACED_SLICE_GAS = 4_000;
 
 const truncated = (value: bigint): bigint => (value > WORD_MAX ? value & WORD_MAX : value);
 
 function trace(frame: Frame, pc: number): void {
-  const { program, gas, depth, stack, height, memory } = frame;
-  const { name } = OPCODES[program!.code[pc] ?? 0]!;
-  frame.context.tracer!.step({
+  const { program, gas, depth, stack, height, memory, returnData } = frame;
+  const { name, gas: fixedGas } = OPCODES[program!.code[pc] ?? 0]!;
+  frame.context.tracer!.step!({
     pc,
     name,
     gas,
+    fixedGas,
+    refund: frame.context.substate.refund,
+    returnData,
     depth,
     stack: stack.slice(0, height),
     memory: memory.view(0, memory.size),
@@ -29,7 +33,7 @@ export function interpret(frame: Frame): void {
   const { stack, memory } = frame;
   const program = frame.program!;
   const { stream, constants } = program;
-  const pauseBelow = frame.gas - SLICE_GAS;
+  const pauseBelow = frame.gas - (frame.context.tracer?.step ? TRACED_SLICE_GAS : SLICE_GAS);
   let position = frame.position;
   /** The index of the topmost item. */
   let top = frame.height - 1;

@@ -1,9 +1,11 @@
 /** Runs a message. A call returns to the loop here instead of recursing, so the host's stack limits nothing. */
+
 import { LRUCache } from 'lru-cache';
 import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { hexOf } from '../../rules/addresses.ts';
-import { CODE_BYTES_MAX } from '../../rules/gas.ts';
+import { CODE_BYTE_GAS } from '../../rules/gas.ts';
+import { errorOutput } from '../../rules/native/abi.ts';
 import { type Hex, type Machine, type Message, type RunOptions, StepTooHeavy } from '../../rules/port.ts';
 import { PRECOMPILES, type Precompile } from '../precompiles/index.ts';
 import { codeOf, delegateOf } from './accounts.ts';
@@ -15,6 +17,7 @@ import {
   Halt,
   INDIRECT_NATIVE_CALL,
   INVALID_INPUT,
+  MAY_NOT_DEPLOY,
   OUT_OF_GAS,
   OUT_OF_GAS_BY_WEIGHT,
   RESERVED_CODE,
@@ -24,7 +27,6 @@ import { Program } from './program.ts';
 import { NATIVE_ACCOUNT, Substate } from './substate.ts';
 import { codeWeight, nativeWeight } from './weights.ts';
 
-const CODE_BYTE_GAS = 200;
 /** About what the same costs in a contract. */
 const NATIVE_READ_GAS = 3_000;
 const NATIVE_WRITE_GAS = 30_000;
@@ -37,20 +39,30 @@ const cache = new LRUCache<Hex, Program, Bytes>({
 });
 
 function programOf({ programs, tracer }: RunContext, hash: Hex, code: Bytes): DecodedCode {
-  if (!programs.has(hash)) programs.set(hash, tracer ? new Program(code, true) : cache.memo(hash, { context: code }));
+  if (!programs.has(hash))
+    programs.set(hash, tracer?.step ? new Program(code, true) : cache.memo(hash, { context: code }));
   return programs.get(hash)!;
 }
 
+/** Pays the value of a call. If that is refused, the frame reverts. */
+function tryPay(frame: Frame): boolean {
+  const { caller, target, value } = frame.call;
+  const refusal = value === 0n ? null : frame.context.world.pay(caller.address, target.address, value);
+  if (refusal !== null) frame.end('reverted', errorOutput(refusal));
+  return refusal === null;
+}
+
 function beginCreation(frame: Frame): void {
-  const { substate, tracer } = frame.context;
-  const { caller, account, value, data } = frame.call;
+  const { world, substate, origin, tracer } = frame.context;
+  const { account, data } = frame.call;
+  if (frame.parent && !world.mayCreate(frame.parent.call.target.address, origin.address)) throw MAY_NOT_DEPLOY;
   const { nonce, codeHash } = substate.recordOf(account);
   if (nonce !== 0n || codeHash !== null) throw ADDRESS_COLLISION;
   account.isNew = true;
   substate.update(account, { nonce: 1n });
-  substate.transfer(caller, account, value);
+  if (!tryPay(frame)) return;
   frame.weigh(codeWeight(data.length));
-  frame.program = new Program(data, tracer !== null);
+  frame.program = new Program(data, tracer?.step !== undefined);
 }
 
 function callPrecompile(frame: Frame, precompile: Precompile): void {
@@ -66,7 +78,7 @@ function callPrecompile(frame: Frame, precompile: Precompile): void {
 }
 
 function callNative(frame: Frame): void {
-  const { world, substate } = frame.context;
+  const { world } = frame.context;
   const { caller, account, target, data, isStatic } = frame.call;
   // Under DELEGATECALL, any contract could spend the tokens of its caller.
   if (account !== target) throw INDIRECT_NATIVE_CALL;
@@ -83,7 +95,7 @@ function callNative(frame: Frame): void {
   );
   frame.settle();
   frame.useGas(logs.length === 0 ? NATIVE_READ_GAS : NATIVE_WRITE_GAS);
-  substate.logs.push(...logs);
+  for (const log of logs) frame.log(log);
   frame.end(isReverted ? 'reverted' : 'success', output);
 }
 
@@ -98,8 +110,8 @@ function loadCode(frame: Frame): void {
 
 function beginCall(frame: Frame): void {
   const { substate, environment } = frame.context;
-  const { kind, caller, target, value } = frame.call;
-  if (kind === 'CALL') substate.transfer(caller, target, value);
+  const { kind, target } = frame.call;
+  if (kind === 'CALL' && !tryPay(frame)) return;
   const precompile = PRECOMPILES[environment.fork].get(target.address);
   if (precompile !== undefined) callPrecompile(frame, precompile);
   else if (substate.recordOf(target) === NATIVE_ACCOUNT) callNative(frame);
@@ -120,7 +132,7 @@ function begin(frame: Frame): void {
 
 function deploy(frame: Frame): void {
   const code = frame.output;
-  if (code.length > CODE_BYTES_MAX) throw CODE_TOO_LARGE;
+  if (code.length > frame.context.environment.codeBytesMax) throw CODE_TOO_LARGE;
   if (code[0] === 0xef) throw RESERVED_CODE;
   frame.useGas(CODE_BYTE_GAS * code.length);
   if (code.length > 0) frame.context.substate.deploy(frame.call.account, hexOf(keccak256(code)), code.slice());

@@ -67,5 +67,5 @@ export function log(frame: Frame, topicCount: number): void {
   frame.weigh(logWeight(topicCount, data.length));
   const topics: Hex[] = [];
   while (topics.length < topicCount) topics.push(wordOf(frame.pop()));
-  frame.context.substate.logs.push({ address: frame.call.account.address, topics, data: data.slice() });
+  frame.log({ address: frame.call.account.address, topics, data: data.slice() });
 }

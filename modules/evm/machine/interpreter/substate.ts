@@ -9,10 +9,6 @@ import { type EvmAccount, type Hex, type Log, NATIVE_CODE, NO_ACCOUNT, type Worl
 
 export const NATIVE_ACCOUNT: EvmAccount = { nonce: 1n, balance: 0n, codeHash: hexOf(keccak256(bytesOf(NATIVE_CODE))) };
 
-/** As EIP-161 defines it. Such an account is not stored. */
-export const isEmpty = ({ nonce, balance, codeHash }: EvmAccount): boolean =>
-  nonce === 0n && balance === 0n && codeHash === null;
-
 export interface Slot {
   /** The value before the run. */
   readonly original: bigint;
@@ -99,13 +95,13 @@ export class Substate {
     if (this.recordOf(account) === NATIVE_ACCOUNT) return;
     const record = { ...this.recordOf(account), ...fields };
     this.#change(account, 'record', record);
-    this.#world.putAccount(account.address, isEmpty(record) ? null : record);
+    this.#world.putAccount(account.address, record);
   }
 
-  transfer(from: Account, to: Account, value: bigint): void {
-    if (value === 0n) return;
-    this.update(from, { balance: this.recordOf(from).balance - value });
-    this.update(to, { balance: this.recordOf(to).balance + value });
+  /** As EIP-161 defines it. */
+  isEmpty(account: Account): boolean {
+    const { nonce, codeHash } = this.recordOf(account);
+    return nonce === 0n && codeHash === null && this.#world.balance(account.address) === 0n;
   }
 
   deploy(account: Account, codeHash: Hex, code: Bytes): void {
@@ -114,7 +110,7 @@ export class Substate {
   }
 
   destroy(account: Account): void {
-    this.update(account, { balance: 0n });
+    this.#world.burn(account.address);
     this.#change(account, 'isDestroyed', true);
   }
 
@@ -151,8 +147,10 @@ export class Substate {
   /** Ends the run. */
   commit(): void {
     for (const { address, isDestroyed, slots } of this.#accounts.values()) {
-      if (isDestroyed) this.#world.putAccount(address, null);
-      else
+      if (isDestroyed) {
+        this.#world.burn(address);
+        this.#world.putAccount(address, null);
+      } else
         for (const [key, { original, value }] of slots)
           if (value !== original) this.#world.putSlot(address, key, value);
     }

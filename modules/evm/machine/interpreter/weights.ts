@@ -12,7 +12,7 @@ export const powerWeight = (exponentBytes: number): number => 1 + exponentBytes;
 /** Decoding it, whether or not this node has done that before. */
 export const codeWeight = (bytes: number): number => Math.floor(bytes / 32);
 /** Of the largest code, with the access that reads it. */
-export const CODE_WEIGHT_MAX = 1_000;
+export const codeWeightMax = (bytesMax: number): number => Math.ceil((1_000 * bytesMax) / 24_576);
 /** It is stored and indexed. This also keeps the logs of a transaction within the bounds of a receipt. */
 export const logWeight = (topics: number, bytes: number): number => 16 + 2 * topics + Math.floor(bytes / 4);
 export const nativeWeight = (inputBytes: number): number => 40 + Math.floor(inputBytes / 4);

@@ -2,19 +2,18 @@
 
 import { sha256Hex } from '#crypto';
 import { entry } from '../../../../ledger/module/entry.ts';
-import type { Context } from '../../../../ledger/module/operation.ts';
+import { STATE_IMPORTED } from '../../../../ledger/rules-version.ts';
 import { accounts } from '../../../../ledger/system/members/account.ts';
 import { aliases } from '../../../../ledger/system/members/alias.ts';
-import { AMOUNT_MAX, balanceOf, holdingOf, tokens } from '../../../../ledger/system/tokens/token.ts';
-import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
-import type { Address } from '../../../../ledger/types/address.ts';
+import { tokens } from '../../../../ledger/system/tokens/token.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { bigUint, struct } from '../../../../ledger/types/codec.ts';
 import { hash } from '../../../../ledger/types/ids.ts';
 import type { LedgerEvent } from '../../../../ledger/types/receipt.ts';
-import { bytesOf, isDeadEnd, keylessAccountOf } from '../addresses.ts';
+import { bytesOf, isDeadEnd } from '../addresses.ts';
+import { balanceAt, pay } from '../payments.ts';
 import type { Hex, Log, NativeCall, NativeResult } from '../port.ts';
-import { accountAt, evmAccounts } from '../state.ts';
+import { accountAt, contractOf, evmAccounts } from '../state.ts';
 import { dispatch, type NativeContext, returnText, returnWord, revert, wordOf } from './abi.ts';
 
 export const TRANSFER_TOPIC = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef';
@@ -35,30 +34,18 @@ export interface TokenLog extends Log {
 
 export function callToken(context: NativeContext, token: string, call: NativeCall): NativeResult {
   const { state } = context;
-  const { address, caller, isStatic } = call;
+  const { caller, isStatic } = call;
+  const address = context.rulesVersion < STATE_IMPORTED ? call.address : contractOf(state, token);
   const definition = tokens.get(state, token)!;
   const logOf = (topic: Hex, from: Hex, to: Hex, amount: bigint): Log => ({
     address,
     topics: [topic, wordOf(from), wordOf(to)],
     data: bytesOf(wordOf(amount)),
   });
-  /** An account can have received tokens at its address before it was linked to it. */
-  const accountsOf = (owner: Hex): Address[] => [...new Set([accountAt(state, owner), keylessAccountOf(owner)])];
 
   function move(from: Hex, to: Hex, amount: bigint): NativeResult {
-    if (isDeadEnd(to)) return revert('DEAD_END');
-    if (amount > AMOUNT_MAX) return revert('INSUFFICIENT_BALANCE');
-    const events: LedgerEvent[] = [];
-    const emit: Context['emit'] = (kind, attributes) => void events.push({ kind, attributes });
-    // The rule reads nothing else of its context.
-    const pay = (payer: Address, payee: Address, paid: bigint) =>
-      transfer.apply({ ...context, emit, sender: { address: payer } } as Context, { token, to: payee, amount: paid });
-    const [payer, earlier] = accountsOf(from) as [Address, Address?];
-    const received = earlier && holdingOf(state, token, earlier);
-    // If this is refused, the tokens stay where they are.
-    if (received && received.amount > 0n) pay(earlier, payer, received.amount);
-    const outcome = amount === 0n ? null : pay(payer, accountAt(state, to), amount);
-    if (outcome?.ok === false) return revert(outcome.code);
+    const events = isDeadEnd(to) || to === address ? 'DEAD_END' : pay(context, token, from, to, amount);
+    if (typeof events === 'string') return revert(events);
     const log: TokenLog = { ...logOf(TRANSFER_TOPIC, from, to, amount), events };
     return returnWord(1n, [log]);
   }
@@ -102,8 +89,7 @@ export function callToken(context: NativeContext, token: string, call: NativeCal
       '0x95d89b41': () => returnText(token),
       '0x313ce567': () => returnWord(BigInt(definition.decimals)),
       '0x18160ddd': () => returnWord(definition.supply),
-      '0x70a08231': args =>
-        returnWord(accountsOf(args.address(0)).reduce((sum, owner) => sum + balanceOf(state, token, owner), 0n)),
+      '0x70a08231': args => returnWord(balanceAt(state, token, args.address(0))),
       '0xdd62ed3e': args => returnWord(allowanceOf(args.address(0), args.address(1))),
       ...(!isStatic && {
         '0xa9059cbb': args => move(caller, args.address(0), args.number(1)),

@@ -7,7 +7,8 @@ import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../../../../modules/evm/rules/addresses.ts';
 import { execute } from '../../../../modules/evm/rules/execute.ts';
 import { wordOf } from '../../../../modules/evm/rules/native/abi.ts';
-import type { Hex, Message, RunOptions, World } from '../../../../modules/evm/rules/port.ts';
+import type { EvmAccount, Hex, Message, RunOptions, World } from '../../../../modules/evm/rules/port.ts';
+import { NO_ACCOUNT } from '../../../../modules/evm/rules/port.ts';
 import { LedgerWorld } from '../../../../modules/evm/rules/world.ts';
 
 await loadInterpreter();
@@ -26,6 +27,7 @@ export const ENVIRONMENT = {
   baseFee: 0n,
   coinbase: ZERO_ADDRESS,
   prevRandao: 0n,
+  codeBytesMax: 24_576,
   blockHash: () => 0n,
 } as const;
 
@@ -59,7 +61,27 @@ export function worldWith(accounts: Accounts = {}) {
       before.putSlot(address as Hex, wordOf(slot as Hex), BigInt(value));
   }
   const state = new Overlay({ get: key => base.get(key) });
-  return { base, state, world: new LedgerWorld({ state } as never, state) };
+  return { base, state, world: new LedgerWorld({ state, rulesVersion: 6 } as never, state) };
+}
+
+/** As on Ethereum, and for the library, balances are in the records of accounts. */
+function withOwnEther(world: World): World {
+  const balance = (address: Hex) => world.account(address)?.balance ?? 0n;
+  const put = (address: Hex, account: EvmAccount) =>
+    world.putAccount(address, account.nonce || account.balance || account.codeHash ? account : null);
+  const add = (address: Hex, amount: bigint) =>
+    put(address, { ...(world.account(address) ?? NO_ACCOUNT), balance: balance(address) + amount });
+  const own: Partial<World> = {
+    balance,
+    putAccount: (address, account) => put(address, { ...(account ?? NO_ACCOUNT), balance: balance(address) }),
+    burn: address => add(address, -balance(address)),
+    pay(from, to, amount) {
+      add(from, -amount);
+      add(to, amount);
+      return null;
+    },
+  };
+  return new Proxy(world, { get: (_, name: keyof World) => own[name] ?? world[name].bind(world) });
 }
 
 export const runOn = (
@@ -67,7 +89,8 @@ export const runOn = (
   message: Message,
   options: Omit<RunOptions, 'freeWeight'>,
   environment = ENVIRONMENT,
-) => runToCompletion(machine.run(world, environment, message, { freeWeight: ENDLESS_WEIGHT, ...options }));
+) =>
+  runToCompletion(machine.run(withOwnEther(world), environment, message, { freeWeight: ENDLESS_WEIGHT, ...options }));
 
 /** Runs a message with the limits and weights of a transaction. */
 export function transactOn(state: Overlay, message: Message, rulesVersion = 7) {

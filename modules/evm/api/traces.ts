@@ -1,0 +1,144 @@
+/** The methods that trace a recorded transaction, or a call. */
+import * as v from 'valibot';
+import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { TransactionId } from '../../../ledger/types/ids.ts';
+import { summaryOf } from '../../../ledger/types/transaction.ts';
+import {
+  type CallContext,
+  integer,
+  type Method,
+  method,
+  named,
+  note,
+  oneOf,
+  type RecordedTransaction,
+} from '../../../node/module.ts';
+import { callIn } from '../rules/call.ts';
+import { decodeEnvelope } from '../rules/envelope.ts';
+import { runsIn } from '../rules/events.ts';
+import type { Execution } from '../rules/execution.ts';
+import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import type { Hex } from '../rules/port.ts';
+import { transact } from '../rules/transact.ts';
+import { CallTracer } from '../tracing/call-frames.ts';
+import { StructLogger } from '../tracing/struct-logs.ts';
+import { prunedHistory } from './errors.ts';
+import { pacedReader } from './lanes.ts';
+import { overridesObject } from './overrides.ts';
+import type { EvmPorts } from './ports.ts';
+import { blockReference, callObject, evmFault, hash, lower, maybe } from './schemas.ts';
+import { STATE_ERRORS } from './states.ts';
+import { findRun } from './transactions.ts';
+import { CALL_GAS_MAX, type Scene, type Trial, trialOf } from './trials.ts';
+
+const flag = maybe(v.boolean());
+
+const optionsObject = v.pipe(
+  named(
+    'EvmTraceOptions',
+    'Without `tracer`, the trace has each instruction. `limit` ends it after about so many bytes. `timeout` is ignored.',
+    v.object({
+      tracer: maybe(oneOf('callTracer', '')),
+      tracerConfig: maybe(v.object({ onlyTopCall: flag, withLog: flag })),
+      enableMemory: flag,
+      enableReturnData: flag,
+      disableStack: flag,
+      disableStorage: flag,
+      limit: maybe(integer('a number of bytes')),
+      stateOverrides: maybe(overridesObject),
+      blockOverrides: v.optional(v.null()),
+    }),
+  ),
+  v.description('the options of the default tracer or of callTracer, with stateOverrides but no blockOverrides'),
+);
+type Options = v.InferOutput<typeof optionsObject>;
+
+const traceObject = note('The `structLogs` of a run, or its calls, as in go-ethereum.', v.unknown());
+
+/** The place of the operation that has failed, or else of the first that has run a contract; -1 if there is none. */
+function tracedOperationOf({ transaction, receipt }: RecordedTransaction): number {
+  const isRun = summaryOf(transaction).operations.map(each => each.kind === transact.kind || callIn(each) !== null);
+  if (receipt.succeeded) return isRun.indexOf(true);
+  return isRun[receipt.operation] && ['REVERTED', 'HALTED'].includes(receipt.code) ? receipt.operation : -1;
+}
+
+function trialIn({ transaction }: RecordedTransaction, operation: number): Trial {
+  const { sender, operations } = summaryOf(transaction);
+  const call = callIn(operations[operation]!);
+  if (call === null) return { ...decodeEnvelope(transaction), accounts: [] };
+  return { ...call, from: evmAddressOf(sender), gasLimit: TRANSACTION_GAS_MAX, accessList: [], accounts: [sender] };
+}
+
+/** A trace has the limits of a call that is alone in a transaction of version 7, which the recorded one may have lacked. */
+function isAsRecorded({ receipt }: RecordedTransaction, { outcome, gasUsed }: Execution): boolean {
+  if (!receipt.succeeded) return outcome === receipt.code.toLowerCase();
+  const [run] = runsIn(receipt.events);
+  return run!.outcome === outcome && run!.gasUsed === gasUsed;
+}
+
+export function traceMethods(ports: EvmPorts): Method[] {
+  const { chain, state, trials } = ports;
+
+  const trace = (trial: Trial, scene: Scene, options: Options, context: CallContext) =>
+    trials.run(trial, scene, context, () =>
+      options.tracer ? new CallTracer(options.tracerConfig ?? {}) : new StructLogger(options),
+    );
+
+  async function findRecorded(wanted: Hex, context: CallContext): Promise<Result<RecordedTransaction, Fault>> {
+    const found = await findRun(ports, wanted, context);
+    if (!found.ok) return found;
+    // A call of an account that has failed is in no block of Ethereum's API.
+    const id = found.value === null ? (wanted.slice(2) as TransactionId) : found.value.run.recorded?.id;
+    if (id === undefined) return err(evmFault('this transaction only reports payments, and has run no code'));
+    const recorded = chain.transaction(id);
+    return recorded === null ? err(evmFault('transaction not found')) : ok(recorded);
+  }
+
+  async function traceRecorded(recorded: RecordedTransaction, options: Options, context: CallContext) {
+    const { height, index, time } = recorded;
+    const operation = tracedOperationOf(recorded);
+    if (operation < 0) return err(evmFault('this transaction has run no code'));
+    if (height <= state.past.oldest) return err(prunedHistory(state.past.oldest + 1));
+    const version = pacedReader(state.past.before(height, index, operation));
+    const scene = { version, after: null, height, time, rulesVersion: rulesVersionOf(state.past.at(height - 1)) };
+    const trial = trialIn(recorded, operation);
+    const run = await trace(trial, scene, options, context);
+    if (!run.ok) return run;
+    return isAsRecorded(recorded, run.value)
+      ? ok(run.value.tracer.result(trial, run.value))
+      : err(evmFault('this transaction has reached a limit on work that a trace cannot repeat', 'use debug_traceCall'));
+  }
+
+  return [
+    method({
+      name: 'debug_traceTransaction',
+      summary: 'Runs a recorded transaction again, and returns its instructions or its calls.',
+      notes: [
+        'It also takes the id of a transaction on the ledger, and traces its first call, or the one that has failed.',
+      ],
+      params: { hash, options: maybe(optionsObject) },
+      result: traceObject,
+      errors: STATE_ERRORS,
+      async handler(params, context) {
+        const recorded = await findRecorded(lower(params.hash), context);
+        return recorded.ok ? traceRecorded(recorded.value, params.options ?? {}, context) : recorded;
+      },
+    }),
+    method({
+      name: 'debug_traceCall',
+      summary: 'Does the same for a call, which runs as in `eth_call`.',
+      params: { call: callObject, block: v.optional(blockReference), options: maybe(optionsObject) },
+      result: traceObject,
+      errors: STATE_ERRORS,
+      async handler({ call, block, options }, context) {
+        const trial = trialOf(call, CALL_GAS_MAX);
+        if (!trial.ok) return trial;
+        const scene = trials.sceneAt(block, options?.stateOverrides);
+        const run = scene.ok ? await trace(trial.value, scene.value, options ?? {}, context) : scene;
+        return run.ok ? ok(run.value.tracer.result(trial.value, run.value)) : run;
+      },
+    }),
+  ];
+}

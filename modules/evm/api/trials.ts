@@ -1,0 +1,118 @@
+/** Runs messages for clients, on any state that the node has. Nothing is recorded. */
+import type * as v from 'valibot';
+import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
+import { Overlay } from '../../../ledger/state/overlay.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
+import { type Address, isAddress } from '../../../ledger/types/address.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { Height, Millis } from '../../../ledger/types/ids.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import type { CallContext, ModulePorts, StateVersion } from '../../../node/module.ts';
+import { supplyIndex as indexOfSupply } from '../../supply/indexes/supply-index.ts';
+import { bytesOf, ZERO_ADDRESS } from '../rules/addresses.ts';
+import { execute } from '../rules/execute.ts';
+import type { Execution } from '../rules/execution.ts';
+import { gasLimitMin, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import { blockHashes } from '../rules/headers.ts';
+import { linkAccount } from '../rules/link.ts';
+import type { Message, Tracer } from '../rules/port.ts';
+import { type BlockReference, namedBlockAt } from './block-names.ts';
+import { Lanes, pacedReader } from './lanes.ts';
+import { type Overrides, overridden } from './overrides.ts';
+import { unfitFault } from './refusals.ts';
+import { type callObject, evmFault, lower } from './schemas.ts';
+import { stateAt } from './states.ts';
+
+/** The gas of `eth_call`, which is twice that of geth. */
+export const CALL_GAS_MAX = 100_000_000;
+
+export interface Trial extends Message {
+  /** They are linked first. */
+  readonly accounts: readonly Address[];
+}
+
+/** The state that a message runs on, and the block that it sees. */
+export interface Scene {
+  readonly version: StateVersion;
+  readonly height: Height;
+  readonly time: Millis;
+  readonly rulesVersion: number;
+  /** The final block whose state it is, if it is one's. */
+  readonly after: Height | null;
+}
+
+export function trialOf(call: v.InferOutput<typeof callObject>, gasMax: number): Result<Trial, Fault> {
+  if (call.input && call.data && lower(call.input) !== lower(call.data))
+    return err(evmFault('both "data" and "input" are set and not equal', 'give only one of them'));
+  const trial: Trial = {
+    accounts: (call.accounts ?? []).filter(isAddress),
+    from: lower(call.from ?? ZERO_ADDRESS),
+    to: call.to ? lower(call.to) : null,
+    data: bytesOf(lower(call.input ?? call.data ?? '0x')),
+    value: BigInt(call.value ?? 0),
+    gasLimit: Math.min(Number(call.gas ?? 0) || gasMax, gasMax),
+    accessList: (call.accessList ?? []).map(each => ({
+      address: lower(each.address),
+      storageKeys: each.storageKeys.map(lower),
+    })),
+  };
+  const least = gasLimitMin(trial);
+  return trial.gasLimit < least ? err(evmFault(`intrinsic gas too low: at least ${least}`)) : ok(trial);
+}
+
+export class Trials {
+  readonly #ports: ModulePorts;
+  readonly #lanes = new Lanes();
+
+  constructor(ports: ModulePorts) {
+    this.#ports = ports;
+  }
+
+  /** `pending` is the next block, with the time that it would have now. */
+  sceneAt(block?: BlockReference | null, overrides?: Overrides | null): Result<Scene, Fault> {
+    const { chain } = this.#ports;
+    const found = stateAt(this.#ports, block);
+    if (!found.ok) return found;
+    const { height: after, version: stored } = found.value;
+    const version = pacedReader(overrides ? overridden(stored, overrides) : stored);
+    const rulesVersion = rulesVersionOf(stored);
+    if (block !== 'pending')
+      return ok({ version, after, height: after, time: chain.header(after)!.header.time, rulesVersion });
+    const lastHash = blockHashes.path(after);
+    const get: StateVersion['get'] = key =>
+      key === lastHash ? bytesOf(namedBlockAt(this.#ports, after)!.hash) : version.get(key);
+    return ok({ version: { get }, after, height: after + 1, time: chain.status().now, rulesVersion });
+  }
+
+  /** A run can be begun several times, each with a tracer of its own. The last one is returned. */
+  async run<T extends Tracer | undefined = undefined>(
+    trial: Trial,
+    scene: Scene,
+    context: CallContext,
+    createTracer?: () => T,
+  ): Promise<Result<Execution & { readonly tracer: T }, Fault>> {
+    let tracer: T | undefined;
+    const ran = await this.#lanes.run(stepWeightMax => {
+      tracer = createTracer?.();
+      return this.#stepsOf(trial, scene, stepWeightMax, tracer);
+    }, context);
+    return ran.ok ? ok({ ...ran.value, tracer: tracer as T }) : ran;
+  }
+
+  *#stepsOf(trial: Trial, scene: Scene, stepWeightMax: number, tracer?: Tracer): Coroutine<Result<Execution, Fault>> {
+    const { chain, state } = this.#ports;
+    const { chainId, limits } = chain.status();
+    const { version, after, height, time, rulesVersion } = scene;
+    const supplyIndex = after === chain.finalHeight ? state.index(indexOfSupply) : null;
+    const overlay = new Overlay(version);
+    const context = { chainId, state: overlay, height, time, limits, rulesVersion, supplyIndex };
+    for (const account of trial.accounts) linkAccount(context, account);
+    // What a block has recorded was fit.
+    const unfit = after === null ? null : unfitFault(overlay, rulesVersion, trial);
+    if (unfit !== null) return err(unfit);
+    // With a limit, the meter weighs what it does in a transaction.
+    overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
+    const gasLimit = Math.min(trial.gasLimit, rulesVersion < GAS_LIMITS_RUNS ? TRANSACTION_GAS_MAX : CALL_GAS_MAX);
+    return ok(yield* execute(context, { ...trial, gasLimit }, { stepWeightMax, tracer }));
+  }
+}
