@@ -58,6 +58,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { rounds: 9 },
     run: async ({ rounds }, progress) => (await import('./machine.ts')).benchMachine(rounds, progress),
   }),
+  import: bench({
+    about: 'time and memory to import the slots of a contract, beside a tenth of them; and to start a node with them',
+    defaults: { keys: 1_000_000 },
+    run: async (sizes, progress) => (await import('./import.ts')).benchImport(sizes, progress),
+  }),
   export: bench({
     about: 'transfers exported to SQLite and to PostgreSQL per second, beside tps; and memory',
     defaults: { transactions: TPS_TRANSACTIONS, validators: VALIDATORS },

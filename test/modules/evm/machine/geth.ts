@@ -40,12 +40,13 @@ export const overridesOf = (accounts: Accounts) =>
     }),
   );
 
-export async function startGeth() {
+export async function startGeth(alloc: object = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-geth-'));
   const program = findGeth(directory);
   // The chain of --dev can have a later fork than Osaka, and gives ether to the precompiles.
   const dumped = execFileSync(program, ['--dev', '--verbosity', '1', 'dumpgenesis'], { encoding: 'utf8' });
   const genesis = JSON.parse(dumped, (key, value) => (/^(amsterdam|bogota|0{30})/.test(key) ? undefined : value));
+  Object.assign(genesis.alloc, alloc);
   writeFileSync(join(directory, 'genesis.json'), JSON.stringify(genesis));
   execFileSync(program, ['--verbosity', '1', '--datadir', directory, 'init', join(directory, 'genesis.json')]);
   const port = reservePorts(2);
@@ -57,7 +58,15 @@ export async function startGeth() {
   const exited = once(child, 'exit');
   for await (const line of createInterface(child.stderr)) if (/HTTP server started.*auth=false/.test(line)) break;
   child.stderr.resume();
+  async function stop() {
+    child.kill();
+    await exited;
+  }
   return {
+    program,
+    directory,
+    url: `http://127.0.0.1:${port}`,
+    stop,
     async rpc(method: string, ...params: unknown[]) {
       const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
       const headers = { 'content-type': 'application/json' };
@@ -67,8 +76,7 @@ export async function startGeth() {
       return result;
     },
     async [Symbol.asyncDispose]() {
-      child.kill();
-      await exited;
+      await stop();
       rmSync(directory, { recursive: true });
     },
   };

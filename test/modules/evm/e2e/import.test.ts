@@ -1,0 +1,79 @@
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createPublicClient, http } from 'viem';
+import { expect, it, onTestFinished } from 'vitest';
+import { rpcUrlOf } from '../../../../cli/network/directory.ts';
+import { loadGenesis } from '../../../../node/home/home.ts';
+import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
+import { temporaryDirectory } from '../../../support/temporary-directory.ts';
+import { spawnCli } from '../../../unit/cli/run.ts';
+
+const DUMP = join(import.meta.dirname, '../dumps/geth-lines.dump');
+const CONTRACT = '0x00000000000000000000000000000000000abcde';
+
+const quorate = async (...args: string[]) => (await runCommand([...args, '--json'])).json();
+const creating = (net: string) => ['network', 'create', '--validators', '1', '--base-port', '0', '--out', net];
+const importing = (genesis: string) => ['evm', 'import', DUMP, '--genesis', genesis, '--member', 'org0'];
+
+it('needs the state file to build block 0, and carries it to new homes and through backups', async () => {
+  const scratch = temporaryDirectory();
+  const net = join(scratch, 'net');
+  const home = join(net, 'node0');
+  const stateFile = join(home, 'genesis.state');
+  const created = await quorate(...creating(net), '--evm-state', DUMP);
+  expect(created.imported).toMatchObject({ genesisId: created.genesisId, slots: 2 });
+  onTestFinished(async () => void (await runCommand(['network', 'down', net])));
+  const up = ['network', 'up', net, '--json'];
+
+  async function expectContract(): Promise<void> {
+    (await runCommand(up, spawnCli)).json();
+    const client = createPublicClient({ transport: http(rpcUrlOf(home)) });
+    expect(BigInt((await client.call({ to: CONTRACT })).data!)).toBe(42n);
+    await quorate('network', 'down', net);
+  }
+
+  const content = readFileSync(stateFile);
+  writeFileSync(stateFile, content.subarray(1));
+  expect((await runCommand(['doctor', '--home', home])).stdout).toMatch(/fault +import +GENESIS_STATE_DIFFERS/);
+  rmSync(stateFile);
+  expect(await expectRefusal(up, 1, spawnCli)).toBe('GENESIS_STATE_MISSING');
+  const joining = ['node', 'create', '--home', join(scratch, 'new'), '--genesis'];
+  expect(await expectRefusal([...joining, join(home, 'genesis.json')])).toBe('GENESIS_STATE_MISSING');
+  await quorate(...joining, join(net, 'genesis.json'));
+  renameSync(join(scratch, 'new', 'genesis.state'), stateFile);
+  await expectContract();
+
+  const backup = join(scratch, 'backup.tar');
+  await quorate('node', 'backup', '--home', home, '--out', backup);
+  rmSync(stateFile);
+  await expectContract();
+  expect((await runCommand(['doctor', '--home', home])).stdout).toMatch(/warning +import +GENESIS_STATE_MISSING/);
+  expect(await expectRefusal(['node', 'verify', '--home', home])).toBe('GENESIS_STATE_MISSING');
+  const restored = join(scratch, 'restored');
+  await quorate('node', 'restore', backup, '--home', restored);
+  expect(readFileSync(join(restored, 'genesis.state'))).toEqual(content);
+  renameSync(join(restored, 'genesis.state'), stateFile);
+  expect(await quorate('node', 'verify', '--home', home)).toMatchObject({ findings: [], complete: true });
+});
+
+it('leaves a genesis as it is if the disk is full, or its network has begun', async () => {
+  const net = join(temporaryDirectory(), 'net');
+  const genesis = join(net, 'genesis.json');
+  await quorate(...creating(net), '--ether', 'GAS', '--code-bytes-max', '49152');
+  expect(loadGenesis(genesis).evm).toEqual({ ether: 'GAS', codeBytesMax: 49_152, state: null });
+  onTestFinished(async () => void (await runCommand(['network', 'down', net])));
+  const before = [readdirSync(net), readFileSync(genesis)];
+  const full = await spawnCli([...importing(genesis), '--ether', 'ETH'], { isDiskFull: true });
+  expect(full.stderr).toContain('EFBIG');
+  (await runCommand(['network', 'up', net, '--json'], spawnCli)).json();
+  for (const path of [genesis, join(net, 'node0', 'genesis.json')])
+    expect(await expectRefusal(importing(path))).toBe('NETWORK_BEGUN');
+  expect([readdirSync(net), readFileSync(genesis)]).toEqual(before);
+});
+
+it('creates no network from a state that it cannot import', async () => {
+  const net = join(temporaryDirectory(), 'net');
+  expect(await expectRefusal([...creating(net), '--evm-state', DUMP, '--engine', 'pow'])).toBe('GENESIS_IMPORT_ENGINE');
+  expect(await expectRefusal([...creating(net), '--erc20', CONTRACT], 2)).toBe('USAGE');
+  expect(existsSync(net)).toBe(false);
+});
