@@ -37,6 +37,8 @@ const hexIn = (pattern: RegExp, text: string): Hex | null => {
 export const addressIn = (text: string): Hex | null => hexIn(ADDRESS, text);
 export const hashIn = (text: string): Hex | null => hexIn(HASH, text);
 
+const keyOf = (address: Hex): Hex => hexOf(keccak256(bytesOf(address)));
+
 const shown = (text: string): string => JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
 
 /** The fields of an object, which are collected before it is known whether it is an account. */
@@ -110,8 +112,8 @@ export class AccountFields {
     const address = name === null ? null : addressIn(name);
     const key = this.text('key');
     // In place of an address that it does not know, geth writes nothing, `pre(…)` or zeros, depending on its release.
-    if (key !== null && (address === null || hashIn(key) !== hexOf(keccak256(bytesOf(address)))))
-      throw noPreimages(`the address of the account with the key ${shown(key)}`);
+    const isUnknown = address === null ? !name || name.startsWith('pre(') : hashIn(key ?? '') !== keyOf(address);
+    if (key !== null && isUnknown) throw noPreimages(`the address of the account with the key ${shown(key)}`);
     if (address !== null) return address;
     throw badDump(name === null ? 'an account has no address' : `${shown(name)} is not an address of 40 hex digits`);
   }

@@ -10,6 +10,8 @@ export function readAddressList(path: string): Hex[] {
     isEntry: ({ address }) => /^0x|[\da-f]{30}/i.test(address),
     isHeaderOptional: true,
   });
+  // An export that has failed leaves such a file, and its holders could not send.
+  if (rows.length === 0) throw badCsv(`${path} has no addresses`, 'write one on each line, or leave out --addresses');
   return rows.map(({ address, line }) => {
     if (isEthereumAddress(address) && hasRightChecksum(address)) return address.toLowerCase() as Hex;
     throw badCsv(`${path}: line ${line} has no address with a right checksum`, 'write 0x and 40 hex digits');

@@ -235,6 +235,7 @@ describe('an ERC-20', () => {
     expect((await run(dump, '--erc20', coin)).stderr).toMatch(/HOLDERS_MISSING.*--addresses/);
     const mistyped = file('mistyped', `${OTHER}\n0x70997970C51812dc3A010C7d01b50e0d17dc79c8\n`);
     expect((await run(dump, '--erc20', coin, '--addresses', mistyped)).stderr).toMatch(/BAD_CSV.*line 2/);
+    expect((await run(dump, '--addresses', file('empty', ''))).stderr).toContain('has no addresses');
     const list = file('holders', `${OTHER}\r\n${OWNER}\r\n`);
     const { tree, summary } = await imported(dump, '--erc20', coin, '--addresses', list);
     expect(summary).toMatchObject({ contracts: 1, slots: 0, senders: 2 });
