@@ -4,7 +4,7 @@
  */
 
 import type { Command, Option, OptionValues } from 'commander';
-import type { ReceiptEvent } from '../client/api.ts';
+import type { KnownTransaction, ReceiptEvent } from '../client/api.ts';
 import type { Rpc } from '../client/rpc/rpc.ts';
 import { moduleNameOf } from '../client/text/meanings.ts';
 import type { Entry } from '../ledger/module/entry.ts';
@@ -38,6 +38,9 @@ export interface ModuleCli {
   showField?(kindOrKey: string, name: string, text: string): unknown;
   /** Describes an event that increased (`sign` 1) or decreased (-1) the balance of an account, or neither (0). */
   eventText?(event: ReceiptEvent, sign: number): string | undefined;
+
+  /** Fields that `tx get` adds to a transaction, such as what its data means; null if there are none. */
+  explain?(rpc: Rpc, known: KnownTransaction, isJson: boolean): Promise<Fields | null>;
 
   /** The id of the transaction that a text names in the module's own way; null if it is no such text. */
   transactionOf?(rpc: Rpc, text: string): Promise<TransactionId | null>;

@@ -1066,6 +1066,73 @@ export interface EvmLogFilter {
   readonly topics?: readonly (string | readonly (string | null)[] | null)[] | null;
 }
 
+/** What is published of a contract. */
+export interface ContractSource {
+  readonly name: string;
+  /**
+   * `hash`: the code ends with the hash of this metadata. `deployer`, `administrator`: nodes have only the
+   * word of the publisher. `ledger`: it is built in.
+   */
+  readonly basis: 'administrator' | 'deployer' | 'hash' | 'ledger';
+  readonly published: {
+    readonly publisher: Address;
+    readonly member: string;
+    readonly time: string;
+    readonly transaction: TransactionId;
+  } | null;
+  /** Empty if it is not known. */
+  readonly compiler: string;
+  /** The path of the file that defines it. */
+  readonly main: string;
+  readonly files: readonly { readonly path: string; readonly bytes: number }[];
+  /** As JSON. Its publisher has written it, so it can be malformed. */
+  readonly abi: string;
+}
+
+/** A piece of the text that shows a value to people. */
+export interface DecodedWord {
+  readonly type: 'text' | 'address' | 'amount' | 'time';
+  readonly text: string;
+  /** The address, the base units or the seconds. */
+  readonly value?: string;
+  /** Of an amount. */
+  readonly token?: string;
+}
+
+/** An argument or a result. */
+export interface DecodedArgument {
+  /** Empty if the ABI has none. */
+  readonly name: string;
+  readonly type: string;
+  /** Integers are decimal strings, bytes are hex, and structs are objects. */
+  readonly value: unknown;
+  /** Long values are cut. */
+  readonly words: readonly DecodedWord[];
+}
+
+/** A call, a log or a revert, as the ABI of its contract describes it. */
+export interface Decoded {
+  /** The name of the contract, or of the implementation of a proxy. */
+  readonly contract: string | null;
+  /** Of the function, event or error; `constructor` for a deployment. */
+  readonly name: string;
+  readonly signature: string;
+  /** null if the data does not fit the signature. */
+  readonly arguments: readonly DecodedArgument[] | null;
+  readonly text: string;
+}
+
+/** A function that changes nothing. */
+export interface ContractView {
+  readonly name: string;
+  readonly signature: string;
+  readonly inputs: readonly { readonly name: string; readonly type: string }[];
+  /** null unless it was run, and has succeeded. */
+  readonly results: readonly DecodedArgument[] | null;
+  /** Why it has no results, if it was run. */
+  readonly failure: string | null;
+}
+
 /** A private collection: who is in it, and how many of them writes and reads need by default. */
 export interface Collection {
   readonly name: string;
@@ -2194,6 +2261,79 @@ export interface Methods {
   >;
   /** Always fails, because a node holds no keys. */
   readonly eth_sendTransaction: Method<{ transaction: unknown }, string>;
+  /** Returns the ABI and the list of sources of a contract, or null if none are published. */
+  readonly sources_get: Method<
+    {
+      address: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    ContractSource | null
+  >;
+  /** Returns a published source of a contract, or its metadata. */
+  readonly sources_getFile: Method<
+    {
+      address: string;
+      /** Without it, the metadata. */
+      path?: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    { readonly content: string }
+  >;
+  /** Decodes calls, deployments, logs and reverts. An item that no published ABI describes gives null. */
+  readonly sources_decode: Method<
+    {
+      items: readonly {
+        type: 'call' | 'deployment' | 'log' | 'revert';
+        /** Of the contract that was called or deployed, or has emitted the log. */
+        address: string;
+        /** The input, the data of the log, or what it has reverted with. */
+        data: string;
+        topics?: readonly string[];
+      }[];
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    readonly (Decoded | null)[]
+  >;
+  /** Returns the names of contracts, and the units of those that are tokens. Other addresses give null. */
+  readonly sources_getNames: Method<
+    {
+      addresses: readonly string[];
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    readonly ({
+      /** For a proxy, that of its implementation. */
+      readonly name: string | null;
+      /** null unless it is a proxy. */
+      readonly implementation: string | null;
+      /** The symbol is in quotes unless it is a token of the ledger. */
+      readonly unit: { readonly symbol: string; readonly decimals: number } | null;
+    } | null)[]
+  >;
+  /** Lists up to 100 view functions of a contract, with the results of those that take no arguments. */
+  readonly sources_getViews: Method<
+    {
+      address: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    readonly ContractView[]
+  >;
+  /** Runs a view function of a contract with up to 5,000,000 gas, and decodes its result. */
+  readonly sources_callView: Method<
+    {
+      address: string;
+      signature: string;
+      /** As for `quorate contract call`. */
+      arguments: readonly string[];
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    ContractView
+  >;
   /** Returns a collection, the changes of its members that wait for consent, and whether this node keeps it. */
   readonly collection_get: Method<
     {

@@ -2,7 +2,8 @@
 
 import type { Genesis } from '../ledger/genesis/genesis.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
-import type { Receipt, RecordedTransaction } from './api.ts';
+import type { Fault, Result } from '../ledger/types/errors.ts';
+import type { MethodName, Methods, Receipt, RecordedTransaction } from './api.ts';
 import type { FullBlock } from './reading/block-stream.ts';
 
 interface Values {
@@ -48,7 +49,20 @@ export interface Recorded {
   readonly receipt: Receipt;
 }
 
-/** Its rows must follow from the genesis and the blocks alone, so that every export of a ledger has the same. */
+/** Calls a node that has the blocks in question, and waits for one if none answers. */
+export type AskNode = <M extends MethodName>(
+  method: M,
+  params: Methods[M]['params'],
+) => Promise<Result<Methods[M]['result'], Fault>>;
+
+/** For rows that need what only a node's state tells. They can differ between exports, so say that in `text`. */
+export interface LookUp<C extends Columns = Columns> {
+  wants(recorded: Recorded): boolean;
+  /** Gets the wanted transactions of many blocks at once, before their rows are written. */
+  fill(rows: Rows<C>, transactions: readonly Recorded[], call: AskNode): Promise<void>;
+}
+
+/** Without `lookUp`, its rows follow from the genesis and the blocks alone, so that every export has the same. */
 export interface Table<C extends Columns = Columns> {
   readonly name: string;
   /**
@@ -65,6 +79,7 @@ export interface Table<C extends Columns = Columns> {
   atGenesis?(rows: Rows<C>, genesis: Genesis): void;
   onBlock?(rows: Rows<C>, block: FullBlock): void;
   onTransaction?(rows: Rows<C>, recorded: Recorded, genesis: Genesis): void;
+  readonly lookUp?: LookUp<C>;
 }
 
 /** Lets the compiler check rows against the columns. */

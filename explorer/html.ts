@@ -45,26 +45,35 @@ export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): 
 export const joined = (parts: readonly Part[], between: Part = ', '): Part =>
   parts.flatMap((part, i) => (i === 0 ? [part] : [between, part]));
 
-const PLACEHOLDER = /<!--(\w+) ([^>]*)-->/g;
+const START = /<!--(\w+) ([^>]*)-->/g;
 
 /**
- * Marks a place for what is fetched once the whole page is known. It shows as nothing until it is filled. Only for the
- * content of elements, not for attributes or titles.
+ * Marks a place for what is fetched once the whole page is known. It shows as `shown` unless it is filled, and `shown`
+ * can have placeholders of other kinds. Only for the content of elements, not for attributes or titles.
  */
-export const placeholder = (kind: string, id: string): Html =>
-  new Html(`<!--${kind} ${encodeURIComponent(id.toWellFormed())}-->`);
+export const placeholder = (kind: string, id: string, shown: Part = null): Html =>
+  new Html(`<!--${kind} ${encodeURIComponent(id.toWellFormed())}-->${markupOf(shown)}<!--/${kind}-->`);
 
 /** The ids in the placeholders of these kinds, each once. */
 export const placeholdersIn = ({ markup }: Html, kinds: readonly string[]): readonly string[] => [
   ...new Set(
-    markup.matchAll(PLACEHOLDER).flatMap(([, kind, id]) => (kinds.includes(kind!) ? [decodeURIComponent(id!)] : [])),
+    markup.matchAll(START).flatMap(([, kind, id]) => (kinds.includes(kind!) ? [decodeURIComponent(id!)] : [])),
   ),
 ];
 
+/** Returns undefined to leave the placeholder to others. */
+type Filler = (id: string, shown: Html) => Part | undefined;
+
 /** Replaces the placeholders of the kinds that `fillers` has. */
-export const fillPlaceholders = ({ markup }: Html, fillers: Readonly<Record<string, (id: string) => Part>>): Html =>
-  new Html(
-    markup.replace(PLACEHOLDER, (whole, kind: string, id: string) =>
-      Object.hasOwn(fillers, kind) ? markupOf(fillers[kind]!(decodeURIComponent(id))) : whole,
-    ),
+export function fillPlaceholders({ markup }: Html, fillers: Readonly<Record<string, Filler>>): Html {
+  const pattern = new RegExp(`<!--(${Object.keys(fillers).join('|')}) ([^>]*)-->(.*?)<!--/\\1-->`, 'gs');
+  return new Html(
+    markup.replace(pattern, (whole, kind: string, id: string, shown: string) => {
+      const filled = fillers[kind]!(decodeURIComponent(id), new Html(shown));
+      return filled === undefined ? whole : markupOf(filled);
+    }),
   );
+}
+
+/** Leaves what they show. Their ids can be long. */
+export const withoutPlaceholders = ({ markup }: Html): Html => new Html(markup.replace(/<!--[^>]*-->/g, ''));

@@ -20,8 +20,8 @@ export interface ModulePages {
   readonly concern?: (receipt: Receipt, transaction: TransactionJson, names: Names) => Part;
   /** The word for a transaction that succeeded, if `Done` would say too much; otherwise null. */
   readonly outcome?: (receipt: Receipt) => string | null;
-  /** What lists must say about a transaction that succeeded, beside its words; otherwise null. */
-  readonly remark?: (receipt: Receipt) => Part;
+  /** What lists must say about a recorded transaction, beside its words; otherwise null. */
+  readonly remark?: (receipt: Receipt, transaction: TransactionJson) => Part;
   /** Fills the placeholders that the module has put into a page, whichever page that is. */
   readonly complete?: (call: RpcCall, body: Html) => Promise<Html>;
   /** Columns for the balances of an account. Each is shown only if it has an amount. */

@@ -3,7 +3,7 @@
 import type { Fault } from '../ledger/types/errors.ts';
 import { MODULE_PAGES } from '../modules/pages.ts';
 import { faultHint } from './components.ts';
-import { html } from './html.ts';
+import { html, withoutPlaceholders } from './html.ts';
 import { type PageLayout, renderDocument } from './layout.ts';
 import { pageUrl } from './links.ts';
 import type { ComposedHandler, Modules } from './module-pages.ts';
@@ -44,7 +44,7 @@ const completed =
     if (!answer.ok || answer.value.type !== 'page') return answer;
     let { title, body, isLive } = answer.value;
     for (const { complete } of modules) body = (await complete?.(call, body)) ?? body;
-    return page(title, body, isLive);
+    return page(title, withoutPlaceholders(body), isLive);
   };
 
 /** All pages by their address. */

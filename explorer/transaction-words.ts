@@ -156,7 +156,7 @@ export function transactionInBlock(
       : [isRefused ? html`<span class="fault">Refused:</span> ` : null, words],
     about: [
       receipt?.reason === undefined ? null : `reason: “${short(receipt.reason, REASON_LENGTH_MAX)}”`,
-      ...modules.map(({ remark }) => (receipt && remark?.(receipt)) ?? null),
+      ...modules.map(({ remark }) => (receipt && remark?.(receipt, transaction)) ?? null),
       transaction.sender === viewedAccount ? null : html`by ${accountLink(names, transaction.sender)}`,
       detailsLink(transaction.id),
     ],

@@ -6,6 +6,7 @@ import { dealsApi } from './deals/api.ts';
 import { evmApi } from './evm/api/index.ts';
 import { kvApi } from './kv/api/index.ts';
 import { membersApi } from './members/api.ts';
+import { sourcesApi } from './sources/api/index.ts';
 import { stakingApi } from './staking/api.ts';
 import { supplyApi } from './supply/api/index.ts';
 import { tokensApi } from './tokens/api/index.ts';
@@ -21,6 +22,7 @@ export const MODULE_APIS: readonly ModuleApi[] = [
   membersApi,
   supplyApi,
   evmApi,
+  sourcesApi,
   collectionsApi,
   coordinationApi,
   commitApi,

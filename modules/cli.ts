@@ -10,6 +10,7 @@ import { dealsCli } from './deals/cli/module.ts';
 import { evmCli } from './evm/cli/module.ts';
 import { kvCli } from './kv/cli/module.ts';
 import { membersCli } from './members/cli/module.ts';
+import { sourcesCli } from './sources/cli/module.ts';
 import { stakingCli } from './staking/cli/module.ts';
 import { supplyCli } from './supply/cli/module.ts';
 import { epcisGatewayCli } from './supply/gateway/command.ts';
@@ -27,6 +28,7 @@ export const MODULE_CLIS: readonly ModuleCli[] = [
   epcisGatewayCli,
   dealsCli,
   evmCli,
+  sourcesCli,
   collectionsCli,
   coordinationCli,
   gatewayCli,

@@ -8,6 +8,7 @@ import { dealsPages } from './deals/pages/module.ts';
 import { evmPages } from './evm/pages/module.ts';
 import { kvPages } from './kv/pages/module.ts';
 import { membersPages } from './members/pages/module.ts';
+import { sourcesPages } from './sources/pages/module.ts';
 import { stakingPages } from './staking/pages.ts';
 import { supplyPages } from './supply/pages/module.ts';
 import { tokensPages } from './tokens/pages/module.ts';
@@ -22,6 +23,7 @@ export const MODULE_PAGES: Modules = [
   stakingPages,
   supplyPages,
   kvPages,
+  sourcesPages,
   evmPages,
   collectionsPages,
   coordinationPages,

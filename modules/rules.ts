@@ -18,6 +18,7 @@ import { coordination } from './coordination/rules/module.ts';
 import { deals } from './deals/rules/module.ts';
 import { evm } from './evm/rules/module.ts';
 import { kv } from './kv/rules/module.ts';
+import { sources } from './sources/rules/module.ts';
 import { supply } from './supply/rules/module.ts';
 
 export const MODULES: readonly LedgerModule[] = [
@@ -32,6 +33,7 @@ export const MODULES: readonly LedgerModule[] = [
   collections,
   coordination,
   commit,
+  sources,
 ];
 
 const operations = operationsByKind(MODULES);

@@ -5,6 +5,7 @@ import { ledgerTables } from '../gateways/sql/ledger-tables.ts';
 import { evmTables } from './evm/tables.ts';
 import { kvTables } from './kv/tables.ts';
 import { membersTables } from './members/tables.ts';
+import { sourcesTables } from './sources/tables.ts';
 import { supplyTables } from './supply/tables.ts';
 import { tokensTables } from './tokens/tables.ts';
 
@@ -16,4 +17,5 @@ export const TABLES: readonly Table[] = [
   kvTables,
   supplyTables,
   evmTables,
+  sourcesTables,
 ].flat();

@@ -75,6 +75,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     own: start('ledger/(types|crypto)/', 'modules/evm/(rules|machine)/'),
     packages: /^(#crypto|node:\w+|rolldown|lru-cache|hash-wasm|mcl-wasm(-bls)?|@ethereumjs\/\w+|@noble\/.+)$/,
   },
+  { files: start('modules/evm/abi/'), own: start('ledger/types/', 'modules/evm/(rules|abi)/'), packages: /^viem/ },
   {
     files: start('modules/collections/replication/'),
     own: start('ledger/', 'modules/collections/(rules|replication)/'),
@@ -107,8 +108,9 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     files: start('node/', 'modules/(\\w+/)?(api|indexes)'),
     own: start(
       '(node|consensus|ledger|explorer)/',
-      'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency|timer)|text/(decode-text|duration)).ts',
-      'modules/(\\w+/)?(rules|api|indexes|replication|settings)',
+      'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency|timer)|text/(amount|decode-text|duration)).ts',
+      'modules/(evm/client/encoded|sources/client/(amounts|questions)).ts',
+      'modules/(\\w+/)?(rules|abi|api|indexes|replication|settings|solidity)',
     ),
     packages: /./,
   },
@@ -124,7 +126,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   },
   {
     files: start('cli/', 'modules/(\\w+/)?(cli|gateway|capture)'),
-    own: start('(cli|gateways|node)/', 'modules/(\\w+/)?(cli|gateway|capture)', 'modules/rules.ts', LIBRARY),
+    own: start('(cli|gateways|node)/', 'modules/(\\w+/)?(abi|cli|gateway|capture)', 'modules/rules.ts', LIBRARY),
     packages: /./,
   },
 ];
@@ -146,7 +148,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^tar-stream$/, file: /^node\/backup\/archive\.ts$/ },
   { library: /^@ethereumjs\//, file: /^modules\/evm\/(machine\/|cli\/import\/state-root\.ts)/ },
   { library: /^@ethereumjs\/(?!rlp)/, file: /^modules\/evm\/machine\/version-6\// },
-  { library: /^viem/, file: /^modules\/evm\/cli\/abi\.ts$/ },
+  { library: /^viem/, file: /^modules\/evm\/(abi\/|cli\/abi\.ts$)/ },
   { library: /^stream-json/, file: /^modules\/evm\/cli\/import\/json-stream\.ts$/ },
   { library: /^saxes$/, file: /^modules\/supply\/capture\/documents\/xml\.ts$/ },
   { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },

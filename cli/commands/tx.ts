@@ -78,8 +78,10 @@ export function registerTx(program: Command): void {
       const known = unwrap(await rpc.call('tx_get', { id: await idOf(context, id) }));
       const { status, depth, finalityDepth } = known;
       const shown = status === 'included' ? { ...known, status: depthText({ depth: depth!, finalityDepth }) } : known;
-      const text = output.json ? '' : indentedText(await toDisplayValue(shown, displayOf(context)));
-      output.answer(known, () => text);
+      const explained = await Promise.all(context.modules.map(module => module.explain?.(rpc, known, output.json)));
+      const fields = output.json ? known : await toDisplayValue(shown, displayOf(context));
+      const all: object = Object.assign({}, fields, ...explained);
+      output.answer(all, () => indentedText(all));
     });
   registerFollow(tx);
   tx.command('wait <id>')

@@ -1,5 +1,6 @@
 /** Payment on delivery: Mercato's money waits in a contract until the ledger shows that Mercato holds the pallet. */
 
+import { join } from 'node:path';
 import type { FinalReceipt, Receipt } from '../../client/api.ts';
 import { formatAmount } from '../../client/text/amount.ts';
 import { sendTransaction } from '../../client/transactions/send.ts';
@@ -8,11 +9,15 @@ import { evmAddressOf } from '../../ledger/system/members/alias.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { ownArtifact } from '../../modules/evm/cli/artifact.ts';
+import { SOLIDITY } from '../../modules/evm/cli/imports.ts';
 import { bytesOf, tokenAddressOf } from '../../modules/evm/rules/addresses.ts';
 import { call } from '../../modules/evm/rules/call.ts';
 import { runIn } from '../../modules/evm/rules/events.ts';
 import { link } from '../../modules/evm/rules/link.ts';
 import type { Hex } from '../../modules/evm/rules/port.ts';
+import { fetchCode } from '../../modules/sources/cli/deployed-code.ts';
+import { prepareFiles } from '../../modules/sources/cli/prepare.ts';
+import { upload } from '../../modules/sources/cli/upload.ts';
 import type { DemoNetwork } from './network.ts';
 import { BUYER, PALLET_PRICE, SELLER, TOKEN } from './participants.ts';
 
@@ -45,6 +50,13 @@ const trySending = ({ rpcOf, wallets, signal }: DemoNetwork, member: string, ...
 const sendAs = async (...given: Parameters<typeof trySending>): Promise<FinalReceipt> =>
   unwrap(await trySending(...given));
 
+async function publishSource(network: DemoNetwork, contract: Hex): Promise<void> {
+  const rpc = network.rpcOf(BUYER);
+  const files = prepareFiles(join(SOLIDITY, 'PayOnDelivery.json'), await fetchCode(rpc, contract), {});
+  const send = (operations: readonly Operation[]) => trySending(network, BUYER, ...operations);
+  unwrap(await upload(rpc, { contract, files, creation: null, send }));
+}
+
 export async function openEscrow(network: DemoNetwork): Promise<Escrow> {
   const { encodeDeployment, revertText } = await import('../../modules/evm/cli/abi.ts');
   const { abi, bytecode } = ownArtifact('PayOnDelivery');
@@ -56,6 +68,7 @@ export async function openEscrow(network: DemoNetwork): Promise<Escrow> {
   const deployment = calling(null, encodeDeployment(abi, bytecode as Hex, terms, asIs));
   const deployed = await sendAs(network, BUYER, operationOf(link, { account }), deployment);
   const contract = runIn(deployed.events)!.created!;
+  await publishSource(network, contract);
   const approval = calling(token, await dataOf('approve', contract, price));
   await sendAs(network, BUYER, approval, calling(contract, await dataOf('deposit', price)));
   const early = await trySending(network, SELLER, calling(contract, await dataOf('release')));

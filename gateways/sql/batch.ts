@@ -1,6 +1,6 @@
 /** The rows of consecutive blocks, which are written in one database transaction together with the cursors. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Recorded, Table } from '../../client/module-tables.ts';
+import type { AskNode, Recorded, Table } from '../../client/module-tables.ts';
 import type { FullBlock } from '../../client/reading/block-stream.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -10,6 +10,8 @@ import { PendingRows } from './pending-rows.ts';
 
 /** Bounds the memory, but for one block. Larger batches are hardly faster. */
 const BYTES_MAX = 4 * 1024 * 1024;
+/** About the memory of an event that waits to be looked up. */
+const EVENT_BYTES = 500;
 /** How long rows wait for more while the export catches up. */
 const AGE_MS_MAX = 1_000;
 
@@ -20,6 +22,9 @@ export class Batch {
   readonly #before: Cursors;
   readonly #genesis: Genesis;
   readonly #rows: ReadonlyMap<Table, PendingRows>;
+  /** What waits for {@link lookUp}. */
+  readonly #wanted = new Map<Table, Recorded[]>();
+  #wantedBytes = 0;
   readonly #began = performance.now();
 
   constructor(tables: readonly Table[], genesis: Genesis, before: Cursors) {
@@ -30,7 +35,7 @@ export class Batch {
   }
 
   get isDue(): boolean {
-    const bytes = this.#rows.values().reduce((sum, rows) => sum + rows.bytes, 0);
+    const bytes = this.#rows.values().reduce((sum, rows) => sum + rows.bytes, this.#wantedBytes);
     return bytes >= BYTES_MAX || performance.now() - this.#began >= AGE_MS_MAX;
   }
 
@@ -45,9 +50,21 @@ export class Batch {
       if (height === 0) table.atGenesis?.(rows, this.#genesis);
       table.onBlock?.(rows, block);
       for (const each of recorded) table.onTransaction?.(rows, each, this.#genesis);
+      for (const each of recorded) if (table.lookUp?.wants(each)) this.#keep(table, each);
       this.cursors.set(table.name, { ...cursor, height, block_id: block.id });
     }
     this.transactions += recorded.length;
+  }
+
+  #keep(table: Table, recorded: Recorded): void {
+    if (!this.#wanted.has(table)) this.#wanted.set(table, []);
+    this.#wanted.get(table)!.push(recorded);
+    this.#wantedBytes += recorded.transaction.bytes + EVENT_BYTES * recorded.receipt.events.length;
+  }
+
+  /** Adds the rows that need a node. Call it once, before {@link write}. */
+  async lookUp(call: AskNode): Promise<void> {
+    for (const [table, recorded] of this.#wanted) await table.lookUp!.fill(this.#rows.get(table)!, recorded, call);
   }
 
   write(db: Database): Promise<void> {

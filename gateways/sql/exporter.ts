@@ -56,6 +56,8 @@ export async function exportLedger(options: ExportOptions): Promise<Progress> {
     if (!follow && progress.height >= finalHeight) return progress;
 
     async function commit(batch: Batch): Promise<void> {
+      const atItsHeight = { ...patiently, minHeight: heightOf(batch.cursors) };
+      await batch.lookUp((method, params) => rpc.call(method, params, atItsHeight));
       await batch.write(db);
       transactions += batch.transactions;
       progress = { height: heightOf(batch.cursors), finalHeight, transactions };

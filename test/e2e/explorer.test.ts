@@ -19,7 +19,7 @@ import { unwrap } from '../../ledger/types/errors.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
 import { anchor } from '../../modules/collections/rules/anchor.ts';
 import { consent } from '../../modules/collections/rules/membership.ts';
-import { keylessAccountOf, tokenAddressOf } from '../../modules/evm/rules/addresses.ts';
+import { keylessAccountOf, LEDGER_ADDRESS, tokenAddressOf } from '../../modules/evm/rules/addresses.ts';
 import { captureOrFlag } from '../../modules/supply/rules/capture.ts';
 import { describe as describeIds } from '../../modules/supply/rules/master-data/describe.ts';
 import { allowing, dataOf, SIGNER, signer } from '../modules/evm/rules/harness.ts';
@@ -232,15 +232,17 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     const { contract } = result.escrow;
     const path = `/contract/${contract}`;
     expect(await read(path, '#calls li')).toEqual([
-      expect.stringMatching(/Call of the contract .*: Transfer of 480.00 QRT from 0x\w+…\w+ to Borgo Cannery 0x/),
-      expect.stringMatching(/Refused: Call of the contract .* by Borgo Cannery/),
-      expect.stringMatching(/Call of the contract .*: Transfer of 480.00 QRT from Mercato /),
-      expect.stringMatching(/Deployment of the contract .* by Mercato/),
+      expect.stringMatching(
+        /Call of release\(\) on PayOnDelivery .*: Transfer of 480.00 QRT from the contract PayOnDelivery .* to Borgo Cannery/,
+      ),
+      expect.stringMatching(/Refused: Call of release\(\) .* error: NotDelivered\(holder: ""\) by Borgo Cannery/),
+      expect.stringMatching(/Call of deposit\(amount: 480.00 QRT\) .*: Transfer of 480.00 QRT from Mercato /),
+      expect.stringMatching(/Deployment of the contract PayOnDelivery .* by Mercato/),
     ]);
     expect(await texts('#calls .fault')).toEqual(['Refused:']);
     expect((await texts('.facts')).join()).toMatch(/Deployed by Mercato/);
-    expect(await landing((await texts('#calls li a'))[0]!)).toBe(path);
-    const shortAccount = (await read(path, '.facts a[href^="/account"]')).at(-1)!;
+    expect(await landing((await texts('#calls li a code'))[0]!)).toBe(path);
+    const shortAccount = (await read(path, 'main > .facts a[href^="/account"]')).at(-1)!;
     expect(await landing(shortAccount)).toBe(`/account/${keylessAccountOf(contract)}`);
     await send('orchard', operationOf(mint, { token: 'QRT', to: keylessAccountOf(contract), amount: 7n }));
     expect(await read(path, '#balances tbody tr')).toEqual(['QRT 0.07']);
@@ -249,6 +251,42 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     expect(await texts('h1')).toEqual(['Account of a contract']);
     expect(await page.textContent('main')).not.toContain('not send');
     visited.push(path, page.url().slice(url.length));
+  });
+
+  it('lets a reader follow the escrow without reading hex', async () => {
+    const path = `/contract/${result.escrow.contract}`;
+    const [views] = await read(path, '#views');
+    expect(views).toMatch(/buyer Mercato .* deadline \S*20\d\d.* deposited 0.07 QRT goods "urn:epc:id:sscc:/);
+    expect(views).toMatch(/isDelivered true receiver "grocer" seller Borgo Cannery .* token QRT/);
+    expect(await texts('#events li')).toEqual([
+      expect.stringMatching(/Event Paid\(to: Borgo Cannery \S+, amount: 480.00 QRT\) of PayOnDelivery /),
+    ]);
+    expect((await texts('#source'))[0]).toMatch(
+      /The code ends with the hash .* by Mercato .* contract PayOnDelivery \{/,
+    );
+    const links = await page.locator('#calls a:text("details")').all();
+    const pages = [];
+    for (const to of await Promise.all(links.map(link => link.getAttribute('href')))) {
+      const [text] = await read(to!, 'main');
+      // Only the hash that names the transaction is left.
+      expect(text!.replace(/Hash 0x\w+/g, '')).not.toMatch(/0x[\da-f]{7}/);
+      pages.push(text);
+      visited.push(to!);
+    }
+    expect(pages).toEqual([
+      expect.stringMatching(/Function release .*Event Paid\(/),
+      expect.stringMatching(/the contract has reverted \(NotDelivered\(holder: ""\)\)/),
+      expect.stringMatching(
+        /Function approve spender the contract PayOnDelivery .* Function deposit amount 480.00 QRT/,
+      ),
+      expect.stringMatching(/token_ QRT seller_ Borgo Cannery \S+ goods_ "urn:epc:id:sscc:\S+ deadline_ \S*20\d\d/),
+    ]);
+    await visit(`/contract/${LEDGER_ADDRESS}`);
+    const form = page.locator('form:has([value="holderOf(string)"])');
+    await form.getByLabel('id').fill(PALLET);
+    await Promise.all([page.waitForURL('**/view?*'), form.getByRole('button').click()]);
+    expect(await texts('.facts')).toEqual(['Result "grocer"']);
+    visited.push(`/contract/${LEDGER_ADDRESS}`, page.url().slice(url.length));
   });
 
   it('names both parties of an ERC-20 payment, marks a reverted one, and shows who signs', async () => {

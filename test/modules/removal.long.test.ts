@@ -23,7 +23,7 @@ function withoutLines(list: string, folders: readonly string[]): string {
 }
 
 const DEMO = ['cli/demo', 'cli/commands/demo.ts'];
-const EVM = ['modules/evm', 'generate/outputs/contracts.ts', ...DEMO];
+const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', ...DEMO];
 
 test.each([
   ['collections', ['modules/collections', ...DEMO]],

@@ -2,13 +2,10 @@
 import {
   type Abi,
   type AbiFunction,
-  type AbiParameter,
-  BaseError,
   concat,
   decodeAbiParameters,
   decodeErrorResult,
   decodeEventLog,
-  encodeAbiParameters,
   erc20Abi,
   isAddress,
   parseAbiItem,
@@ -17,17 +14,29 @@ import {
 } from 'viem';
 import { type Fields, usageError } from '../../../cli/module.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
+import { encodeArguments, type ReadAddress } from '../abi/arguments.ts';
+import { parametersIn, typesOf } from '../abi/parameters.ts';
 import type { RecordedLog } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
 
 export type Items = readonly unknown[];
-/** Turns the name of a wallet, account or token into its address. */
-export type ReadAddress = (text: string) => Hex;
 
 export const ERC20: Items = erc20Abi;
 
 /** Mixed case is a checksum (EIP-55). */
 export const hasRightChecksum = (address: string): boolean => isAddress(address) || !/[a-f]/.test(address);
+
+/** Those items of a stranger's ABI that can be used. Of two with one signature, the first stays. */
+export function wellFormed(abi: Items): Items {
+  const usable = new Map<string, unknown>();
+  for (const item of abi.map(Object)) {
+    const inputs = parametersIn(item.inputs);
+    if (typeof item.name !== 'string' || inputs === null || parametersIn(item.outputs ?? []) === null) continue;
+    const key = `${item.type} ${item.name}${typesOf(inputs)}`;
+    if (!usable.has(key)) usable.set(key, { outputs: [], ...item });
+  }
+  return [...usable.values()];
+}
 
 /** Finds a function by its name or signature. A signature needs no ABI. */
 export function findFunction(abi: Items, wanted: string, argumentCount: number): AbiFunction {
@@ -50,45 +59,6 @@ export function findFunction(abi: Items, wanted: string, argumentCount: number):
   const names = all.map(item => item.name);
   const hint = all.length === 0 ? signature : didYouMean(wanted, names, `the functions are: ${names.join(', ')}`);
   throw usageError(`the function ${wanted} is not known`, hint);
-}
-
-/** Lists and tuples are JSON. Anything else is text, also inside of those. */
-function argumentOf(parameter: AbiParameter, given: unknown, readAddress: ReadAddress): unknown {
-  const { type } = parameter;
-  const wrong = (must: string) => usageError(`${JSON.stringify(given)} is no ${type}`, `write ${must}`);
-  const itemType = /^(.+)\[\d*\]$/.exec(type)?.[1];
-  if (itemType !== undefined || 'components' in parameter) {
-    let list = given;
-    try {
-      // Numbers stay text, because doubles would round them.
-      if (typeof given === 'string')
-        list = JSON.parse(given, (_, value, found?: { source: string }) =>
-          typeof value === 'number' ? found!.source : value,
-        );
-    } catch {}
-    const parts = itemType === undefined ? (parameter as { components: readonly AbiParameter[] }).components : null;
-    if (!Array.isArray(list) || (parts && list.length !== parts.length))
-      throw wrong(`a JSON array${parts ? ` of ${parts.length} values` : ', such as [1, 2]'}`);
-    return list.map((item, at) => argumentOf(parts?.[at] ?? { ...parameter, type: itemType! }, item, readAddress));
-  }
-  const text = String(given);
-  if (type === 'address') return readAddress(text);
-  if (type === 'bool' && !/^(true|false)$/.test(text)) throw wrong('true or false');
-  if (/^u?int/.test(type) && !/^(-?\d+|0x[\da-f]+)$/i.test(text)) throw wrong('a whole number, in base units');
-  if (type.startsWith('bytes') && !/^0x([\da-f]{2})*$/i.test(text)) throw wrong('0x and pairs of hex digits');
-  return type === 'bool' ? text === 'true' : /^u?int/.test(type) ? BigInt(text) : text;
-}
-
-function encodeArguments(inputs: readonly AbiParameter[], given: readonly string[], readAddress: ReadAddress): Hex {
-  const list = inputs.map(({ type, name }) => `${type} ${name ?? ''}`.trim()).join(', ');
-  if (given.length !== inputs.length)
-    throw usageError(`it takes ${inputs.length} arguments, not ${given.length}`, `they are: ${list || 'none'}`);
-  const values = inputs.map((input, at) => argumentOf(input, given[at], readAddress));
-  try {
-    return encodeAbiParameters(inputs, values);
-  } catch (error) {
-    throw error instanceof BaseError ? usageError(error.shortMessage, `the arguments are: ${list}`) : error;
-  }
 }
 
 export const encodeCall = (item: AbiFunction, given: readonly string[], readAddress: ReadAddress): Hex =>

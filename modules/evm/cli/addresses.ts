@@ -7,10 +7,10 @@ import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
+import type { ReadAddress } from '../abi/arguments.ts';
 import { keylessAccountOf, LEDGER_ADDRESS, tokenAddressOf } from '../rules/addresses.ts';
 import { link } from '../rules/link.ts';
 import type { Hex } from '../rules/port.ts';
-import type { ReadAddress } from './abi.ts';
 
 const FORMS = 'give 0x and 40 hex digits, or a wallet, an account or a token';
 

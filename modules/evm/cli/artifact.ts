@@ -13,7 +13,7 @@ export const artifactFault = (file: string, what: string): FaultError =>
   });
 
 function fromSource(file: string, name: string | undefined): Compiled {
-  const all = compile(file);
+  const all = compile(file, 'ipfs');
   const deployable = [...all.keys()].filter(each => all.get(each)!.bytecode !== '0x');
   const choices = deployable.length > 0 ? deployable : [...all.keys()];
   const found = all.get(name ?? (choices.length === 1 ? choices[0]! : ''));
@@ -23,20 +23,32 @@ function fromSource(file: string, name: string | undefined): Compiled {
   throw usageError(`${file} ${what}`, `choose one with --contract: ${choices.join(', ')}`);
 }
 
-function fromJson(file: string): Compiled {
+export function readJson(file: string): unknown {
   const text = readText(file);
-  let json: { abi?: unknown; bytecode?: string | { object?: string }; evm?: { bytecode?: { object?: string } } } | null;
   try {
-    json = JSON.parse(text);
+    return JSON.parse(text);
   } catch (error) {
     throw artifactFault(file, `is not valid JSON: ${(error as SyntaxError).message}`);
   }
+}
+
+interface Artifact {
+  readonly abi?: unknown;
+  readonly bytecode?: string | { readonly object?: string };
+  readonly evm?: { readonly bytecode?: { readonly object?: string } };
+}
+
+/** `content` is the JSON of the file. */
+export function artifactIn(file: string, content: unknown): Compiled {
+  const json = content as Artifact | null;
   const abi = Array.isArray(json) ? json : json?.abi;
   if (!Array.isArray(abi) || abi.some(item => typeof item?.type !== 'string')) throw artifactFault(file, 'has no ABI');
   const given = json!.bytecode ?? json!.evm?.bytecode;
   const code = String((typeof given === 'string' ? given : given?.object) ?? '');
   return { abi, bytecode: code.startsWith('0x') ? code : `0x${code}` };
 }
+
+const fromJson = (file: string): Compiled => artifactIn(file, readJson(file));
 
 /** `name` chooses among the contracts of a source. */
 export const readArtifact = (file: string, name?: string): Compiled =>

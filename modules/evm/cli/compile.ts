@@ -1,9 +1,9 @@
 /** Compiles Solidity with the package `solc`, which is not part of Quorate. */
 import { createRequire } from 'node:module';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { readText } from '../../../cli/module.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { importsOf, sourceName } from './imports.ts';
+import { importsOf, leavesBase, rootOf } from './imports.ts';
 
 export interface Compiled {
   readonly abi: readonly unknown[];
@@ -11,23 +11,49 @@ export interface Compiled {
   readonly bytecode: string;
 }
 
-interface Solc {
-  compile(input: string, callbacks: { import(path: string): { contents: string } | { error: string } }): string;
+/** The compiler's standard JSON, as far as it is used here. */
+export interface SolcInput {
+  readonly language: string;
+  readonly sources: Readonly<Record<string, { readonly content?: string }>>;
+  readonly settings: object;
 }
 
-interface SolcOutput {
+export interface SolcContract {
+  readonly abi: readonly unknown[];
+  readonly metadata?: string;
+  readonly evm?: Partial<Record<'bytecode' | 'deployedBytecode', { readonly object: string }>>;
+}
+
+export interface SolcOutput {
   readonly errors?: readonly { readonly severity: string; readonly formattedMessage: string }[];
-  readonly contracts?: Record<string, Record<string, { abi: unknown[]; evm: { bytecode: { object: string } } }>>;
+  /** By path and name. */
+  readonly contracts?: Readonly<Record<string, Readonly<Record<string, SolcContract>>>>;
 }
 
-/** The version of the file's own project comes first. */
-function loadSolc(file: string): Solc {
-  for (const from of [file, join(process.cwd(), 'any'), import.meta.filename])
+type ReadImport = (path: string) => { readonly contents: string } | { readonly error: string };
+
+interface Solc {
+  version(): string;
+  compile(input: string, callbacks?: { import: ReadImport }): string;
+}
+
+/** The version of the file's own project comes first. `version` is such as `0.8.30+commit.73712a01`. */
+export function loadSolc(file: string, version = ''): Solc {
+  const release = version.split('+')[0]!;
+  for (const from of [resolve(file), join(process.cwd(), 'any'), import.meta.filename])
     try {
-      return createRequire(from)('solc');
+      const solc: Solc = createRequire(from)('solc');
+      if (release === '' || solc.version().startsWith(`${release}+`)) return solc;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error;
     }
+  if (release !== '')
+    throw new FaultError({
+      code: 'SOLC_MISSING',
+      message: `version ${release} of the Solidity compiler is needed, and not installed`,
+      // The version can be a stranger's text, and people paste such commands.
+      hint: `run npm install solc@${/^\d+\.\d+\.\d+$/.test(release) ? release : 'VERSION'} here`,
+    });
   throw new FaultError({
     code: 'SOLC_MISSING',
     message: 'the Solidity compiler is not installed',
@@ -35,49 +61,68 @@ function loadSolc(file: string): Solc {
   });
 }
 
-/** Returns the contracts that a file defines, by name. Throws COMPILE_FAILED or SOLC_MISSING. */
-export function compile(file: string): ReadonlyMap<string, Compiled> {
-  const path = sourceName(file);
-  const content = readText(file);
-  const { remappings, locate } = importsOf(file);
-  const input = {
-    language: 'Solidity',
-    sources: { [path]: { content } },
-    settings: {
-      remappings,
-      optimizer: { enabled: true },
-      // The hash of the metadata would make the code depend on the path.
-      metadata: { bytecodeHash: 'none' },
-      outputSelection: { [path]: { '*': ['abi', 'evm.bytecode.object'] } },
-    },
-  };
+const OUTPUTS = ['abi', 'metadata', 'evm.bytecode.object', 'evm.deployedBytecode.object'];
+
+/** Returns the contracts of the source `main`, by name. Throws COMPILE_FAILED. */
+export function runSolc(solc: Solc, input: SolcInput, main: string, read?: ReadImport): Map<string, SolcContract> {
+  const settings = { ...input.settings, outputSelection: { [main]: { '*': OUTPUTS } } };
+  const { errors = [], contracts }: SolcOutput = JSON.parse(
+    solc.compile(JSON.stringify({ ...input, settings }), read && { import: read }),
+  );
+  const failures = errors.filter(({ severity }) => severity === 'error').map(error => error.formattedMessage);
+  if (failures.length === 0) return new Map(Object.entries(contracts?.[main] ?? {}));
+  throw new FaultError({
+    code: 'COMPILE_FAILED',
+    message: failures[0]!.split('\n').slice(0, 2).join(' '),
+    hint: `correct ${basename(main)}${failures.length > 1 ? `; --json lists all ${failures.length} errors` : ''}`,
+    data: { errors: failures },
+  });
+}
+
+export interface Compilation {
+  /** The name that the compiler has for the file. */
+  readonly main: string;
+  readonly contracts: ReadonlyMap<string, SolcContract>;
+  /** With all that the file imports. */
+  readonly sources: SolcInput['sources'];
+}
+
+/** With `ipfs`, the code ends with the hash of its metadata, by which nodes check its source. */
+export type BytecodeHash = 'ipfs' | 'none';
+
+/** Sources get names from `base` down: they are published, and part of the hash. */
+export function compileFile(file: string, bytecodeHash: BytecodeHash, base: string = rootOf(file)): Compilation {
+  const { main, remappings, locate } = importsOf(file, base);
+  const sources: Record<string, { content: string }> = { [main]: { content: readText(file) } };
+  const settings = { remappings, optimizer: { enabled: true }, metadata: { bytecodeHash } };
+  const isBaseTooLow = (): boolean =>
+    dirname(base) !== base && Object.entries(sources).some(([name, { content }]) => leavesBase(name, content));
   // An exception must not pass through the compiler.
   const thrown: unknown[] = [];
-  const read = (imported: string) => {
-    const found = locate(imported);
+  const read: ReadImport = name => {
+    const found = locate(name);
     try {
-      return 'path' in found ? { contents: readText(found.path) } : found;
+      if (!('path' in found)) return found;
+      sources[name] = { content: readText(found.path) };
+      return { contents: sources[name].content };
     } catch (error) {
       thrown.push(error);
       return { error: String(error) };
     }
   };
-  const { errors = [], contracts }: SolcOutput = JSON.parse(
-    loadSolc(path).compile(JSON.stringify(input), { import: read }),
-  );
-  if (thrown.length > 0) throw thrown[0];
-  const failures = errors.filter(({ severity }) => severity === 'error').map(error => error.formattedMessage);
-  if (failures.length > 0)
-    throw new FaultError({
-      code: 'COMPILE_FAILED',
-      message: failures[0]!.split('\n').slice(0, 2).join(' '),
-      hint: `correct ${basename(file)}${failures.length > 1 ? `; --json lists all ${failures.length} errors` : ''}`,
-      data: { errors: failures },
-    });
+  try {
+    const contracts = runSolc(loadSolc(file), { language: 'Solidity', sources, settings }, main, read);
+    if (!isBaseTooLow()) return { main, contracts, sources };
+  } catch (error) {
+    if (!isBaseTooLow()) throw thrown[0] ?? error;
+  }
+  return compileFile(file, bytecodeHash, dirname(base));
+}
+
+/** Returns the contracts that a file defines, by name. Throws COMPILE_FAILED or SOLC_MISSING. */
+export function compile(file: string, bytecodeHash: BytecodeHash = 'none'): ReadonlyMap<string, Compiled> {
+  const { contracts } = compileFile(file, bytecodeHash);
   return new Map(
-    Object.entries(contracts?.[path] ?? {}).map(([name, { abi, evm }]) => [
-      name,
-      { abi, bytecode: `0x${evm.bytecode.object}` },
-    ]),
+    Array.from(contracts, ([name, { abi, evm }]) => [name, { abi, bytecode: `0x${evm!.bytecode!.object}` }]),
   );
 }

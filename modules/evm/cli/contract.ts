@@ -48,7 +48,7 @@ const ARGUMENTS_HELP = paragraph(
     'one. Arrays and structs are JSON arrays.',
 );
 const FUNCTION_HELP = paragraph(
-  "Tokens and `ledger` need no --abi, nor does a function with its signature: 'owner() returns (address)'.",
+  "Published contracts, tokens and `ledger` need no --abi, nor does a function with its signature: 'owner() returns (address)'.",
 );
 
 export function registerContract(program: Command): void {
@@ -106,6 +106,17 @@ async function deployment(context: Context, file: string, given: string[], optio
   return { abi, to: null, data, accounts };
 }
 
+/** With that of its implementation, if it is a proxy. Empty if the node knows none. */
+async function fetchPublishedAbi({ rpc }: Context, address: Hex): Promise<Items> {
+  const { wellFormed } = await import('./abi.ts');
+  const known = await rpc.call('sources_getNames', { addresses: [address] });
+  if (!known.ok) return [];
+  const abis: Items[] = [];
+  for (const each of [address, known.value[0]?.implementation ?? []].flat())
+    abis.push(JSON.parse(unwrap(await rpc.call('sources_get', { address: each }))?.abi ?? '[]'));
+  return wellFormed(abis.flat());
+}
+
 async function functionCall(
   context: Context,
   at: string,
@@ -115,8 +126,10 @@ async function functionCall(
 ): Promise<Invocation> {
   const { decodeResult, ERC20, encodeCall, findFunction } = await import('./abi.ts');
   const [to] = await readAddress(context, at);
-  const known = to === LEDGER_ADDRESS ? ownArtifact('ILedger').abi : tokenAt(to) === null ? [] : ERC20;
-  const abi = options.abi === undefined ? known : readArtifact(options.abi, options.contract).abi;
+  const builtIn = to === LEDGER_ADDRESS ? ownArtifact('ILedger').abi : tokenAt(to) === null ? null : ERC20;
+  const ofFile = options.abi === undefined ? null : readArtifact(options.abi, options.contract).abi;
+  // A signature needs no ABI, and so no node.
+  const abi = ofFile ?? builtIn ?? (name.includes('(') ? [] : await fetchPublishedAbi(context, to));
   const item = findFunction(abi, name, given.length);
   const [data, accounts] = await withAddresses(context, read => encodeCall(item, given, read));
   return { abi, to, data, accounts, decodeResult: output => decodeResult(item, output) };

@@ -1,52 +1,30 @@
 /** Puts calls of contracts into words, whether an account of the ledger or an Ethereum key has sent them. */
-import type { KnownTransaction, Receipt } from '../../../client/api.ts';
-import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
+import type { KnownTransaction, Receipt, TransactionJson } from '../../../client/api.ts';
 import {
   described,
   type Fact,
   facts,
   type Html,
   html,
-  type Operation,
   type OperationDescriptions,
   type Part,
   rows,
   section,
 } from '../../../explorer/module.ts';
-import { hexOf, tokenAt } from '../rules/addresses.ts';
-import { messageIn } from '../rules/envelope.ts';
+import {
+  type CallPayload,
+  type Message,
+  messageOf,
+  messageOfCall,
+  messageOfTransact,
+  type TransactPayload,
+} from '../client/messages.ts';
+import { tokenAt } from '../rules/addresses.ts';
 import { type RecordedRun, runsIn } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
-import { addressLink, partyLink, tokenAmount } from './links.ts';
-import { allowanceText, approvalWords, logRow, transferWords, wholeHex } from './logs.ts';
-
-/** What was asked for. */
-interface Message {
-  readonly to: Hex | null;
-  readonly data: Hex;
-}
-
-interface CallPayload {
-  readonly to: Hex | null;
-  readonly data: string;
-}
-
-interface TransactPayload {
-  readonly raw: string;
-}
-
-const messageOfCall = ({ to, data }: CallPayload): Message => ({ to, data: hexOf(fromBase64(data)!) });
-
-function messageOfTransact({ raw }: TransactPayload): Message | null {
-  const message = messageIn(fromBase64(raw)!);
-  return message && { to: message.to, data: hexOf(message.data) };
-}
-
-function messageOf({ kind, payload }: Operation): Message | null {
-  if (payload === null) return null;
-  if (kind === 'evm.call') return messageOfCall(payload as CallPayload);
-  return kind === 'evm.transact' ? messageOfTransact(payload as TransactPayload) : null;
-}
+import { decodable } from './decodable.ts';
+import { addressLink, etherAmount, partyLink, tokenAmount } from './links.ts';
+import { allowanceText, approvalWords, logRow, transferWords } from './logs.ts';
 
 const ADDRESS = '0{24}([\\da-f]{40})';
 const WORD = '([\\da-f]{64})';
@@ -60,10 +38,15 @@ function argumentsOf({ to, data }: Message, form: RegExp): readonly string[] {
   return found?.slice(1).map(digits => `0x${digits}`) ?? [];
 }
 
+const functionWords = (address: Hex, data: Hex): Html =>
+  decodable('evmCall', { type: 'call', address, data }, html`Call of the contract ${addressLink(address)}`);
+
 /** For a call that has left no logs: it waits, or has failed. */
 function requestWords(message: Message): Html {
   const { to } = message;
   if (to === null) return html`Deployment of a contract`;
+  if (message.data === '0x' && message.value > 0n)
+    return html`Transfer of ${etherAmount(message.value)} to ${partyLink(to)}`;
   const [payee, paid] = argumentsOf(message, TRANSFER);
   if (paid) return html`Transfer of ${tokenAmount(BigInt(paid), to)} to ${partyLink(payee!)}`;
   const [owner, receiver, taken] = argumentsOf(message, TRANSFER_FROM);
@@ -71,7 +54,7 @@ function requestWords(message: Message): Html {
     return html`Transfer of ${tokenAmount(BigInt(taken), to)} from ${partyLink(owner!)} to ${partyLink(receiver!)}`;
   const [spender, allowed] = argumentsOf(message, APPROVE);
   if (allowed) return html`Approval of ${allowanceText(allowed, to)} for ${partyLink(spender!)}`;
-  return html`Call of the contract ${addressLink(to)}`;
+  return functionWords(to, message.data);
 }
 
 function callWords(message: Message, receipt: Receipt | null): Html {
@@ -85,7 +68,7 @@ function callWords(message: Message, receipt: Receipt | null): Html {
   const [first, ...more] = run.logs.flatMap(log => transferWords(log) ?? []);
   if (first === undefined) return requestWords(message);
   const rest = more.length === 0 ? null : `, and ${more.length} more ${more.length === 1 ? 'transfer' : 'transfers'}`;
-  return html`Call of the contract ${addressLink(run.to!)}: ${first}${rest}`;
+  return html`${functionWords(run.to!, message.data)}: ${first}${rest}`;
 }
 
 export const callDescriptions: OperationDescriptions = {
@@ -93,11 +76,23 @@ export const callDescriptions: OperationDescriptions = {
     // An approval prepares the call that follows it.
     isAuxiliary: payload => argumentsOf(messageOfCall(payload), APPROVE).length > 0,
   }),
+  'evm.callWithValue': described<CallPayload>((payload, _names, receipt) => callWords(messageOfCall(payload), receipt)),
   'evm.transact': described<TransactPayload>((payload, _names, receipt) => {
     const message = messageOfTransact(payload);
     return message === null ? html`Ethereum transaction` : callWords(message, receipt);
   }),
 };
+
+/** What a contract has reverted with, unless that is a reason in words. `shown` stands for it if no ABI knows it. */
+export function customError(
+  { code, concerns, reason, operation }: Receipt,
+  { operations }: TransactionJson,
+  shown: Part,
+): Part {
+  if (code !== 'REVERTED' || reason !== undefined || concerns === '0x') return null;
+  const address = messageOf(operations[operation]!)?.to;
+  return address ? decodable('evmRevert', { type: 'revert', address, data: concerns }, shown) : shown;
+}
 
 const FAILURES: Readonly<Record<Exclude<RecordedRun['outcome'], 'success'>, string>> = {
   reverted: 'Reverted',
@@ -120,15 +115,18 @@ function runFacts(run: RecordedRun): readonly Fact[] {
 export function callSections({ transaction, receipt }: KnownTransaction): Part {
   const messages = transaction.operations.flatMap(operation => messageOf(operation) ?? []);
   const runs = runsIn(receipt?.events ?? []);
-  return messages.map(({ to, data }, at) => {
+  return messages.map(({ to, data, value }, at) => {
     const run = runs[at];
+    const address = to ?? run?.created;
     return section(messages.length === 1 ? 'Contract call' : `Contract call ${at + 1} of ${messages.length}`, [
       facts([
         ['Contract', to && addressLink(to)],
+        ['Value', value === 0n ? null : etherAmount(value)],
         ...(run ? runFacts(run) : []),
-        [to === null ? 'Code' : 'Input', wholeHex(data)],
       ]),
+      address ? decodable('evmArguments', { type: to === null ? 'deployment' : 'call', address, data }, null) : null,
       rows(run?.logs.map(log => logRow(log, null)) ?? []),
+      html`<details><summary>${to === null ? 'Code' : 'Input'} in hex</summary><pre>${data}</pre></details>`,
     ]);
   });
 }

@@ -27,6 +27,7 @@ import {
   pagination,
   paragraph,
   parseNumber,
+  placeholder,
   renderResult,
   rows,
   section,
@@ -81,11 +82,13 @@ export const contract: ComposedHandler = async (call, query, modules) => {
   const logsPart = (list: ResultOf<'evm_listLogs'>): Part => logList(list, parseNumber(query.from) ?? 0, urlWith);
   return page(
     `${kind} ${address}`,
-    html`<h1>${kind}</h1>
+    html`<h1>${kind}${isContract && token === null ? html` ${placeholder('evmName', address)}` : null}</h1>
 ${facts(all)}
+${isContract ? placeholder('evmViews', address) : null}
 ${held && section('Balances', renderResult(held, balancesPart), 'balances')}
 ${calls && section('Calls', renderResult(calls, callsPart), 'calls')}
-${logs && section('Events', renderResult(logs, logsPart), 'events')}`,
+${logs && section('Events', renderResult(logs, logsPart), 'events')}
+${isContract ? placeholder('evmSource', address) : null}`,
   );
 };
 

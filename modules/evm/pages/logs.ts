@@ -1,7 +1,8 @@
-/** Shows logs. The ledger has no ABIs, so only the events of the token standards are put into words. */
+/** Shows logs. Without an ABI, only the events of the token standards are put into words. */
 import { type Html, html, link, type Part, type Row } from '../../../explorer/module.ts';
 import { ZERO_ADDRESS } from '../rules/addresses.ts';
 import { APPROVAL_TOPIC, TRANSFER_TOPIC } from '../rules/native/token.ts';
+import { decodable } from './decodable.ts';
 import { addressLink, partyLink, tokenAmount } from './links.ts';
 
 /** Eight words, with `0x`. */
@@ -9,11 +10,8 @@ const DATA_SHOWN = 2 + 8 * 64;
 
 const byteCount = (hex: string): number => hex.length / 2 - 1;
 
-/** All of it. If it is long, it is folded. */
-export const wholeHex = (hex: string): Html =>
-  hex.length > DATA_SHOWN
-    ? html`<details><summary>${byteCount(hex)} bytes</summary><pre>${hex}</pre></details>`
-    : html`<code>${hex}</code>`;
+const foldedHex = (hex: string): Html =>
+  html`<details><summary>${byteCount(hex)} bytes</summary><pre>${hex}</pre></details>`;
 
 export interface Log {
   readonly address: string;
@@ -67,12 +65,14 @@ export function logRow(log: Log, transactionUrl: string | null): Row {
   const { address, topics, data } = log;
   const isLong = data.length > DATA_SHOWN;
   const elsewhere: Part = transactionUrl && link(transactionUrl, `${byteCount(data)} bytes of data`);
-  return {
-    what: [html`Event of ${addressLink(address)}`, isLong && transactionUrl === null ? wholeHex(data) : null],
-    about: [
-      details,
-      ...topics.map((topic, at) => html`topic ${at} <code>${topic}</code>`),
-      isLong ? elsewhere : html`data <code>${data}</code>`,
-    ],
-  };
+  const hex = [
+    ...topics.map((topic, at) => html`topic ${at} <code>${topic}</code>`),
+    isLong ? elsewhere : html`data <code>${data}</code>`,
+  ];
+  const shown = [
+    html`Event of ${addressLink(address)}`,
+    isLong && transactionUrl === null ? foldedHex(data) : null,
+    html`<p>${hex.map(part => part && html`<span>${part}</span> `)}</p>`,
+  ];
+  return { what: decodable('evmLog', { type: 'log', address, topics, data }, shown), about: [details] };
 }

@@ -1,6 +1,6 @@
 import { accountLink, described, html, type ModulePages, memberLink } from '../../../explorer/module.ts';
 import { keylessAccount } from './account.ts';
-import { callDescriptions, callSections } from './calls.ts';
+import { callDescriptions, callSections, customError } from './calls.ts';
 import { contract } from './contract.ts';
 import { contracts } from './contracts.ts';
 import { addressLink, fillMembersAndAmounts } from './links.ts';
@@ -10,9 +10,14 @@ export const evmPages: ModulePages = {
   routes: { '/contracts': contracts, '/contract/:address': contract },
   navigation: [{ rank: 55, name: 'Contracts', to: '/contracts' }],
   search,
-  concern({ code, concerns, reason }) {
+  concern(receipt, transaction) {
+    const { code, concerns, reason } = receipt;
     if (code !== 'REVERTED') return null;
-    return reason ?? (concerns === '0x' ? 'without a reason' : html`<code>${concerns}</code>`);
+    return reason ?? customError(receipt, transaction, html`<code>${concerns}</code>`) ?? 'without a reason';
+  },
+  remark(receipt, transaction) {
+    const error = customError(receipt, transaction, html`<code>${receipt.concerns.slice(0, 10)}</code>`);
+    return error && html`error: ${error}`;
   },
   complete: fillMembersAndAmounts,
   keylessAccount,

@@ -47,7 +47,7 @@ contract PayOnDelivery {
     }
 
     /// It includes what was paid to the contract directly, which would otherwise stay here for ever.
-    function deposited() public view returns (uint256) {
+    function deposited() public view returns (uint256 amount) {
         return token.balanceOf(address(this));
     }
 

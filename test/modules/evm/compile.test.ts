@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { compile } from '../../../modules/evm/cli/compile.ts';
+import { compile, compileFile } from '../../../modules/evm/cli/compile.ts';
+import { sourcePath } from './contracts.ts';
 
 /** Writes a project, and returns the names of the functions of the contract Shop in src/Shop.sol. */
 function functionsOfShop(files: Readonly<Record<string, string | Uint8Array>>): string[] {
@@ -34,6 +35,12 @@ it('refuses an imported file that is not UTF-8', () => {
 
 it('follows a relative import out of the root', () => {
   expect(functionsOfShop({ ...TWO_FEES, 'src/Shop.sol': shop('../lib/Fee.sol') })).toEqual(['ofRoot']);
+});
+
+it('gives sources names that do not depend on where the project is', () => {
+  const { sources } = compileFile(sourcePath('Probe'), 'ipfs');
+  expect(Object.keys(sources)).toContain('test/modules/evm/contracts/Probe.sol');
+  expect(Object.keys(sources).filter(name => name.startsWith('/'))).toEqual([]);
 });
 
 it('finds installed packages, and refuses an import that is missing or ambiguous', () => {

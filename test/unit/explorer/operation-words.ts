@@ -140,7 +140,14 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
   ['evm.link', { account: alice }, /^Link of .* to its address in contracts$/],
   ['evm.call', { to: EVM, data: utf8('') }, /^Call of the contract 0x5a/],
   ['evm.call', { to: null, data: utf8('') }, /^Deployment of a contract$/],
+  ['evm.callWithValue', { to: EVM, data: utf8(''), value: 5n }, /^Transfer of 5 base units of ether to 0x5a/],
   ['evm.indexSupply', { keys: [], isLast: true }, /^Index of earlier goods for contracts$/],
+  ['sources.store', { part: utf8('') }, /^Upload of a part of a contract’s source$/],
+  [
+    'sources.publish',
+    { contract: EVM, metadata: [], sources: [], creation: null },
+    /^Publication of the source of 0x5a/,
+  ],
   ['evm.transact', { raw: utf8('') }, /^Ethereum transaction$/],
   ['deals.checkpoint', { ledger: 'other', proof: utf8('') }, /^Proof of how the validators of other have changed$/],
   [

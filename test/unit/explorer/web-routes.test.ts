@@ -178,6 +178,9 @@ test('every page has a test here', () => {
     // test/modules/evm/e2e/cli.test.ts
     '/contracts',
     '/contract/:address',
+    // test/modules/sources/e2e/publish.test.ts
+    '/contract/:address/source',
+    '/contract/:address/view',
   ];
   expect(new Set([...VISITS.map(([route]) => route), ...others])).toEqual(new Set(Object.keys(pages)));
 });

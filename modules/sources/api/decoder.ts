@@ -1,0 +1,105 @@
+/** Decodes calls, logs and reverts by the ABIs of their contracts. */
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import type { ValueOf } from '../../../node/module.ts';
+import { decodeValues, type Value } from '../../evm/abi/decode.ts';
+import { headBytesOf, isDynamic, type Parameter, typesOf } from '../../evm/abi/parameters.ts';
+import { wordOf } from '../../evm/rules/native/abi.ts';
+import type { Hex } from '../../evm/rules/port.ts';
+import { type Contract, type Contracts, solidityErrors } from './contracts.ts';
+import { eventKey, type Item } from './interface.ts';
+import type { decodedObject } from './schemas.ts';
+import { Units } from './units.ts';
+import { type Argument, textOf, Wording } from './words.ts';
+
+type Decoded = ValueOf<typeof decodedObject>;
+type Values = readonly Value[] | null;
+
+/** Places at which the arguments of a deployment may begin, and which are tried. */
+const STARTS_MAX = 3;
+
+/** Nothing marks the end of the code. But the first offset among the arguments is the length of their head. */
+function* argumentsAtEnd(inputs: readonly Parameter[], data: Hex): Coroutine<Values> {
+  const headBytes = headBytesOf(inputs);
+  const first = inputs.findIndex(isDynamic);
+  let start = data.length - 2 * headBytes;
+  if (start < 2) return null;
+  if (first < 0) return decodeValues(inputs, `0x${data.slice(start)}`);
+  const offset = wordOf(BigInt(headBytes)).slice(2);
+  const before = 2 * headBytesOf(inputs.slice(0, first));
+  const found: (readonly Value[])[] = [];
+  for (let tries = 0; start >= 2 && tries < STARTS_MAX; start -= 64) {
+    if (!data.startsWith(offset, start + before)) continue;
+    tries++;
+    const values = decodeValues(inputs, `0x${data.slice(start)}`);
+    if (values !== null) found.push(values);
+    yield;
+  }
+  // A later start lies inside of an argument.
+  return found.at(-1) ?? null;
+}
+
+/** A topic has only the hash of a string, an array or a struct. */
+const asTopic = (input: Parameter): Parameter =>
+  input.list || input.components || isDynamic(input) ? { name: input.name, type: 'bytes32' } : input;
+
+function valuesOfLog(inputs: readonly Parameter[], { indexed }: Item, topics: readonly string[], data: Hex): Values {
+  const where = (isIndexed: boolean): Parameter[] => inputs.filter((_, at) => indexed[at] === isIndexed);
+  const words = topics.slice(1).map(topic => topic.slice(2));
+  const inTopics = decodeValues(where(true), `0x${words.join('')}`)?.values();
+  const inData = decodeValues(where(false), data)?.values();
+  return inTopics && inData ? indexed.map(isIndexed => (isIndexed ? inTopics : inData).next().value!) : null;
+}
+
+export class Decoder {
+  readonly units: Units;
+  readonly #contracts: Contracts;
+
+  constructor(contracts: Contracts) {
+    this.#contracts = contracts;
+    this.units = new Units(contracts);
+  }
+
+  *call(contract: Contract, data: Hex): Coroutine<Decoded | null> {
+    const item = yield* this.#contracts.item(contract, 'functions', data.slice(0, 10));
+    return item && (yield* this.#decoded(contract, item, decodeValues(item.inputs, `0x${data.slice(10)}`)));
+  }
+
+  *revert(contract: Contract, data: Hex): Coroutine<Decoded | null> {
+    const selector = data.slice(0, 10);
+    const item =
+      (yield* solidityErrors()).errors.get(selector) ?? (yield* this.#contracts.item(contract, 'errors', selector));
+    return item && (yield* this.#decoded(contract, item, decodeValues(item.inputs, `0x${data.slice(10)}`)));
+  }
+
+  *log(contract: Contract, data: Hex, topics: readonly string[]): Coroutine<Decoded | null> {
+    const item = yield* this.#contracts.item(contract, 'events', eventKey(topics[0] ?? '', topics.length));
+    if (item === null) return null;
+    const inputs = item.inputs.map((input, at) => (item.indexed[at] ? asTopic(input) : input));
+    return yield* this.#decoded(contract, { ...item, inputs }, valuesOfLog(inputs, item, topics, data));
+  }
+
+  /** The constructor of a proxy is its own. */
+  *deployment(contract: Contract, data: Hex): Coroutine<Decoded | null> {
+    const [own] = yield* this.#contracts.interfacesOf({ ...contract, delegates: contract.delegates.slice(0, 1) });
+    if (own === undefined) return null;
+    const inputs = own.constructorInputs;
+    const item = { name: 'constructor', signature: `constructor${typesOf(inputs)}`, inputs };
+    return yield* this.#decoded(contract, item, yield* argumentsAtEnd(inputs, data));
+  }
+
+  *results(contract: Contract, { name, outputs }: Item, data: Hex): Coroutine<Argument[] | null> {
+    const values = decodeValues(outputs, data);
+    return values && (yield* this.#wording(contract).of(outputs, values, outputs.length === 1 ? name : ''));
+  }
+
+  #wording(contract: Contract): Wording {
+    return new Wording(this.#contracts, this.units, contract);
+  }
+
+  *#decoded(contract: Contract, item: Pick<Item, 'name' | 'signature' | 'inputs'>, values: Values): Coroutine<Decoded> {
+    const { name, signature, inputs } = item;
+    const described = values && (yield* this.#wording(contract).of(inputs, values));
+    const text = `${name}(${described === null ? '…' : textOf(described)})`;
+    return { contract: contract.name, name, signature, arguments: described, text };
+  }
+}

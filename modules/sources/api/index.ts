@@ -1,0 +1,8 @@
+import type { ModuleApi } from '../../../node/module.ts';
+import { publishedMethods } from './published.ts';
+import { readingMethods } from './reading.ts';
+
+export const sourcesApi: ModuleApi = {
+  name: 'sources',
+  methods: ports => [...publishedMethods(ports), ...readingMethods(ports)],
+};

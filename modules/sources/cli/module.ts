@@ -1,0 +1,19 @@
+import type { ModuleCli } from '../../../cli/module.ts';
+import { explain } from './explain.ts';
+import { registerPublish } from './publish.ts';
+import { registerVerify } from './verify.ts';
+
+export const sourcesCli: ModuleCli = {
+  name: 'sources',
+  commands: [
+    { after: 'contract send', register: registerPublish },
+    { after: 'contract publish', register: registerVerify },
+  ],
+  hints: {
+    MAY_NOT_VOUCH:
+      'use the account that has deployed it, or a manager of its member; ' +
+      'for a contract of an Ethereum key, of a factory or of the genesis, use an administrator',
+    ALREADY_PUBLISHED: 'the page of the contract shows what is published, and by whom',
+  },
+  explain,
+};

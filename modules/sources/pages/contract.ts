@@ -1,0 +1,91 @@
+/** What the page of a contract shows of its source and its views. */
+import type { ContractSource } from '../../../client/api.ts';
+import {
+  accountLink,
+  detailsLink,
+  type Fact,
+  facts,
+  fetchNames,
+  foldedList,
+  html,
+  link,
+  type Names,
+  type Part,
+  type RpcCall,
+  renderResult,
+  section,
+  timeElement,
+} from '../../../explorer/module.ts';
+import { addressLink } from '../../evm/pages/links.ts';
+import { fileText, fileUrl } from './file.ts';
+import { viewList } from './views.ts';
+
+const CHECKS: Readonly<Record<ContractSource['basis'], string>> = {
+  hash: 'The code ends with the hash of these sources and this ABI, so they are the ones that its author names.',
+  deployer: 'Nodes have checked nothing. The member that has deployed the contract vouches for this.',
+  administrator: 'Nodes have checked nothing. An administrator of the network vouches for this.',
+  ledger: 'It is built into the nodes.',
+};
+
+function checkPart({ basis, files }: ContractSource): Part {
+  const text =
+    basis === 'hash' || basis === 'ledger' ? CHECKS[basis] : html`<span class="doubt">${CHECKS[basis]}</span>`;
+  if (basis === 'ledger' || files.length === 0) return text;
+  return html`${text} Nodes cannot compile: <code>quorate contract verify</code> does that for you.`;
+}
+
+function sourceFacts(address: string, source: ContractSource, names: Names): readonly Fact[] {
+  const { name, published, compiler, files } = source;
+  return [
+    ['Name', name],
+    ['Checked', checkPart(source)],
+    [
+      'Published',
+      published &&
+        html`by ${accountLink(names, published.publisher)}, ${timeElement(published.time)}, ${detailsLink(published.transaction)}`,
+    ],
+    ['Compiler', compiler || null],
+    ['Files', foldedList(files, ({ path }) => link(fileUrl(address, { path }), path))],
+    ['ABI', link(fileUrl(address, { as: 'abi' }), 'Download as JSON')],
+  ];
+}
+
+async function sourceSection(call: RpcCall, address: string, title: string, id: string): Promise<Part> {
+  const found = await call('sources_get', { address });
+  if (!found.ok)
+    return section(
+      title,
+      renderResult(found, () => null),
+      id,
+    );
+  const source = found.value;
+  if (source === null)
+    return section(title, html`<p>Nobody has published it. <code>quorate contract publish</code> does that.</p>`, id);
+  const names = await fetchNames(call, source.published);
+  const hasMain = source.files.some(({ path }) => path === source.main);
+  const main = hasMain ? await fileText(call, address, source.main) : null;
+  return section(title, [facts(sourceFacts(address, source, names)), main && renderResult(main, text => text)], id);
+}
+
+export async function contractSections(call: RpcCall, address: string): Promise<Record<'views' | 'source', Part>> {
+  const [known, views] = await Promise.all([
+    call('sources_getNames', { addresses: [address] }),
+    call('sources_getViews', { address }),
+  ]);
+  const implementation = known.ok ? (known.value[0]?.implementation ?? null) : null;
+  const sources =
+    implementation === null
+      ? [sourceSection(call, address, 'Source', 'source')]
+      : [
+          sourceSection(call, implementation, 'Source of the implementation', 'source'),
+          sourceSection(call, address, 'Source of the proxy', 'proxy'),
+        ];
+  const list = renderResult(views, all => viewList(address, all));
+  return {
+    views: [
+      implementation && html`<p class="state">It is a proxy for ${addressLink(implementation)}.</p>`,
+      list && section('View functions', list, 'views'),
+    ],
+    source: await Promise.all(sources),
+  };
+}
