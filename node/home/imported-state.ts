@@ -38,7 +38,7 @@ export function readStateFile(path: string, expected: Hash): Bytes {
   });
 }
 
-/** Returns null if the genesis imports nothing. Throws the faults of {@link readStateFile}, and GENESIS_STATE_INVALID. */
+/** null if the genesis imports nothing. Throws the faults of {@link readStateFile}, and GENESIS_STATE_INVALID. */
 export function loadImportedState(home: string, { evm }: Genesis): ImportedState | null {
   if (!evm?.state) return null;
   const path = join(home, STATE_FILE);

@@ -102,7 +102,7 @@ function checkAccount({ address, balance }: DumpedAccount, code: Bytes | null, r
   if (code !== null && code.length > CODE_BYTES_LIMIT)
     throw new FaultError({
       code: 'CODE_TOO_LARGE',
-      message: `the contract at ${address} has ${code.length} bytes of code, but at most ${CODE_BYTES_LIMIT} are possible`,
+      message: `the contract at ${address} has ${code.length} bytes of code, more than ${CODE_BYTES_LIMIT}`,
       hint,
     });
   if (balance > 0n && replaced.includes(address))

@@ -1,6 +1,6 @@
 /**
- * Reads an ERC-20 by calling it. Its slots do not tell who holds it, because their keys are hashes, so it is asked about
- * every address that is known.
+ * Reads an ERC-20 by calling it. Its slots do not tell who holds it, because their keys are hashes, so it is asked
+ * about every address that is known.
  */
 import { loadInterpreter } from '#evm';
 import type { Genesis } from '../../../../ledger/genesis/genesis.ts';
@@ -77,7 +77,8 @@ export async function readErc20(
   if (sum !== supply)
     throw new FaultError({
       code: 'HOLDERS_MISSING',
-      message: `the ${balances.size} known holders of ${symbol} have ${sum} base units, but its totalSupply is ${supply}`,
+      message:
+        `the ${balances.size} known holders of ${symbol} have ${sum} base units, but ` + `its totalSupply is ${supply}`,
       hint: 'give --addresses a file with every address that a Transfer log of the token has paid',
     });
   const name = textOf('name');

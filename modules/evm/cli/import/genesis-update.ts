@@ -30,7 +30,9 @@ export function checkSupply(token: ImportedToken, hint: (richest: Hex) => string
   const [richest, most] = token.balances.entries().reduce((a, b) => (b[1] > a[1] ? b : a));
   throw new FaultError({
     code: 'GENESIS_SUPPLY_TOO_LARGE',
-    message: `the supply of ${token.symbol} must be below 2^128 base units, but is ${supply}, of which ${richest} has ${most}`,
+    message:
+      `the supply of ${token.symbol} must be below 2^128 base units, but is ${supply}, ` +
+      `of which ${richest} has ${most}`,
     hint: hint(richest),
   });
 }

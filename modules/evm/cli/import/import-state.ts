@@ -74,7 +74,9 @@ function checkChainId({ chainId }: Dump, genesis: Genesis): void {
   if (chainId !== numericChainId(genesis.chainId)) return;
   throw new FaultError({
     code: 'CHAIN_ID_REUSED',
-    message: `both networks have the chain id ${chainId}, and a genesis has the nonces from before all transactions: anyone could send those again`,
+    message:
+      `both networks have the chain id ${chainId}, and a genesis has the nonces from before all transactions: ` +
+      'anyone could send those again',
     hint: 'choose another chain id; if no chain has ever run with that file, remove chainId from its config',
   });
 }
@@ -121,8 +123,8 @@ function summaryOf({ accounts, state, parameters, tokens, undelegated }: Convers
 function warnOfDelegations({ undelegated }: Conversion, output: Output): void {
   if (undelegated.length > 0)
     output.warn(
-      `warning: the delegations (EIP-7702) of ${undelegated.length} addresses, such as ${undelegated[0]}, are left out: ` +
-        'only their own keys can send for them',
+      `warning: the delegations (EIP-7702) of ${undelegated.length} addresses, such as ${undelegated[0]}, ` +
+        'are left out: only their own keys can send for them',
     );
 }
 

@@ -70,7 +70,9 @@ export async function readDocuments(
     if (isSystemError(error)) throw Object.assign(error, { path });
     throw new FaultError({
       code: 'DUMP_NOT_JSON',
-      message: `${path} is cut off, or is not JSON, within its first ${source.bytesRead} bytes (${(error as Error).message})`,
+      message:
+        `${path} is cut off, or is not JSON, within its first ${source.bytesRead} bytes ` +
+        `(${(error as Error).message})`,
       hint: 'write or copy it again, uncompressed, and without the log of the program: geth dump > FILE, not 2>&1',
     });
   }
