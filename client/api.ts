@@ -2307,6 +2307,8 @@ export interface Methods {
     readonly ({
       /** For a proxy, that of its implementation. */
       readonly name: string | null;
+      /** The token of the ledger that it is. */
+      readonly token: string | null;
       /** null unless it is a proxy. */
       readonly implementation: string | null;
       /** The symbol is in quotes unless it is a token of the ledger. */

@@ -27,7 +27,8 @@ export const migrate = (db: Database, { tables, genesisId, checkHistory }: Migra
       if (columns.length === 0 || cursor?.version !== table.version) outdated.set(table, columns);
     }
     if (outdated.size === 0) return cursors;
-    await checkHistory();
+    const current = tables.filter(table => !outdated.has(table)).map(({ name }) => cursors.get(name)!);
+    const start = await startOf([...outdated.keys()], current, { genesisId, checkHistory });
     for (const [table, columns] of outdated) {
       const { name, version } = table;
       await (columns.length === 0 ? create(db, table) : emptyAndExtend(db, table, columns));
@@ -35,11 +36,28 @@ export const migrate = (db: Database, { tables, genesisId, checkHistory }: Migra
         const index = quoted(`${name}_by_${column}`);
         await db.execute(`CREATE INDEX IF NOT EXISTS ${index} ON ${db.nameOf(table)} (${quoted(column)})`);
       }
-      cursors.set(name, { table_name: name, version, genesis_id: genesisId, height: -1, block_id: genesisId });
+      cursors.set(name, { table_name: name, version, genesis_id: genesisId, ...start });
     }
     await writeCursors(db, cursors);
     return cursors;
   });
+
+/** Tables that a node fills in are not complete anyway, so a lack of old blocks must not end an export that runs. */
+async function startOf(
+  outdated: readonly Table[],
+  current: readonly Cursor[],
+  { genesisId, checkHistory }: Omit<Migration, 'tables'>,
+): Promise<Pick<Cursor, 'height' | 'block_id'>> {
+  try {
+    await checkHistory();
+    return { height: -1, block_id: genesisId };
+  } catch (error) {
+    const [lowest] = current.toSorted((a, b) => a.height - b.height);
+    const isPruned = error instanceof FaultError && error.code === 'PRUNED';
+    if (!isPruned || lowest === undefined || outdated.some(({ lookUp }) => lookUp === undefined)) throw error;
+    return { height: lowest.height, block_id: lowest.block_id };
+  }
+}
 
 function create(db: Database, table: Table): Promise<void> {
   const columns = db.definitionsOf(table, Object.keys(table.columns));

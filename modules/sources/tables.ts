@@ -2,7 +2,7 @@
 import type { Decoded } from '../../client/api.ts';
 import { type AskNode, PLACE, type Recorded, type Table, table } from '../../client/module-tables.ts';
 import { ok, unwrap } from '../../ledger/types/errors.ts';
-import { type Ask, askAll, callsIn, type Question, valuesByName } from './client/questions.ts';
+import { type Answers, type Ask, askAll, callsIn, type Question, valuesByName } from './client/questions.ts';
 
 const FROM_THEN_ON =
   'Rows are decoded with what is published when they are exported. Drop the table to decode all again.';
@@ -23,7 +23,7 @@ const columnsOf = (decoded: Decoded | undefined) => ({
   text: decoded?.text ?? null,
 });
 
-async function decode(call: AskNode, questions: readonly Question[]): Promise<ReadonlyMap<Question, Decoded>> {
+async function decode(call: AskNode, questions: readonly Question[]): Promise<Answers> {
   const ask: Ask = async items => {
     const answer = await call('sources_decode', { items, consistency: 'local' });
     // A node of an earlier release has no sources.
@@ -38,7 +38,7 @@ const runsContract = ({ transaction }: Recorded): boolean =>
 const calls = table({
   name: 'contract_calls',
   version: 1,
-  text: `The calls and deployments of contracts, also failed ones. Names are null if no ABI describes them. ${FROM_THEN_ON}`,
+  text: `Calls and deployments of contracts, also failed ones. Without an ABI, names are null. ${FROM_THEN_ON}`,
   columns: {
     ...PLACE,
     operation_index: ['integer', 'The place of its operation in the transaction, from 0.'],
@@ -62,7 +62,7 @@ const calls = table({
       const questions = all.flatMap(({ input, revert }) => [input ?? [], revert ?? []].flat());
       const answers = await decode(call, questions);
       for (const { height, index, time, receipt, operation, input, revert } of all) {
-        const error = columnsOf(answers.get(revert!));
+        const error = columnsOf(answers.get(revert));
         rows.insert({
           height,
           transaction_index: index,
@@ -70,7 +70,7 @@ const calls = table({
           time,
           address: input?.address ?? null,
           succeeded: receipt.succeeded,
-          ...columnsOf(answers.get(input!)),
+          ...columnsOf(answers.get(input)),
           error: error.name,
           error_arguments: error.arguments,
           error_text: error.text,

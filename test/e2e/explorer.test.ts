@@ -268,8 +268,7 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     const pages = [];
     for (const to of await Promise.all(links.map(link => link.getAttribute('href')))) {
       const [text] = await read(to!, 'main');
-      // Only the hash that names the transaction is left.
-      expect(text!.replace(/Hash 0x\w+/g, '')).not.toMatch(/0x[\da-f]{7}/);
+      expect(text).not.toMatch(/0x[\da-f]{7}/);
       pages.push(text);
       visited.push(to!);
     }

@@ -8,7 +8,7 @@ import { jsonOf, type Parameter } from './parameters.ts';
 /** Integers are decimal, and addresses and bytes are hex. Arrays and structs are lists. */
 export type Value = string | boolean | readonly Value[];
 
-/** The library would cut an address or a short integer to its size, and repair a string, and so show what is not there. */
+/** The library would show what is not there: it cuts an address to its size, and repairs a string. */
 function rawType(type: string): string {
   if (type === 'address' || type.startsWith('uint')) return 'uint256';
   if (type.startsWith('int')) return 'int256';

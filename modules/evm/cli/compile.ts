@@ -90,10 +90,13 @@ export interface Compilation {
 /** With `ipfs`, the code ends with the hash of its metadata, by which nodes check its source. */
 export type BytecodeHash = 'ipfs' | 'none';
 
+/** The ends of lines depend on the checkout, and must not change the hash. */
+const readSource = (path: string): string => readText(path).replaceAll('\r\n', '\n');
+
 /** Sources get names from `base` down: they are published, and part of the hash. */
 export function compileFile(file: string, bytecodeHash: BytecodeHash, base: string = rootOf(file)): Compilation {
   const { main, remappings, locate } = importsOf(file, base);
-  const sources: Record<string, { content: string }> = { [main]: { content: readText(file) } };
+  const sources: Record<string, { content: string }> = { [main]: { content: readSource(file) } };
   const settings = { remappings, optimizer: { enabled: true }, metadata: { bytecodeHash } };
   const isBaseTooLow = (): boolean =>
     dirname(base) !== base && Object.entries(sources).some(([name, { content }]) => leavesBase(name, content));
@@ -103,7 +106,7 @@ export function compileFile(file: string, bytecodeHash: BytecodeHash, base: stri
     const found = locate(name);
     try {
       if (!('path' in found)) return found;
-      sources[name] = { content: readText(found.path) };
+      sources[name] = { content: readSource(found.path) };
       return { contents: sources[name].content };
     } catch (error) {
       thrown.push(error);

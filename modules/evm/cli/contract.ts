@@ -48,7 +48,8 @@ const ARGUMENTS_HELP = paragraph(
     'one. Arrays and structs are JSON arrays.',
 );
 const FUNCTION_HELP = paragraph(
-  "Published contracts, tokens and `ledger` need no --abi, nor does a function with its signature: 'owner() returns (address)'.",
+  'Published contracts, tokens and `ledger` need no --abi, nor does a function with its signature: ' +
+    "'owner() returns (address)'.",
 );
 
 export function registerContract(program: Command): void {

@@ -100,11 +100,11 @@ const FAILURES: Readonly<Record<Exclude<RecordedRun['outcome'], 'success'>, stri
   overworked: 'More work than a transaction may take',
 };
 
-function runFacts(run: RecordedRun): readonly Fact[] {
+function runFacts(run: RecordedRun, transactionId: string): readonly Fact[] {
   const { outcome, hash, from } = run;
   return [
     ['Outcome', outcome === 'success' ? null : html`<span class="fault">${FAILURES[outcome]}</span>`],
-    ['Hash', html`<code>${hash}</code>`],
+    ['Hash', hash === `0x${transactionId}` ? null : html`<code>${hash}</code>`],
     ['From', partyLink(from)],
     ['Deployed', run.created && addressLink(run.created)],
     ['Gas used', run.gasUsed],
@@ -122,7 +122,7 @@ export function callSections({ transaction, receipt }: KnownTransaction): Part {
       facts([
         ['Contract', to && addressLink(to)],
         ['Value', value === 0n ? null : etherAmount(value)],
-        ...(run ? runFacts(run) : []),
+        ...(run ? runFacts(run, transaction.id) : []),
       ]),
       address ? decodable('evmArguments', { type: to === null ? 'deployment' : 'call', address, data }, null) : null,
       rows(run?.logs.map(log => logRow(log, null)) ?? []),

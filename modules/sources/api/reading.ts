@@ -14,6 +14,7 @@ import {
   nullable,
   oneOf,
   runWork,
+  showing,
   textLike,
 } from '../../../node/module.ts';
 import { address, data, hash, lower } from '../../evm/api/schemas.ts';
@@ -66,7 +67,8 @@ export function readingMethods(ports: ModulePorts): Method[] {
       summary: 'Decodes calls, deployments, logs and reverts. An item that no published ABI describes gives null.',
       notes: [
         'It uses the ABIs, implementations and members of the present, also for an old transaction.',
-        'An item has up to 16 KiB of arguments, and all together 256 KiB. Of a deployment, the end of its input is enough.',
+        'An item has up to 16 KiB of arguments, and all together 256 KiB.',
+        'Of a deployment, the end of its input is enough.',
       ],
       cost: COST,
       params: { items: upTo(QUESTIONS_MAX, question) },
@@ -97,6 +99,7 @@ export function readingMethods(ports: ModulePorts): Method[] {
         nullable(
           v.object({
             name: note('For a proxy, that of its implementation.', nullable(textLike('Coin'))),
+            token: note('The token of the ledger that it is.', showing(null, nullable(v.string()))),
             implementation: note('null unless it is a proxy.', nullable(address)),
             unit: note(
               'The symbol is in quotes unless it is a token of the ledger.',
@@ -115,7 +118,7 @@ export function readingMethods(ports: ModulePorts): Method[] {
             const found = yield* units.of(at);
             const unit = found && { symbol: found.symbol, decimals: found.decimals };
             const implementation = contract?.delegates.slice(1).at(-1) ?? null;
-            answers.push(contract && { name: contract.name, implementation, unit });
+            answers.push(contract && { name: contract.name, token: contract.token, implementation, unit });
             yield;
           }
           return ok(answers);

@@ -17,7 +17,7 @@ export async function explain(rpc: Rpc, known: KnownTransaction, isJson: boolean
   const questions = calls.flatMap(({ input, revert, logs }) => [input ?? [], revert ?? [], logs].flat());
   const answers = await askAll(items => rpc.call('sources_decode', { items, consistency: 'local' }), questions);
   if (!answers.ok || answers.value.size === 0) return null;
-  const answerTo = (question: Question | null): Decoded | undefined => answers.value.get(question!);
+  const answerTo = (question: Question | null): Decoded | undefined => answers.value.get(question);
 
   function shown(question: Question | null, role: string): Fields {
     const decoded = answerTo(question);

@@ -34,9 +34,9 @@ interface Options extends Choice, PassphraseOptions {
 }
 
 const HELP = paragraph(
-  'Nodes check the files against the hash at the end of the code, so anybody can publish them. For code without such a ' +
-    "hash, the deployer's member or an administrator vouches for them. Every member can read what is published, and " +
-    'it cannot be taken back. If the command is interrupted, run it again.',
+  'Nodes check the files against the hash at the end of the code, so anybody can publish them. For code without ' +
+    "such a hash, the deployer's member or an administrator vouches for them. Every member can read what is " +
+    'published, and it cannot be taken back. If the command is interrupted, run it again.',
 );
 
 const CHECKS: Readonly<Record<Basis, string>> = {

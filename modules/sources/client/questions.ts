@@ -11,6 +11,9 @@ export type Question = Encoded;
 export const QUESTIONS_MAX = 100;
 export const TOTAL_LENGTH_MAX = 16 * DATA_LENGTH_MAX;
 
+/** What was not asked, or is not known, has no entry. */
+export type Answers = ReadonlyMap<Question | null, Decoded>;
+
 export type Ask = (items: readonly Question[]) => Promise<Result<readonly (Decoded | null)[], Fault>>;
 
 /** Asks in as many calls as it takes, up to `callsMax`. The questions beyond get no answer. */
@@ -18,7 +21,7 @@ export async function askAll(
   ask: Ask,
   questions: readonly Question[],
   callsMax: number = Number.POSITIVE_INFINITY,
-): Promise<Result<ReadonlyMap<Question, Decoded>, Fault>> {
+): Promise<Result<Answers, Fault>> {
   const answers = new Map<Question, Decoded>();
   for (let from = 0, calls = 0; from < questions.length && calls < callsMax; calls++) {
     const items: Question[] = [];

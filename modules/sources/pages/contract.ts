@@ -34,16 +34,17 @@ function checkPart({ basis, files }: ContractSource): Part {
   return html`${text} Nodes cannot compile: <code>quorate contract verify</code> does that for you.`;
 }
 
+const publishedPart = (
+  { publisher, time, transaction }: NonNullable<ContractSource['published']>,
+  names: Names,
+): Part => html`by ${accountLink(names, publisher)}, ${timeElement(time)}, ${detailsLink(transaction)}`;
+
 function sourceFacts(address: string, source: ContractSource, names: Names): readonly Fact[] {
   const { name, published, compiler, files } = source;
   return [
     ['Name', name],
     ['Checked', checkPart(source)],
-    [
-      'Published',
-      published &&
-        html`by ${accountLink(names, published.publisher)}, ${timeElement(published.time)}, ${detailsLink(published.transaction)}`,
-    ],
+    ['Published', published && publishedPart(published, names)],
     ['Compiler', compiler || null],
     ['Files', foldedList(files, ({ path }) => link(fileUrl(address, { path }), path))],
     ['ABI', link(fileUrl(address, { as: 'abi' }), 'Download as JSON')],

@@ -30,7 +30,8 @@ export async function fileText(call: RpcCall, address: string, path: string): Pr
   const notice = isCut
     ? html`<span class="doubt">These are the first ${SHOWN_BYTES_MAX} of ${bytes.length} bytes.</span> `
     : null;
-  return ok(html`<p class="note">${notice}${link(fileUrl(address, { path, as: 'file' }), 'Download')} <bdi>${path}</bdi></p>
+  const download = link(fileUrl(address, { path, as: 'file' }), 'Download');
+  return ok(html`<p class="note">${notice}${download} <bdi>${path}</bdi></p>
 <pre>
 ${text}</pre>`);
 }

@@ -1,20 +1,20 @@
 /** Replaces what the pages of `evm` show in hex, as far as ABIs are published. */
-import type { Decoded } from '../../../client/api.ts';
+import type { Decoded, Methods } from '../../../client/api.ts';
 import {
   amountText,
-  facts,
   fillPlaceholders,
   type Html,
   html,
   type Part,
   placeholdersIn,
   type RpcCall,
+  valuesOf,
 } from '../../../explorer/module.ts';
 import { addressLink } from '../../evm/pages/links.ts';
 import { withoutLateZeros } from '../client/amounts.ts';
 import { askAll, QUESTIONS_MAX, type Question } from '../client/questions.ts';
 import { contractSections } from './contract.ts';
-import { argumentFacts, decodedLine } from './values.ts';
+import { callFacts, decodedLine } from './values.ts';
 
 /** A transaction can have thousands of logs. Those beyond stay in hex. */
 const CALLS_MAX = 3;
@@ -41,16 +41,7 @@ async function fillDecoded(call: RpcCall, body: Html): Promise<Html> {
     };
   return fillPlaceholders(body, {
     evmCall: filler((decoded, { address }) => html`Call of ${decodedLine(decoded)} on ${addressLink(address)}`),
-    evmArguments: filler(({ name, arguments: given }, { type }) =>
-      facts([
-        type === 'deployment'
-          ? ['Constructor', given?.length === 0 ? null : 'with these arguments']
-          : ['Function', html`<b>${name}</b>`],
-        ...(given === null
-          ? [['Arguments', 'They do not fit the ABI, or are too long.'] as const]
-          : argumentFacts(given)),
-      ]),
-    ),
+    evmArguments: filler(callFacts),
     evmRevert: filler(decodedLine),
     // Hex says more than a name alone.
     evmLog: filler((decoded, { address }) =>
@@ -59,29 +50,35 @@ async function fillDecoded(call: RpcCall, body: Html): Promise<Html> {
   });
 }
 
-/** An amount shows a link, which gets its name in the same call. */
+type Named = NonNullable<Methods['sources_getNames']['result'][number]>;
+
+/** Without the tokens of the ledger, which the pages of `evm` show. */
+async function fetchContracts(call: RpcCall, all: readonly string[]): Promise<ReadonlyMap<string, Named>> {
+  const known = new Map<string, Named>();
+  for (let from = 0; from < Math.min(all.length, CALLS_MAX * QUESTIONS_MAX); from += QUESTIONS_MAX) {
+    const addresses = all.slice(from, from + QUESTIONS_MAX);
+    const [found = []] = valuesOf([await call('sources_getNames', { addresses })]);
+    for (const [at, contract] of found.entries()) if (contract?.token === null) known.set(addresses[at]!, contract);
+  }
+  return known;
+}
+
 async function fillNames(call: RpcCall, body: Html): Promise<Html> {
-  const addresses = placeholdersIn(body, ['evmName']).slice(0, 2 * QUESTIONS_MAX);
-  const batches = [addresses.slice(0, QUESTIONS_MAX), addresses.slice(QUESTIONS_MAX)].filter(
-    ({ length }) => length > 0,
-  );
-  const answers = await Promise.all(batches.map(some => call('sources_getNames', { addresses: some })));
-  const found = answers.flatMap((answer, at) => (answer.ok ? answer.value : batches[at]!.map(() => null)));
-  // The pages of `evm` show the tokens of the ledger.
-  const known = new Map(
-    addresses.map((address, at) => [address, found[at]?.unit?.symbol.startsWith('"') === false ? null : found[at]]),
-  );
+  // Each amount shows a link to its token, so those are among these.
+  const known = await fetchContracts(call, placeholdersIn(body, ['evmName']));
   const withAmounts = fillPlaceholders(body, {
     evmAmount(id) {
       const [units, address] = id.split(' ') as [string, string];
       const unit = known.get(address)?.unit;
-      return unit
-        ? html`${withoutLateZeros(amountText(units, unit.decimals))} ${unit.symbol} of ${addressLink(address)}`
-        : undefined;
+      if (!unit) return undefined;
+      return html`${withoutLateZeros(amountText(units, unit.decimals))} ${unit.symbol} of ${addressLink(address)}`;
     },
   });
   return fillPlaceholders(withAmounts, {
-    evmName: (address, shown) => (known.get(address)?.name ? html`${known.get(address)!.name} ${shown}` : undefined),
+    evmName(address, shown) {
+      const name = known.get(address)?.name;
+      return name ? html`${name} ${shown}` : undefined;
+    },
   });
 }
 

@@ -1,6 +1,6 @@
 /** Shows decoded values. All of them are users' text, which `html` escapes. */
 import type { Decoded, DecodedArgument, DecodedWord } from '../../../client/api.ts';
-import { type Fact, type Html, html, joined, type Part, timeElement } from '../../../explorer/module.ts';
+import { type Fact, facts, type Html, html, joined, type Part, timeElement } from '../../../explorer/module.ts';
 import { partyLink, tokenAmount } from '../../evm/pages/links.ts';
 
 /** Of one line. The page of the transaction has more. */
@@ -14,8 +14,12 @@ function wordPart({ type, text, value, token }: DecodedWord): Part {
 
 export const valuePart = ({ words }: DecodedArgument): Html => html`<bdi>${words.map(wordPart)}</bdi>`;
 
-export const argumentFacts = (given: readonly DecodedArgument[]): Fact[] =>
-  given.map((argument, at) => [argument.name || `${at + 1}.`, valuePart(argument)]);
+/** A function, and each of its arguments on a line. */
+export function callFacts({ name, arguments: given }: Decoded): Part {
+  const lines = given?.map((argument, at): Fact => [argument.name || `${at + 1}.`, valuePart(argument)]);
+  const misfit: Fact = ['Arguments', 'They do not fit the ABI, or are too long.'];
+  return facts([['Function', html`<b>${name}</b>`], ...(lines ?? [misfit])]);
+}
 
 /** Such as `deposit(amount: 12.50 QRT)`. */
 export function decodedLine({ name, arguments: given }: Decoded): Html {

@@ -26,7 +26,8 @@ function resultPart({ results, failure }: ContractView): Part {
 function form(address: string, { signature, inputs }: ContractView, given: readonly string[] = []): Html {
   const fields = inputs.map(
     ({ name, type }, at) =>
-      html`<label>${name || type}<input name="a${at}" value="${given[at] ?? ''}" placeholder="${type}" maxlength="1000"></label>`,
+      html`<label>${name || type}\
+<input name="a${at}" value="${given[at] ?? ''}" placeholder="${type}" maxlength="1000"></label>`,
   );
   return html`<form class="filters" action="${addressUrl(address)}/view">\
 <input type="hidden" name="function" value="${signature}">${fields}<button>Show</button></form>`;

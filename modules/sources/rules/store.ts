@@ -6,7 +6,7 @@ import { PART_BYTES_MAX, parts } from './state.ts';
 
 export const HASHED_BYTES_PER_WEIGHT = 128;
 
-/** Keeps a part of a file under its hash. So nobody can spoil the upload of another, and a repeated one does no harm. */
+/** Keeps a part of a file under its hash. So nobody can spoil an upload, and a repeated one does no harm. */
 export const store = operation({
   kind: 'sources.store',
   since: SOURCES_SINCE,

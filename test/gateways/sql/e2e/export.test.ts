@@ -11,7 +11,9 @@ import { AMOUNT_MAX } from '../../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { err, unwrap } from '../../../../ledger/types/errors.ts';
+import { call as callContract } from '../../../../modules/evm/rules/call.ts';
 import { remove } from '../../../../modules/kv/rules/delete.ts';
+import { sourcesTables } from '../../../../modules/sources/tables.ts';
 import { TABLES } from '../../../../modules/tables.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
 import { createFundedNetwork, TOKEN } from '../../../support/funded-network.ts';
@@ -246,15 +248,19 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
     await expect(exportWith(db, { tables: [heights] })).rejects.toMatchObject({ code: 'SCHEMA_TOO_NEW' });
   });
 
-  it('empties no table that the nodes cannot fill again', async () => {
+  it('without old blocks, empties no table, and begins those of contracts where the others are', async () => {
     const db = await newDatabase();
     const { height } = await exportWith(db, { tables: [heights] });
     const pruned = err({ code: 'PRUNED', message: 'no block at height 1 here', hint: '' });
     const call: Rpc['call'] = async (method, ...rest) =>
-      method === 'chain_getBlock' && 'height' in rest[0] ? pruned : ledger.rpc.call(method, ...rest);
+      method === 'chain_getBlock' && Object(rest[0]).height === 1 ? pruned : ledger.rpc.call(method, ...rest);
     const migrating = exportWith(db, { tables: [heightsWithIds], rpc: { ...ledger.rpc, call } });
     await expect(migrating).rejects.toMatchObject({ code: 'PRUNED' });
     expect(await rowsOf(db, 'heights', [heights])).toHaveLength(height + 1);
+
+    await ledger.send(ledger.admin, operationOf(callContract, { to: null, data: Uint8Array.of(0) }));
+    await exportWith(db, { tables: [heights, ...sourcesTables], rpc: { ...ledger.rpc, call } });
+    expect(await rowsOf(db, 'contract_calls')).toMatchObject([{ height: height + 1, succeeded: true, name: null }]);
   });
 
   it('refuses a database of another network or history, and a table that is not its own', async () => {
