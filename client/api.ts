@@ -976,7 +976,7 @@ export interface EvmTransaction {
   readonly s: string;
   readonly blockNumber: string | null;
   readonly blockHash: string | null;
-  readonly blockTimestamp?: string;
+  readonly blockTimestamp: string | null;
   readonly transactionIndex: string | null;
 }
 
@@ -2169,7 +2169,7 @@ export interface Methods {
   >;
   /** Counts them. */
   readonly txpool_status: Method<None, { readonly pending: string; readonly queued: string }>;
-  /** Returns the final height. */
+  /** Returns the number of the newest final block. */
   readonly eth_blockNumber: Method<None, string>;
   /** Returns a final block. */
   readonly eth_getBlockByNumber: Method<{ block: string; full?: boolean }, EvmBlock | null>;

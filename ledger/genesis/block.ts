@@ -109,8 +109,7 @@ function install(state: ModuleState, genesis: Genesis): void {
 }
 
 function installEvm(state: ModuleState, evm: GenesisEvm, imported: ImportedState | null): void {
-  const { ether, codeBytesMax } = evm;
-  if (!hasDefaultParameters(evm)) parameters.set(state, { ether, codeBytesMax });
+  if (!hasDefaultParameters(evm)) parameters.set(state, evm);
   if (evm.state === null) return;
   assert(imported !== null, 'block 0 of this genesis needs its imported state');
   const sender = keylessSenderOf(evm.state.member);

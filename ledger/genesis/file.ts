@@ -9,7 +9,7 @@ import { REWARD_PPT_MAX, SLASH_PERCENT_MAX, UNBONDING_MS_MAX } from '../system/s
 import { BONDS_MAX } from '../system/staking/stake.ts';
 import { AMOUNT_MAX, DECIMALS_MAX, isTokenId, TOKEN_ADMINS_MAX } from '../system/tokens/token.ts';
 import type { RegisteredValidator } from '../system/validators/active-set.ts';
-import { CODE_BYTES_LIMIT, PARAMETERS_DEFAULT } from '../system/validators/parameters.ts';
+import { CODE_BYTES_LIMIT, FIRST_BLOCK_NUMBER_MAX, PARAMETERS_DEFAULT } from '../system/validators/parameters.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRANSACTIONS_MAX } from '../types/block.ts';
 import { type Bytes, fromHex } from '../types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../types/errors.ts';
@@ -250,11 +250,12 @@ function readStaking(part: JsonNode): GenesisStaking {
 }
 
 function readEvm(part: JsonNode): GenesisEvm | null {
-  const given = fields(part, ['ether', 'codeBytesMax', 'state']);
+  const given = fields(part, ['ether', 'codeBytesMax', 'firstBlockNumber', 'state']);
   const least = PARAMETERS_DEFAULT.codeBytesMax;
   return evmSectionOf({
     ether: given.ether.value === undefined ? null : text(given.ether, isTokenId, 'the symbol of a token'),
     codeBytesMax: integer(given.codeBytesMax, least, CODE_BYTES_LIMIT, least),
+    firstBlockNumber: integer(given.firstBlockNumber, 0, FIRST_BLOCK_NUMBER_MAX, 0),
     state: given.state.value === undefined ? null : readImport(given.state),
   });
 }

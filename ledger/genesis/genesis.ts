@@ -3,6 +3,7 @@
  * order. The layout of a `genesis.json` therefore does not affect the id, only its content does. `genesis-file.ts`
  * parses and checks that file.
  */
+
 import { sha256Hex } from '#crypto';
 import type { Rules } from '../admission.ts';
 import { accountAddress } from '../crypto/keys.ts';
@@ -18,7 +19,12 @@ import { type StakingTerms, termsFields } from '../system/staking/params.ts';
 import { BONDS_MAX } from '../system/staking/stake.ts';
 import { admins, amount, decimals, positiveAmount, tokenId } from '../system/tokens/token.ts';
 import { type RegisteredValidator, registeredValidator } from '../system/validators/active-set.ts';
-import { CODE_BYTES_LIMIT, PARAMETERS_DEFAULT, type Parameters } from '../system/validators/parameters.ts';
+import {
+  CODE_BYTES_LIMIT,
+  FIRST_BLOCK_NUMBER_MAX,
+  PARAMETERS_DEFAULT,
+  type Parameters,
+} from '../system/validators/parameters.ts';
 import { rulesVersionNumber } from '../system/validators/rules.ts';
 import { type Address, address } from '../types/address.ts';
 import { compareText } from '../types/bytes.ts';
@@ -258,8 +264,8 @@ const staking: Codec<GenesisStaking> = struct({
   ),
 });
 
-export const hasDefaultParameters = ({ ether, codeBytesMax }: Parameters): boolean =>
-  ether === PARAMETERS_DEFAULT.ether && codeBytesMax === PARAMETERS_DEFAULT.codeBytesMax;
+export const hasDefaultParameters = ({ ether, codeBytesMax, firstBlockNumber }: Parameters): boolean =>
+  ether === PARAMETERS_DEFAULT.ether && codeBytesMax === PARAMETERS_DEFAULT.codeBytesMax && firstBlockNumber === 0;
 
 /** A section that changes nothing is absent, so that a genesis has one encoding. */
 export const evmSectionOf = (section: GenesisEvm): GenesisEvm | null =>
@@ -269,6 +275,7 @@ const evm: Codec<GenesisEvm> = mapped(
   struct<GenesisEvm>({
     codeBytesMax: uint(CODE_BYTES_LIMIT),
     ether: option(tokenId),
+    firstBlockNumber: uint(FIRST_BLOCK_NUMBER_MAX),
     state: option(struct<GenesisImport>({ hash, member: memberId })),
   }),
   (section, reader) => {

@@ -61,10 +61,12 @@ export function createDatabaseAudit(store: Store, last: Height, report: Report):
   }
 
   return {
-    add({ block, receipts, undo }, state) {
+    add(executed, state) {
+      const { block, receipts, undo } = executed;
       const { height } = block.header;
       if (!indexes.hasReceipts(height, receipts)) report('RECEIPTS_DIFFER', 'not those that executing the block gives');
       for (const name of indexes.compare(block, receipts)) report('INDEX_DIFFERS', name);
+      if (!store.past.matches(executed)) report('INDEX_DIFFERS', 'the past state of contracts');
       compareHistory(state);
       if (height > last - UNDO_BLOCKS) compareUndo(state, undo);
     },

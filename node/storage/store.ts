@@ -150,7 +150,7 @@ export interface Store extends BlockReaders, Pick<WriteBehind, 'totalStallMs'> {
 }
 
 /** See {@link PastState}. */
-export interface PastReader extends Pick<PastState, 'oldest' | 'isKept'> {
+export interface PastReader extends Pick<PastState, 'oldest' | 'isKept' | 'matches' | 'indexed'> {
   firstChange(key: string, after: Height, upTo: Height): Change | null;
   input(height: Height, key: string): Bytes | null | undefined;
 }
@@ -361,6 +361,8 @@ function pastReader(past: PastState, writeBehind: WriteBehind): PastReader {
       return past.oldest;
     },
     isKept: key => past.isKept(key),
+    matches: block => past.matches(block),
+    indexed: () => past.indexed(),
     firstChange: (key, after, upTo) => past.firstChange(key, after, upTo, unwritten),
     input: (height, key) => past.input(height, key, unwritten),
   };

@@ -53,6 +53,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     run: async ({ transactions, validators }, progress) =>
       (await import('./contracts.ts')).benchContracts({ transactions, validators, senders: 1_000 }, progress),
   }),
+  past: bench({
+    about: 'time of a call of a contract many blocks back, beside one in the newest block',
+    defaults: { blocks: 100_000 },
+    run: async ({ blocks }, progress) => (await import('./past.ts')).benchPast(blocks, progress),
+  }),
   machine: bench({
     about: 'gas per second of contracts that compute, beside geth if it is installed; and the slowest transactions',
     defaults: { rounds: 9 },

@@ -109,6 +109,7 @@ describe.each(MODULES.map(module => [module.name, module] as const))('the module
 
   it('refuses, emits and writes only what is declared', () => {
     const [events, state] = [declared('events'), Object.entries(declared('state'))];
+    state.push(...MODULES.flatMap(other => (other.openBlock ? Object.entries(other.state) : [])));
     const keys = state.map(([key, { entry }]) => ({ pattern: patternOf(key), codec: entry.codec }));
     expect(blocks.length, RECORD).toBeGreaterThan(0);
     for (const block of blocks) {

@@ -36,7 +36,7 @@ export const validators = ledgerModule({
     },
     'validators/parameters': {
       entry: parameters,
-      text: 'The token that is the ether of contracts, and the size of their code. Absent for none and 24,576 bytes.',
+      text: 'The ether of contracts, the size of their code, and their number of block 0. Absent for none, 24,576 and 0.',
     },
     'validators/rules': {
       entry: adopted,

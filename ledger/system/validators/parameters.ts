@@ -10,16 +10,23 @@ export interface Parameters {
   readonly ether: string | null;
   /** The size of a contract's code. Init code may have twice as many bytes. */
   readonly codeBytesMax: number;
+  /** The number of block 0 for contracts and in Ethereum's API, so that an imported chain counts on. */
+  readonly firstBlockNumber: number;
 }
 
 /** The size is that of EIP-170, and the least that a network can choose. */
-export const PARAMETERS_DEFAULT: Parameters = { ether: null, codeBytesMax: 24_576 };
+export const PARAMETERS_DEFAULT: Parameters = { ether: null, codeBytesMax: 24_576, firstBlockNumber: 0 };
 /** The most that a network can choose, as in GoQuorum. */
 export const CODE_BYTES_LIMIT = 128 * 1024;
+export const FIRST_BLOCK_NUMBER_MAX = 2 ** 40;
 
 /** Absent while the network has the defaults. */
 export const parameters = entry(
-  struct<Parameters>({ ether: option(tokenId), codeBytesMax: uint(CODE_BYTES_LIMIT) }),
+  struct<Parameters>({
+    ether: option(tokenId),
+    codeBytesMax: uint(CODE_BYTES_LIMIT),
+    firstBlockNumber: uint(FIRST_BLOCK_NUMBER_MAX),
+  }),
   () => 'validators/parameters',
 );
 

@@ -1,16 +1,19 @@
 /** Finds final blocks by their number, tag or hash. */
+
 import type * as v from 'valibot';
+import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { genesisRules } from '../../../ledger/system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { IdentifiedHeader } from '../../../ledger/types/header.ts';
 import type { BlockId, Height } from '../../../ledger/types/ids.ts';
-import type { ModulePorts } from '../../../node/module.ts';
+import { fault, type ModulePorts, type NumberedFault } from '../../../node/module.ts';
 import { blockName } from '../indexes/past.ts';
-import { ethereumHash, GENESIS_SUMMARY, type Summary, summaries } from '../rules/headers.ts';
+import { ethereumHash, genesisSummary, type Summary, summaries } from '../rules/headers.ts';
 import type { Hex } from '../rules/port.ts';
 import { type blockReference, evmFault, lower } from './schemas.ts';
 
 export interface NamedBlock extends IdentifiedHeader {
+  readonly number: number;
   readonly hash: Hex;
   /** null before version 7 of the rules. Such a block goes by its id. */
   readonly summary: Summary | null;
@@ -18,15 +21,29 @@ export interface NamedBlock extends IdentifiedHeader {
 
 /** Returns null for a block that is not final, or whose summary this node no longer has. */
 export function namedBlockAt({ chain, state }: ModulePorts, height: Height): NamedBlock | null {
-  const stored = height > chain.finalHeight ? null : chain.header(height);
+  const stored = height < 0 || height > chain.finalHeight ? null : chain.header(height);
   if (stored === null) return null;
   const newest = state.newest();
   const since = genesisRules.get(newest) === null ? summaries.get(newest)?.since : 0;
-  if (since === undefined || height < since) return { ...stored, hash: `0x${stored.id}`, summary: null };
+  if (since === undefined || height < since)
+    return { ...stored, number: height, hash: `0x${stored.id}`, summary: null };
   if (height > 0 && height < state.past.oldest) return null;
-  const summary = height === 0 ? GENESIS_SUMMARY : summaries.get(state.past.at(height))!;
-  return { ...stored, hash: ethereumHash(stored, summary), summary };
+  const summary = height === 0 ? genesisSummary(newest) : summaries.get(state.past.at(height))!;
+  return { ...stored, number: summary.number, hash: ethereumHash(stored, summary), summary };
 }
+
+/** The number of a block is its height, unless the network counts on from an imported chain. */
+export const numberOf = ({ state }: Pick<ModulePorts, 'state'>, height: Height): number =>
+  parametersOf(state.newest()).firstBlockNumber + height;
+
+/** It has the number and the words of EIP-4444. */
+export const prunedHistory = (ports: ModulePorts, oldestHeight: Height): NumberedFault => ({
+  ...fault('PRUNED', `pruned history unavailable: this node has it from block ${numberOf(ports, oldestHeight)} on`, {
+    hint: 'ask another node, or for that block or a later one',
+    data: { oldestHeight },
+  }),
+  number: 4444,
+});
 
 export type BlockReference = v.InferOutput<typeof blockReference>;
 
@@ -47,11 +64,11 @@ function heightOfHash(ports: ModulePorts, hash: Hex): Height | null {
   return named ?? [0, state.past.oldest].find(height => namedBlockAt(ports, height)?.hash === hash) ?? null;
 }
 
-/** The height that a reference names, which may be yet to come; null for an unknown hash. */
+/** The height that a reference names, which may be yet to come, or negative on the chain before an import; null for an unknown hash. */
 export function heightOf(ports: ModulePorts, reference: BlockReference | null = null): Height | null {
   const tag = tagIn(reference ?? 'latest');
   if (!tag.startsWith('0x')) return tag === 'earliest' ? 0 : ports.chain.finalHeight;
-  return tag.length < 66 ? Number(tag) : heightOfHash(ports, lower(tag));
+  return tag.length < 66 ? Number(tag) - numberOf(ports, 0) : heightOfHash(ports, lower(tag));
 }
 
 export function finalHeightOf(ports: ModulePorts, reference?: BlockReference | null): Result<Height, Fault> {

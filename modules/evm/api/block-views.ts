@@ -4,7 +4,7 @@ import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type ModulePorts, recentValues, type ValueOf } from '../../../node/module.ts';
-import { standInForCall, standInForPayments } from '../machine/stand-in.ts';
+import { standInForCall, standInForPayments } from '../indexes/stand-in.ts';
 import { decodeEnvelope } from '../rules/envelope.ts';
 import { type RecordedRun, runIn } from '../rules/events.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';

@@ -2,9 +2,8 @@ import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type Method, method, nullable, type ValueOf } from '../../../node/module.ts';
-import { type BlockReference, finalHeightOf, heightOf } from './block-names.ts';
+import { type BlockReference, finalHeightOf, heightOf, numberOf, prunedHistory } from './block-names.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
-import { prunedHistory } from './errors.ts';
 import type { EvmPorts } from './ports.ts';
 import { presentHeader, presentReceipt, presentTransaction } from './presentation.ts';
 import {
@@ -42,7 +41,7 @@ export function blockMethods(ports: EvmPorts): Method[] {
     const height = heightOf(ports, reference);
     if (height === null || height > chain.finalHeight) return ok(null);
     const view = viewAt(height);
-    return view === null ? err(prunedHistory(chain.oldestHeight)) : ok(view);
+    return view === null ? err(prunedHistory(ports, chain.oldestHeight)) : ok(view);
   }
 
   function read<T>(reference: BlockReference, get: (view: BlockView) => T): Result<T | null, Fault> {
@@ -58,10 +57,10 @@ export function blockMethods(ports: EvmPorts): Method[] {
   return [
     method({
       name: 'eth_blockNumber',
-      summary: 'Returns the final height.',
+      summary: 'Returns the number of the newest final block.',
       params: {},
       result: quantity,
-      handler: () => ok(quantityOf(chain.finalHeight)),
+      handler: () => ok(quantityOf(numberOf(ports, chain.finalHeight))),
     }),
     ...byNumberAndHash.flatMap(([by, reference]) => [
       method({

@@ -7,14 +7,14 @@ import { type Execution, haltMessage } from '../rules/execution.ts';
 import { gasLimitMin, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import { errorOutput, revertReasonOf } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
-import { AccessListTracer } from '../tracing/access-list.ts';
-import { errorOf } from '../tracing/call-frames.ts';
 import { isTagOfNewest } from './block-names.ts';
 import { ethereumFault } from './errors.ts';
 import { overridesObject } from './overrides.ts';
 import type { EvmPorts } from './ports.ts';
 import { accessList, blockReference, callObject, data, maybe, quantity, quantityOf } from './schemas.ts';
 import { STATE_ERRORS } from './states.ts';
+import { AccessListTracer } from './tracing/access-list.ts';
+import { errorOf } from './tracing/call-frames.ts';
 import { CALL_GAS_MAX, type Scene, type Trial, type Trials, trialOf } from './trials.ts';
 
 /** Gas is free, so an estimate is generous: the transaction may meet another state. */

@@ -1,6 +1,5 @@
 import type { Fault } from '../../../ledger/types/errors.ts';
-import type { Height } from '../../../ledger/types/ids.ts';
-import { fault, moduleErrors, type NumberedFault } from '../../../node/module.ts';
+import { moduleErrors } from '../../../node/module.ts';
 
 /** These have the numbers that Ethereum's tools know. */
 export const ethereumFault = moduleErrors({
@@ -12,13 +11,4 @@ export const ethereumFault = moduleErrors({
     dataOf: ({ data }: Fault) => data?.output,
   },
   EVM_REFUSED: { number: -32000, status: 400, hint: 'modules/evm/README.md says what differs from Ethereum' },
-});
-
-/** It has the number and the words of EIP-4444. */
-export const prunedHistory = (oldestHeight: Height): NumberedFault => ({
-  ...fault('PRUNED', `pruned history unavailable: this node has it from block ${oldestHeight} on`, {
-    hint: 'ask another node, or for data.oldestHeight or later',
-    data: { oldestHeight },
-  }),
-  number: 4444,
 });

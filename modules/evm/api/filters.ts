@@ -17,7 +17,7 @@ import {
   Quota,
 } from '../../../node/module.ts';
 import type { Hex } from '../rules/port.ts';
-import { namedBlockAt } from './block-names.ts';
+import { namedBlockAt, numberOf } from './block-names.ts';
 import {
   allLogs,
   boundsOf,
@@ -31,7 +31,17 @@ import {
 import { waitingWithHash } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
 import { presentPending } from './presentation.ts';
-import { address, evmFault, hash, logFilterObject, logObject, lower, quantity, transactionObject } from './schemas.ts';
+import {
+  address,
+  evmFault,
+  hash,
+  logFilterObject,
+  logObject,
+  lower,
+  quantity,
+  quantityOf,
+  transactionObject,
+} from './schemas.ts';
 
 /** Callers share them. One can take 100 KB. */
 const FILTERS_MAX = 500;
@@ -129,6 +139,7 @@ export function filterMethods(ports: EvmPorts): Method[] {
       ...searching,
       name: 'evm_listLogs',
       summary: `Returns the logs of a contract in its last blocks up to \`height\`, newest first: about ${PAGE_LOGS}.`,
+      notes: ['Here the `blockNumber` of a log is the height of its block, also after an import.'],
       params: { address, height: v.optional(heightNumber), consistency: consistencyParam },
       result: v.object({
         logs,
@@ -138,7 +149,12 @@ export function filterMethods(ports: EvmPorts): Method[] {
       async handler({ address, height = chain.finalHeight }, context) {
         const found = await searchLogs(ports, criteriaOf({ address }), [0, height], context, PAGE_LOGS);
         if (!found.ok) return found;
-        return ok({ logs: found.value.logs.reverse(), next: found.value.stoppedAt, oldestHeight: chain.oldestHeight });
+        const first = numberOf(ports, 0);
+        const logs = found.value.logs.map(log => ({
+          ...log,
+          blockNumber: quantityOf(Number(log.blockNumber) - first),
+        }));
+        return ok({ logs: logs.reverse(), next: found.value.stoppedAt, oldestHeight: chain.oldestHeight });
       },
     }),
     method({

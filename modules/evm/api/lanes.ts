@@ -14,8 +14,8 @@ import {
 import { RUN_WEIGHT_MAX } from '../rules/execute.ts';
 import type { Execution } from '../rules/execution.ts';
 import { StepTooHeavy } from '../rules/port.ts';
-import { TraceTooLarge } from '../tracing/trace-size.ts';
 import { evmFault } from './schemas.ts';
+import { TraceTooLarge } from './tracing/trace-size.ts';
 
 /** A long run can hold much memory. */
 const LONG_RUN: ModuleWork = { name: 'evm.run', total: 1, perCaller: 1 };

@@ -12,9 +12,8 @@ import type { RecordedLog } from '../rules/events.ts';
 import { TRANSFER_TOPIC } from '../rules/native/token.ts';
 import type { Hex } from '../rules/port.ts';
 import { isNative } from '../rules/world.ts';
-import { heightOf, isTagOfNewest } from './block-names.ts';
+import { heightOf, isTagOfNewest, numberOf, prunedHistory } from './block-names.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
-import { prunedHistory } from './errors.ts';
 import { OPENING_TOPIC, type PaymentLog } from './payment-logs.ts';
 import type { EvmPorts } from './ports.ts';
 import { type LogJson, presentLog } from './presentation.ts';
@@ -154,7 +153,7 @@ export function searchLogs(
     let count = 0;
     let length = 0;
     const last = Math.min(to, chain.finalHeight);
-    const ofRuns = search(chain.index(runIndex), termsOf(criteria), from, last);
+    const ofRuns = search(chain.index(runIndex), termsOf(criteria), Math.max(0, from), last);
     for await (const { height, isCandidate } of hasPayments ? withPayments(ports, ofRuns, [from, last]) : ofRuns) {
       const limited = context.isCancelled ? cancelled() : ++steps % BLOCKS_PER_CALL === 0 && context.charge(1);
       if (limited) return err(limited);
@@ -183,7 +182,9 @@ export async function firstLogs(
   const found = await searchLogs(ports, criteria, range, context);
   // Blocks can be pruned during the search.
   const first = Math.max(1, range[0]);
-  return first <= range[1] && first < ports.chain.oldestHeight ? err(prunedHistory(ports.chain.oldestHeight)) : found;
+  return first <= range[1] && first < ports.chain.oldestHeight
+    ? err(prunedHistory(ports, ports.chain.oldestHeight))
+    : found;
 }
 
 export async function allLogs(
@@ -196,12 +197,17 @@ export async function allLogs(
   if (!range.ok) return range;
   const [from, to] = range.value;
   if (to > head)
-    return err(rangeFault('block range extends beyond current head block', `this node has reached block ${head}`));
+    return err(
+      rangeFault(
+        'block range extends beyond current head block',
+        `this node has reached block ${numberOf(ports, head)}`,
+      ),
+    );
   const found = await firstLogs(ports, criteriaOf(filter), range.value, context);
   if (!found.ok) return found;
   const { logs, stoppedAt } = found.value;
   if (stoppedAt === null) return ok(logs);
   // Indexers read this range, and go on after its end.
-  const fitting = `[${quantityOf(from)}, ${quantityOf(stoppedAt - 1)}]`;
+  const fitting = `[${quantityOf(numberOf(ports, from))}, ${quantityOf(numberOf(ports, stoppedAt - 1))}]`;
   return err(evmFault(`query returned more than ${LOGS_MAX} results. Try with this block range ${fitting}.`));
 }

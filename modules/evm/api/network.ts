@@ -6,7 +6,7 @@ import { err, ok } from '../../../ledger/types/errors.ts';
 import { integer, type Method, method, textLike, type ValueOf, VERSION } from '../../../node/module.ts';
 import { bytesOf, hexOf, numericChainId } from '../rules/addresses.ts';
 import { BLOCK_GAS_MAX } from '../rules/gas.ts';
-import { finalHeightOf } from './block-names.ts';
+import { finalHeightOf, numberOf } from './block-names.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, blockTag, data, evmFault, hash, lower, quantity, quantityOf } from './schemas.ts';
 
@@ -31,8 +31,8 @@ export function networkMethods(ports: EvmPorts): Method[] {
     fact('eth_maxPriorityFeePerGas', 'Returns 0.', quantity, () => '0x0'),
     fact('eth_syncing', 'Returns false, unless the node catches up.', v.union([v.boolean(), progress]), () => {
       const { syncing, blocksBehind } = chain.syncStatus();
-      const currentBlock = quantityOf(chain.finalHeight);
-      const highestBlock = quantityOf(chain.finalHeight + blocksBehind);
+      const currentBlock = quantityOf(numberOf(ports, chain.finalHeight));
+      const highestBlock = quantityOf(numberOf(ports, chain.finalHeight + blocksBehind));
       return syncing && { startingBlock: '0x0', currentBlock, highestBlock };
     }),
     method({
@@ -70,7 +70,7 @@ export function networkMethods(ports: EvmPorts): Method[] {
         const baseFeePerGas = [0, ...gasUsedRatio].map(() => '0x0');
         const reward = percentiles.map(() => '0x0');
         return ok({
-          oldestBlock: quantityOf(oldest),
+          oldestBlock: quantityOf(numberOf(ports, oldest)),
           baseFeePerGas,
           gasUsedRatio,
           reward: gasUsedRatio.map(() => reward),

@@ -1,9 +1,10 @@
 /** Shows the Ethereum transactions that wait in the mempool. */
+
 import * as v from 'valibot';
-import { getAddress } from 'viem';
 import { ok } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type Method, type ModuleMethodPorts, method } from '../../../node/module.ts';
+import { checksummed } from '../abi/address.ts';
 import { keylessAccountOf } from '../rules/addresses.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { nonceOf } from '../rules/state.ts';
@@ -49,7 +50,7 @@ const presentByNonce = (transactions: readonly EthereumTransaction[] = []) =>
 function* presentBySender(part: Content['pending']): Coroutine<Record<string, ReturnType<typeof presentByNonce>>> {
   const entries = [];
   for (const [from, transactions] of part) {
-    entries.push([getAddress(from), presentByNonce(transactions)]);
+    entries.push([checksummed(from), presentByNonce(transactions)]);
     yield;
   }
   return Object.fromEntries(entries);

@@ -7,7 +7,7 @@ import type { ValueOf } from '../../../node/module.ts';
 import { hexOf } from '../rules/addresses.ts';
 import { Bloom, bloomText, FULL_BLOOM } from '../rules/bloom.ts';
 import { failureOutputOf } from '../rules/events.ts';
-import { ethereumHeader, GENESIS_SUMMARY, type Summary } from '../rules/headers.ts';
+import { ethereumHeader, type Summary } from '../rules/headers.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
 import type { PaymentLog } from './payment-logs.ts';
@@ -35,10 +35,18 @@ function* bloomOf(runs: readonly PlacedRun[]): Coroutine<Bytes | null> {
 }
 
 /** For a block from before version 7 of the rules. */
-function* summed({ header, runs }: BlockView): Coroutine<Summary> {
+function* summed({ header, number, runs }: BlockView): Coroutine<Summary> {
   const gasUsed = runs.at(-1)?.cumulativeGas ?? 0;
   const bloom = yield* bloomOf(runs);
-  return { ...GENESIS_SUMMARY, parentHash: `0x${header.parent}`, bloom, gasUsed, hasRuns: runs.length > 0 };
+  return {
+    since: number,
+    number,
+    hasPayments: false,
+    parentHash: `0x${header.parent}`,
+    bloom,
+    gasUsed,
+    hasRuns: runs.length > 0,
+  };
 }
 
 const timestampOf = ({ header }: BlockView): Hex => quantityOf(Math.floor(header.time / 1_000));
@@ -51,8 +59,8 @@ export function* presentHeader(view: BlockView): Coroutine<HeaderJson> {
   return { hash: view.hash, ...Object.fromEntries(texts) };
 }
 
-const placeOf = ({ hash, header }: BlockView, { index }: PlacedRun) => ({
-  blockNumber: quantityOf(header.height),
+const placeOf = ({ hash, number }: BlockView, { index }: PlacedRun) => ({
+  blockNumber: quantityOf(number),
   blockHash: hash,
   transactionIndex: quantityOf(index),
 });
@@ -91,6 +99,7 @@ export function presentPending(transaction: EthereumTransaction): TransactionJso
     s: quantityOf(signature.s),
     blockNumber: null,
     blockHash: null,
+    blockTimestamp: null,
     transactionIndex: null,
   };
 }

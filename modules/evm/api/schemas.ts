@@ -131,7 +131,7 @@ export const transactionObject = named(
     s: quantity,
     blockNumber: nullable(quantity),
     blockHash: nullable(hash),
-    blockTimestamp: v.optional(quantity),
+    blockTimestamp: nullable(quantity),
     transactionIndex: nullable(quantity),
   }),
 );

@@ -5,8 +5,7 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { ModulePorts, StateVersion } from '../../../node/module.ts';
 import { installPredeploys } from '../rules/predeploys.ts';
-import { type BlockReference, finalHeightOf } from './block-names.ts';
-import { prunedHistory } from './errors.ts';
+import { type BlockReference, finalHeightOf, prunedHistory } from './block-names.ts';
 
 export const STATE_ERRORS = ['EVM_REFUSED', 'PRUNED'] as const;
 
@@ -20,7 +19,7 @@ export function stateAt(ports: ModulePorts, block?: BlockReference | null): Resu
   const found = finalHeightOf(ports, block);
   if (!found.ok) return found;
   const height = found.value;
-  if (height < past.oldest) return err(prunedHistory(past.oldest));
+  if (height < past.oldest) return err(prunedHistory(ports, past.oldest));
   const version = past.at(height);
   if (height > 0 || genesisRules.get(version) === null) return ok({ height, version });
   // The first block installs them, and tools must not depend on when that comes.

@@ -22,14 +22,14 @@ import type { Execution } from '../rules/execution.ts';
 import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { Hex } from '../rules/port.ts';
 import { transact } from '../rules/transact.ts';
-import { CallTracer } from '../tracing/call-frames.ts';
-import { StructLogger } from '../tracing/struct-logs.ts';
-import { prunedHistory } from './errors.ts';
+import { prunedHistory } from './block-names.ts';
 import { pacedReader } from './lanes.ts';
 import { overridesObject } from './overrides.ts';
 import type { EvmPorts } from './ports.ts';
 import { blockReference, callObject, evmFault, hash, lower, maybe } from './schemas.ts';
 import { STATE_ERRORS } from './states.ts';
+import { CallTracer } from './tracing/call-frames.ts';
+import { StructLogger } from './tracing/struct-logs.ts';
 import { findRun } from './transactions.ts';
 import { CALL_GAS_MAX, type Scene, type Trial, trialOf } from './trials.ts';
 
@@ -79,11 +79,11 @@ function isAsRecorded({ receipt }: RecordedTransaction, { outcome, gasUsed }: Ex
 }
 
 export function traceMethods(ports: EvmPorts): Method[] {
-  const { chain, state, trials } = ports;
+  const { chain, state, trials, viewAt } = ports;
 
-  const trace = (trial: Trial, scene: Scene, options: Options, context: CallContext) =>
+  const trace = (trial: Trial, scene: Scene, options: Options, context: CallContext, firstLogIndex = 0) =>
     trials.run(trial, scene, context, () =>
-      options.tracer ? new CallTracer(options.tracerConfig ?? {}) : new StructLogger(options),
+      options.tracer ? new CallTracer(options.tracerConfig ?? {}, firstLogIndex) : new StructLogger(options),
     );
 
   async function findRecorded(wanted: Hex, context: CallContext): Promise<Result<RecordedTransaction, Fault>> {
@@ -100,11 +100,12 @@ export function traceMethods(ports: EvmPorts): Method[] {
     const { height, index, time } = recorded;
     const operation = tracedOperationOf(recorded);
     if (operation < 0) return err(evmFault('this transaction has run no code'));
-    if (height <= state.past.oldest) return err(prunedHistory(state.past.oldest + 1));
+    if (height <= state.past.oldest) return err(prunedHistory(ports, state.past.oldest + 1));
     const version = pacedReader(state.past.before(height, index, operation));
     const scene = { version, after: null, height, time, rulesVersion: rulesVersionOf(state.past.at(height - 1)) };
     const trial = trialIn(recorded, operation);
-    const run = await trace(trial, scene, options, context);
+    const listed = viewAt(height)?.runs.find(run => run.recorded?.index === index);
+    const run = await trace(trial, scene, options, context, listed?.firstLogIndex);
     if (!run.ok) return run;
     return isAsRecorded(recorded, run.value)
       ? ok(run.value.tracer.result(trial, run.value))

@@ -1,9 +1,9 @@
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import type { PastIndex, StateIndex } from '../../../node/module.ts';
-import { standInForCall, standInForPayments } from '../machine/stand-in.ts';
 import { ethereumHash, summaries } from '../rules/headers.ts';
 import { evm } from '../rules/module.ts';
 import type { Hex } from '../rules/port.ts';
+import { standInForCall, standInForPayments } from './stand-in.ts';
 
 export const blockName = (hash: Hex): string => `block ${hash}`;
 export const standInName = (hash: Hex): string => `transaction ${hash}`;

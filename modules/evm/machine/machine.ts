@@ -18,7 +18,7 @@ export const machine: Machine = {
   decodeTransaction,
   recoverSigner,
   keccak256,
-  encodeList: items => RLP.encode([...items]),
+  encodeList: RLP.encode,
   runVersion6,
   *run(world, environment, message, options) {
     if (interpreter === null) throw machineFault('it is not loaded');

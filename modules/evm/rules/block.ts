@@ -6,7 +6,7 @@ import type { Receipt } from '../../../ledger/types/receipt.ts';
 import { unloggedIn } from './balance-events.ts';
 import { Bloom, FULL_BLOOM } from './bloom.ts';
 import { runIn } from './events.ts';
-import { blockHashes, ethereumHash, GENESIS_SUMMARY, summaries } from './headers.ts';
+import { blockHashes, ethereumHash, genesisSummary, summaries } from './headers.ts';
 import { linkAccount, linkedIn } from './link.ts';
 import type { Hex } from './port.ts';
 import { installPredeploys } from './predeploys.ts';
@@ -14,6 +14,7 @@ import { installPredeploys } from './predeploys.ts';
 class SummedBlock implements OpenBlock {
   readonly #context: BlockContext;
   readonly #since: number;
+  readonly #number: number;
   readonly #parentHash: Hex;
   readonly #bloom = new Bloom();
   #gasUsed = 0;
@@ -25,9 +26,10 @@ class SummedBlock implements OpenBlock {
     const { state, height, parent } = context;
     const stored = summaries.get(state);
     if (stored === null) installPredeploys(state);
-    const before = stored ?? (height === 1 ? GENESIS_SUMMARY : null);
+    const before = stored ?? (height === 1 ? genesisSummary(state) : null);
     this.#context = context;
     this.#since = before?.since ?? height;
+    this.#number = before === null ? height : before.number + 1;
     this.#parentHash = before === null ? `0x${parent.id}` : ethereumHash(parent, before);
     this.#hasPayments = height === 1;
     blockHashes.set(state, this.#parentHash, height - 1);
@@ -52,6 +54,7 @@ class SummedBlock implements OpenBlock {
     const hasPayments = this.#hasPayments;
     summaries.set(this.#context.state, {
       since: this.#since,
+      number: this.#number,
       parentHash: this.#parentHash,
       bloom: hasPayments ? FULL_BLOOM : this.#bloom.bytes,
       gasUsed: this.#gasUsed,

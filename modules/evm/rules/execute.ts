@@ -4,6 +4,7 @@ import { machine } from '#evm';
 import { weigh } from '../../../ledger/module/operation.ts';
 import { GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
+import type { Parameters } from '../../../ledger/system/validators/parameters.ts';
 import { PARAMETERS_DEFAULT, parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
@@ -23,10 +24,13 @@ import { LedgerWorld } from './world.ts';
 export const FREE_WEIGHT = 120_000;
 export const RUN_WEIGHT_MAX = FREE_WEIGHT + TRANSACTION_GAS_MAX / GAS_PER_WEIGHT;
 
-const environmentOf = ({ chainId, height, time, state }: NativeContext, codeBytesMax: number): Environment => ({
+const environmentOf = (
+  { chainId, height, time, state }: NativeContext,
+  { codeBytesMax, firstBlockNumber }: Parameters,
+): Environment => ({
   fork: 'osaka',
   chainId: numericChainId(chainId),
-  number: BigInt(height),
+  number: BigInt(firstBlockNumber + height),
   timestamp: BigInt(Math.floor(time / 1_000)),
   gasLimit: BigInt(BLOCK_GAS_MAX),
   gasPrice: 0n,
@@ -34,7 +38,7 @@ const environmentOf = ({ chainId, height, time, state }: NativeContext, codeByte
   coinbase: ZERO_ADDRESS,
   prevRandao: 0n,
   codeBytesMax,
-  blockHash: number => BigInt(blockHashes.get(state, Number(number)) ?? 0),
+  blockHash: number => BigInt(blockHashes.get(state, Number(number) - firstBlockNumber) ?? 0),
 });
 
 /** The limit of the message must cover its intrinsic gas. Whatever the outcome, the sender's nonce increases. */
@@ -45,9 +49,9 @@ export function* execute(
 ): Coroutine<Execution> {
   const { state } = context;
   assert(state instanceof Overlay, 'contracts need checkpoints');
-  const { ether, codeBytesMax } = context.rulesVersion < PARAMETERS_SINCE ? PARAMETERS_DEFAULT : parametersOf(state);
-  const world = new LedgerWorld(context, state, ether);
-  const environment = environmentOf(context, codeBytesMax);
+  const chosen = context.rulesVersion < PARAMETERS_SINCE ? PARAMETERS_DEFAULT : parametersOf(state);
+  const world = new LedgerWorld(context, state, chosen.ether);
+  const environment = environmentOf(context, chosen);
   // Only our own interpreter can be traced.
   if (context.rulesVersion < GAS_LIMITS_RUNS && tracer === undefined) {
     // Its whole run is one step.

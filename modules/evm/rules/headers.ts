@@ -2,8 +2,11 @@
  * The header that a block has in Ethereum's API. Its hash covers that of its parent and the block's logs, which a node
  * that has pruned them could not compute. So the state keeps what the ledger's own header lacks.
  */
+
 import { machine } from '#evm';
 import { entry } from '../../../ledger/module/entry.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { bool, fixed, option, struct, uint } from '../../../ledger/types/codec.ts';
 import type { IdentifiedHeader } from '../../../ledger/types/header.ts';
@@ -16,6 +19,7 @@ import type { Hex } from './port.ts';
 export interface Summary {
   /** The first block whose hash is that of its header. Earlier ones go by their id. */
   readonly since: Height;
+  readonly number: number;
   readonly parentHash: Hex;
   /** null if there are no logs. */
   readonly bloom: Bytes | null;
@@ -29,6 +33,7 @@ export interface Summary {
 export const summaries = entry(
   struct<Summary>({
     since: height,
+    number: uint(),
     parentHash: evmHash,
     bloom: option(fixed(BLOOM_BYTES)),
     gasUsed: uint(),
@@ -38,14 +43,15 @@ export const summaries = entry(
   () => 'evm/block',
 );
 
-export const GENESIS_SUMMARY: Summary = {
+export const genesisSummary = (state: StateReader): Summary => ({
   since: 0,
+  number: parametersOf(state).firstBlockNumber,
   parentHash: ZERO_HASH,
   bloom: null,
   gasUsed: 0,
   hasRuns: false,
   hasPayments: false,
-};
+});
 
 /** Those that `BLOCKHASH` can ask for. */
 export const blockHashes = entry(evmHash, (block: Height) => `evm/blockHash/${block % 256}`);
@@ -70,7 +76,7 @@ export function ethereumHeader(
     receiptsRoot: isEmpty ? EMPTY_TRIE : `0x${header.receiptsRoot}`,
     logsBloom: bloomText(summary.bloom),
     difficulty: 0,
-    number: header.height,
+    number: summary.number,
     gasLimit: BLOCK_GAS_MAX,
     gasUsed: summary.gasUsed,
     timestamp: Math.floor(header.time / 1_000),

@@ -186,6 +186,9 @@ export interface EthereumTransaction extends Message {
   recoverable(): RecoverableSignature;
 }
 
+/** Text is hex. */
+export type RlpItem = string | number | bigint | Bytes | null | RlpItem[];
+
 export interface Machine {
   /** Increases the sender's nonce, and runs a message. A failure of the machine is a `FaultError`. */
   run(world: World, environment: Environment, message: Message, options: RunOptions): Coroutine<Run>;
@@ -195,5 +198,5 @@ export interface Machine {
   recoverSigner(signature: RecoverableSignature): Bytes | null;
   keccak256(bytes: Bytes): Bytes;
   /** Encodes a list in RLP. */
-  encodeList(items: readonly (Hex | number)[]): Bytes;
+  encodeList(items: RlpItem[]): Bytes;
 }

@@ -3,9 +3,9 @@
  * that the next change has replaced, and an index finds that change with a few reads, however long ago it was.
  */
 import type { FinalBlock } from '../../../ledger/chain.ts';
-import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { type Bytes, equalOptionalBytes } from '../../../ledger/types/bytes.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
-import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { type Coroutine, runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import { ignoreDamage, storeDamaged } from '../../home/disk-faults.ts';
 import type { Level } from '../level/level.ts';
 import { FINAL, PAST, putMeta, readMeta } from '../metadata.ts';
@@ -116,9 +116,21 @@ export class PastState {
     return [...(yield* encodeRecords({ level: 0, last }, this.#recordsOf(block))), ...inputs];
   }
 
+  /** Whether the database has what a block that was executed again has replaced. */
+  matches(block: PastBlock): boolean {
+    return runToCompletion(this.pagesOf(block)).every(([key, page]) =>
+      equalOptionalBytes(this.#database.get(key), page),
+    );
+  }
+
   /** Must be called when the database has the blocks up to `written`. Resolves when these are indexed. */
   advance(written: Height): Promise<void> {
     this.#indexing = this.#indexing.then(() => this.#indexUpTo(written));
+    return this.#indexing;
+  }
+
+  /** Resolves when the blocks in the database are indexed. */
+  indexed(): Promise<void> {
     return this.#indexing;
   }
 

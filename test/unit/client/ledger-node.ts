@@ -61,6 +61,7 @@ export function createLedgerNode(
         .slice(0, limit)
         .map(key => [key, ledger.get(key)!] as const),
     tokens: () => null,
+    past: { oldest: 0, at: () => ledger, heightOf: () => null },
     index: () => expect.unreachable(),
   };
   const submitter: Submitter = {

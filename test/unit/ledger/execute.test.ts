@@ -25,6 +25,7 @@ import {
   manager,
   type Options,
   op,
+  rootOfOperations,
   stranger,
   transaction,
 } from './fixtures.ts';
@@ -108,7 +109,7 @@ describe('execution of a block', () => {
     const net = createTestLedger();
     const { state, receipts } = applyTransactions(net.rules, net.start, [pay(clerk, {}, 501n)]);
     expect(receipts[0]).toMatchObject({ succeeded: false, code: 'INSUFFICIENT_BALANCE', concerns: '500', events: [] });
-    expect(state.header.stateRoot).toBe(net.start.header.stateRoot);
+    expect(rootOfOperations(state.tree)).toBe(net.start.header.stateRoot);
     expect(() => applyTransactions(net.rules, state, [pay(clerk, {}, 501n), pay(clerk, {}, 501n)])).not.toThrow();
   });
 
@@ -125,7 +126,7 @@ describe('execution of a block', () => {
     expect(receipts[0]).toMatchObject({ succeeded: false, operation: 1, code: 'MODULE_FAILED', events: [] });
     expect(receipts[0]!.concerns).toBe('members.rotateKeys');
     expect(executed.failures).toMatchObject([{ transaction: broken.id, error: { message: 'a defect' } }]);
-    expect(state.header.stateRoot).toBe(net.start.header.stateRoot);
+    expect(rootOfOperations(state.tree)).toBe(net.start.header.stateRoot);
     throwing.mockImplementation(() => {
       throw new FaultError({ code: 'STORE_FAILED', message: 'the disk', hint: '' });
     });
@@ -164,7 +165,7 @@ describe('execution of a block', () => {
     const { state, receipts } = applyTransactions(net.rules, net.start, [made]);
     apply.mockRestore();
     expect(receipts[0]).toMatchObject({ succeeded: code === '', code, operation: code === '' ? 0 : 2 });
-    expect(state.header.stateRoot === net.start.header.stateRoot).toBe(code !== '');
+    expect(rootOfOperations(state.tree) === net.start.header.stateRoot).toBe(code !== '');
   });
 
   /** The bytes that an operation may write without replacing anything, and for each byte that it replaces. */

@@ -1,6 +1,7 @@
 /**
  * A small test network: its genesis, accounts, and transactions. These have the right keys, but signatures of zeros.
  */
+
 import { publicKeyOf } from '#crypto';
 import { balanceDirection } from '../../../client/reading/balance-change.ts';
 import type { Rules } from '../../../ledger/admission.ts';
@@ -16,6 +17,7 @@ import { type Genesis, rulesOf } from '../../../ledger/genesis/genesis.ts';
 import type { OperationDefinition } from '../../../ledger/module/operation.ts';
 import { nextState } from '../../../ledger/next-state.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
+import { type Tree, treeRoot, update } from '../../../ledger/state/tree.ts';
 import { stakingParams } from '../../../ledger/system/staking/params.ts';
 import { holdings } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -28,6 +30,9 @@ import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Successor } from '../../../ledger/types/succession.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
+import { blockHashes, summaries } from '../../../modules/evm/rules/headers.ts';
+import { PREDEPLOYS } from '../../../modules/evm/rules/predeploys.ts';
+import { codes, evmAccounts } from '../../../modules/evm/rules/state.ts';
 import { MODULES } from '../../../modules/rules.ts';
 import { admit } from '../../../modules/supply/rules/admit.ts';
 import { recordBlock, recordGenesis } from '../../rules/recorder.ts';
@@ -271,4 +276,16 @@ export function runTransactions(
   }
   assert(receipt, 'nothing was run');
   return { verdict: verdict(receipt), state, receipt };
+}
+
+/** The root of a state without what each block writes by itself. */
+export function rootOfOperations(tree: Tree) {
+  const codeHashes = [...PREDEPLOYS.keys()].flatMap(at => evmAccounts.get(tree, at)?.codeHash ?? []);
+  const keys = [
+    summaries.path(),
+    ...Array.from({ length: 256 }, (_, height) => blockHashes.path(height)),
+    ...[...PREDEPLOYS.keys()].map(at => evmAccounts.path(at)),
+    ...codeHashes.map(hash => codes.path(hash)),
+  ];
+  return treeRoot(update(tree, new Map(keys.map(key => [key, null]))));
 }

@@ -1,4 +1,5 @@
 /** Decides what becomes of each account of a dump. */
+
 import { type Output, usageError } from '../../../../cli/module.ts';
 import { ACCOUNTS_MAX, addressOf, type Genesis } from '../../../../ledger/genesis/genesis.ts';
 import { IMPORTED_ENTRIES_MAX, type ImportedState } from '../../../../ledger/genesis/imported-state.ts';
@@ -14,6 +15,7 @@ import { hexOf, isDeadEnd, keylessAccountOf } from '../../rules/addresses.ts';
 import type { Hex } from '../../rules/port.ts';
 import { senders, tokenAddresses, tokensByAddress } from '../../rules/state.ts';
 import type { DumpedAccount } from './account.ts';
+import { lastBlockOf } from './block-number.ts';
 import type { Dump } from './dump.ts';
 import { ImportedEntries } from './entries.ts';
 import { readErc20 } from './erc20.ts';
@@ -58,6 +60,7 @@ export async function convert(sources: Sources, output: Pick<Output, 'progress'>
     return { ...account, balance, codeHash: isUndelegated.has(address) ? null : account.codeHash };
   });
   for (const account of accounts) checkAccount(account, codeOf(dump, account), replaced);
+  const firstBlockNumber = lastBlockOf(dump, accounts, options);
   const ether = etherOf(accounts, options.ether ?? genesis.evm?.ether ?? null);
   const addresses = [...new Set([...dump.accounts.keys(), ...listed])];
   const moved = await movedTokens(sources, addresses, output);
@@ -71,7 +74,7 @@ export async function convert(sources: Sources, output: Pick<Output, 'progress'>
   if (entries.size > IMPORTED_ENTRIES_MAX) throw tooLarge();
   return {
     state: { accounts: allowed.map(keylessAccountOf).sort(compareText), entries },
-    parameters: { ether: ether?.symbol ?? null, codeBytesMax: codeLimitOf(accounts, sources) },
+    parameters: { ether: ether?.symbol ?? null, codeBytesMax: codeLimitOf(accounts, sources), firstBlockNumber },
     tokens: ether === null ? moved : [ether, ...moved],
     accounts,
     undelegated,

@@ -14,6 +14,8 @@ export interface Dump {
   readonly codes: ReadonlyMap<Hex, Bytes>;
   /** The state root that it states. */
   readonly root: Hex | null;
+  /** The block that a file of anvil is of; otherwise 0. */
+  readonly lastBlock: number;
   /** What the `config` of a genesis says. */
   readonly chainId: number | null;
   readonly codeBytesMax: number;
@@ -30,6 +32,7 @@ class DumpReader implements Dump {
   root: Hex | null = null;
   chainId: number | null = null;
   codeBytesMax = 0;
+  lastBlock = 0;
   #slotCount = 0;
 
   /** A whole dump, or one line of `geth dump`: its root or an account. */
@@ -47,6 +50,7 @@ class DumpReader implements Dump {
     if (name === 'error' && isObject) throw yield* errorAnswer(first);
     if (name === 'result' && !isObject) throw badDump('the result of the answer in the file is not a dump');
     if (name === 'result' || (name === 'genesis' && isObject)) yield* this.document(first);
+    else if (name === 'best_block_number') this.lastBlock = Number(textOf(first));
     else if (name === 'config') yield* scan(first, (key, token) => this.#setting(key, textOf(token)));
     else if ((name === 'alloc' || name === 'accounts') && isObject)
       yield* eachMember((key, value) => this.#account(key, value));

@@ -1,6 +1,8 @@
 /** The options of an import, which `evm import` and `network create` share. */
+
 import { InvalidArgumentError, Option } from 'commander';
-import { parseTokenSymbol, repeatable } from '../../../../cli/module.ts';
+import { integer, parseTokenSymbol, repeatable } from '../../../../cli/module.ts';
+import { FIRST_BLOCK_NUMBER_MAX } from '../../../../ledger/system/validators/parameters.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import type { Hex } from '../../rules/port.ts';
 
@@ -14,6 +16,7 @@ export interface ImportOptions {
   readonly member: MemberId;
   readonly ether?: string;
   readonly codeBytesMax?: number;
+  readonly lastBlock?: number;
   readonly addresses?: string;
   readonly deployer?: readonly (Hex | 'none')[];
   readonly erc20?: readonly MovedToken[];
@@ -39,6 +42,10 @@ const listOption = <T>(flags: string, description: string, parse: (text: string)
 
 export const importOptions = (): Option[] => [
   new Option('--addresses <file>', 'a list of further addresses that may send, such as holders who have never sent'),
+  new Option(
+    '--last-block <number>',
+    'the number of the block that the dump is of, from which the network counts on',
+  ).argParser(integer(0, FIRST_BLOCK_NUMBER_MAX)),
   listOption('--deployer <address>', 'who may deploy contracts, or none (default: all who may send)', text =>
     text === 'none' ? text : parseAddress(text),
   ),

@@ -79,7 +79,7 @@ it('takes over nonces, code, slots and ether, and allows senders as evm.allow do
   const balances = [OWNER, CONTRACT, PRECOMPILE].map(address => balanceOf(tree, 'ETH', keylessAccountOf(address)));
   expect(balances).toEqual([10n ** 21n + 1n, 5n, 1n]);
   expect(tokens.get(tree, 'ETH')).toMatchObject({ decimals: 18, supply: 10n ** 21n + 7n, admins: [] });
-  expect(parametersOf(tree)).toEqual({ ether: 'ETH', codeBytesMax: 24_576 });
+  expect(parametersOf(tree)).toMatchObject({ ether: 'ETH', codeBytesMax: 24_576 });
   expect([CONTRACT, PRECOMPILE].map(address => senders.get(tree, address))).toEqual([null, null]);
 
   const ledger = createEvmLedger();
@@ -218,7 +218,7 @@ it.each([
   [1, { transitions: [{ block: 5, contractSizeLimit: 64 }] }, 65_536],
 ])('allows code of %i bytes, and what %j has allowed', async (bytes, config, codeBytesMax) => {
   const { tree } = await site().imported(alloc({ [CONTRACT]: { code: '00'.repeat(bytes) } }, config));
-  expect(parametersOf(tree)).toEqual({ ether: null, codeBytesMax });
+  expect(parametersOf(tree)).toMatchObject({ ether: null, codeBytesMax });
 });
 
 describe('an ERC-20', () => {

@@ -1,11 +1,14 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createPublicClient, http } from 'viem';
+import { concat, createPublicClient, http, pad } from 'viem';
 import { expect, it, onTestFinished } from 'vitest';
 import { rpcUrlOf } from '../../../../cli/network/directory.ts';
+import { lastBlockOf } from '../../../../modules/evm/cli/import/block-number.ts';
+import { bytesOf } from '../../../../modules/evm/rules/addresses.ts';
 import { loadGenesis } from '../../../../node/home/home.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
+import { eventually } from '../../../support/wait-until.ts';
 import { spawnCli } from '../../../unit/cli/run.ts';
 
 const DUMP = join(import.meta.dirname, '../dumps/geth-lines.dump');
@@ -60,7 +63,7 @@ it('leaves a genesis as it is if the disk is full, or its network has begun', as
   const net = join(temporaryDirectory(), 'net');
   const genesis = join(net, 'genesis.json');
   await quorate(...creating(net), '--ether', 'GAS', '--code-bytes-max', '49152');
-  expect(loadGenesis(genesis).evm).toEqual({ ether: 'GAS', codeBytesMax: 49_152, state: null });
+  expect(loadGenesis(genesis).evm).toEqual({ ether: 'GAS', codeBytesMax: 49_152, firstBlockNumber: 0, state: null });
   onTestFinished(async () => void (await runCommand(['network', 'down', net])));
   const before = [readdirSync(net), readFileSync(genesis)];
   const full = await spawnCli([...importing(genesis), '--ether', 'ETH'], { isDiskFull: true });
@@ -76,4 +79,32 @@ it('creates no network from a state that it cannot import', async () => {
   expect(await expectRefusal([...creating(net), '--evm-state', DUMP, '--engine', 'pow'])).toBe('GENESIS_IMPORT_ENGINE');
   expect(await expectRefusal([...creating(net), '--erc20', CONTRACT], 2)).toBe('USAGE');
   expect(existsSync(net)).toBe(false);
+});
+
+it('counts on from the last block of the old chain', async () => {
+  const net = join(temporaryDirectory(), 'net');
+  await quorate(...creating(net), '--evm-state', DUMP, '--last-block', '1000', '--params', 'heartbeatMs=1000');
+  onTestFinished(async () => void (await runCommand(['network', 'down', net])));
+  (await runCommand(['network', 'up', net, '--json'], spawnCli)).json();
+  const client = createPublicClient({ transport: http(rpcUrlOf(join(net, 'node0')), { retryCount: 0 }), cacheTime: 0 });
+  await eventually('a block', async () => (await client.getBlockNumber()) > 1_000n);
+  const [first, second] = await Promise.all([1_000n, 1_001n].map(blockNumber => client.getBlock({ blockNumber })));
+  expect([first.number, second.parentHash]).toEqual([1_000n, first.hash]);
+  // Returns NUMBER, and the BLOCKHASH of the block before.
+  const { data } = await client.call({ data: '0x435f52600143034060205260405ff3', blockNumber: 1_001n });
+  expect(data).toBe(concat([pad('0x03e9'), first.hash]));
+  expect((await client.getLogs({ fromBlock: 0n }))[0]).toMatchObject({ blockNumber: 1_001n, blockHash: second.hash });
+  await expect(client.getBlock({ blockNumber: 999n })).rejects.toThrow('has it from block 1000 on');
+});
+
+it('asks for that block if a contract may read block numbers', () => {
+  const lastOf = (code, options = {}) =>
+    lastBlockOf(
+      { root: '0x', codes: new Map([['0x1', bytesOf(code)]]) },
+      [{ address: CONTRACT, codeHash: '0x1' }],
+      options,
+    );
+  expect(['0x604300', '0x0043'].map(code => lastOf(code))).toEqual([0, 0]);
+  expect(() => lastOf('0x005b43')).toThrow('may read block numbers');
+  expect(lastOf('0x43', { lastBlock: 0 })).toBe(0);
 });

@@ -189,9 +189,9 @@ it('viem and ethers use standard contracts, and a fifth node joins by snapshot',
   await waitForSameHead([...validators, observer]);
   expect(await joined.read(token, coin, 'balanceOf', OTHER)).toBe(5n);
   expect((await joined.write(token, coin, 'approve', OTHER, 1)).status).toBe('success');
-  await expect(joined.client.getLogs({ fromBlock: 0n })).rejects.toThrow('this node has blocks from');
+  await expect(joined.client.getLogs({ fromBlock: 0n })).rejects.toThrow('pruned history unavailable');
   const [{ blockNumber }] = (await viemAt(validators[0]!).client.getLogs({ fromBlock: 0n })) as unknown as [Log];
-  await expect(joined.client.getBlock({ blockNumber: blockNumber! })).rejects.toThrow('this node has blocks from');
+  await expect(joined.client.getBlock({ blockNumber: blockNumber! })).rejects.toThrow('pruned history unavailable');
   expect(await (await fetch(`${observer.url}/contract/${token}`)).text()).toContain('This node has no blocks before');
   await waitForSameHead([...validators, observer]);
 });

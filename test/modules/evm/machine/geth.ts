@@ -51,7 +51,7 @@ export async function startGeth(alloc: object = {}) {
   execFileSync(program, ['--verbosity', '1', '--datadir', directory, 'init', join(directory, 'genesis.json')]);
   const port = reservePorts(2);
   const flags = `--nat none --nodiscover --maxpeers 0 --port 0 --ipcdisable --authrpc.port ${port + 1}
-    --dev --http --http.addr 127.0.0.1 --http.port ${port} --http.api eth,debug`;
+    --dev --http --http.addr 127.0.0.1 --http.port ${port} --http.api eth,debug,txpool`;
   const child = spawn(program, ['--datadir', directory, ...flags.split(/\s+/)], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });

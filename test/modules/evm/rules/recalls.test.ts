@@ -1,4 +1,5 @@
 /** Contracts are told the same about recalls as `supply item`, or nothing. */
+
 import fc from 'fast-check';
 import type { Abi } from 'viem';
 import { describe, expect, it } from 'vitest';
@@ -19,7 +20,7 @@ import { type RecallAnswer, recallsOf } from '../../../../modules/supply/rules/q
 import { listedKeys } from '../../../../modules/supply/rules/queries/uncounted.ts';
 import { segment } from '../../../../modules/supply/rules/state-keys.ts';
 import { sized } from '../../../support/long.ts';
-import { alice, bob, CHAIN_ID, clerk, op, type TestAccount } from '../../../unit/ledger/fixtures.ts';
+import { alice, bob, CHAIN_ID, clerk, op, rootOfOperations, type TestAccount } from '../../../unit/ledger/fixtures.ts';
 import { attach, commission, declared, inspect, pack, transform, unpack } from '../../supply/rules/event-builders.ts';
 import { amount, LOT, PALLET, SERIAL } from '../../supply/rules/ids.ts';
 import { calling, createEvmLedger, dataOf, SIGNER } from './harness.ts';
@@ -138,9 +139,9 @@ describe('cheese of recalled milk', () => {
     const [key] = [...ledger.keys].filter(each => each.startsWith('supply/recalled/'));
     const madeUp = op(indexSupply, { keys: [key!.replace('milk', 'other')], isLast: true });
     expect([clerk, alice].map(by => ledger.send(by, madeUp).verdict)).toEqual(['NOT_AUTHORISED', 'ok']);
-    const { digest } = ledger.state.tree;
+    const root = rootOfOperations(ledger.state.tree);
     index();
-    expect(ledger.state.tree.digest).toBe(digest);
+    expect(rootOfOperations(ledger.state.tree)).toBe(root);
     expect(ask(OTHER)).toBe(false);
   });
 });

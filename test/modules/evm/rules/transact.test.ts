@@ -65,7 +65,6 @@ describe('an Ethereum transaction', () => {
   it.each([
     ['another chain', { chainId: 1 }, 'WRONG_KEYS'],
     ['no chain', { type: 'legacy', chainId: undefined }, 'WRONG_KEYS'],
-    ['ether', { value: 1n }, 'WRONG_KEYS'],
     ['too little gas', { gas: 20_999n }, 'WRONG_KEYS'],
     ['a later nonce', { nonce: 1 }, 'NONCE_AHEAD'],
   ] as const)('makes a block invalid with %s', async (_, fields, code) => {
@@ -120,6 +119,26 @@ describe('an Ethereum transaction', () => {
     // log0(0, 0), 11,000 times.
     const many = ledger.block(await ledger.envelope({ nonce: 1, data: '0x612af85b5f5fa06001900380600357' }));
     expect(many.run.logs).toHaveLength(11_000);
+  });
+
+  it('replaces one with its nonce in the mempool if it offers more, and its signature is verified', async () => {
+    const ledger = withSigner();
+    const pool = createMempool(ledger.rules);
+    const context = createAdmissionContext(ledger.state, ledger.state.header.time + 1);
+    const [low, equal, high, forged] = await Promise.all(
+      [1n, 1n, 2n, 3n].map((maxFeePerGas, gas) =>
+        ledger.envelope({ to: SIGNER, maxFeePerGas, gas: 21_000n + BigInt(gas) }),
+      ),
+    );
+    const waiting = () => [low, equal, high, forged].map(each => pool.has(each.id));
+    pool.admit(0, context, low);
+    expect(pool.admit(0, context, equal)).toMatchObject({ error: { code: 'NONCE_TAKEN' } });
+    expect(pool.hasRival(forged)).toBe(true);
+    pool.admitUnverified(0, context, forged);
+    expect(waiting()).toEqual([true, false, false, true]);
+    pool.admit(0, context, high);
+    expect(waiting()).toEqual([false, false, true, true]);
+    expect(pool.envelopes.arrivedSince(1)).toHaveLength(2);
   });
 
   it('waits in the mempool for earlier nonces, and then shares their block', async () => {

@@ -58,8 +58,9 @@ function createLedger(version = RULES_VERSION_MAX) {
     const execution = new BlockExecution(rules, state, time);
     const operations = events.map(each => ('kind' in each ? each : capturing(each)));
     const receipt = execution.applyTransaction(transaction(sender, operations));
+    const work = execution.lastWork();
     state = nextState(rules, state, execution.finish(), { ...state.header, time });
-    return { code: receipt.ok ? verdict(receipt.value) : receipt.error.code, ...execution.lastWork() };
+    return { code: receipt.ok ? verdict(receipt.value) : receipt.error.code, ...work };
   }
   const record = (sender: TestAccount, ...events: Bytes[]) => expect(send(sender, ...events).code).toBe('ok');
   const upgrade = () => {

@@ -29,7 +29,7 @@ it('keeps the id of a genesis whose section says nothing, and gives each other o
 it('does not decode a section of defaults, or one in a genesis of version 6', () => {
   const plain = readGenesis();
   const encoded = (rulesVersion: number, codeBytesMax: number) =>
-    encode(codec, { ...plain, rulesVersion, evm: { ether: null, codeBytesMax, state: null } });
+    encode(codec, { ...plain, rulesVersion, evm: { ether: null, codeBytesMax, firstBlockNumber: 0, state: null } });
   expect(decode(codec, encoded(7, 24_577)).ok).toBe(true);
   for (const bytes of [encoded(7, 24_576), encoded(7, 24_575), encoded(6, 24_577)])
     expect(decode(codec, bytes).ok).toBe(false);
@@ -53,7 +53,7 @@ it.each([
 
 it('writes the parameters unless they are the defaults, and replaces no account by an imported one', () => {
   const chosen = genesisBlock(genesisWith({ ether: 'QRT' })).state.tree;
-  expect(parameters.get(chosen)).toEqual({ ether: 'QRT', codeBytesMax: 24_576 });
+  expect(parameters.get(chosen)).toMatchObject({ ether: 'QRT', codeBytesMax: 24_576 });
   const imported = { accounts: [alice.address, stranger.address], entries: [] };
   const { tree } = genesisBlock(genesisWith({ state }), imported).state;
   expect(parameters.get(tree)).toBeNull();

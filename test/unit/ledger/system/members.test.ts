@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { signConsent } from '../../../../client/wallet/consent.ts';
 import type { BlockState } from '../../../../ledger/block-state.ts';
 import { ROLES, type Role } from '../../../../ledger/module/operation.ts';
-import { treeRoot, update } from '../../../../ledger/state/tree.ts';
+import { update } from '../../../../ledger/state/tree.ts';
 import { accounts } from '../../../../ledger/system/members/account.ts';
 import { addAccount } from '../../../../ledger/system/members/add-account.ts';
 import { addMember } from '../../../../ledger/system/members/add-member.ts';
@@ -38,6 +38,7 @@ import {
   member,
   createTestLedger as networkOf,
   op,
+  rootOfOperations,
   runTransactions,
   secretKey,
   stranger,
@@ -453,7 +454,7 @@ describe('an account or node that a manager of another member has registered', (
     const counted = new Map(
       [`members/moves/${clerk.address}`, unconfirmed.path(clerk.address)].map(key => [key, null]),
     );
-    expect(treeRoot(update(state.tree, counted))).toBe(net.start.header.stateRoot);
+    expect(rootOfOperations(update(state.tree, counted))).toBe(net.start.header.stateRoot);
   });
 });
 
@@ -539,6 +540,6 @@ describe('prefixes', () => {
       transaction(alice, [newPrefix('org2', '95012345678'), newPrefix('org2', '950123457')]),
       transaction(alice, [oldPrefix('950123457'), oldPrefix('95012345678')]),
     );
-    expect(state.header.stateRoot).toBe(net.start.header.stateRoot);
+    expect(rootOfOperations(state.tree)).toBe(net.start.header.stateRoot);
   });
 });

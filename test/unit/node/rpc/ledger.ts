@@ -382,6 +382,7 @@ export function memoryLedger() {
         .slice(0, limit),
     tokens: () => (condition.manyTokens ? null : ['ABC', 'NIX', 'QRT']),
     index: () => goods.reader,
+    past: { oldest: 0, at: height => state.at(height), heightOf: () => null },
   };
 
   const pool: PoolReader = {

@@ -1,11 +1,19 @@
 /** The tree of a run's calls, as the `callTracer` of go-ethereum gives it. */
 
-import { quantityOf } from '../api/schemas.ts';
-import { hexOf } from '../rules/addresses.ts';
-import type { Execution } from '../rules/execution.ts';
-import { revertReasonOf } from '../rules/native/abi.ts';
-import type { Hex, Log, Message, TracedCall, TracedResult, Tracer } from '../rules/port.ts';
+import { hexOf } from '../../rules/addresses.ts';
+import type { Execution } from '../../rules/execution.ts';
+import { revertReasonOf } from '../../rules/native/abi.ts';
+import type { Hex, Log, Message, TracedCall, TracedResult, Tracer } from '../../rules/port.ts';
+import { quantityOf } from '../schemas.ts';
 import { TraceSize } from './trace-size.ts';
+
+interface FrameLog extends Omit<Log, 'data'> {
+  readonly data: Hex;
+  /** The number of calls that the frame had made before. */
+  readonly position: Hex;
+  /** Among the logs of the block. */
+  readonly index: Hex;
+}
 
 interface CallFrame {
   readonly type: TracedCall['kind'];
@@ -19,8 +27,7 @@ interface CallFrame {
   error?: string;
   revertReason?: string;
   calls?: CallFrame[];
-  /** `position` is the number of calls that the frame had made before. */
-  logs?: (Omit<Log, 'data'> & { readonly data: Hex; readonly position: Hex })[];
+  logs?: FrameLog[];
 }
 
 export interface CallTracerOptions {
@@ -44,13 +51,18 @@ export class CallTracer implements Tracer {
   readonly #size = new TraceSize('ask for onlyTopCall');
   /** The frames that are under way; null for those that are left out. */
   readonly #open: (CallFrame | null)[] = [];
+  /** For each of them, the index that the next log had when it began. */
+  readonly #firstLogs: number[] = [];
   #first: CallFrame | null = null;
+  #nextLog: number;
 
-  constructor(options: CallTracerOptions) {
+  constructor(options: CallTracerOptions, firstLogIndex: number) {
+    this.#nextLog = firstLogIndex;
     this.#options = options;
   }
 
   enter({ kind, from, to, value, gas, data }: TracedCall): void {
+    this.#firstLogs.push(this.#nextLog);
     if (this.#first !== null && this.#options.onlyTopCall) return void this.#open.push(null);
     this.#size.add(FRAME_BYTES + 2 * data.length);
     const sent = kind !== 'STATICCALL' && { value: quantityOf(value) };
@@ -64,15 +76,18 @@ export class CallTracer implements Tracer {
 
   log({ address, topics, data }: Log): void {
     const frame = this.#open.at(-1);
+    const index = quantityOf(this.#nextLog++);
     if (!frame || !this.#options.withLog) return;
     this.#size.add(FRAME_BYTES + 2 * data.length);
     frame.logs ??= [];
-    frame.logs.push({ address, topics, data: hexOf(data), position: quantityOf(frame.calls?.length ?? 0) });
+    frame.logs.push({ address, topics, data: hexOf(data), index, position: quantityOf(frame.calls?.length ?? 0) });
   }
 
   exit(result: TracedResult): void {
     const { outcome, output, gasUsed } = result;
     const frame = this.#open.pop();
+    const firstLog = this.#firstLogs.pop()!;
+    if (outcome !== 'success') this.#nextLog = firstLog;
     if (!frame) return;
     this.#size.add(2 * output.length);
     frame.gasUsed = quantityOf(gasUsed);

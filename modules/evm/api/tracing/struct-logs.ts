@@ -1,11 +1,11 @@
 /** Each instruction of a run, as the default tracer of go-ethereum gives it. */
-import { quantityOf } from '../api/schemas.ts';
-import { WORD_BYTES } from '../machine/words.ts';
-import { hexOf } from '../rules/addresses.ts';
-import type { Execution } from '../rules/execution.ts';
-import { CODE_BYTE_GAS } from '../rules/gas.ts';
-import { wordOf } from '../rules/native/abi.ts';
-import type { Hex, Message, TracedCall, TracedResult, TracedStep, Tracer } from '../rules/port.ts';
+
+import { hexOf } from '../../rules/addresses.ts';
+import type { Execution } from '../../rules/execution.ts';
+import { CODE_BYTE_GAS } from '../../rules/gas.ts';
+import { wordOf } from '../../rules/native/abi.ts';
+import type { Hex, Message, TracedCall, TracedResult, TracedStep, Tracer } from '../../rules/port.ts';
+import { quantityOf } from '../schemas.ts';
 import { TraceSize } from './trace-size.ts';
 
 type Option<T> = T | null | undefined;
@@ -42,6 +42,7 @@ interface OpenFrame {
   loading: Hex | null;
 }
 
+const WORD_BYTES = 32;
 const STEP_BYTES = 80;
 const SLOT_BYTES = 140;
 

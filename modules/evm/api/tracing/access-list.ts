@@ -1,7 +1,6 @@
 /** Collects the addresses and slots that a run touches (EIP-2930). */
-import { addressIn } from '../machine/words.ts';
-import { wordOf } from '../rules/native/abi.ts';
-import type { Hex, Message, TracedCall, TracedStep, Tracer } from '../rules/port.ts';
+import { wordOf } from '../../rules/native/abi.ts';
+import type { Hex, Message, TracedCall, TracedStep, Tracer } from '../../rules/port.ts';
 
 const NAMES_ADDRESS = /^(BALANCE|EXTCODE|SELFDESTRUCT)/;
 
@@ -30,7 +29,7 @@ export class AccessListTracer implements Tracer {
     const top = stack.at(-1);
     if (top === undefined) return;
     if (name === 'SLOAD' || name === 'SSTORE') this.#addSlot(this.#owners.at(-1)!, wordOf(top));
-    else if (NAMES_ADDRESS.test(name)) this.#addAddress(addressIn(top));
+    else if (NAMES_ADDRESS.test(name)) this.#addAddress(`0x${wordOf(top).slice(-40)}`);
   }
 
   exit(): void {
