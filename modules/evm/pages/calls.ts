@@ -38,6 +38,8 @@ function argumentsOf({ to, data }: Message, form: RegExp): readonly string[] {
   return found?.slice(1).map(digits => `0x${digits}`) ?? [];
 }
 
+const isPayment = ({ to, data, value }: Message): boolean => to !== null && data === '0x' && value > 0n;
+
 const functionWords = (address: Hex, data: Hex): Html =>
   decodable('evmCall', { type: 'call', address, data }, html`Call of the contract ${addressLink(address)}`);
 
@@ -45,8 +47,7 @@ const functionWords = (address: Hex, data: Hex): Html =>
 function requestWords(message: Message): Html {
   const { to } = message;
   if (to === null) return html`Deployment of a contract`;
-  if (message.data === '0x' && message.value > 0n)
-    return html`Transfer of ${etherAmount(message.value)} to ${partyLink(to)}`;
+  if (isPayment(message)) return html`Transfer of ${etherAmount(message.value)} to ${partyLink(to)}`;
   const [payee, paid] = argumentsOf(message, TRANSFER);
   if (paid) return html`Transfer of ${tokenAmount(BigInt(paid), to)} to ${partyLink(payee!)}`;
   const [owner, receiver, taken] = argumentsOf(message, TRANSFER_FROM);
@@ -115,18 +116,22 @@ function runFacts(run: RecordedRun, transactionId: string): readonly Fact[] {
 export function callSections({ transaction, receipt }: KnownTransaction): Part {
   const messages = transaction.operations.flatMap(operation => messageOf(operation) ?? []);
   const runs = runsIn(receipt?.events ?? []);
-  return messages.map(({ to, data, value }, at) => {
+  return messages.map((message, at) => {
+    const { to, data, value } = message;
     const run = runs[at];
     const address = to ?? run?.created;
-    return section(messages.length === 1 ? 'Contract call' : `Contract call ${at + 1} of ${messages.length}`, [
+    const title = isPayment(message) ? 'Payment' : 'Contract call';
+    return section(messages.length === 1 ? title : `${title} ${at + 1} of ${messages.length}`, [
       facts([
-        ['Contract', to && addressLink(to)],
+        isPayment(message) ? ['To', partyLink(to!)] : ['Contract', to && addressLink(to)],
         ['Value', value === 0n ? null : etherAmount(value)],
         ...(run ? runFacts(run, transaction.id) : []),
       ]),
       address ? decodable('evmArguments', { type: to === null ? 'deployment' : 'call', address, data }, null) : null,
       rows(run?.logs.map(log => logRow(log, null)) ?? []),
-      html`<details><summary>${to === null ? 'Code' : 'Input'} in hex</summary><pre>${data}</pre></details>`,
+      data === '0x'
+        ? null
+        : html`<details><summary>${to === null ? 'Code' : 'Input'} in hex</summary><pre>${data}</pre></details>`,
     ]);
   });
 }
