@@ -1,6 +1,6 @@
 /** Ponder and Foundry, installed from the registry, on a network with ether. */
 import { execFileSync, spawn } from 'node:child_process';
-import { globSync, mkdirSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { erc20Abi, getContractAddress, keccak256, pad, toHex, zeroAddress } from 'viem';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -34,7 +34,7 @@ function project(name: string, packages: string[], files: Record<string, string>
 async function moveTokens(round: number) {
   const { run, client, bank, network } = session;
   const file = join(network.scratch, `payments-${round}.csv`);
-  writeFileSync(file, ['to,amount', ...HOLDERS.map(at => `${keylessAccountOf(at)},${round}`)].join('\n'));
+  writeFileSync(file, ['to,amount,token', ...HOLDERS.map(at => `${keylessAccountOf(at)},${round},QRT`)].join('\n'));
   const nonce = await client.getTransactionCount({ address: SIGNER });
   const calls = HOLDERS.flatMap(to => [
     { to, value: 1n },
@@ -43,7 +43,7 @@ async function moveTokens(round: number) {
     { to: bank, data: dataOf('deposit'), value: 1n },
   ]);
   const [, ...hashes] = await Promise.all([
-    run('wallet', 'send', 'treasury', '--file', file, '--token', 'QRT', '--yes'),
+    run('wallet', 'send', 'treasury', '--file', file),
     ...calls.map((call, at) => client.sendTransaction({ ...call, chain: null, gas: 300_000n, nonce: nonce + at })),
   ]);
   await client.waitForTransactionReceipt({ hash: hashes.at(-1) });
@@ -51,7 +51,7 @@ async function moveTokens(round: number) {
 
 it('Ponder follows a token from block 0 under load, and its balances are those of balanceOf', async () => {
   const { client, network } = session;
-  const cwd = project('indexer', ['ponder@0.17.7', 'hono@4', 'viem@2'], {
+  const cwd = project('indexer', ['ponder@0.16.10', 'hono@4', 'viem@2'], {
     'ponder.config.ts': `import { createConfig } from 'ponder'; import { erc20Abi } from 'viem';
       export default createConfig({
         chains: { quorate: { id: ${await client.getChainId()}, rpc: '${network.urls[3]}', pollingInterval: 200 } },
@@ -122,7 +122,7 @@ it('forge script deploys with a salt', async () => {
     `0x${'11'.repeat(32)}`,
     '--broadcast',
   );
-  const bytecode = run('inspect', 'script/Deploy.sol:Counter', 'bytecode');
+  const bytecode = JSON.parse(readFileSync(join(cwd, 'out/Deploy.sol/Counter.json'), 'utf8')).bytecode.object;
   const to = getContractAddress({ opcode: 'CREATE2', from: CREATE2_DEPLOYER, salt: pad('0x05'), bytecode });
   expect((await session.client.call({ to, data: '0x0c55699c' })).data).toBe(pad('0x07'));
 });
