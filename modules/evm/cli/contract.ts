@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import {
   type Context,
   contextOf,
@@ -12,10 +12,11 @@ import {
 } from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
+import { AMOUNT_MAX } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { bytesOf, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
-import { call } from '../rules/call.ts';
+import { call, callWithValue } from '../rules/call.ts';
 import { CHUNK_BYTES, runIn } from '../rules/events.ts';
 import { haltMessage } from '../rules/execution.ts';
 import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
@@ -29,12 +30,14 @@ import { registerProof } from './proof.ts';
 interface AbiOptions {
   readonly abi?: string;
   readonly contract?: string;
+  readonly value?: bigint;
 }
 
 interface Invocation {
   readonly abi: Items;
   readonly to: Hex | null;
   readonly data: Hex;
+  readonly value: bigint;
   /** Those among the arguments. */
   readonly accounts: readonly Address[];
   decodeResult?(output: Hex): unknown;
@@ -42,6 +45,7 @@ interface Invocation {
 
 const ABI_OPTION = ['--abi <file>', 'the source, artifact or ABI of the contract'] as const;
 const CONTRACT_OPTION = ['--contract <name>', 'which contract of a source that has several'] as const;
+const VALUE_OPTION = ['--value <wei>', 'the ether to send with it, in base units', parseValue] as const;
 const ANYWAY_OPTION = ['--anyway', 'send it even if a trial run reverts'] as const;
 const ARGUMENTS_HELP = paragraph(
   'An address can be a wallet, an account, a token, or `ledger`. Numbers are in base units; put -- before a negative ' +
@@ -52,10 +56,16 @@ const FUNCTION_HELP = paragraph(
     "'owner() returns (address)'.",
 );
 
+function parseValue(text: string): bigint {
+  if (/^\d+$/.test(text) && BigInt(text) <= AMOUNT_MAX) return BigInt(text);
+  throw new InvalidArgumentError('Give a whole number of base units below 2^128.');
+}
+
 export function registerContract(program: Command): void {
   const contract = program.command('contract').description('deploy and call smart contracts');
   withSendOptions(contract.command('deploy <file> [arguments...]').description('deploy a .sol file or an artifact'))
     .option(...CONTRACT_OPTION)
+    .option(...VALUE_OPTION)
     .option(...ANYWAY_OPTION)
     .requiredOption('--wallet <name>', 'a manager, or an account that quorate evm allow has given --deploy')
     .addHelpText('after', ARGUMENTS_HELP)
@@ -68,6 +78,7 @@ export function registerContract(program: Command): void {
     .description('show what a function returns, without recording anything')
     .option(...ABI_OPTION)
     .option(...CONTRACT_OPTION)
+    .option(...VALUE_OPTION)
     .option('--from <address>', 'the caller')
     .addHelpText('after', ARGUMENTS_HELP)
     .addHelpText('after', FUNCTION_HELP)
@@ -85,6 +96,7 @@ export function registerContract(program: Command): void {
   withSendOptions(contract.command('send <address> <function> [arguments...]').description('call it in a transaction'))
     .option(...ABI_OPTION)
     .option(...CONTRACT_OPTION)
+    .option(...VALUE_OPTION)
     .option(...ANYWAY_OPTION)
     .requiredOption('--wallet <name>', 'the account that calls')
     .addHelpText('after', ARGUMENTS_HELP)
@@ -104,7 +116,7 @@ async function deployment(context: Context, file: string, given: string[], optio
   if (!/^0x([\da-f]{2})+$/i.test(bytecode)) throw artifactFault(file, 'has code that is not hex');
   const { encodeDeployment } = await import('./abi.ts');
   const [data, accounts] = await withAddresses(context, read => encodeDeployment(abi, bytecode as Hex, given, read));
-  return { abi, to: null, data, accounts };
+  return { abi, to: null, data, value: options.value ?? 0n, accounts };
 }
 
 /** With that of its implementation, if it is a proxy. Empty if the node knows none. */
@@ -133,7 +145,7 @@ async function functionCall(
   const abi = ofFile ?? builtIn ?? (name.includes('(') ? [] : await fetchPublishedAbi(context, to));
   const item = findFunction(abi, name, given.length);
   const [data, accounts] = await withAddresses(context, read => encodeCall(item, given, read));
-  return { abi, to, data, accounts, decodeResult: output => decodeResult(item, output) };
+  return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };
 }
 
 const TRANSACTION_GAS: Hex = `0x${TRANSACTION_GAS_MAX.toString(16)}`;
@@ -141,7 +153,7 @@ const TRANSACTION_GAS: Hex = `0x${TRANSACTION_GAS_MAX.toString(16)}`;
 /** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error, or HALTED. */
 async function tryOut(
   context: Context,
-  { abi, to, data, accounts }: Invocation,
+  { abi, to, data, value, accounts }: Invocation,
   caller?: string,
   gas?: Hex,
 ): Promise<Hex> {
@@ -153,7 +165,7 @@ async function tryOut(
       message: `there is no ${tokenAt(to) === null ? `contract at ${to}` : `token ${tokenAt(to)}`}`,
       hint: 'check the address, and that --rpc names the right network',
     });
-  const trial = { from, to, data, gas: gas ?? null, accounts: [...own, ...accounts] };
+  const trial = { from, to, data, value: `0x${value.toString(16)}`, gas: gas ?? null, accounts: [...own, ...accounts] };
   const result = await rpc.call('eth_call', { call: trial, block: 'pending' });
   if (result.ok || result.error.code !== 'EXECUTION_REVERTED') return unwrap(result) as Hex;
   const { revertText } = await import('./abi.ts');
@@ -192,10 +204,12 @@ async function sendInvocation(
   );
   await send({ ...context, modules, describeReceipt }, options, async synced => {
     invocation = await prepare(synced);
-    const { to, data, accounts } = invocation;
+    const { to, data, value, accounts } = invocation;
     // With these, the transaction meets another state than the present one, or may have changed it already.
     const isForNow = options.once === undefined && options.after === undefined && options.offline === undefined;
     if (isChecked(synced.options) && isForNow) await tryOut(synced, invocation, options.wallet, TRANSACTION_GAS);
-    return [...linking(accounts), operationOf(call, { to, data: bytesOf(data.toLowerCase() as Hex) })];
+    const fields = { to, data: bytesOf(data.toLowerCase() as Hex) };
+    const operation = value === 0n ? operationOf(call, fields) : operationOf(callWithValue, { ...fields, value });
+    return [...linking(accounts), operation];
   });
 }

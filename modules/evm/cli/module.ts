@@ -5,6 +5,7 @@ import { registerContract } from './contract.ts';
 import { registerEvm } from './evm.ts';
 import { importAtCreation } from './import/command.ts';
 import { provableSlot, verifyRun } from './proof.ts';
+import { recordedIdOf } from './recorded-id.ts';
 
 export const evmCli: ModuleCli = {
   name: 'evm',
@@ -30,7 +31,7 @@ export const evmCli: ModuleCli = {
   async transactionOf(rpc, hash) {
     if (!/^0x[\da-f]{64}$/i.test(hash)) return null;
     const receipt = unwrap(await rpc.call('eth_getTransactionReceipt', { hash: hash.toLowerCase() as Hex }));
-    if (receipt !== null) return receipt.quorateTransaction;
+    if (receipt !== null) return recordedIdOf(receipt);
     throw new FaultError({
       code: 'NOT_FOUND',
       message: `no final Ethereum transaction has the hash ${hash}`,

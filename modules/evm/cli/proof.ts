@@ -1,4 +1,5 @@
 /** Proofs of logs and of storage slots: the command that writes them, and what `quorate verify` shows. */
+
 import { type Command, Option } from 'commander';
 import {
   contextOf,
@@ -15,6 +16,7 @@ import { wordOf } from '../rules/native/abi.ts';
 import { slots } from '../rules/state.ts';
 import { readAddress } from './addresses.ts';
 import { readArtifact } from './artifact.ts';
+import { recordedIdOf } from './recorded-id.ts';
 
 function parseSlot(text: string): bigint {
   if (/^(\d{1,78}|0x[\da-f]{1,64})$/i.test(text) && BigInt(text) >> 256n === 0n) return BigInt(text);
@@ -42,7 +44,7 @@ export function registerProof(contract: Command): void {
           message: `no final transaction ${text} has run a contract`,
           hint: 'check the hash, or ask a node that has older blocks',
         });
-      writeProof(output, out, unwrap(await rpc.call('tx_getProof', { id: receipt.quorateTransaction })));
+      writeProof(output, out, unwrap(await rpc.call('tx_getProof', { id: recordedIdOf(receipt) })));
     });
 }
 

@@ -51,7 +51,11 @@ export const search: ModuleSearch = {
   addressOfId: async (_call, text) => (/^0x[\da-f]{40}$/i.test(text) ? addressUrl(text) : null),
   async addressOfHash(call, digits) {
     const found = await call('eth_getTransactionReceipt', { hash: `0x${digits}` });
-    return found.ok && found.value ? transactionUrl(found.value.quorateTransaction) : null;
+    const receipt = found.ok ? found.value : null;
+    // The transaction that reports payments has no id, and leads to its block.
+    if (receipt && !/^0+$/.test(receipt.quorateTransaction)) return transactionUrl(receipt.quorateTransaction);
+    const block = await call('eth_getBlockByHash', { block: receipt?.blockHash ?? `0x${digits}` });
+    return block.ok && block.value ? `/block/${block.value.extraData.slice(2)}` : null;
   },
   searchers: [
     { rank: 85, words: /^(contract|address)$/, exact: shortenedAddresses },

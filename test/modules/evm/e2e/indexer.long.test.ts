@@ -34,7 +34,13 @@ function project(name: string, packages: string[], files: Record<string, string>
 async function moveTokens(round: number) {
   const { run, client, bank, network } = session;
   const file = join(network.scratch, `payments-${round}.csv`);
-  writeFileSync(file, ['to,amount,token', ...HOLDERS.map(at => `${keylessAccountOf(at)},${round},QRT`)].join('\n'));
+  writeFileSync(
+    file,
+    [
+      'to,amount,token,name',
+      ...HOLDERS.map(at => `${keylessAccountOf(at)},${round},QRT,${round}-${at.slice(0, 12)}`),
+    ].join('\n'),
+  );
   const nonce = await client.getTransactionCount({ address: SIGNER });
   const calls = HOLDERS.flatMap(to => [
     { to, value: 1n },

@@ -47,6 +47,8 @@ it('has logs of a token that add up to its balances, whatever has moved them', a
   await run('contract', 'send', 'QRT', 'transfer', PAYEE, '3', '--wallet', 'treasury');
   await send({ to: bank, data: dataOf('payOnceOfTwice', PAYEE, 40) });
   await send({ to: PAYEE, value: 500n });
+  await run('contract', 'send', bank, 'deposit()', '--value', '8', '--wallet', 'treasury');
+  expect(await client.getBalance({ address: bank })).toBe(968n);
   for (const toBlock of [unregistered, await client.getBlockNumber()]) {
     const logs = await client.getContractEvents({ address: QRT, abi: erc20Abi, fromBlock: 0n, toBlock });
     const sums = new Map<string, bigint>([[evmAddressOf(stranger.address), 0n]]);
@@ -97,7 +99,9 @@ it('names each block and transaction by the hash of what it shows, on all nodes'
         expect((await rpc('eth_getTransactionReceipt', `0x${quorateTransaction}`)).transactionHash).toBe(hash);
     }
   }
-  const { number, hash } = blocks.at(-1);
+  const { number, hash, extraData } = blocks.at(-1);
+  const found = await fetch(`${session.url}/search?q=${hash}`, { redirect: 'manual' });
+  expect(found.headers.get('location')).toBe(`/block/${extraData.slice(2)}`);
   const other = rpcOf(session.network.urls[1]!);
   await eventually('the block', async () => (await other('eth_getBlockByNumber', number, false))?.hash === hash);
   for (const block of ['pending', 'latest'])
