@@ -32,8 +32,8 @@ export type NamedParams = Readonly<Record<string, unknown>>;
 export interface MethodFamily {
   readonly names: RegExp;
   subjectOf(method: string, params: NamedParams): Subject;
-  /** Whether a `record` that one of them has returned is not final yet. */
-  isPending?(record: NamedParams): boolean;
+  /** Whether a record that one of them has returned is not final yet. */
+  isPending?(answer: unknown): boolean;
   /** Set if their parameters or results are secret, and must not travel over plain HTTP. */
   readonly arePrivate?: true;
   /** Reads the `data` of an error that has not the usual form; null for any other error. */

@@ -59,5 +59,5 @@ export function staysTrue(subject: Subject, finalHeight: Height, answer: Result<
   if (!answer.ok || !answer.value) return false;
   const record: NamedParams = Object(answer.value);
   if (record.status === 'pending' || record.status === 'included') return false;
-  return !FAMILIES.some(({ isPending }) => isPending?.(record));
+  return !FAMILIES.some(({ isPending }) => isPending?.(answer.value));
 }

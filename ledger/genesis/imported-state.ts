@@ -21,8 +21,9 @@ export interface ImportedState {
 /** A node has all of block 0 in memory while it builds it. */
 export const IMPORTED_ENTRIES_MAX = 4_000_000;
 
-/** The file must not be able to give roles or tokens: those who agree on a genesis read them in genesis.json. */
-const isImportedKey = (text: string): boolean => /^evm\/[!-~]+$/.test(text);
+/** The file must not be able to give roles, tokens or allowances: those who agree on a genesis read them in genesis.json. */
+const isImportedKey = (text: string): boolean =>
+  /^evm\/(account|code|slot|sender|tokenAddress|tokenAt)\/[!-~]+$/.test(text);
 
 const accounts = ascending(address, ACCOUNTS_MAX, compareText);
 const key = uninternedText(STATE_KEY_BYTES_MAX, isImportedKey, 'a key of contracts');

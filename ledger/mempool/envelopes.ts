@@ -10,8 +10,8 @@ const ARRIVALS_MAX = 16_384;
 export interface EnvelopeReader {
   withHash(hash: string): Envelope | null;
   hasNonce(sender: Address, nonce: bigint): boolean;
-  /** One for each sender and nonce. */
-  all(): Envelope[];
+  /** One for each sender and nonce. The pool may change while they are read. */
+  all(): Iterable<Envelope>;
   /** How many have arrived so far. */
   readonly arrivals: number;
   /** The hashes of those that have arrived since there were `arrivals`, as far as they are remembered. */
@@ -58,8 +58,9 @@ export class Envelopes implements EnvelopeReader {
     return this.#byName.has(nonceName(sender, nonce));
   }
 
-  all(): Envelope[] {
-    return Array.from(this.#byName.values(), ([first]) => first!.envelope!);
+  all(): Iterable<Envelope> {
+    // A copy is quick, and does not grow with what arrives.
+    return [...this.#byName.values()].values().map(([first]) => first!.envelope!);
   }
 
   arrivedSince(arrivals: number): string[] {

@@ -55,6 +55,7 @@ export class StoreWriter {
   constructor(parts: WriterParts, indexes: readonly BlockIndex[], failed: (error: Error) => void) {
     const stored = readMeta(parts.level, FINAL);
     this.writeBehind = createWriteBehind({ log: parts.log, write: blocks => this.#write(blocks), failed });
+    parts.past.unwritten = height => this.writeBehind.at(height);
     this.committed = stored && { height: stored.height, id: stored.id };
     this.hasCaughtUp = readMeta(parts.level, CAUGHT_UP) !== null;
     this.#parts = parts;

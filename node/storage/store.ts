@@ -43,7 +43,7 @@ import {
 import { createLogState } from './log/state.ts';
 import { type LogOptions, readLog, startLog } from './log/write-ahead-log.ts';
 import { checkDatabase, FINAL, readMeta, rebaseOnSnapshot, SNAPSHOT_BASE, setUpDatabase } from './metadata.ts';
-import { type Change, openPastState, type PastState } from './past/past-state.ts';
+import { openPastState, type PastState } from './past/past-state.ts';
 import { type RecentBlocks, recentBlocks, recentValues } from './recent-blocks.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { installSnapshot } from './snapshot-stage.ts';
@@ -149,11 +149,7 @@ export interface Store extends BlockReaders, Pick<WriteBehind, 'totalStallMs'> {
   close(): Promise<void>;
 }
 
-/** See {@link PastState}. */
-export interface PastReader extends Pick<PastState, 'oldest' | 'isKept' | 'matches' | 'indexed'> {
-  firstChange(key: string, after: Height, upTo: Height): Change | null;
-  input(height: Height, key: string): Bytes | null | undefined;
-}
+export type PastReader = Pick<PastState, 'oldest' | 'isKept' | 'firstChange' | 'input' | 'matches' | 'indexed'>;
 
 export interface StateView {
   readonly final: BlockRef;
@@ -349,22 +345,8 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
       return null;
     },
     undo: height => writeBehind.at(height)?.undo ?? state.undo(height),
-    past: pastReader(parts.past, writeBehind),
+    past: parts.past,
     compareIndexes: () => compareIndexes(level, indexes, history?.from ?? null, indexedFrom),
-  };
-}
-
-function pastReader(past: PastState, writeBehind: WriteBehind): PastReader {
-  const unwritten = (height: Height): UnwrittenBlock | null => writeBehind.at(height);
-  return {
-    get oldest() {
-      return past.oldest;
-    },
-    isKept: key => past.isKept(key),
-    matches: block => past.matches(block),
-    indexed: () => past.indexed(),
-    firstChange: (key, after, upTo) => past.firstChange(key, after, upTo, unwritten),
-    input: (height, key) => past.input(height, key, unwritten),
   };
 }
 

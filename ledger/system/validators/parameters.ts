@@ -1,6 +1,8 @@
 /** What a network has chosen for its contracts, at genesis or by vote. */
+
 import { entry } from '../../module/entry.ts';
 import { type Context, done, type Outcome, refuse } from '../../module/operation.ts';
+import { PARAMETERS_SINCE } from '../../rules-version.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { option, struct, uint } from '../../types/codec.ts';
 import { tokenId, tokens } from '../tokens/token.ts';
@@ -49,3 +51,7 @@ export function changeEther({ state }: Context, change: EtherChange): Outcome {
   if (outcome.ok) parameters.set(state, { ...parametersOf(state), ether: change.token });
   return outcome;
 }
+
+/** Earlier versions of the rules must not read them, because accesses are weighed. */
+export const parametersUnder = (state: StateReader, rulesVersion: number): Parameters =>
+  rulesVersion < PARAMETERS_SINCE ? PARAMETERS_DEFAULT : parametersOf(state);

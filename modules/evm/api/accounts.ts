@@ -1,7 +1,6 @@
 /** Reads the state of addresses and contracts. */
 
 import * as v from 'valibot';
-import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import {
@@ -26,7 +25,7 @@ import { balanceAt } from '../rules/payments.ts';
 import { type Hex, NATIVE_CODE } from '../rules/port.ts';
 import { PREDEPLOYS } from '../rules/predeploys.ts';
 import { accountAt, codes, evmAccounts, memberOf, nonceOf, senders, slots } from '../rules/state.ts';
-import { isNative, symbolAt } from '../rules/world.ts';
+import { isBuiltIn, ledgerTokenAt } from '../rules/world.ts';
 import type { BlockReference } from './block-names.ts';
 import { freeNonce } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
@@ -36,7 +35,7 @@ import { STATE_ERRORS, stateAt } from './states.ts';
 const PREFIX = 'evm/account/';
 
 function codeAt(state: StateVersion, at: Hex): Hex {
-  if (isNative(state, RULES_VERSION_MAX, at)) return NATIVE_CODE;
+  if (isBuiltIn(state, at)) return NATIVE_CODE;
   const codeHash = evmAccounts.get(state, at)?.codeHash;
   return codeHash ? hexOf(codes.get(state, codeHash)!) : '0x';
 }
@@ -78,7 +77,7 @@ export function accountMethods(ports: EvmPorts): Method[] {
           mayDeploy: allowed?.mayDeploy ?? false,
           nonce: Number(nonceOf(newest, at)),
           codeBytes: codeAt(newest, at).length / 2 - 1,
-          token: isNative(newest, RULES_VERSION_MAX, at) ? symbolAt(newest, RULES_VERSION_MAX, at) : null,
+          token: ledgerTokenAt(newest, at),
         });
       },
     }),

@@ -2,14 +2,13 @@
 import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
 import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
-import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type ModulePorts, recentValues, type ValueOf } from '../../../node/module.ts';
 import { standInForCall, standInForPayments } from '../indexes/stand-in.ts';
 import { decodeEnvelope } from '../rules/envelope.ts';
 import { type RecordedRun, runIn } from '../rules/events.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { type NamedBlock, namedBlockAt } from './block-names.ts';
-import { type PaymentLog, paymentLogs } from './payment-logs.ts';
+import { type Logs, type PaymentLog, paymentLogs } from './payment-logs.ts';
 import type { transactionObject } from './schemas.ts';
 
 export interface PlacedRun extends Omit<RecordedRun, 'logs'> {
@@ -18,7 +17,7 @@ export interface PlacedRun extends Omit<RecordedRun, 'logs'> {
   readonly index: number;
   readonly firstLogIndex: number;
   readonly cumulativeGas: number;
-  logs(): Coroutine<readonly PaymentLog[]>;
+  logs(): Logs;
   signed(): EthereumTransaction;
   /** These are kept once they were asked for; a transaction only if it is short. */
   bloom?: Hex;
@@ -50,9 +49,16 @@ function paymentsOf(ports: ModulePorts, block: NamedBlock, receipts: readonly Re
   const transaction = standInForPayments(block);
   const { hash, from, to } = transaction;
   let known: readonly PaymentLog[] | undefined;
-  function* logs(): Coroutine<readonly PaymentLog[]> {
-    known ??= yield* paymentLogs(ports, block.header.height, receipts);
-    return known;
+  // The size of a view counts its events. Opening balances can be far more, and are not kept.
+  const keptMax = receipts.reduce((sum, { events }) => sum + events.length, 0);
+  function* logs(): Logs {
+    if (known !== undefined) return yield* known;
+    const kept: PaymentLog[] = [];
+    for (const log of paymentLogs(ports, block.header.height, receipts)) {
+      if (log !== null && kept.length <= keptMax) kept.push(log);
+      yield log;
+    }
+    if (kept.length <= keptMax) known = kept;
   }
   const result = { created: null, outcome: 'success', output: '0x', gasUsed: 0 } as const;
   return { ...result, ...place, hash, from, to, recorded: null, logs, signed: () => transaction };
@@ -71,17 +77,12 @@ function runsOf(ports: ModulePorts, block: NamedBlock, receipts: readonly Receip
     const hash = isCall && block.summary !== null ? signed().hash : run.hash;
     cumulativeGas += run.gasUsed;
     const place = { index: runs.length, firstLogIndex, cumulativeGas };
-    runs.push({ ...run, ...place, hash, recorded: { id, index }, logs: () => completed(run.logs), signed });
+    runs.push({ ...run, ...place, hash, recorded: { id, index }, logs: () => run.logs, signed });
     firstLogIndex += run.logs.length;
   }
   if (block.summary?.hasPayments)
     runs.push(paymentsOf(ports, block, receipts, { index: runs.length, firstLogIndex, cumulativeGas }));
   return runs;
-}
-
-function* completed<T>(value: T): Coroutine<T> {
-  yield;
-  return value;
 }
 
 export const createBlockViews = (ports: ModulePorts): BlockViews =>

@@ -1,7 +1,7 @@
 /** The methods that try a call. */
 import * as v from 'valibot';
-import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { type CallContext, type Method, method } from '../../../node/module.ts';
+import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { type CallContext, type Method, method, type ValueOf } from '../../../node/module.ts';
 import { hexOf } from '../rules/addresses.ts';
 import { type Execution, haltMessage } from '../rules/execution.ts';
 import { gasLimitMin, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
@@ -75,7 +75,14 @@ async function estimate(
   return ok(quantityOf(limit));
 }
 
-async function createAccessList(trials: Trials, first: Trial, scene: Scene, context: CallContext) {
+const listedObject = v.object({ accessList, gasUsed: quantity, error: v.optional(v.string()) });
+
+async function createAccessList(
+  trials: Trials,
+  first: Trial,
+  scene: Scene,
+  context: CallContext,
+): Promise<Result<ValueOf<typeof listedObject>, Fault>> {
   for (let trial = first, round = 1; ; round++) {
     const run = await trials.run(trial, scene, context, () => new AccessListTracer(trial.accessList));
     if (!run.ok) return run;
@@ -92,7 +99,10 @@ async function createAccessList(trials: Trials, first: Trial, scene: Scene, cont
 export function callMethods({ trials }: EvmPorts): Method[] {
   const params = { call: callObject, block: v.optional(blockReference), overrides: maybe(overridesObject) };
 
-  function prepare(given: v.InferOutput<v.ObjectSchema<typeof params, undefined>>, gasMax: number) {
+  function prepare(
+    given: v.InferOutput<v.ObjectSchema<typeof params, undefined>>,
+    gasMax: number,
+  ): Result<{ readonly trial: Trial; readonly scene: Scene }, Fault> {
     const trial = trialOf(given.call, gasMax);
     if (!trial.ok) return trial;
     const scene = trials.sceneAt(given.block, given.overrides);
@@ -130,15 +140,15 @@ export function callMethods({ trials }: EvmPorts): Method[] {
         const prepared = prepare(isNext ? { ...given, block: 'pending' } : given, TRANSACTION_GAS_MAX);
         if (!prepared.ok) return prepared;
         const { trial, scene } = prepared.value;
-        const scenes = isNext ? [scene, { ...scene, time: scene.time + NEXT_SECOND_MS }] : [scene];
-        return estimate(trials, trial, scenes, context);
+        const later = isNext ? [unwrap(trials.sceneAt('pending', given.overrides, NEXT_SECOND_MS))] : [];
+        return estimate(trials, trial, [scene, ...later], context);
       },
     }),
     method({
       name: 'eth_createAccessList',
       summary: 'Returns the addresses and slots that a call touches, and the gas that it uses with that list.',
       params,
-      result: v.object({ accessList, gasUsed: quantity, error: v.optional(v.string()) }),
+      result: listedObject,
       errors: STATE_ERRORS,
       handler(given, context) {
         const prepared = prepare(given, TRANSACTION_GAS_MAX);

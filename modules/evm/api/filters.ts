@@ -17,7 +17,7 @@ import {
   Quota,
 } from '../../../node/module.ts';
 import type { Hex } from '../rules/port.ts';
-import { namedBlockAt, numberOf } from './block-names.ts';
+import { namedBlockAt, numberOf, prunedHistory } from './block-names.ts';
 import {
   allLogs,
   boundsOf,
@@ -30,6 +30,7 @@ import {
 } from './logs.ts';
 import { waitingWithHash } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
+import type { TransactionJson } from './presentation.ts';
 import { presentPending } from './presentation.ts';
 import {
   address,
@@ -93,7 +94,7 @@ export function filterMethods(ports: EvmPorts): Method[] {
   }
 
   /** In full it has only those that still wait. */
-  function arrivalsOf(installed: Installed) {
+  function arrivalsOf(installed: Installed): Result<(Hex | TransactionJson)[], Fault> {
     const hashes = pool.envelopes.arrivedSince(installed.next) as Hex[];
     installed.next = pool.envelopes.arrivals;
     if (installed.filter === 'pending') return ok(hashes);
@@ -106,8 +107,12 @@ export function filterMethods(ports: EvmPorts): Method[] {
     const last = Math.min(chain.finalHeight, next + POLL_BLOCKS_MAX - 1);
     // Moved at once, so that two polls do not get the same.
     installed.next = last + 1;
-    if (filter === 'blocks')
-      return ok(Array.from({ length: last + 1 - next }, (_, i) => namedBlockAt(ports, next + i)!.hash));
+    if (filter === 'blocks') {
+      const blocks = Array.from({ length: last + 1 - next }, (_, i) => namedBlockAt(ports, next + i));
+      return blocks.includes(null)
+        ? err(prunedHistory(ports, chain.oldestHeight))
+        : ok(blocks.map(block => block!.hash));
+    }
     const range = [Math.max(next, bounds[0]), Math.min(last, bounds[1])] as const;
     const found = await firstLogs(ports, criteriaOf(filter), range, context);
     // What did not fit is left to the next poll.

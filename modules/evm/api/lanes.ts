@@ -84,7 +84,7 @@ export class Lanes {
   }
 
   async #runLong(start: Start, context: CallContext): Promise<Ran> {
-    for (let steps = start(RUN_WEIGHT_MAX); ; )
+    for (let steps = start(RUN_WEIGHT_MAX); ; ) {
       try {
         if (this.#restsUntil > performance.now()) await sleep(this.#restsUntil - performance.now(), context.signal);
         const ran = await runSteps(LONG_RUN, context, this.#untilLongStep(steps));
@@ -95,6 +95,7 @@ export class Lanes {
         this.#restsUntil = performance.now() + PAUSE_FACTOR * READING_MS_MAX;
         steps = start(RUN_WEIGHT_MAX);
       }
+    }
   }
 
   /** Returns null if the run has not ended. */

@@ -1,22 +1,20 @@
 /** Searches the logs of contracts. */
 
 import type * as v from 'valibot';
-import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
-import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type CallContext, cancelled, fault, type ModulePorts, runInTurn, runSteps } from '../../../node/module.ts';
 import { PAYMENTS_NAME } from '../indexes/past.ts';
 import { ANY_LOG, ascendingBlocksWith, blocksWith, runIndex, type Step, topicTerm } from '../indexes/runs.ts';
 import type { RecordedLog } from '../rules/events.ts';
 import { TRANSFER_TOPIC } from '../rules/native/token.ts';
 import type { Hex } from '../rules/port.ts';
-import { isNative } from '../rules/world.ts';
+import { isBuiltIn } from '../rules/world.ts';
 import { heightOf, isTagOfNewest, numberOf, prunedHistory } from './block-names.ts';
-import type { BlockView, PlacedRun } from './block-views.ts';
-import { OPENING_TOPIC, type PaymentLog } from './payment-logs.ts';
+import type { BlockView } from './block-views.ts';
+import { OPENING_TOPIC } from './payment-logs.ts';
 import type { EvmPorts } from './ports.ts';
-import { type LogJson, presentLog } from './presentation.ts';
+import { collectLogs, type LogJson, presentLogs } from './presentation.ts';
 import { evmFault, type logFilterObject, lower, quantityOf } from './schemas.ts';
 
 /** Bounds of an answer, which is in memory as a whole. */
@@ -45,33 +43,23 @@ export const criteriaOf = ({ address, topics }: LogFilter): Criteria => ({
 
 const isAmong = (choices: readonly Hex[], value?: Hex): boolean => choices.length === 0 || choices.includes(value!);
 
-export const matches = ({ addresses, topics }: Criteria, log: RecordedLog): boolean =>
+const matches = ({ addresses, topics }: Criteria, log: RecordedLog): boolean =>
   isAmong(addresses, log.address) &&
   topics.length <= log.topics.length &&
   topics.every((choices, at) => isAmong(choices, log.topics[at]));
 
-/** Whether the logs that report payments can match. */
-function wantsPayments({ state }: ModulePorts, { addresses, topics: [kinds = []] }: Criteria): boolean {
+/** Whether the logs that report payments can match. They take long to make. */
+export function wantsPayments({ state }: ModulePorts, { addresses, topics: [kinds = []] }: Criteria): boolean {
   const hasKind = [TRANSFER_TOPIC, OPENING_TOPIC].some(topic => isAmong(kinds, topic as Hex));
-  return hasKind && (addresses.length === 0 || addresses.some(at => isNative(state.newest(), RULES_VERSION_MAX, at)));
+  return hasKind && (addresses.length === 0 || addresses.some(at => isBuiltIn(state.newest(), at)));
 }
 
-/** The logs of a run. Those of payments take long to make, and are left out if none can match. */
-export function* logsFor(ports: ModulePorts, criteria: Criteria, run: PlacedRun): Coroutine<readonly PaymentLog[]> {
-  return run.recorded === null && !wantsPayments(ports, criteria) ? [] : yield* run.logs();
-}
-
-function* logsIn(
-  ports: ModulePorts,
-  view: BlockView,
-  runs: readonly PlacedRun[],
-  criteria: Criteria,
-): Coroutine<LogJson[]> {
-  const found: LogJson[] = [];
-  for (const run of runs)
-    for (const [at, log] of (yield* logsFor(ports, criteria, run)).entries())
-      if (matches(criteria, log)) found.push(presentLog(view, run, log, at));
-  return found;
+/** Yields the logs of a block that match, and null for all else that it reads. */
+export function* logsIn(view: BlockView, criteria: Criteria, hasPayments: boolean): Iterable<LogJson | null> {
+  for (const run of view.runs) {
+    yield null;
+    if (hasPayments || run.recorded !== null) yield* presentLogs(view, run, log => matches(criteria, log));
+  }
 }
 
 /** Adds the blocks that report payments to those that the index of runs names, in ascending order. */
@@ -160,8 +148,7 @@ export function searchLogs(
       const view = isCandidate ? viewAt(height) : null;
       if (view === null) continue;
       if (latestCount !== undefined && count >= latestCount) return found(height);
-      const runs = view.runs.filter(({ recorded }) => hasPayments || recorded !== null);
-      const logs = await runSteps('search', context, logsIn(ports, view, runs, criteria));
+      const logs = await runSteps('search', context, collectLogs(logsIn(view, criteria, hasPayments)));
       if (!logs.ok) return logs;
       count += logs.value.length;
       length = logs.value.reduce((sum, log) => sum + log.data.length, length);
@@ -196,6 +183,7 @@ export async function allLogs(
   const range = boundsOf(ports, filter, [head, head]);
   if (!range.ok) return range;
   const [from, to] = range.value;
+  if (to < 0) return err(prunedHistory(ports, 0));
   if (to > head)
     return err(
       rangeFault(

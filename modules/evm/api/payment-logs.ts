@@ -4,7 +4,6 @@ import { balanceOf } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
-import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import type { ModulePorts, StateVersion } from '../../../node/module.ts';
 import { TOKENS_PREFIX, tokenIndex } from '../indexes/past.ts';
 import { keylessAccountOf, LEDGER_ADDRESS, ZERO_ADDRESS } from '../rules/addresses.ts';
@@ -19,6 +18,9 @@ import { contractOf } from '../rules/state.ts';
 export interface PaymentLog extends RecordedLog {
   readonly quorateTransaction?: TransactionId;
 }
+
+/** null stands for work that has given no log, so that the reader can pause. */
+export type Logs = Iterable<PaymentLog | null>;
 
 /** `OpeningBalances()`. A block whose bloom is not empty must have a log, also if no new account has any tokens. */
 export const OPENING_TOPIC = '0x217e90f30abe52342563023b61e3c2783b70fd7a1feb26d19892c86bbff53ad9';
@@ -49,33 +51,26 @@ function* tokensOf({ state }: ModulePorts): Generator<string> {
 }
 
 /** What the accounts had that begin to count with a block: those of genesis in the first, and those that it links. */
-function* openingLogs(ports: ModulePorts, height: Height, receipts: readonly Receipt[]): Coroutine<PaymentLog[]> {
+function* openingLogs(ports: ModulePorts, height: Height, receipts: readonly Receipt[]): Logs {
   const newest = ports.state.newest();
   const linked = new Set(receipts.flatMap(({ events }) => linkedIn(newest, height, events)));
-  if (height > 1 && linked.size === 0) return [];
-  const logs = [OPENING];
+  if (height > 1 && linked.size === 0) return;
+  yield OPENING;
   for (const { symbol, holders } of height === 1 ? ports.chain.genesis.tokens : [])
     for (const { address, amount } of holders) {
       const to = topicOf(newest, address, 0);
-      if (to !== NOBODY) logs.push(transferLog(newest, symbol, NOBODY, to, amount));
-      yield;
+      yield to === NOBODY ? null : transferLog(newest, symbol, NOBODY, to, amount);
     }
   const before = ports.state.past.at(height - 1);
   for (const account of linked)
     for (const token of tokensOf(ports)) {
       const amount = balanceOf(before, token, account);
-      if (amount > 0n) logs.push(transferLog(newest, token, NOBODY, wordOf(evmAddressOf(account)), amount));
-      yield;
+      yield amount === 0n ? null : transferLog(newest, token, NOBODY, wordOf(evmAddressOf(account)), amount);
     }
-  return logs;
 }
 
-export function* paymentLogs(
-  ports: ModulePorts,
-  height: Height,
-  receipts: readonly Receipt[],
-): Coroutine<PaymentLog[]> {
-  const logs = yield* openingLogs(ports, height, receipts);
+export function* paymentLogs(ports: ModulePorts, height: Height, receipts: readonly Receipt[]): Logs {
+  yield* openingLogs(ports, height, receipts);
   const newest = ports.state.newest();
   for (const { transaction, events } of receipts)
     for (const { kind, attributes } of unloggedIn(events)) {
@@ -84,11 +79,9 @@ export function* paymentLogs(
       );
       // The events of staking name no token.
       const token = attributes.token ?? ports.chain.genesis.staking!.token;
-      logs.push({
+      yield {
         ...transferLog(newest, token, from!, to!, BigInt(attributes.amount!)),
         quorateTransaction: transaction,
-      });
-      yield;
+      };
     }
-  return logs;
 }

@@ -9,6 +9,7 @@ import { keylessAccountOf } from '../rules/addresses.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { nonceOf } from '../rules/state.ts';
 import type { EthereumEnvelope } from '../rules/transact.ts';
+import type { TransactionJson } from './presentation.ts';
 import { presentPending } from './presentation.ts';
 import { address, lower, quantity, quantityOf, transactionObject } from './schemas.ts';
 
@@ -29,14 +30,16 @@ export function freeNonce({ pool, state }: Ports, from: Hex): bigint {
 type Content = Record<'pending' | 'queued', Map<Hex, EthereumTransaction[]>>;
 
 function* contentOf(ports: Ports, only?: Hex): Coroutine<Content> {
-  const waiting = (ports.pool.envelopes.all() as EthereumEnvelope[]).map(({ transaction }) => transaction);
   const content: Content = { pending: new Map(), queued: new Map() };
-  for (const [from, transactions] of Map.groupBy(waiting, ({ from }) => from)) {
-    if (only !== undefined && from !== only) continue;
-    const free = freeNonce(ports, from);
-    for (const [part, ofPart] of Map.groupBy(transactions, ({ nonce }) => (nonce < free ? 'pending' : 'queued')))
-      content[part].set(from, ofPart);
+  const freeNonces = new Map<Hex, bigint>();
+  for (const { transaction } of ports.pool.envelopes.all() as Iterable<EthereumEnvelope>) {
+    const { from, nonce } = transaction;
     yield;
+    if (only !== undefined && from !== only) continue;
+    if (!freeNonces.has(from)) freeNonces.set(from, freeNonce(ports, from));
+    const part = nonce < freeNonces.get(from)! ? content.pending : content.queued;
+    if (!part.has(from)) part.set(from, []);
+    part.get(from)!.push(transaction);
   }
   return content;
 }
@@ -44,11 +47,13 @@ function* contentOf(ports: Ports, only?: Hex): Coroutine<Content> {
 const byNonce = v.record(v.string(), transactionObject);
 const bySender = v.record(v.string(), byNonce);
 
-const presentByNonce = (transactions: readonly EthereumTransaction[] = []) =>
+type ByNonce = Record<string, TransactionJson>;
+
+const presentByNonce = (transactions: readonly EthereumTransaction[] = []): ByNonce =>
   Object.fromEntries(transactions.map(transaction => [String(transaction.nonce), presentPending(transaction)]));
 
-function* presentBySender(part: Content['pending']): Coroutine<Record<string, ReturnType<typeof presentByNonce>>> {
-  const entries = [];
+function* presentBySender(part: Content['pending']): Coroutine<Record<string, ByNonce>> {
+  const entries: [string, ByNonce][] = [];
   for (const [from, transactions] of part) {
     entries.push([checksummed(from), presentByNonce(transactions)]);
     yield;

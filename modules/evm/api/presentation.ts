@@ -1,9 +1,10 @@
 /** Converts blocks, transactions and logs to the JSON of Ethereum's API. */
 
 import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import type { ValueOf } from '../../../node/module.ts';
+import { fault, type ValueOf } from '../../../node/module.ts';
 import { hexOf } from '../rules/addresses.ts';
 import { Bloom, bloomText, FULL_BLOOM } from '../rules/bloom.ts';
 import { failureOutputOf } from '../rules/events.ts';
@@ -20,14 +21,21 @@ import {
 } from './schemas.ts';
 
 const KEPT_BYTES_MAX = 640;
+/** More would not fit into a response. */
+const BLOCK_LOGS_MAX = 40_000;
 const NO_TRANSACTION = '0'.repeat(64) as TransactionId;
+
+const tooManyLogs = (): Fault =>
+  fault('RESPONSE_TOO_LARGE', 'one block has more logs than an answer takes', {
+    hint: 'ask for fewer holders by topic, or begin after block 1 with the balances of the genesis',
+  });
 
 function* bloomOf(runs: readonly PlacedRun[]): Coroutine<Bytes | null> {
   const bloom = new Bloom();
   for (const run of runs) {
     if (run.recorded === null) return FULL_BLOOM;
-    for (const log of yield* run.logs()) {
-      bloom.add(log);
+    for (const log of run.logs()) {
+      bloom.add(log!);
       yield;
     }
   }
@@ -67,7 +75,7 @@ const placeOf = ({ hash, number }: BlockView, { index }: PlacedRun) => ({
 
 export type LogJson = ValueOf<typeof logObject>;
 
-export const presentLog = (view: BlockView, run: PlacedRun, log: PaymentLog, at: number): LogJson => ({
+const presentLog = (view: BlockView, run: PlacedRun, log: PaymentLog, at: number): LogJson => ({
   ...log,
   ...placeOf(view, run),
   blockTimestamp: timestampOf(view),
@@ -76,7 +84,30 @@ export const presentLog = (view: BlockView, run: PlacedRun, log: PaymentLog, at:
   removed: false,
 });
 
-type TransactionJson = ValueOf<typeof transactionObject>;
+/** Yields those logs of a run that are wanted, and null for all others. */
+export function* presentLogs(
+  view: BlockView,
+  run: PlacedRun,
+  isWanted: (log: PaymentLog) => boolean,
+): Iterable<LogJson | null> {
+  let at = 0;
+  for (const log of run.logs()) {
+    yield log !== null && isWanted(log) ? presentLog(view, run, log, at) : null;
+    if (log !== null) at++;
+  }
+}
+
+/** Throws RESPONSE_TOO_LARGE, which only the opening balances of a large genesis can cause. */
+export function* collectLogs(logs: Iterable<LogJson | null>): Coroutine<LogJson[]> {
+  const all: LogJson[] = [];
+  for (const log of logs) {
+    if (log !== null && all.push(log) > BLOCK_LOGS_MAX) throw new FaultError(tooManyLogs());
+    yield;
+  }
+  return all;
+}
+
+export type TransactionJson = ValueOf<typeof transactionObject>;
 
 export function presentPending(transaction: EthereumTransaction): TransactionJson {
   const { hash, type, chainId, nonce, from, to, value, signedGasLimit, fees, accessList, data, signature } =
@@ -118,7 +149,8 @@ export function presentTransaction(view: BlockView, run: PlacedRun): Transaction
 export function* presentReceipt(view: BlockView, run: PlacedRun): Coroutine<ValueOf<typeof receiptObject>> {
   const { type } = presentTransaction(view, run);
   run.bloom ??= bloomText(yield* bloomOf([run]));
-  const logs = yield* run.logs();
+  const logs = yield* collectLogs(presentLogs(view, run, () => true));
+  yield;
   return {
     transactionHash: run.hash,
     ...placeOf(view, run),
@@ -130,7 +162,7 @@ export function* presentReceipt(view: BlockView, run: PlacedRun): Coroutine<Valu
     gasUsed: quantityOf(run.gasUsed),
     cumulativeGasUsed: quantityOf(run.cumulativeGas),
     effectiveGasPrice: '0x0',
-    logs: logs.map((log, at) => presentLog(view, run, log, at)),
+    logs,
     logsBloom: run.bloom,
     ...(run.outcome !== 'success' && { revertReason: failureOutputOf(run) }),
     quorateTransaction: run.recorded?.id ?? NO_TRANSACTION,

@@ -1,6 +1,5 @@
 /** Why a message or transaction cannot run, in the words that Ethereum's tools look for. */
-import { PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
-import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
+import { parametersUnder } from '../../../ledger/system/validators/parameters.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import type { StateVersion } from '../../../node/module.ts';
 import { ZERO_ADDRESS } from '../rules/addresses.ts';
@@ -24,7 +23,7 @@ const mayNotDeploy = (state: StateVersion, from: Hex): Fault =>
   );
 
 function fundsFault(state: StateVersion, rulesVersion: number, { from, value }: Message): Fault | null {
-  const ether = rulesVersion < PARAMETERS_SINCE ? null : parametersOf(state).ether;
+  const { ether } = parametersUnder(state, rulesVersion);
   if (ether === null)
     return refusal(
       'insufficient funds for transfer: this network has no ether',

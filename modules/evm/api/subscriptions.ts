@@ -9,9 +9,9 @@ import {
   type Topic,
   tooManySubscriptions,
 } from '../../../node/module.ts';
-import { boundsOf, type Criteria, criteriaOf, logsFor, matches, OPEN_RANGE, type Range } from './logs.ts';
+import { boundsOf, type Criteria, criteriaOf, logsIn, OPEN_RANGE, type Range, wantsPayments } from './logs.ts';
 import type { EvmPorts } from './ports.ts';
-import { presentHeader, presentLog } from './presentation.ts';
+import { presentHeader } from './presentation.ts';
 import { logFilterObject, quantity, quantityOf } from './schemas.ts';
 
 const frame: Frame = (subscription, result) => ({
@@ -31,12 +31,9 @@ export function subscriptionMethods(ports: EvmPorts): Method[] {
   const logs = (criteria: Criteria, [first, last]: Range): Pick<Topic, 'read'> => ({
     *read(_chain, height, from) {
       if (height < first || height > last) return;
-      const view = viewAt(height)!;
-      for (const run of view.runs) {
-        for (const [at, log] of (yield* logsFor(ports, criteria, run) as Generator<undefined>).entries()) {
-          const index = run.firstLogIndex + at;
-          if (index >= from && matches(criteria, log)) yield { index, result: presentLog(view, run, log, at) };
-        }
+      for (const log of logsIn(viewAt(height)!, criteria, wantsPayments(ports, criteria))) {
+        const index = log === null ? -1 : Number(log.logIndex);
+        yield index >= from ? { index, result: log } : undefined;
       }
     },
   });

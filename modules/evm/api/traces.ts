@@ -96,7 +96,11 @@ export function traceMethods(ports: EvmPorts): Method[] {
     return recorded === null ? err(evmFault('transaction not found')) : ok(recorded);
   }
 
-  async function traceRecorded(recorded: RecordedTransaction, options: Options, context: CallContext) {
+  async function traceRecorded(
+    recorded: RecordedTransaction,
+    options: Options,
+    context: CallContext,
+  ): Promise<Result<unknown, Fault>> {
     const { height, index, time } = recorded;
     const operation = tracedOperationOf(recorded);
     if (operation < 0) return err(evmFault('this transaction has run no code'));

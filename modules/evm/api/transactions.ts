@@ -59,7 +59,8 @@ async function send(ports: EvmPorts, raw: Hex, { caller }: CallContext): Promise
     if (signer === null) return err(evmFault('invalid sender'));
     transaction = { ...(unattributed as EthereumTransaction), from: hexOf(signer) };
     const unfit = unfitFault(state.newest(), rulesVersion, transaction);
-    if (unfit !== null) return err(unfit);
+    // Its explanation comes first: a payment that is final has taken the funds that it now lacks.
+    if (unfit !== null) return err(senderFault(state.newest(), rulesVersion, transaction) ?? unfit);
     const wrapped = envelopeOf(status, transaction.from, bytes);
     keepOpened(wrapped, new EthereumEnvelope(transaction));
     return ok(wrapped);

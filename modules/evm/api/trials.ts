@@ -4,7 +4,7 @@ import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
-import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import type { CallContext, ModulePorts, StateVersion } from '../../../node/module.ts';
@@ -16,7 +16,7 @@ import { gasLimitMin, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import { blockHashes } from '../rules/headers.ts';
 import { linkAccount } from '../rules/link.ts';
 import type { Message, Tracer } from '../rules/port.ts';
-import { type BlockReference, namedBlockAt } from './block-names.ts';
+import { type BlockReference, isTagOfNewest, namedBlockAt } from './block-names.ts';
 import { Lanes, pacedReader } from './lanes.ts';
 import { type Overrides, overridden } from './overrides.ts';
 import { unfitFault } from './refusals.ts';
@@ -39,6 +39,8 @@ export interface Scene {
   readonly rulesVersion: number;
   /** The final block whose state it is, if it is one's. */
   readonly after: Height | null;
+  /** For one that follows the newest block: the same on the block that is the newest now. */
+  renew?(): Scene;
 }
 
 export function trialOf(call: v.InferOutput<typeof callObject>, gasMax: number): Result<Trial, Fault> {
@@ -68,20 +70,20 @@ export class Trials {
     this.#ports = ports;
   }
 
-  /** `pending` is the next block, with the time that it would have now. */
-  sceneAt(block?: BlockReference | null, overrides?: Overrides | null): Result<Scene, Fault> {
+  /** `pending` is the next block, with a time that lies `delayMs` from now. */
+  sceneAt(block?: BlockReference | null, overrides?: Overrides | null, delayMs = 0): Result<Scene, Fault> {
     const { chain } = this.#ports;
     const found = stateAt(this.#ports, block);
     if (!found.ok) return found;
     const { height: after, version: stored } = found.value;
     const version = pacedReader(overrides ? overridden(stored, overrides) : stored);
-    const rulesVersion = rulesVersionOf(stored);
-    if (block !== 'pending')
-      return ok({ version, after, height: after, time: chain.header(after)!.header.time, rulesVersion });
+    const renewal = isTagOfNewest(block) && { renew: () => unwrap(this.sceneAt(block, overrides, delayMs)) };
+    const scene = { ...renewal, version, after, rulesVersion: rulesVersionOf(stored) };
+    if (block !== 'pending') return ok({ ...scene, height: after, time: chain.header(after)!.header.time });
     const lastHash = blockHashes.path(after);
     const get: StateVersion['get'] = key =>
       key === lastHash ? bytesOf(namedBlockAt(this.#ports, after)!.hash) : version.get(key);
-    return ok({ version: { get }, after, height: after + 1, time: chain.status().now, rulesVersion });
+    return ok({ ...scene, version: { get }, height: after + 1, time: chain.status().now + delayMs });
   }
 
   /** A run can be begun several times, each with a tracer of its own. The last one is returned. */
@@ -102,10 +104,19 @@ export class Trials {
   *#stepsOf(trial: Trial, scene: Scene, stepWeightMax: number, tracer?: Tracer): Coroutine<Result<Execution, Fault>> {
     const { chain, state } = this.#ports;
     const { chainId, limits } = chain.status();
-    const { version, after, height, time, rulesVersion } = scene;
+    const current = scene.after === chain.finalHeight ? scene : (scene.renew?.() ?? scene);
+    const { version, after, height, time, rulesVersion } = current;
     const supplyIndex = after === chain.finalHeight ? state.index(indexOfSupply) : null;
     const overlay = new Overlay(version);
-    const context = { chainId, state: overlay, height, time, limits, rulesVersion, supplyIndex };
+    const context = {
+      chainId,
+      state: overlay,
+      height,
+      time,
+      limits,
+      rulesVersion,
+      ...(after !== null && { supplyIndex }),
+    };
     for (const account of trial.accounts) linkAccount(context, account);
     // What a block has recorded was fit.
     const unfit = after === null ? null : unfitFault(overlay, rulesVersion, trial);

@@ -25,7 +25,7 @@ export const ethereumMethods: MethodFamily = {
     if (LOOKUPS.test(method)) return 'record';
     return blockSubject(method === 'eth_getLogs' ? (fieldsOf(filter).blockHash ?? fieldsOf(filter).toBlock) : block);
   },
-  isPending: record => record.blockNumber === null || String(record) === '0x',
+  isPending: answer => answer === '0x' || fieldsOf(answer).blockNumber === null,
   errorDataOf: ({ code, data }) =>
     code === 3 && typeof data === 'string' ? { code: 'EXECUTION_REVERTED', output: data } : null,
 };

@@ -2,10 +2,10 @@
 
 import { machine } from '#evm';
 import { weigh } from '../../../ledger/module/operation.ts';
-import { GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
+import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import type { Parameters } from '../../../ledger/system/validators/parameters.ts';
-import { PARAMETERS_DEFAULT, parametersOf } from '../../../ledger/system/validators/parameters.ts';
+import { parametersUnder } from '../../../ledger/system/validators/parameters.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { numericChainId, ZERO_ADDRESS } from './addresses.ts';
@@ -49,7 +49,7 @@ export function* execute(
 ): Coroutine<Execution> {
   const { state } = context;
   assert(state instanceof Overlay, 'contracts need checkpoints');
-  const chosen = context.rulesVersion < PARAMETERS_SINCE ? PARAMETERS_DEFAULT : parametersOf(state);
+  const chosen = parametersUnder(state, context.rulesVersion);
   const world = new LedgerWorld(context, state, chosen.ether);
   const environment = environmentOf(context, chosen);
   // Only our own interpreter can be traced.

@@ -6,7 +6,7 @@ import { done, type Envelope, operation, refuse, weigh } from '../../../ledger/m
 import { EVM_SINCE, GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
-import { PARAMETERS_DEFAULT, parametersOf } from '../../../ledger/system/validators/parameters.ts';
+import { parametersUnder } from '../../../ledger/system/validators/parameters.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Bytes, equalBytes } from '../../../ledger/types/bytes.ts';
 import { bytes, struct } from '../../../ledger/types/codec.ts';
@@ -40,9 +40,7 @@ export const asksForTooMuchGas = ({ signedGasLimit }: EthereumTransaction, rules
 
 /** EIP-3860. */
 export function hasTooMuchInitCode(state: StateReader, { to, data }: Message, rulesVersion: number): boolean {
-  if (to !== null) return false;
-  const { codeBytesMax } = rulesVersion < PARAMETERS_SINCE ? PARAMETERS_DEFAULT : parametersOf(state);
-  return data.length > 2 * codeBytesMax;
+  return to === null && data.length > 2 * parametersUnder(state, rulesVersion).codeBytesMax;
 }
 
 const exceedsRules = (state: StateReader, transaction: EthereumTransaction, rulesVersion: number): boolean =>

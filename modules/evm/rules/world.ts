@@ -3,6 +3,7 @@
 import { STATE_IMPORTED } from '../../../ledger/rules-version.ts';
 import type { Overlay, StateReader } from '../../../ledger/state/overlay.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { LEDGER_ADDRESS, tokenAt, ZERO_ADDRESS } from './addresses.ts';
@@ -15,13 +16,21 @@ import { CREATE2_DEPLOYER } from './predeploys.ts';
 import { codes, evmAccounts, mayDeploy, slots, tokensByAddress } from './state.ts';
 
 /** The symbol that an address stands for, whether or not the token exists. */
-export const symbolAt = (state: StateReader, rulesVersion: number, address: Hex): string | null =>
+const symbolAt = (state: StateReader, rulesVersion: number, address: Hex): string | null =>
   tokenAt(address) ?? (rulesVersion < STATE_IMPORTED ? null : tokensByAddress.get(state, address));
 
-export function isNative(state: StateReader, rulesVersion: number, address: Hex): boolean {
+function isNative(state: StateReader, rulesVersion: number, address: Hex): boolean {
   const token = symbolAt(state, rulesVersion, address);
   return token === null ? address === LEDGER_ADDRESS : tokens.get(state, token) !== null;
 }
+
+/** These two are for readers outside the rules, whose accesses do not count. */
+export function ledgerTokenAt(state: StateReader, address: Hex): string | null {
+  const token = symbolAt(state, rulesVersionOf(state), address);
+  return token !== null && tokens.get(state, token) !== null ? token : null;
+}
+
+export const isBuiltIn = (state: StateReader, address: Hex): boolean => isNative(state, rulesVersionOf(state), address);
 
 export const hasCode = (state: StateReader, rulesVersion: number, address: Hex): boolean =>
   isNative(state, rulesVersion, address) || Boolean(evmAccounts.get(state, address)?.codeHash);

@@ -1,7 +1,7 @@
 /** What one state knows about contracts. Each call of the API has its own. */
+
 import { LRUCache } from 'lru-cache';
 import { Overlay } from '../../../ledger/state/overlay.ts';
-import { tokens } from '../../../ledger/system/tokens/token.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { fromUtf8 } from '../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
@@ -12,7 +12,7 @@ import { execute } from '../../evm/rules/execute.ts';
 import type { Execution } from '../../evm/rules/execution.ts';
 import { gasLimitMin } from '../../evm/rules/gas.ts';
 import { type Hex, type Message, StepTooHeavy } from '../../evm/rules/port.ts';
-import { symbolAt } from '../../evm/rules/world.ts';
+import { ledgerTokenAt } from '../../evm/rules/world.ts';
 import { abis, publicationOf } from '../rules/state.ts';
 import { LEDGER_ABI, PROXY_EVENTS, SOLIDITY_ERRORS, TOKEN_ABI } from './built-in.ts';
 import { type Interface, type Item, interfaceOf } from './interface.ts';
@@ -51,11 +51,6 @@ function* cached(key: string, read: () => readonly [abi: readonly unknown[], siz
 export const solidityErrors = (): Coroutine<Interface> => cached('errors', () => [SOLIDITY_ERRORS, 0]);
 
 export const abiTextOf = (state: StateVersion, build: Hash): string => fromUtf8(abis.get(state, build)!)!;
-
-export function ledgerTokenAt(state: StateVersion, address: Hex): string | null {
-  const token = symbolAt(state, rulesVersionOf(state), address);
-  return token !== null && tokens.get(state, token) !== null ? token : null;
-}
 
 export class Contracts {
   readonly state: StateVersion;

@@ -19,9 +19,10 @@ import {
 import { address, lower } from '../../evm/api/schemas.ts';
 import { LEDGER_ADDRESS } from '../../evm/rules/addresses.ts';
 import type { Hex } from '../../evm/rules/port.ts';
+import { ledgerTokenAt } from '../../evm/rules/world.ts';
 import { builds, parts, publicationOf } from '../rules/state.ts';
 import { LEDGER_ABI, LEDGER_SOURCE, TOKEN_ABI } from './built-in.ts';
-import { abiTextOf, ledgerTokenAt } from './contracts.ts';
+import { abiTextOf } from './contracts.ts';
 import { sourceObject } from './schemas.ts';
 
 function sourceOf(state: StateVersion, at: Hex): ValueOf<typeof sourceObject> | null {

@@ -39,7 +39,7 @@ export function parseMetadata(bytes: Bytes): Result<Metadata, string> {
   if (abi === null || abi.length > ABI_BYTES_MAX) return err('output.abi');
   const listed = at(json.value, 'sources');
   if (!isJsonObject(listed) || listed.size > FILES_MAX) return err('sources');
-  const sources = [];
+  const sources: { path: string; keccak256: string }[] = [];
   for (const [path, source] of listed) {
     const keccak256 = at(source, 'keccak256');
     if (!fits(path, PATH_BYTES_MAX) || typeof keccak256 !== 'string') return err('sources');

@@ -52,7 +52,7 @@ function checkSources(
   given: readonly (readonly Hash[])[],
 ): Outcome<Pick<Build, 'files'>> {
   if (given.length !== sources.length) return refuse('WRONG_SOURCE');
-  const files = [];
+  const files: { path: string; bytes: number; parts: (typeof given)[number] }[] = [];
   let bytesLeft = SOURCES_BYTES_MAX;
   for (const [at, source] of sources.entries()) {
     const read = readFile(context, given[at]!, Math.min(bytesLeft, FILE_BYTES_MAX));

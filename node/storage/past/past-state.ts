@@ -50,11 +50,7 @@ interface Search {
   readonly position: number;
   readonly after: Height;
   readonly upTo: Height;
-  readonly unwritten: Unwritten;
 }
-
-/** Returns a final block that the database may not have yet. */
-type Unwritten = (height: Height) => PastBlock | null;
 
 /** Begins to keep the past with the next block, also if another release has written the last ones. */
 export async function openPastState(
@@ -72,6 +68,8 @@ export async function openPastState(
 }
 
 export class PastState {
+  /** Returns a final block that the database may not have yet. The store's writer sets it. */
+  unwritten: (height: Height) => PastBlock | null = () => null;
   readonly #database: Level;
   readonly #indexes: readonly PastIndex[];
   readonly #prefixes: readonly string[];
@@ -141,17 +139,17 @@ export class PastState {
   }
 
   /** The first change of a key, or block with a name, in the blocks after `after`, which is not below {@link oldest}. */
-  firstChange(key: string, after: Height, upTo: Height, unwritten: Unwritten): Change | null {
+  firstChange(key: string, after: Height, upTo: Height): Change | null {
     const tag = tagOf(key);
     let level = 0;
     while (FANOUT ** level <= upTo) level++;
     const root = { level, last: FANOUT ** level - 1 };
-    return after < upTo ? this.#search(root, { key, tag, position: positionOf(tag), after, upTo, unwritten }) : null;
+    return after < upTo ? this.#search(root, { key, tag, position: positionOf(tag), after, upTo }) : null;
   }
 
   /** One of the `inputs` of a block; undefined if it has none under that key. */
-  input(last: Height, key: string, unwritten: Unwritten): Bytes | null | undefined {
-    const block = unwritten(last);
+  input(last: Height, key: string): Bytes | null | undefined {
+    const block = this.unwritten(last);
     if (block !== null) return block.inputs?.get(key);
     const tag = tagOf(key);
     const page = this.#findPage({ level: INPUTS, last }, positionOf(tag));
@@ -170,8 +168,8 @@ export class PastState {
     return null;
   }
 
-  #changeIn(height: Height, { key, tag, position, unwritten }: Search): Change | null {
-    const block = unwritten(height);
+  #changeIn(height: Height, { key, tag, position }: Search): Change | null {
+    const block = this.unwritten(height);
     const replaced = block ? this.#recordsOf(block).get(key) : recordIn(this.#pageOf(height, position), tag)?.value;
     return replaced === undefined ? null : { height, replaced };
   }

@@ -1,10 +1,9 @@
 /** Collects the addresses and slots that a run touches (EIP-2930). */
+import { isPrecompile } from '../../rules/addresses.ts';
 import { wordOf } from '../../rules/native/abi.ts';
 import type { Hex, Message, TracedCall, TracedStep, Tracer } from '../../rules/port.ts';
 
 const NAMES_ADDRESS = /^(BALANCE|EXTCODE|SELFDESTRUCT)/;
-
-const isPrecompile = (address: Hex): boolean => /^0x0{37}(00[1-9a-f]|01[01]|100)$/.test(address);
 
 export class AccessListTracer implements Tracer {
   /** Whether the run has touched something that its own list lacks. */

@@ -11,7 +11,7 @@ import {
 } from '../../../../ledger/system/validators/parameters.ts';
 import { type Bytes, compareText } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
-import { hexOf, isDeadEnd, keylessAccountOf } from '../../rules/addresses.ts';
+import { hexOf, isDeadEnd, isPrecompile, keylessAccountOf } from '../../rules/addresses.ts';
 import type { Hex } from '../../rules/port.ts';
 import { senders, tokenAddresses, tokensByAddress } from '../../rules/state.ts';
 import type { DumpedAccount } from './account.ts';
@@ -86,13 +86,7 @@ const codeOf = (dump: Dump, { codeHash }: DumpedAccount): Bytes | null => codeHa
 /** The ledger has no transactions that could change or end a delegation, and the key alone controls the address. */
 const isDelegation = (code: Bytes | null): boolean => code?.length === 23 && hexOf(code).startsWith('0xef0100');
 
-/** From there to 0x100, which is one too, nothing is a precompile. */
-const LAST_PRECOMPILE = 0x11n;
-
-function isTaken(address: Hex): boolean {
-  const number = BigInt(address);
-  return number < 0x100n ? number > 0n && number <= LAST_PRECOMPILE : isDeadEnd(address);
-}
+const isTaken = (address: Hex): boolean => (BigInt(address) < 0x100n ? isPrecompile(address) : isDeadEnd(address));
 
 function checkAccount({ address, balance }: DumpedAccount, code: Bytes | null, replaced: readonly Hex[]): void {
   const hint = `leave it out with --without-code ${address}`;

@@ -2,7 +2,9 @@
  * The storage of a contract. A slot is a string of 64 characters below U+0100, its key and its value, because millions
  * of those take little memory and sort natively.
  */
+
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
 import type { Hex } from '../../rules/port.ts';
 
 export type Slot = string & { readonly slot: unique symbol };
@@ -30,11 +32,6 @@ export const slotValue = (slot: Slot): bigint => BigInt(`0x${unpacked(slot).toSt
 /** Searches slots that are in ascending order. */
 export function findSlot(slots: readonly Slot[], key: Hex): Slot | null {
   const wanted = packed(Buffer.from(key.slice(2), 'hex'));
-  let low = 0;
-  for (let high = slots.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (slots[middle]! < wanted) low = middle + 1;
-    else high = middle;
-  }
+  const low = lowerBound(slots.length, at => slots[at]! < wanted);
   return slots[low]?.startsWith(wanted) ? slots[low]! : null;
 }

@@ -94,6 +94,7 @@ it('counts on from the last block of the old chain', async () => {
   const { data } = await client.call({ data: '0x435f52600143034060205260405ff3', blockNumber: 1_001n });
   expect(data).toBe(concat([pad('0x03e9'), first.hash]));
   expect((await client.getLogs({ fromBlock: 0n }))[0]).toMatchObject({ blockNumber: 1_001n, blockHash: second.hash });
+  await expect(client.getLogs({ fromBlock: 0n, toBlock: 999n })).rejects.toThrow('has it from block 1000 on');
   await expect(client.getBlock({ blockNumber: 999n })).rejects.toThrow('has it from block 1000 on');
 });
 

@@ -128,6 +128,7 @@ it('shows the pool on each node, and replaces a waiting transaction for a higher
   await client.waitForTransactionReceipt({ hash: second });
   expect(await rpc('eth_getTransactionByHash', first)).toBeNull();
   expect((await other('eth_getFilterChanges', filter)).filter(hash => hash !== gap)).toEqual([first, second]);
+  expect((await submit(rpc, next, 0n, 10n ** 30n)).message).toMatch(/^nonce too low/);
   expect((await submit(rpc, next + 2, 0n, 10n ** 30n)).message).toMatch(/^insufficient funds/);
 });
 

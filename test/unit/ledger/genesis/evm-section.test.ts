@@ -67,10 +67,10 @@ it('reads a state file only with ascending keys of contracts', () => {
     const entries = keys.map((key): ImportedEntry => [key, utf8(key)]);
     return Buffer.from(concatBytes(...encodeImportedState({ accounts: [alice.address], entries })));
   };
-  const many = Array.from({ length: 5_000 }, (_, i) => `evm/${10_000 + i}`);
+  const many = Array.from({ length: 5_000 }, (_, i) => `evm/slot/${10_000 + i}`);
   expect(Array.from(decodeTrusted(importedState, fileOf(...many)).entries, ([key]) => key)).toEqual(many);
-  const foreign = fileOf('evm/a');
+  const foreign = fileOf('evm/slot/a');
   foreign.write('kv//', foreign.indexOf('evm/'));
-  for (const file of [fileOf('evm/b', 'evm/a'), fileOf('evm/a', 'evm/a'), foreign])
+  for (const file of [fileOf('evm/slot/b', 'evm/slot/a'), fileOf('evm/slot/a', 'evm/slot/a'), foreign])
     expect(decode(importedState, file).ok).toBe(false);
 });
