@@ -2062,7 +2062,7 @@ export interface Methods {
       consistency?: 'local' | 'current' | 'linearizable';
     },
     {
-      /** null if another contract has created it, or it was not found. */
+      /** null if another contract or the genesis has created it, or it was not found. */
       readonly deployment: ContractCall | null;
       /** Whether all blocks since genesis were searched, or it was found. */
       readonly isComplete: boolean;

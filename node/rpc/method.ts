@@ -196,11 +196,18 @@ function unknownParameter(key: string, names: readonly string[]): Fault {
   });
 }
 
+/** Looks inside a schema that is optional or nullable. */
+function descriptionOf(entry: v.ObjectEntries[string]): string | undefined {
+  const schema = unwrapOptional(entry);
+  const [type, other] = 'options' in schema ? (schema.options as v.GenericSchema[]) : [];
+  return v.getDescription(schema) ?? (other?.type === 'null' ? v.getDescription(type!) : undefined);
+}
+
 /** A fault for the first parameter that is missing or wrong, in the order of the schema, which says what it must be. */
 function refusal(params: ParamsSchema, { path }: v.InferIssue<ParamsSchema>): Fault {
   const [{ key, input }] = path as [v.ObjectPathItem];
   const parameter = key as string;
-  const description = v.getDescription(unwrapOptional(params.entries[parameter]!));
+  const description = descriptionOf(params.entries[parameter]!);
   const must = description === undefined ? '' : `: it must be ${description}`;
   return fault('INVALID_PARAMS', `parameter ${parameter} is ${parameter in input ? 'wrong' : 'missing'}${must}`, {
     data: { parameter },

@@ -39,7 +39,10 @@ export const numberOf = ({ state }: Pick<ModulePorts, 'state'>, height: Height):
 /** It has the number and the words of EIP-4444. */
 export const prunedHistory = (ports: ModulePorts, oldestHeight: Height): NumberedFault => ({
   ...fault('PRUNED', `pruned history unavailable: this node has it from block ${numberOf(ports, oldestHeight)} on`, {
-    hint: 'ask another node, or for that block or a later one',
+    hint:
+      oldestHeight === 0
+        ? 'the network began with an import of that block: ask a node of the old chain for earlier ones'
+        : 'ask another node, or for that block or a later one',
     data: { oldestHeight },
   }),
   number: 4444,

@@ -128,7 +128,10 @@ export function contractCallMethods(
       notes: [`${OLD_BLOCKS_NOTE} The last page of \`evm_listCalls\` has the deployment, too.`],
       params: { address },
       result: v.object({
-        deployment: note('null if another contract has created it, or it was not found.', nullable(callObject)),
+        deployment: note(
+          'null if another contract or the genesis has created it, or it was not found.',
+          nullable(callObject),
+        ),
         isComplete: note('Whether all blocks since genesis were searched, or it was found.', v.boolean()),
       }),
       errors: ['RATE_LIMITED'],

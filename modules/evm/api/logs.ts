@@ -166,6 +166,7 @@ export async function firstLogs(
   range: Range,
   context: CallContext,
 ): Promise<Result<Found, Fault>> {
+  if (range[0] < 0) return err(prunedHistory(ports, 0));
   const found = await searchLogs(ports, criteria, range, context);
   // Blocks can be pruned during the search.
   const first = Math.max(1, range[0]);
@@ -183,7 +184,6 @@ export async function allLogs(
   const range = boundsOf(ports, filter, [head, head]);
   if (!range.ok) return range;
   const [from, to] = range.value;
-  if (to < 0) return err(prunedHistory(ports, 0));
   if (to > head)
     return err(
       rangeFault(

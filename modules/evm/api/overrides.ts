@@ -5,12 +5,13 @@ import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { AMOUNT_MAX, holdingOf, holdings, tokens } from '../../../ledger/system/tokens/token.ts';
 import { CODE_BYTES_LIMIT, parameters, parametersOf } from '../../../ledger/system/validators/parameters.ts';
-import { note, type StateVersion } from '../../../node/module.ts';
-import { bytesOf, hexOf } from '../rules/addresses.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { fault, note, type StateVersion } from '../../../node/module.ts';
+import { bytesOf, hexOf, isPrecompile, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import { accountsOf } from '../rules/payments.ts';
 import { type Hex, NO_ACCOUNT } from '../rules/port.ts';
-import { codes, evmAccounts, slots } from '../rules/state.ts';
+import { codes, evmAccounts, slots, tokenAddresses } from '../rules/state.ts';
 import { address, data, hash, lower, maybe, quantity } from './schemas.ts';
 
 /** They are applied in one step. */
@@ -32,7 +33,7 @@ const accountOverride = v.pipe(
 
 export const overridesObject = v.pipe(
   note(
-    'What a call finds at some addresses. `state` replaces all slots, and `stateDiff` those that it names.',
+    'What a call finds at some addresses. `state` replaces all slots, and `stateDiff` those that it names. A balance of 2^128 or more counts as 2^127 − 1. The code and slots of precompiles and of the ledger’s tokens cannot be overridden.',
     v.pipe(v.record(address, accountOverride), v.maxEntries(ACCOUNTS_MAX)),
   ),
   v.description(
@@ -63,13 +64,26 @@ function setBalance(state: Overlay, at: Hex, balance: bigint): void {
   }
 }
 
-export function overridden(version: StateVersion, overrides: Overrides): StateVersion {
+const isNative = (state: Overlay, at: Hex): boolean =>
+  isPrecompile(at) || at === LEDGER_ADDRESS || tokenAt(at) !== null || tokenAddresses.get(state, at) !== null;
+
+export function overridden(version: StateVersion, overrides: Overrides): Result<StateVersion, Fault> {
   const accounts = Object.entries(overrides).map(([at, override]) => [lower(at), override] as const);
   const emptied = accounts.filter(([, { state }]) => state).map(([at]) => slots.path(at, '0x'));
   const changed = new Overlay({
     get: key => (emptied.some(prefix => key.startsWith(prefix)) ? null : version.get(key)),
   });
   for (const [at, { balance, nonce, code, state, stateDiff }] of accounts) {
+    if ((code || state || stateDiff) && isNative(changed, at))
+      return err(
+        fault(
+          'INVALID_PARAMS',
+          `${at} is a precompile or a contract of the ledger, and has no code or slots to override`,
+          {
+            hint: 'leave that override out, and call from an address that has the balance or the allowance',
+          },
+        ),
+      );
     const account = { ...(evmAccounts.get(changed, at) ?? NO_ACCOUNT) };
     if (nonce) account.nonce = BigInt(nonce);
     if (code) account.codeHash = code === '0x' ? null : hexOf(keccak256(bytesOf(lower(code))));
@@ -79,5 +93,5 @@ export function overridden(version: StateVersion, overrides: Overrides): StateVe
     for (const [slot, value] of Object.entries(state ?? stateDiff ?? {}))
       slots.set(changed, BigInt(value), at, wordOf(lower(slot)));
   }
-  return { get: key => changed.get(key) };
+  return ok({ get: key => changed.get(key) });
 }

@@ -76,7 +76,9 @@ export class Trials {
     const found = stateAt(this.#ports, block);
     if (!found.ok) return found;
     const { height: after, version: stored } = found.value;
-    const version = pacedReader(overrides ? overridden(stored, overrides) : stored);
+    const changed = overrides ? overridden(stored, overrides) : ok(stored);
+    if (!changed.ok) return changed;
+    const version = pacedReader(changed.value);
     const renewal = isTagOfNewest(block) && { renew: () => unwrap(this.sceneAt(block, overrides, delayMs)) };
     const scene = { ...renewal, version, after, rulesVersion: rulesVersionOf(stored) };
     if (block !== 'pending') return ok({ ...scene, height: after, time: chain.header(after)!.header.time });

@@ -34,8 +34,8 @@ export const evmCli: ModuleCli = {
     if (receipt !== null) return recordedIdOf(receipt);
     throw new FaultError({
       code: 'NOT_FOUND',
-      message: `no final Ethereum transaction has the hash ${hash}`,
-      hint: 'ask again once it is in a block',
+      message: `no Ethereum transaction in the blocks that this node keeps has the hash ${hash}`,
+      hint: 'ask again once it is in a block; for an old one, ask a node that keeps all blocks',
     });
   },
   addressFault: text =>

@@ -100,7 +100,9 @@ function rightsText({ roles, suspended }: ResultOf<'account_get'>, mayDeploy: bo
 
 function deploymentText({ deployment, isComplete }: ResultOf<'evm_getDeployment'>, names: Names): Part {
   if (deployment === null)
-    return isComplete ? 'by another contract' : 'in a block that this node has not searched, or by another contract';
+    return isComplete
+      ? 'by another contract, or with the genesis'
+      : 'in a block that this node has not searched, or by another contract';
   const { sender, time, transaction } = deployment;
   return html`by ${accountLink(names, sender)}, ${timeElement(time)}, ${detailsLink(transaction)}`;
 }

@@ -44,12 +44,16 @@ async function fetchInput(rpc: Rpc, address: Hex, paths: readonly string[]): Pro
 async function verify(rpc: Rpc, address: Hex): Promise<{ readonly name: string; readonly compiler: string }> {
   const code = await fetchCode(rpc, address);
   const source = unwrap(await rpc.call('sources_get', { address }));
-  if (source === null || source.files.length === 0)
+  if (source === null || source.files.length === 0) {
+    const [known] = unwrap(await rpc.call('sources_getNames', { addresses: [address] }));
     throw new FaultError({
       code: 'NOT_FOUND',
       message: `no source of ${address} is published`,
-      hint: 'whoever has it runs quorate contract publish',
+      hint: known?.implementation
+        ? `it is a proxy: verify its implementation, ${known.implementation}`
+        : 'whoever has it runs quorate contract publish',
     });
+  }
   const { name, compiler, main, files, abi, published } = source;
   const solc = loadSolc('any', compiler);
   const paths = files.map(({ path }) => path);

@@ -14,8 +14,9 @@ export interface Dump {
   readonly codes: ReadonlyMap<Hex, Bytes>;
   /** The state root that it states. */
   readonly root: Hex | null;
-  /** The block that a file of anvil is of; otherwise 0. */
-  readonly lastBlock: number;
+  /** The block that it is of, and its time in seconds. Only anvil says that. */
+  readonly lastBlock: number | null;
+  readonly lastTime: number | null;
   /** What the `config` of a genesis says. */
   readonly chainId: number | null;
   readonly codeBytesMax: number;
@@ -32,7 +33,8 @@ class DumpReader implements Dump {
   root: Hex | null = null;
   chainId: number | null = null;
   codeBytesMax = 0;
-  lastBlock = 0;
+  lastBlock: number | null = null;
+  lastTime: number | null = null;
   #slotCount = 0;
 
   /** A whole dump, or one line of `geth dump`: its root or an account. */
@@ -51,6 +53,10 @@ class DumpReader implements Dump {
     if (name === 'result' && !isObject) throw badDump('the result of the answer in the file is not a dump');
     if (name === 'result' || (name === 'genesis' && isObject)) yield* this.document(first);
     else if (name === 'best_block_number') this.lastBlock = Number(textOf(first));
+    else if (name === 'block' && isObject)
+      yield* scan(first, (key, token) => {
+        if (key === 'timestamp') this.lastTime = Number(textOf(token));
+      });
     else if (name === 'config') yield* scan(first, (key, token) => this.#setting(key, textOf(token)));
     else if ((name === 'alloc' || name === 'accounts') && isObject)
       yield* eachMember((key, value) => this.#account(key, value));

@@ -43,6 +43,7 @@ export async function importState(
   const listed = options.addresses === undefined ? [] : readAddressList(options.addresses);
   const dump = await readDump(dumpFile, output.progress('Reading bytes', statSync(dumpFile).size));
   checkChainId(dump, genesis);
+  checkTime(dump);
   const root = checkedRootOf(dump, output.progress('Checking slots', slotsIn(dump.accounts.values())));
   const conversion = await convert({ dump, listed, genesis, options }, output);
   const { hash, bytes } = digestOf(conversion.state);
@@ -79,6 +80,19 @@ function checkChainId({ chainId }: Dump, genesis: Genesis): void {
       'anyone could send those again',
     hint: 'choose another chain id; if no chain has ever run with that file, remove chainId from its config',
   });
+}
+
+/** A development chain runs ahead of the clock by a second for each block that it makes at once. */
+const AHEAD_SECONDS_MAX = 3_600;
+
+function checkTime({ lastTime }: Dump): void {
+  const ahead = (lastTime ?? 0) - Date.now() / 1_000;
+  if (ahead > AHEAD_SECONDS_MAX)
+    throw new FaultError({
+      code: 'DUMP_INVALID',
+      message: `the dump is from ${Math.round(ahead / 3_600)} hours in the future, so time would go back for its contracts`,
+      hint: 'check the clock of this machine, or make the dump on a chain whose time was not advanced',
+    });
 }
 
 function digestOf(state: ImportedState): { readonly hash: Hash; readonly bytes: number } {

@@ -32,6 +32,10 @@ function parseAddress(text: string): Hex {
   throw new InvalidArgumentError('An address is 0x and 40 hex digits.');
 }
 
+/** `eth_blockNumber` answers in hex. */
+const parseBlockNumber = (text: string): number =>
+  integer(0, FIRST_BLOCK_NUMBER_MAX)(/^0x[\da-f]+$/i.test(text) ? String(BigInt(text)) : text);
+
 function parseMovedToken(text: string): MovedToken {
   const [address, ...symbol] = text.split('=');
   return { address: parseAddress(address!), symbol: symbol.length === 0 ? null : parseTokenSymbol(symbol.join('=')) };
@@ -45,7 +49,7 @@ export const importOptions = (): Option[] => [
   new Option(
     '--last-block <number>',
     'the number of the block that the dump is of, from which the network counts on',
-  ).argParser(integer(0, FIRST_BLOCK_NUMBER_MAX)),
+  ).argParser(parseBlockNumber),
   listOption('--deployer <address>', 'who may deploy contracts, or none (default: all who may send)', text =>
     text === 'none' ? text : parseAddress(text),
   ),

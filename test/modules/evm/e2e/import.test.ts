@@ -78,12 +78,16 @@ it('creates no network from a state that it cannot import', async () => {
   const net = join(temporaryDirectory(), 'net');
   expect(await expectRefusal([...creating(net), '--evm-state', DUMP, '--engine', 'pow'])).toBe('GENESIS_IMPORT_ENGINE');
   expect(await expectRefusal([...creating(net), '--erc20', CONTRACT], 2)).toBe('USAGE');
+  const warped = join(net, '..', 'anvil.json');
+  const block = { timestamp: Math.round(Date.now() / 1_000) + 86_400 };
+  writeFileSync(warped, JSON.stringify({ block, accounts: { [CONTRACT]: { balance: '0x1' } } }));
+  expect((await runCommand([...creating(net), '--evm-state', warped])).stderr).toContain('24 hours in the future');
   expect(existsSync(net)).toBe(false);
 });
 
 it('counts on from the last block of the old chain', async () => {
   const net = join(temporaryDirectory(), 'net');
-  await quorate(...creating(net), '--evm-state', DUMP, '--last-block', '1000', '--params', 'heartbeatMs=1000');
+  await quorate(...creating(net), '--evm-state', DUMP, '--last-block', '0x3e8', '--params', 'heartbeatMs=1000');
   onTestFinished(async () => void (await runCommand(['network', 'down', net])));
   (await runCommand(['network', 'up', net, '--json'], spawnCli)).json();
   const client = createPublicClient({ transport: http(rpcUrlOf(join(net, 'node0')), { retryCount: 0 }), cacheTime: 0 });
@@ -93,19 +97,26 @@ it('counts on from the last block of the old chain', async () => {
   // Returns NUMBER, and the BLOCKHASH of the block before.
   const { data } = await client.call({ data: '0x435f52600143034060205260405ff3', blockNumber: 1_001n });
   expect(data).toBe(concat([pad('0x03e9'), first.hash]));
-  expect((await client.getLogs({ fromBlock: 0n }))[0]).toMatchObject({ blockNumber: 1_001n, blockHash: second.hash });
-  await expect(client.getLogs({ fromBlock: 0n, toBlock: 999n })).rejects.toThrow('has it from block 1000 on');
+  expect((await client.getLogs({ fromBlock: 1_000n }))[0]).toMatchObject({
+    blockNumber: 1_001n,
+    blockHash: second.hash,
+  });
+  await expect(client.getLogs({ fromBlock: 999n })).rejects.toThrow('has it from block 1000 on');
   await expect(client.getBlock({ blockNumber: 999n })).rejects.toThrow('has it from block 1000 on');
 });
 
 it('asks for that block if a contract may read block numbers', () => {
-  const lastOf = (code, options = {}) =>
+  const lastOf = (code, options = {}, dump = {}, slots = []) =>
     lastBlockOf(
-      { root: '0x', codes: new Map([['0x1', bytesOf(code)]]) },
-      [{ address: CONTRACT, codeHash: '0x1' }],
+      { root: '0x', lastBlock: null, codes: new Map([['0x1', bytesOf(code)]]), ...dump },
+      [{ address: CONTRACT, codeHash: '0x1', slots }],
       options,
     );
   expect(['0x604300', '0x0043'].map(code => lastOf(code))).toEqual([0, 0]);
   expect(() => lastOf('0x005b43')).toThrow('may read block numbers');
   expect(lastOf('0x43', { lastBlock: 0 })).toBe(0);
+  expect(lastOf('0x43', {}, { root: null })).toBe(0);
+  expect(() => lastOf('0x43', {}, { root: null }, ['a slot'])).toThrow('may read block numbers');
+  expect(lastOf('0x43', {}, { lastBlock: 13 })).toBe(13);
+  expect(() => lastOf('0x43', { lastBlock: 3 }, { lastBlock: 13 })).toThrow('the dump is of block 13');
 });

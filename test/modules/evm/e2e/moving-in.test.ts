@@ -176,7 +176,10 @@ it('runs a call on a changed state', async () => {
   expect(await opensAt({ state: { [pad('0x05')]: pad('0x01') } })).toBe(pad('0x'));
   // Returns its own balance.
   expect(await opensAt({ code: '0x475f5260205ff3', balance: '0x77' })).toBe(pad('0x77'));
-  expect((await opensAt({ state: {}, stateDiff: {} })).code).toBe(-32602);
+  expect((await opensAt({ state: {}, stateDiff: {} })).message).toContain('state or stateDiff');
+  const precompile = pad('0x04', { size: 20 });
+  const replaced = await rpc('eth_call', { to: precompile }, 'latest', { [precompile]: { code: '0x00' } });
+  expect(replaced.message).toContain('has no code or slots to override');
 });
 
 it('opens a timelock while nobody sends anything', async () => {
