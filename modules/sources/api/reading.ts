@@ -145,7 +145,7 @@ export function readingMethods(ports: ModulePorts): Method[] {
         signature: textLike('balanceOf(address)'),
         arguments: note(
           'As for `quorate contract call`.',
-          upTo(ARGUMENTS_MAX, v.pipe(v.string(), v.maxLength(ARGUMENT_LENGTH_MAX))),
+          showing([`0x${'ab'.repeat(20)}`], upTo(ARGUMENTS_MAX, v.pipe(v.string(), v.maxLength(ARGUMENT_LENGTH_MAX)))),
         ),
       },
       result: viewObject,

@@ -3,9 +3,10 @@ import { machine } from '#evm';
 import { type Context, done, type Outcome, operation, refuse, weigh } from '../../../ledger/module/operation.ts';
 import { SOURCES_SINCE } from '../../../ledger/rules-version.ts';
 import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
-import { list, option, struct, uint } from '../../../ledger/types/codec.ts';
+import { type Codec, list, option, struct, uint } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { evmAddress, hexOf } from '../../evm/rules/addresses.ts';
+import type { Hex } from '../../evm/rules/port.ts';
 import { codes, evmAccounts } from '../../evm/rules/state.ts';
 import { type Metadata, parseMetadata } from './metadata.ts';
 import { ipfsHashOf, metadataHashIn } from './metadata-hash.ts';
@@ -68,6 +69,11 @@ function checkSources(
 export const mayReplace = (earlier: Pick<Publication, 'basis'>, basis: Basis): boolean =>
   earlier.basis !== 'hash' && BASES.indexOf(basis) >= BASES.indexOf(earlier.basis);
 
+const creationCodec: Codec<{ readonly deployer: Hex; readonly nonce: number }> = struct({
+  deployer: evmAddress,
+  nonce: uint(),
+});
+
 /** Makes stored files the metadata and the sources of a contract. `sources` are in the order of the metadata. */
 export const publish = operation({
   kind: 'sources.publish',
@@ -78,7 +84,7 @@ export const publish = operation({
     contract: evmAddress,
     metadata: partList,
     sources: list(partList, FILES_MAX),
-    creation: option(struct({ deployer: evmAddress, nonce: uint() })),
+    creation: option(creationCodec),
   }),
   refusals: [
     'UNKNOWN_CONTRACT',

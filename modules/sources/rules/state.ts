@@ -35,11 +35,19 @@ const publication = struct({
 });
 export type Publication = TypeOf<typeof publication>;
 
+export interface SourceFile {
+  readonly path: string;
+  readonly bytes: number;
+  readonly parts: readonly Hash[];
+}
+
+const sourceFile: Codec<SourceFile> = struct({ path: text(PATH_BYTES_MAX), bytes: uint(), parts: partList });
+
 const build = struct({
   compiler: text(NAME_BYTES_MAX),
   main: text(PATH_BYTES_MAX),
   metadata: partList,
-  files: list(struct({ path: text(PATH_BYTES_MAX), bytes: uint(), parts: partList }), FILES_MAX),
+  files: list(sourceFile, FILES_MAX),
 });
 export type Build = TypeOf<typeof build>;
 

@@ -395,6 +395,7 @@ export function memoryLedger() {
       oldestSince: pending.size === 0 ? null : TIME,
     }),
     get: id => pending.get(id) ?? null,
+    envelopes: { withHash: () => null, hasNonce: () => false, all: () => [], arrivals: 0, arrivedSince: () => [] },
   };
 
   const prover: Prover = {
