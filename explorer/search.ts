@@ -229,9 +229,9 @@ async function addressOfHash({ call, modules }: Run, id: string): Promise<string
     call('chain_getBlock', { id }),
     call('chain_getStatus', {}),
   ]);
+  if (block.ok) return blockUrl(block.value.header.height);
   if (ofModule !== null) return ofModule;
   if (transaction.ok) return transactionUrl(id);
-  if (block.ok) return blockUrl(block.value.header.height);
   return status.ok && status.value.genesisId === id ? '/' : null;
 }
 
