@@ -48,7 +48,7 @@ export interface Params {
   /** Timeout of view 0. It doubles with each view, up to `viewTimeoutMsMax`. */
   readonly viewTimeoutMs: number;
   readonly viewTimeoutMsMax: number;
-  /** Pause between the adoption of a block and the proposal of the next one. A backlog can shorten it: `buildDue`. */
+  /** Pause between the adoption of a block and the proposal of the next one. `buildDue` says when it is shorter. */
   readonly blockIntervalMinMs: number;
   /** An idle network proposes an empty block this long after the last block. */
   readonly heartbeatMs: number;
@@ -107,9 +107,10 @@ export type Event<M> =
    * `since` is when the oldest transaction that could go into a block began to wait; null if none is waiting. A
    * transaction waits until its block is final. So while a block is undecided, this does not show whether there is
    * anything for the next one. The host reports what a block has left before `applied`: a leader would otherwise take
-   * the recorded transactions for a backlog, and build an empty block.
+   * the recorded transactions for a backlog, and build an empty block. `isAlone` says that a single transaction waits,
+   * and that the last block had at most one.
    */
-  | { readonly type: 'work'; readonly since: Millis | null }
+  | { readonly type: 'work'; readonly since: Millis | null; readonly isAlone?: boolean }
   /**
    * Another validator has probably stopped: its connection was closed, while those with a quorum are open. The host may
    * be wrong, and does not notice every failure. So a core may only do earlier what a timeout would do anyway, and only

@@ -34,6 +34,7 @@ export function initialVotingState<M>(
     quorum: quorumOf(totalPower(validators)),
     lastBlockAt: now,
     work: null,
+    isWorkAlone: false,
     certificate: null,
     amnesic: self !== null && !isRecorded,
     hasConsent: votesLost,

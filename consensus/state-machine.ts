@@ -154,8 +154,12 @@ export function dispatchMessage<S, M extends { readonly type: string }>(
 export function ignore(): void {}
 
 /** Records since when the oldest eligible transaction has been waiting; null if none is. */
-export function onWork<M>(state: { work: Millis | null }, { since }: EventOf<M, 'work'>): void {
+export function onWork<M>(
+  state: { work: Millis | null; isWorkAlone?: boolean },
+  { since, isAlone = false }: EventOf<M, 'work'>,
+): void {
   state.work = since;
+  state.isWorkAlone = isAlone;
 }
 
 export function send<M>(state: CoreState<M>, to: readonly NodeId[] | 'all', message: M): void {

@@ -30,6 +30,8 @@ export interface VotingState<M = unknown> extends CoreState<M> {
   lastBlockAt: Millis;
   /** Since when the oldest eligible transaction has been waiting; null if none is. */
   work: Millis | null;
+  /** Whether that is a lone writer's: `isAlone` of the event `work`. */
+  isWorkAlone: boolean;
   /** The certificate of the head; null if block sync delivered it. */
   certificate: VoteCertificate | null;
 

@@ -29,8 +29,8 @@ const LONG_ROUND_INTERVALS = 4;
 const SHORT_PAUSE_TIMEOUTS = 0.1;
 
 /**
- * When a leader builds its block: at {@link proposalDue}, or sooner after a long round that has left older transactions
- * waiting. A proposer chooses the time of its block, so the others must not expect a proposal that early
+ * When a leader builds its block: at {@link proposalDue}, or sooner for a lone writer, and after a long round that
+ * has left older transactions waiting. A proposer chooses the time of its block, so the others must not expect a proposal that early
  * (docs/decisions/block-size.md).
  */
 export function buildDue(state: {
@@ -38,12 +38,14 @@ export function buildDue(state: {
   readonly head: { readonly header: Pick<Header, 'time'> };
   readonly lastBlockAt: Millis;
   readonly work: Millis | null;
+  readonly isWorkAlone?: boolean;
 }): Millis {
   const { params, head, lastBlockAt, work } = state;
   const due = proposalDue(params, lastBlockAt, work);
   const { time } = head.header;
   const hasBacklog = work !== null && work < time;
   const isShort = params.blockIntervalMinMs <= SHORT_PAUSE_TIMEOUTS * params.viewTimeoutMs;
+  if (work !== null && state.isWorkAlone && isShort) return work;
   return hasBacklog && isShort ? Math.min(due, time + LONG_ROUND_INTERVALS * params.blockIntervalMinMs) : due;
 }
 

@@ -28,7 +28,7 @@ import type { Network } from '../network/network.ts';
 import { createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
 import { type Builder, createBuilder } from '../proposer/builder.ts';
 import { createMiner, type Miner } from '../proposer/miner.ts';
-import { createPendingWork } from '../proposer/pending-work.ts';
+import { createPendingWork, workIn } from '../proposer/pending-work.ts';
 import { createReadIndex, progress, READ_TIMEOUT_MS, type ReadIndex } from '../read-index/read-index.ts';
 import { executeNextSuccession } from '../state/resume.ts';
 import { askOnce } from '../sync/client.ts';
@@ -177,7 +177,11 @@ function createParts(ports: AgreementPorts) {
   const complete = createBlockCompletion({ request: network.request, held, compacts, incoming, fatal });
   const blocks = { held, compacts, complete };
   const performer = createPerformer(ports, { engine, blocks, peers, sync, finality, builder, timer });
-  const pendingWork = createPendingWork(pool.oldestWaitingSince, since => post({ type: 'work', since }));
+  let inLastBlock = 0;
+  const pendingWork = createPendingWork(
+    () => workIn(pool, inLastBlock),
+    work => post({ type: 'work', ...work }),
+  );
   const checkLedgerTime = watchLedgerTime(params.driftMs, clock.now, log);
 
   /** The ledger has a new head: informs the engine and releases what older heights needed. */
@@ -193,6 +197,7 @@ function createParts(ports: AgreementPorts) {
   }
 
   function finalised(block: FinalBlock): void {
+    inLastBlock = block.block.transactions.length;
     // The block may have revoked nodes. They are disconnected at once, or as soon as this ledger is up to date.
     network.disconnectUnadmitted();
     peers.membership.finalised(block.changes);

@@ -5,6 +5,7 @@
  * answers its clients before it builds a block, and one block of all transactions is final sooner than a small one
  * followed by a large one.
  */
+import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 
 /** Transactions of one request from which on it may be part of a burst. */
@@ -21,19 +22,32 @@ export interface PendingWork {
   report(): void;
 }
 
-/**
- * `oldest` returns since when the oldest transaction has been waiting; null if none is. `changed` is called when that
- * has changed.
- */
-export function createPendingWork(oldest: () => Millis | null, changed: (since: Millis | null) => void): PendingWork {
-  let last: Millis | null = null;
+/** As in the engine's event `work`. */
+export interface Work {
+  readonly since: Millis | null;
+  readonly isAlone: boolean;
+}
+
+export const NO_WORK: Work = { since: null, isAlone: false };
+
+/** `inLastBlock` is the number of transactions in the newest final block. */
+export const workIn = (pool: Pick<Mempool, 'oldestWaitingSince' | 'ready'>, inLastBlock: number): Work => ({
+  since: pool.oldestWaitingSince(),
+  isAlone: pool.ready === 1 && inLastBlock <= 1,
+});
+
+export const isSameWork = (a: Work, b: Work): boolean => a.since === b.since && a.isAlone === b.isAlone;
+
+/** `changed` is called when the result of `current` has changed. */
+export function createPendingWork(current: () => Work, changed: (work: Work) => void): PendingWork {
+  let last = NO_WORK;
   let burst: { readonly since: number; timer: NodeJS.Timeout } | null = null;
 
   function report(): void {
-    const since = oldest();
-    if (since === last) return;
-    last = since;
-    changed(since);
+    const work = current();
+    if (isSameWork(work, last)) return;
+    last = work;
+    changed(work);
   }
 
   function end(): void {

@@ -54,6 +54,7 @@ export function finalise(
     commit(replica.disk, store, certified);
     const admission = createAdmissionContext(chain.final, block.block.header.time + 1);
     pool.onBlockFinal(localTime(world, replica), admission, recordedNames(chain.rules, block.block.transactions));
+    replica.runtime!.inLastBlock = block.block.transactions.length;
   }
   if (abandoned.length > 0) reinject(world, replica, abandoned);
   writeBehind(world, replica);

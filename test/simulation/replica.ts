@@ -2,6 +2,7 @@
  * One simulated node. The driver, ledger, mempool and held blocks are real. The disk may lose unsynced data, the clock
  * is inaccurate, and the node may crash before any effect. `perform.ts` executes the effects.
  */
+
 import type { ConsensusCore, Event } from '../../consensus/core.ts';
 import { createAdmissionContext } from '../../ledger/admission.ts';
 import type { Chain } from '../../ledger/chain.ts';
@@ -13,6 +14,7 @@ import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { createDriver, type Driver } from '../../node/agreement/driver.ts';
 import { createHeldBlocks, type HeldBlocks } from '../../node/agreement/held-blocks.ts';
 import { UNSOLICITED_HEIGHTS_MAX } from '../../node/limits.ts';
+import { isSameWork, NO_WORK, type Work, workIn } from '../../node/proposer/pending-work.ts';
 import type { Timers } from '../../node/scheduling/timers.ts';
 import { recordCoverage } from './checks.ts';
 import { type Clock, durationOf, newClock, readClock } from './clock.ts';
@@ -57,7 +59,9 @@ export interface Runtime {
   readonly clocks: Clocks | null;
   /** The latest time that the node has read: local time never goes back. */
   latestTime: Millis;
-  reportedWorkSince: Millis | null;
+  reportedWork: Work;
+  /** The number of transactions in the newest final block. */
+  inLastBlock: number;
 }
 
 export interface Replica {
@@ -154,7 +158,8 @@ export function start(world: World, replica: Replica): void {
     orphans: new Set(),
     mining: new Set(),
     latestTime: 0,
-    reportedWorkSince: null,
+    reportedWork: NO_WORK,
+    inLastBlock: 0,
     syncing: newSyncHost(),
     driver: driverOf(world, replica, core),
     clocks: world.clockSync ? startClocks(world, replica, chain, world.clockSync.busyMs) : null,
@@ -328,10 +333,10 @@ export function admit(world: World, replica: Replica, transaction: IdentifiedTra
 export function notifyWork(replica: Replica): void {
   const { runtime } = replica;
   if (runtime === null) return;
-  const since = runtime.pool.oldestWaitingSince();
-  if (since === runtime.reportedWorkSince) return;
-  runtime.reportedWorkSince = since;
-  post(replica, { type: 'work', since });
+  const work = workIn(runtime.pool, runtime.inLastBlock);
+  if (isSameWork(work, runtime.reportedWork)) return;
+  runtime.reportedWork = work;
+  post(replica, { type: 'work', ...work });
 }
 
 export function receive(world: World, replica: Replica, packet: Packet): void {

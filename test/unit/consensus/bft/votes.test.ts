@@ -76,6 +76,12 @@ describe('timeouts', () => {
     expect(buildDue({ params: PARAMS, head: { header: { time } }, lastBlockAt: 1000, work })).toBe(due);
   });
 
+  it('a leader makes no pause for a lone writer, unless genesis asks for a long one', () => {
+    const state = { params: PARAMS, head: { header: { time: 990 } }, lastBlockAt: 1000, work: 1001, isWorkAlone: true };
+    expect(buildDue(state)).toBe(1001);
+    expect(buildDue({ ...state, params: { ...PARAMS, blockIntervalMinMs: 101 } })).toBe(1101);
+  });
+
   it('a leader keeps a long pause, on which the budget for signatures counts', () => {
     const params = { ...PARAMS, blockIntervalMinMs: 101 };
     expect(buildDue({ params, head: { header: { time: 1 } }, lastBlockAt: 1000, work: 0 })).toBe(1101);

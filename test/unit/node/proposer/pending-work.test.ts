@@ -4,6 +4,7 @@ import {
   BURST_PAUSE_MS,
   BURST_TRANSACTIONS,
   createPendingWork,
+  workIn,
 } from '../../../../node/proposer/pending-work.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -12,8 +13,8 @@ afterEach(() => void vi.useRealTimers());
 function start() {
   const state = { oldest: null as number | null, reported: [] as (number | null)[] };
   const work = createPendingWork(
-    () => state.oldest,
-    since => state.reported.push(since),
+    () => ({ since: state.oldest, isAlone: false }),
+    ({ since }) => state.reported.push(since),
   );
   return { ...work, state };
 }
@@ -55,4 +56,10 @@ it('does not wait for the end of an endless burst', () => {
     vi.advanceTimersByTime(1);
   }
   expect(state.reported).toEqual([7]);
+});
+
+it('takes a transaction for that of a lone writer if no other waits, and the last block had at most one', () => {
+  const isAlone = (ready: number, inLastBlock: number) =>
+    workIn({ ready, oldestWaitingSince: () => 7 }, inLastBlock).isAlone;
+  expect([isAlone(1, 0), isAlone(1, 1), isAlone(2, 1), isAlone(1, 2)]).toEqual([true, true, false, false]);
 });
