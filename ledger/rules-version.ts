@@ -94,3 +94,5 @@ export const ETHEREUM_HEADERS = 7;
 export const STATE_IMPORTED = 7;
 /** The sources of contracts can be published. */
 export const SOURCES_SINCE = 7;
+/** The ed25519 signatures of transactions are judged by the cofactored rule, so that they can be verified in batches. */
+export const SIGNATURES_COFACTORED = 7;

@@ -1,19 +1,17 @@
 /**
  * The {@link Crypto} port on libsodium and OpenSSL, which nodes use, with the WebAssembly of `simd/` for trees and
- * for keys that sign often. Where libsodium does not load, ed25519 is that of `portable.ts`, and no key gets tables.
+ * for batches of signatures. Where libsodium does not load, ed25519 is that of `portable.ts`.
  */
 import { createHash, createPublicKey, hash, type KeyObject, verify as opensslVerify } from 'node:crypto';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { ed25519 } from '@noble/curves/ed25519.js';
 import { type Bytes, compareBytes, concatBytes, fromHex, toHex, writeHex } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
-import { KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
+import { verifyEd25519, verifyInBatches } from './ed25519.ts';
+import { canJoinBatch, KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
 import * as portable from './portable.ts';
-import { CHECKS_MAX, createKeyTables, type KeyTables, type SignatureCheck } from './simd/ed25519.ts';
-import { createFrequentKeys, createSignatureCounter } from './simd/frequent-keys.ts';
 import { sha256Simd } from './simd/sha256.ts';
-import { type Sodium, sodium } from './sodium.ts';
+import { type Sodium, sodium, view } from './sodium.ts';
 
 /** A key of the environment data, which a thread inherits from the one that starts it. */
 const WASM_OFF = 'quorate.wasmOff';
@@ -105,85 +103,18 @@ export function sha256Text(text: string): string {
   return hash('sha256', text, 'binary');
 }
 
-/** Tables for keys that sign often. Created for the first such key, which takes some 30 ms. */
-let tables: KeyTables | null = null;
-/** Tables for this many keys take 19 MB. */
-const TABLES_MAX = 2_048;
-/** For each key that has tables: its 32 bytes, and the check of its signatures. */
-const frequent = createFrequentKeys<{ readonly point: Bytes; readonly check: SignatureCheck }>(TABLES_MAX);
-/**
- * Making the tables of a key takes as long as some ten verifications. The key is offered a place each time that it has
- * caused as much work without them.
- */
-const VERIFICATIONS_BEFORE_TABLES = 12;
-/** With more counters, keys that sign too rarely to keep a place would take the places from each other. */
-const countSignature = createSignatureCounter(2 * TABLES_MAX, VERIFICATIONS_BEFORE_TABLES);
-
 export const verify = (key: PublicKey, message: Bytes, signature: Bytes): boolean =>
-  verifyEach([{ key, message, signature }])[0]!;
+  verifyAlone({ key, message, signature });
 
 export function verifyEach(claims: readonly SignatureClaim[]): boolean[] {
-  const verdicts: boolean[] = [];
-  for (let from = 0; from < claims.length; from += CHECKS_MAX)
-    verdicts.push(...verifyTogether(claims.slice(from, from + CHECKS_MAX)));
-  return verdicts;
+  if (sodium === null || !usesWasm()) return claims.map(verifyAlone);
+  const inBatches = verifyInBatches(sodium, claims.filter(canJoinBatch)).values();
+  return claims.map(claim => (canJoinBatch(claim) ? inBatches.next().value! : verifyAlone(claim)));
 }
 
-/** Takes at most {@link CHECKS_MAX} claims. */
-function verifyTogether(claims: readonly SignatureClaim[]): boolean[] {
-  /** The claims that are checked with tables. */
-  const started: number[] = [];
-  for (let i = 0; i < claims.length; i++) if (startCheck(started.length, claims[i]!)) started.push(i);
-  const verdicts = claims.map(() => false);
-  tables?.finish(started.length).forEach((isValid, check) => {
-    verdicts[started[check]!] = isValid;
-  });
-  // libsodium has the last word on refusals, which are rare.
-  return verdicts.map((isValid, i) => isValid || verifyWithoutTables(claims[i]!));
-}
-
-/** Starts a check with tables: {@link SignatureCheck}. Returns false if the claim cannot be checked with them. */
-function startCheck(index: number, claim: SignatureClaim): boolean {
-  const found = frequent.use(claim.key);
-  if (found === null || sodium === null) return false;
-  const { message, signature } = claim;
-  if (signature.length !== SIGNATURE_BYTES) return false;
-  const r = signature.subarray(0, 32);
-  found.check(index, r, signature.subarray(32), challengeOf(sodium, r, found.point, message));
-  return true;
-}
-
-/** The ed25519 key that is being used, and its part after the type. Most keys without tables do not come again soon. */
-const keyBytes = Buffer.alloc(33);
-const keyPoint = keyBytes.subarray(1);
-
-function verifyWithoutTables({ key, message, signature }: SignatureClaim): boolean {
-  if (signature.length !== SIGNATURE_BYTES) return false;
-  if (!key.startsWith(KEY_TYPE_BYTES.ed25519)) return verifyEcdsa(key, message, signature);
-  if (sodium === null) return portable.verify(key, message, signature);
-  if (key.length !== 2 * keyBytes.length || !writeHex(key, keyBytes, 0)) return false;
-  const isValid = sodium.crypto_sign_verify_detached(view(signature), view(message), keyPoint);
-  if (isValid && countSignature(key) && usesWasm()) offerTables(sodium, key);
-  return isValid;
-}
-
-function offerTables(sodium: Sodium, key: PublicKey): void {
-  frequent.offer(key, place => {
-    const point = view(fromHex(key)!.subarray(1));
-    if (!sodium.crypto_core_ed25519_is_valid_point(point)) return null;
-    tables ??= createKeyTables(TABLES_MAX);
-    return { point, check: tables.put(place, ed25519.Point.fromBytes(point).toAffine()) };
-  });
-}
-
-const digest = Buffer.alloc(64);
-const challenge = Buffer.alloc(32);
-
-/** Returns the number k of RFC 8032 §5.1.7. Valid until the next call. */
-function challengeOf(sodium: Sodium, ...parts: readonly [r: Bytes, key: Bytes, message: Bytes]): Bytes {
-  sodium.crypto_hash_sha512(digest, view(joined(parts) ?? concatBytes(...parts)));
-  sodium.crypto_core_ed25519_scalar_reduce(challenge, digest);
-  return challenge;
+function verifyAlone(claim: SignatureClaim): boolean {
+  if (!claim.key.startsWith(KEY_TYPE_BYTES.ed25519)) return verifyEcdsa(claim);
+  return sodium === null ? portable.verifyEach([claim])[0]! : verifyEd25519(sodium, claim);
 }
 
 interface Curve {
@@ -214,7 +145,8 @@ const ecdsaVerifiers = new Map<PublicKey, Verifier>();
 /** An OpenSSL key takes about 2 KB outside the heap. */
 const ECDSA_VERIFIERS_MAX = 4_096;
 
-function verifyEcdsa(key: PublicKey, message: Bytes, signature: Bytes): boolean {
+function verifyEcdsa({ key, message, signature }: SignatureClaim): boolean {
+  if (signature.length !== SIGNATURE_BYTES) return false;
   let verifier = ecdsaVerifiers.get(key);
   if (verifier === undefined) {
     if (!isPublicKey(key)) return false;
@@ -277,12 +209,4 @@ export function sign(key: SecretKey, message: Bytes): Bytes {
 export function publicKeyOf(key: SecretKey): PublicKey {
   if (key.type !== 'ed25519' || sodium === null) return portable.publicKeyOf(key);
   return `${KEY_TYPE_BYTES.ed25519}${toHex(pairOf(sodium, key).publicKey)}` as PublicKey;
-}
-
-/**
- * Casts bytes to the type that the binding declares. The binding accepts any view, so a copy or a Buffer view would
- * only cost time.
- */
-function view(bytes: Bytes): Buffer {
-  return bytes as Buffer;
 }

@@ -17,7 +17,13 @@ export interface SignatureClaim {
   readonly key: PublicKey;
   readonly message: Bytes;
   readonly signature: Bytes;
+  /** Whether an ed25519 signature is judged by the cofactored rule, which accepts more than the strict one. */
+  readonly isCofactored?: boolean;
 }
+
+/** Only the cofactored rule gives a signature the same verdict alone and in every batch. */
+export const canJoinBatch = ({ key, isCofactored }: SignatureClaim): boolean =>
+  isCofactored === true && key.startsWith(KEY_TYPE_BYTES.ed25519);
 
 /** An ECDSA signature on secp256k1 over the Keccak-256 of `message`, as Ethereum makes them. It yields its signer. */
 export interface RecoverableSignature {
@@ -64,9 +70,9 @@ export interface Crypto {
   hexDigests(digests: Bytes): Hash[];
   /** SHA-256 of the UTF-8 encoding of a text, as a binary string. */
   sha256Text(text: string): string;
-  /** Returns whether `signature` (64 bytes) is valid; false for malformed input. Never throws. */
+  /** Returns whether `signature` (64 bytes) is valid by the strict rule; false for malformed input. Never throws. */
   verify(key: PublicKey, message: Bytes, signature: Bytes): boolean;
-  /** Returns the result of {@link verify} for each claim, in order, in less time than as many calls. */
+  /** Like {@link verify} for each claim, by its rule. Many that can join a batch take less time than as many calls. */
   verifyEach(claims: readonly SignatureClaim[]): boolean[];
   /** Deterministic: the same key and message always result in the same 64 bytes. */
   sign(key: SecretKey, message: Bytes): Bytes;

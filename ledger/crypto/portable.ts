@@ -7,7 +7,7 @@ import { ed25519 } from '@noble/curves/ed25519.js';
 import { p256 } from '@noble/curves/nist.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { sha256 as nobleSha256, sha512 } from '@noble/hashes/sha2.js';
-import { type Bytes, concatBytes, equalBytes, fromHex, toHex, utf8 } from '../types/bytes.ts';
+import { type Bytes, concatBytes, fromHex, toHex, utf8 } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
@@ -55,11 +55,11 @@ export function sha256Text(text: string): string {
  */
 const ECDSA_FORM = { prehash: true, lowS: true, format: 'compact' } as const;
 
-export function verify(key: PublicKey, message: Bytes, signature: Bytes): boolean {
+function verifyClaim({ key, message, signature, isCofactored = false }: SignatureClaim): boolean {
   if (!isPublicKey(key) || signature.length !== SIGNATURE_BYTES) return false;
   const point = fromHex(key)!.subarray(1);
   try {
-    if (key.startsWith(KEY_TYPE_BYTES.ed25519)) return verifyEd25519(point, message, signature);
+    if (key.startsWith(KEY_TYPE_BYTES.ed25519)) return verifyEd25519(point, message, signature, isCofactored);
     return (key.startsWith(KEY_TYPE_BYTES.p256) ? p256 : secp256k1).verify(signature, message, point, ECDSA_FORM);
   } catch {
     // The library throws if the bytes are not a valid point or scalar. For the caller this is just an invalid
@@ -68,24 +68,27 @@ export function verify(key: PublicKey, message: Bytes, signature: Bytes): boolea
   }
 }
 
-export const verifyEach = (claims: readonly SignatureClaim[]): boolean[] =>
-  claims.map(({ key, message, signature }) => verify(key, message, signature));
+export const verify = (key: PublicKey, message: Bytes, signature: Bytes): boolean =>
+  verifyClaim({ key, message, signature });
+
+export const verifyEach = (claims: readonly SignatureClaim[]): boolean[] => claims.map(verifyClaim);
 
 const { Point } = ed25519;
 
 /**
- * RFC 8032 §5.1.7 with the rules of libsodium: no cofactor, A and R canonical and not of small order, S below the order
+ * RFC 8032 §5.1.7 with the conditions of libsodium: A and R canonical and not of small order, S below the order
  * of the group. The library's own `verify` decides differently on hundreds of published edge cases.
  */
-function verifyEd25519(key: Bytes, message: Bytes, signature: Bytes): boolean {
+function verifyEd25519(key: Bytes, message: Bytes, signature: Bytes, isCofactored: boolean): boolean {
   const encodedR = signature.subarray(0, 32);
   const s = littleEndian(signature.subarray(32));
   if (s >= Point.Fn.ORDER) return false;
   const a = Point.fromBytes(key);
-  if (a.isSmallOrder() || Point.fromBytes(encodedR).isSmallOrder()) return false;
+  const r = Point.fromBytes(encodedR);
+  if (a.isSmallOrder() || r.isSmallOrder()) return false;
   const k = littleEndian(sha512(concatBytes(encodedR, key, message))) % Point.Fn.ORDER;
-  const r = Point.BASE.multiplyUnsafe(s).subtract(a.multiplyUnsafe(k));
-  return equalBytes(r.toBytes(), encodedR);
+  const difference = Point.BASE.multiplyUnsafe(s).subtract(a.multiplyUnsafe(k)).subtract(r);
+  return isCofactored ? difference.isSmallOrder() : difference.is0();
 }
 
 function littleEndian(bytes: Bytes): bigint {

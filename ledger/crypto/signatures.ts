@@ -1,4 +1,4 @@
-import { verify } from '#crypto';
+import { verifyEach } from '#crypto';
 import type { TransactionId } from '../types/ids.ts';
 import type { Transaction } from '../types/transaction.ts';
 import { transactionSigningBytes } from './ids.ts';
@@ -7,7 +7,13 @@ import { transactionSigningBytes } from './ids.ts';
  * Returns whether all signatures of the transaction are valid. `id` must be its id. This does not check whose keys they
  * are or whether they are enough, which depends on the state.
  */
-export function hasValidSignatures({ body, signatures }: Transaction, id: TransactionId): boolean {
-  const signed = transactionSigningBytes(body.chainId, id);
-  return signatures.every(({ key, signature }) => verify(key, signed, signature));
+export function hasValidSignatures(
+  { body, signatures }: Transaction,
+  id: TransactionId,
+  isCofactored = false,
+): boolean {
+  const message = transactionSigningBytes(body.chainId, id);
+  return !verifyEach(signatures.map(({ key, signature }) => ({ key, message, signature, isCofactored }))).includes(
+    false,
+  );
 }

@@ -1,6 +1,7 @@
 /** Loads libsodium. Its binary for Linux needs glibc 2.33, and some platforms have none. */
 import { createRequire } from 'node:module';
 import type library from 'sodium-native';
+import type { Bytes } from '../types/bytes.ts';
 
 export type Sodium = typeof library;
 
@@ -22,3 +23,6 @@ export const sodium: Sodium | null = loaded;
 
 /** Why {@link sodium} is null. */
 export const sodiumFailure: string | null = failure;
+
+/** Casts bytes to the type that the binding declares. It accepts any view, so a copy would only cost time. */
+export const view = (bytes: Bytes): Buffer => bytes as Buffer;

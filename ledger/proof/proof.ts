@@ -32,6 +32,8 @@ import type { CheckResult, ProofError, VerifiedProof } from './verdict.ts';
 export interface ProofOptions {
   /** How many blocks must follow a block that is proven by work. By default as many as genesis says. */
   readonly leastDepth?: number;
+  /** Whether the signatures of a transaction must be valid by the strict rule, as inside operations. */
+  readonly isStrict?: boolean;
 }
 
 /**
@@ -47,15 +49,15 @@ export interface ProofOptions {
 export function verifyProof(
   bytes: Bytes,
   genesis: TrustedGenesis,
-  { leastDepth }: ProofOptions = {},
+  options: ProofOptions = {},
 ): Result<VerifiedProof, ProofError> {
   if (bytes.length > PROOF_BYTES_MAX) return err({ code: 'PROOF_TOO_LARGE' });
   if (isWorkBundle(bytes)) {
     const proof = decodeCanonical(workBundle, bytes);
-    return proof.ok ? verifyWorkBundle(proof.value, genesis, leastDepth) : proof;
+    return proof.ok ? verifyWorkBundle(proof.value, genesis, options) : proof;
   }
   const proof = decodeCanonical(bundle, bytes);
-  return proof.ok ? verifyCertifiedBundle(proof.value, genesis) : proof;
+  return proof.ok ? verifyCertifiedBundle(proof.value, genesis, options) : proof;
 }
 
 function decodeCanonical<T>(codec: Codec<T>, bytes: Bytes): Result<T, ProofError> {
@@ -76,7 +78,11 @@ const ASSUMPTIONS: Readonly<Record<CertificateRule['faultModel'], (start: string
     'malicious one can make a forged proof possible',
 };
 
-function verifyCertifiedBundle(proof: Bundle, genesis: TrustedGenesis): Result<VerifiedProof, ProofError> {
+function verifyCertifiedBundle(
+  proof: Bundle,
+  genesis: TrustedGenesis,
+  options: ProofOptions,
+): Result<VerifiedProof, ProofError> {
   if (genesis.work !== null) return err({ code: 'PROOF_OF_OTHER_ENGINE' });
   const rule = CERTIFICATE_RULES.get(genesis.engine);
   if (rule === undefined) return err({ code: 'PROOF_ENGINE_UNKNOWN' });
@@ -86,7 +92,7 @@ function verifyCertifiedBundle(proof: Bundle, genesis: TrustedGenesis): Result<V
     checkClaim(proof.claim, header) ??
     checkSetChanges(proof, genesis) ??
     checkCertificates(proof, genesis, rule) ??
-    checkSignatures(proof.claim);
+    checkSignatures(proof.claim, options);
   if (error !== null) return err(error);
   const start = proof.changes[0] ?? proof.target;
   const succession = isUnsigned(start.certificate) ? successionOf(genesis.successions, blockId(start.header)) : null;
@@ -123,7 +129,7 @@ function checkHeaders(headers: readonly Header[], { chainId }: TrustedGenesis, w
 function verifyWorkBundle(
   proof: WorkBundle,
   genesis: TrustedGenesis,
-  leastDepth: number | undefined,
+  options: ProofOptions,
 ): Result<VerifiedProof, ProofError> {
   if (genesis.engine !== WORK_ENGINE) return err({ code: 'PROOF_OF_OTHER_ENGINE' });
   const { work } = genesis;
@@ -132,8 +138,8 @@ function verifyWorkBundle(
   const header = headers[height - 1];
   if (header === undefined) return err({ code: 'PROOF_ANCESTRY' });
   const depth = headers.length - height;
-  const least = leastDepth ?? work.params.finalityDepth;
-  const error = checkHeaders(headers, genesis, work) ?? checkClaim(claim, header) ?? checkSignatures(claim);
+  const least = options.leastDepth ?? work.params.finalityDepth;
+  const error = checkHeaders(headers, genesis, work) ?? checkClaim(claim, header) ?? checkSignatures(claim, options);
   if (error !== null) return err(error);
   if (depth < least) return err({ code: 'PROOF_TOO_SHALLOW', depth, least });
   const evidence = { finality: 'probabilistic', faultModel: 'none', depth, work: chainWork(headers.at(-1)!) } as const;
@@ -181,9 +187,11 @@ const leadsToRoot = (root: Hash, leaf: Hash, sides: number, path: readonly Hash[
  * shows them, the verifier does not need to rely on that. Call {@link checkClaim} first: it checks the transaction id
  * that is used here.
  */
-function checkSignatures(claim: Claim): CheckResult {
+function checkSignatures(claim: Claim, { isStrict = false }: ProofOptions): CheckResult {
   if (claim.type !== 'transaction') return null;
-  return hasValidSignatures(claim.transaction, claim.receipt.transaction) ? null : { code: 'PROOF_TRANSACTION' };
+  return hasValidSignatures(claim.transaction, claim.receipt.transaction, !isStrict)
+    ? null
+    : { code: 'PROOF_TRANSACTION' };
 }
 
 function verifiedClaim(claim: Claim): VerifiedProof['claim'] {

@@ -3,6 +3,7 @@
 import type { Config } from '../../consensus/core.ts';
 import { isEnvelope } from '../../ledger/admission.ts';
 import type { Chain } from '../../ledger/chain.ts';
+import { SIGNATURES_COFACTORED } from '../../ledger/rules-version.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import { VERDICT_RETRY_MS } from '../limits.ts';
@@ -36,7 +37,7 @@ export function createBlockValidator(
    * Verifies the signatures of a block's transactions. null: no verdict, because the verifier is overloaded or the
    * height has become final meanwhile.
    */
-  async function verifySignatures(block: IdentifiedBlock): Promise<boolean | null> {
+  async function verifySignatures(block: IdentifiedBlock, rulesVersion: number): Promise<boolean | null> {
     // The signature of an envelope is in no proof's checks, so every validator verifies it under every engine.
     const untrusted = trustsMembers ? block.transactions.filter(isEnvelope) : block.transactions;
     const unknown = untrusted.filter(transaction => !intake.peerSignatures.isVerified(transaction));
@@ -46,11 +47,13 @@ export function createBlockValidator(
     const verdicts = await verifyTransactions(verifier, chain.rules, unknown, {
       priority: 'proposal',
       caller: block.id,
+      rulesVersion,
       isStale: isDecided,
     });
     if (verdicts?.includes(false)) return false;
     if (verdicts === null || verdicts.includes(null)) return null;
-    intake.peerSignatures.markVerified(unknown);
+    // Another branch may still follow the earlier rules.
+    if (rulesVersion <= chain.final.rulesVersion) intake.peerSignatures.markVerified(unknown);
     return true;
   }
 
@@ -65,8 +68,11 @@ export function createBlockValidator(
     if (known) return answer(id, configOf(known));
     const block = held.get(id);
     if (!block || validating.has(id) || isStopped()) return;
+    const parent = chain.stateOf(block.header.parent);
+    // The parent may change the rule for signatures.
+    if (parent === null && chain.final.rulesVersion < SIGNATURES_COFACTORED) return void orphans.add(id);
     validating.add(id);
-    const areValid = await verifySignatures(block);
+    const areValid = await verifySignatures(block, (parent ?? chain.final).rulesVersion);
     if (isStopped()) return;
     if (areValid)
       return runInSlices({

@@ -67,10 +67,11 @@ export async function auditChain(
       report('BLOCK_MISSING', 'not on disk');
       return false;
     }
+    const { rulesVersion } = chain.final;
     const executed = execute(block, inLog ? inLog.certificate : store.certificate(height));
     if (!executed) return false;
     transactions += executed.block.transactions.length;
-    await signatures.add(height, executed.block.transactions);
+    await signatures.add(height, executed.block.transactions, rulesVersion);
     if (!inLog) database.add(executed, chain.final);
     await cache.update(chain.final.tree, [executed.changes]);
     if (height === stored) await database.finish(chain.final);

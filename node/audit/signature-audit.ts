@@ -19,8 +19,8 @@ export const AUDIT_BATCH_SIGNATURES = 512;
 const AUDIT_BATCH_BYTES = MIB;
 
 export interface SignatureAudit {
-  /** Adds the transactions of a block. They may be verified later. */
-  add(height: Height, transactions: readonly IdentifiedTransaction[]): Promise<void>;
+  /** Adds the transactions of a block that follows this version of the rules. They may be verified later. */
+  add(height: Height, transactions: readonly IdentifiedTransaction[], rulesVersion: number): Promise<void>;
   /** The number of transactions with an invalid signature that were found so far. */
   found(): number;
   /** Verifies what is left, and returns a finding for each such transaction, in the order of the chain. */
@@ -67,10 +67,10 @@ export function createSignatureAudit(
   }
 
   return {
-    async add(height, transactions) {
+    async add(height, transactions, rulesVersion) {
       for (const [index, transaction] of transactions.entries()) {
         const signed = { height, index, id: transaction.id };
-        addClaims(open.claims, rules, transaction);
+        addClaims(open.claims, rules, transaction, { rulesVersion });
         while (open.signed.length < open.claims.length) open.signed.push(signed);
         open.bytes += transaction.size;
         if (open.claims.length >= AUDIT_BATCH_SIGNATURES || open.bytes >= AUDIT_BATCH_BYTES) await endBatch();

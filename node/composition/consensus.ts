@@ -157,7 +157,7 @@ function createTransactionPath(context: Context, { chain, store }: Ledger, parts
       const peer = validatorPeers().find(({ hello }) => hello.validator?.key === leader);
       return peer && canTrustMembers(certificate) ? performance.now() - peer.since : null;
     },
-    verify: transactions => verifyPooled(pool, verifier, chain.rules, transactions, 'peer'),
+    verify: transactions => verifyPooled(pool, verifier, chain, transactions, 'peer'),
     publish: batch => agreement().network.rebroadcast(batch),
     pacer,
     fatal,

@@ -383,7 +383,7 @@ export const settings = {
   crypto: {
     wasm: flag(
       true,
-      'whether Quorate’s own WebAssembly hashes trees and verifies the signatures of keys that sign often; with ' +
+      'whether Quorate’s own WebAssembly hashes trees and verifies signatures in batches; with ' +
         'false, libsodium and OpenSSL do both, more slowly and with the same results, so the nodes of a network may ' +
         'differ',
     ),

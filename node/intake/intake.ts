@@ -140,7 +140,12 @@ export class Intake {
     const { transaction } = entry!;
     const form = checkForm(rules, transaction);
     if (!form.ok) return err(refusalFault(form.error));
-    const verdicts = await verifyTransactions(verifier, rules, [transaction], { priority: 'client', caller });
+    const { rulesVersion } = this.#ports.admissionContext();
+    const verdicts = await verifyTransactions(verifier, rules, [transaction], {
+      priority: 'client',
+      caller,
+      rulesVersion,
+    });
     const verdict = verdicts?.[0] ?? null;
     if (verdict === null) return err(busy('signatures'));
     return verdict ? ok(transaction) : err(badSignature(transaction));

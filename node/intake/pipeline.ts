@@ -3,6 +3,7 @@
  * that cannot be recorded is refused before its signatures are verified, because anyone can create keys and sign any
  * number of useless ones.
  */
+
 import {
   type AdmissionContext,
   checkAgainstState,
@@ -12,13 +13,14 @@ import {
   refreshContext,
 } from '../../ledger/admission.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
+import { SIGNATURES_COFACTORED } from '../../ledger/rules-version.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { encodeTransaction, type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
-import { verifyTransactions } from '../signatures/client-signatures.ts';
-import type { Verifier } from '../signatures/verifier.ts';
+import { type Verification, verifyTransactions } from '../signatures/client-signatures.ts';
+import type { SignatureVerdict, Verifier } from '../signatures/verifier.ts';
 import { BATCH_SLICE, type Candidate, type Decision, type Entry, type Source, undecided } from './batch.ts';
 import type { Capacity } from './capacity.ts';
 import type { Outcomes } from './outcomes.ts';
@@ -180,14 +182,30 @@ export class Pipeline {
       peerSignatures.add(transactions);
       arrived(transactions);
     }
-    const job = { priority: source.type, caller: source.caller, ...(isFromPeer && { isStale }) };
-    const verdicts = await verifyTransactions(verifier, rules, transactions, job);
+    const { rulesVersion } = checkedIn;
+    const job = { priority: source.type, caller: source.caller, rulesVersion, ...(isFromPeer && { isStale }) };
+    const found = await verifyTransactions(verifier, rules, transactions, job);
+    const verdicts = isFromPeer && found?.includes(false) ? await this.#excuse(transactions, found, job) : found;
     if (isFromPeer) peerSignatures.delete(transactions);
     for (const [at, candidate] of due.entries()) {
       const verdict = verdicts?.[at] ?? null;
       candidate.isVerified = verdict ?? peerSignatures.isVerified(candidate.transaction);
       if (!candidate.isVerified) candidate.decision = verdict === null ? UNCHECKED : FORGED;
     }
+  }
+
+  /** A peer may already follow later rules than this node. What those accept gets no verdict, and is no forgery. */
+  async #excuse(
+    transactions: readonly IdentifiedTransaction[],
+    verdicts: readonly SignatureVerdict[],
+    job: Verification,
+  ): Promise<readonly SignatureVerdict[]> {
+    if (job.rulesVersion >= SIGNATURES_COFACTORED) return verdicts;
+    const { rules, verifier } = this.#ports;
+    const refused = transactions.filter((_, at) => verdicts[at] === false);
+    const later = await verifyTransactions(verifier, rules, refused, { ...job, rulesVersion: SIGNATURES_COFACTORED });
+    let at = 0;
+    return verdicts.map(verdict => (verdict === false && later?.[at++] !== false ? null : verdict));
   }
 
   *#checkDependencies(candidates: readonly Candidate[]): Coroutine<void> {

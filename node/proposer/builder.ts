@@ -145,7 +145,7 @@ export function createBuilder(ports: BuilderPorts): Builder {
    * transactions.
    */
   async function verifyBuilt(job: JobId, block: IdentifiedBlock, request: BuildRequest): Promise<void> {
-    const falsified = await verifyPooled(pool, verifier, chain.rules, block.transactions, 'proposal');
+    const falsified = await verifyPooled(pool, verifier, chain, block.transactions, 'proposal');
     // The engine has cancelled the job.
     if (!pending.has(job)) return;
     if (falsified === null) return answerBuilt(job, null);

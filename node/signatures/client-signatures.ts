@@ -4,9 +4,12 @@
  * from a client verifies it, the leader verifies what others have passed on before it builds a block, and nobody
  * verifies it again, unless it is an envelope.
  */
+
 import { openEnvelope, type Rules } from '../../ledger/admission.ts';
+import type { Chain } from '../../ledger/chain.ts';
 import { scratchSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
+import { SIGNATURES_COFACTORED } from '../../ledger/rules-version.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { PublicKey, TransactionId } from '../../ledger/types/ids.ts';
@@ -28,6 +31,15 @@ export type StaleTest = (transaction: IdentifiedTransaction) => boolean;
 
 const neverStale: StaleTest = () => false;
 
+export interface Judgement {
+  /**
+   * The version of the rules that decides. A verdict that is remembered needs that of the final state: every later
+   * block accepts what that accepts.
+   */
+  readonly rulesVersion: number;
+  readonly isStale?: StaleTest;
+}
+
 /**
  * One signature of a transaction. Thousands may be queued, so the signed bytes are encoded only when they are needed.
  * So is the signature decoded, if it is the only one.
@@ -37,8 +49,14 @@ class TransactionClaim implements SignatureClaim {
   /** Null for the only signature of a transaction. */
   readonly #signed: KeySignature | null;
   readonly #isStale: StaleTest;
+  readonly isCofactored: boolean;
 
-  constructor(transaction: IdentifiedTransaction, signed: KeySignature | null, isStale: StaleTest) {
+  constructor(
+    transaction: IdentifiedTransaction,
+    signed: KeySignature | null,
+    { rulesVersion, isStale = neverStale }: Judgement,
+  ) {
+    this.isCofactored = rulesVersion >= SIGNATURES_COFACTORED;
     this.#transaction = transaction;
     this.#signed = signed;
     this.#isStale = isStale;
@@ -62,33 +80,32 @@ class TransactionClaim implements SignatureClaim {
   }
 }
 
-retainHiddenClass(new TransactionClaim({} as never, null, neverStale));
+retainHiddenClass(new TransactionClaim({} as never, null, { rulesVersion: 0 }));
 
 /** Adds a claim for each signature of a transaction. That of an envelope is in its payload. */
 export function addClaims(
   claims: SignatureClaim[],
   rules: Rules,
   transaction: IdentifiedTransaction,
-  isStale: StaleTest = neverStale,
+  judgement: Judgement,
 ): void {
   const { soleKey } = summaryOf(transaction);
-  if (soleKey !== null) claims.push(new TransactionClaim(transaction, null, isStale));
-  else for (const signed of transaction.signatures) claims.push(new TransactionClaim(transaction, signed, isStale));
+  if (soleKey !== null) claims.push(new TransactionClaim(transaction, null, judgement));
+  else for (const signed of transaction.signatures) claims.push(new TransactionClaim(transaction, signed, judgement));
   // Admission refuses a transaction without signatures that is no envelope.
   const envelope = openEnvelope(rules, transaction);
   if (envelope === null) return;
   claims.push({
     ...recoveryClaim(envelope.signature(), envelope.signer),
     get isStale() {
-      return isStale(transaction);
+      return judgement.isStale?.(transaction) ?? false;
     },
   });
 }
 
-export interface Verification {
+export interface Verification extends Judgement {
   readonly priority: Priority;
   readonly caller?: CallerId;
-  readonly isStale?: StaleTest;
 }
 
 /**
@@ -99,14 +116,14 @@ export async function verifyTransactions(
   verifier: Verifier,
   rules: Rules,
   transactions: readonly IdentifiedTransaction[],
-  { priority, caller, isStale }: Verification,
+  verification: Verification,
 ): Promise<readonly SignatureVerdict[] | null> {
   const claims: SignatureClaim[] = [];
   const ends = transactions.map(transaction => {
-    addClaims(claims, rules, transaction, isStale);
+    addClaims(claims, rules, transaction, verification);
     return claims.length;
   });
-  const verdicts = await verifier.verify(claims, priority, caller);
+  const verdicts = await verifier.verify(claims, verification.priority, verification.caller);
   if (verdicts === null) return null;
   let at = 0;
   return ends.map(end => {
@@ -127,12 +144,12 @@ export async function verifyTransactions(
 export async function verifyPooled(
   pool: Mempool,
   verifier: Verifier,
-  rules: Rules,
+  { rules, final: { rulesVersion } }: Pick<Chain, 'rules' | 'final'>,
   transactions: readonly IdentifiedTransaction[],
   priority: Priority,
 ): Promise<ReadonlySet<TransactionId> | null> {
   const unverified = transactions.filter(transaction => !pool.hasVerified(transaction));
-  const verdicts = await verifyTransactions(verifier, rules, unverified, { priority });
+  const verdicts = await verifyTransactions(verifier, rules, unverified, { priority, rulesVersion });
   if (verdicts === null) return null;
   const invalid = new Set<TransactionId>();
   for (const [i, transaction] of unverified.entries()) {

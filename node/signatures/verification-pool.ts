@@ -46,6 +46,7 @@ function batchOf(claims: readonly SignatureClaim[]): Batch {
   const parts = claims.flatMap(({ message, signature }) => [pooledCopy(message), signature]);
   return {
     keys: claims.map(({ key }) => key),
+    areCofactored: claims.map(({ isCofactored }) => isCofactored === true),
     bytes: concatBytes(...parts),
     lengths: parts.map(({ length }) => length),
   };

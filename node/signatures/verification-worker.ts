@@ -8,6 +8,7 @@ import { type CheckResult, checkClaims } from './claims.ts';
 export interface Batch {
   /** The key of each claim. */
   readonly keys: readonly PublicKey[];
+  readonly areCofactored: readonly boolean[];
   /** The message and the signature of each claim, concatenated. */
   readonly bytes: Bytes;
   /** The lengths of these messages and signatures in bytes: two for each claim. */
@@ -17,14 +18,19 @@ export interface Batch {
 /** A verdict for each claim of a batch, in order. The first answer is empty and says that the thread is ready. */
 export type Answer = readonly CheckResult[];
 
-function verdictsOn({ keys, bytes, lengths }: Batch): Answer {
+function verdictsOn({ keys, areCofactored, bytes, lengths }: Batch): Answer {
   let at = 0;
   const cut = (length: number): Bytes => {
     at += length;
     return bytes.subarray(at - length, at);
   };
   return checkClaims(
-    keys.map((key, i) => ({ key, message: cut(lengths[2 * i]!), signature: cut(lengths[2 * i + 1]!) })),
+    keys.map((key, i) => ({
+      key,
+      message: cut(lengths[2 * i]!),
+      signature: cut(lengths[2 * i + 1]!),
+      isCofactored: areCofactored[i]!,
+    })),
   );
 }
 

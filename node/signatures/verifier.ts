@@ -10,9 +10,9 @@
  * In slices and queues a signature counts with its cost, which is 1 for ed25519 (`ledger/types/signature-cost.ts`).
  */
 
-import type { SignatureClaim as Claim, RecoverableSignature } from '../../ledger/crypto/port.ts';
+import { type SignatureClaim as Claim, canJoinBatch, type RecoverableSignature } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
-import type { Bytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, pooledCopy } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { costOfSignature } from '../../ledger/types/signature-cost.ts';
 import { lowerBound } from '../../ledger/types/support/lower-bound.ts';
@@ -20,6 +20,7 @@ import type { CallerId } from '../scheduling/caller.ts';
 import { Quota } from '../scheduling/quota.ts';
 import { noteShortStep } from '../scheduling/scheduler.ts';
 import { type CheckResult, checkClaims, recoveryClaim } from './claims.ts';
+import { Suspects } from './suspects.ts';
 import type { VerificationPool } from './verification-pool.ts';
 
 /** Signatures verified before the event loop runs again while many wait: some 1.7 ms. */
@@ -28,6 +29,8 @@ export const VERIFY_SLICE = 32;
 export const VERIFY_SLICE_SHORT = 8;
 /** The number of waiting signatures above which slices are long. */
 export const VERIFY_BACKLOG = VERIFY_SLICE;
+/** What a signature takes of a slice if it can join a batch, instead of its cost. */
+export const BATCHED_COST = 1 / 4;
 /**
  * Share of a slice for every priority class. The most urgent takes the rest; without it, endless votes stop all other
  * work.
@@ -101,6 +104,7 @@ interface Taken {
   readonly job: Job;
   readonly at: number;
   readonly cost: number;
+  readonly isSuspect: boolean;
 }
 
 interface Piece {
@@ -120,11 +124,14 @@ function split(claims: readonly SignatureClaim[], upTo: number): Piece[] {
   return pieces;
 }
 
-const claimOf = ({ job, at }: Taken): SignatureClaim => job.claims[at]!;
+function claimOf({ job, at, isSuspect }: Taken): SignatureClaim {
+  const claim = job.claims[at]!;
+  return isSuspect ? { key: claim.key, message: pooledCopy(claim.message), signature: claim.signature } : claim;
+}
 
-function takeNext(job: Job): Taken {
+function takeNext(job: Job, isSuspect = false): Taken {
   const at = job.taken++;
-  return { job, at, cost: costOfSignature(job.claims[at]!.key) };
+  return { job, at, cost: costOfSignature(job.claims[at]!.key), isSuspect };
 }
 
 /** Keeps the claims that wait, and decides which are next. */
@@ -144,6 +151,7 @@ function createJobQueues() {
    * large one only until it is due. The clock runs at half speed, so that newcomers rarely find overdue jobs.
    */
   const virtualTime = byPriority(() => 0);
+  const suspects = byPriority(() => new Suspects());
   const unresolved = new Set<Job>();
   /** No queued job of a client is older. */
   let oldestClientSince = performance.now();
@@ -162,14 +170,15 @@ function createJobQueues() {
     let cost = 0;
     for (let scanned = 0; cost < upTo && scanned < VERIFY_SCAN_MAX && queue.length > 0; scanned++) {
       const job = queue[0]!;
-      const next = takeNext(job);
+      const next = takeNext(job, suspects[priority].has(job.caller));
+      const claim = job.claims[next.at]!;
       if (job.taken === job.claims.length) queue.shift();
       // Stale claims count too, or jobs full of them would hold the clock back and keep overtaking.
       virtualTime[priority] += next.cost / shares[priority].callers / 2;
-      if (claimOf(next).isStale) settle(next, null);
+      if (claim.isStale) settle(next, null);
       else {
         taken.push(next);
-        cost += next.cost;
+        cost += canJoinBatch(claim) && !next.isSuspect ? BATCHED_COST : next.cost;
       }
     }
     return cost;
@@ -191,6 +200,7 @@ function createJobQueues() {
   }
 
   function settle({ job, at, cost }: Taken, verdict: CheckResult | null): void {
+    if (verdict === false && canJoinBatch(job.claims[at]!)) suspects[job.priority].add(job.caller);
     job.verdicts[at] = verdict;
     job.left -= cost;
     shares[job.priority].add(job.caller, -cost);

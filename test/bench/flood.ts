@@ -35,7 +35,7 @@ const FLOODS = [
 ] as const;
 
 const ACCOUNTS = 100;
-/** The offered signatures relative to what the machine verifies without precomputed tables. */
+/** The offered signatures relative to what the machine verifies singly. */
 const FACTOR = 3;
 /** Transfers of the other member, for each curve. Each is followed until it is final. */
 const SAMPLED_PER_SECOND = 10;

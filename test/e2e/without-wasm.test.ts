@@ -1,8 +1,10 @@
 /** A node with `crypto.wasm = false` beside one with the default. Each block needs the votes of both. */
+
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
+import { submitMany } from '../../client/transactions/submit-many.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectApplied, signTransfer, startLoad } from './load.ts';
 import { createTestNetwork, startAll, type TestNode } from './network.ts';
@@ -39,7 +41,7 @@ it('instantiates none of our WebAssembly in any thread, and gives the same verdi
   await startAll(network);
 
   const load = startLoad(network, 10);
-  await eventually('both keys have signed often', () => load.acknowledged >= 200);
+  await eventually('many transfers are final', () => load.acknowledged >= 200);
   const sent = await load.finish();
   const [from, to] = network.senders;
   const forged = { ...signTransfer(network, from!, to!, 1n), signatures: sent[0]!.transaction.signatures };
@@ -47,6 +49,8 @@ it('instantiates none of our WebAssembly in any thread, and gives the same verdi
     expect(await submitUntilFinal(rpc, forged)).toMatchObject({ ok: false, error: { code: 'BAD_SIGNATURE' } });
 
   await expectApplied(network, sent);
+  const batch = Array.from({ length: 50 }, () => signTransfer(network, from!, to!, 1n));
+  expect(await submitMany([usual.rpc], batch)).toMatchObject({ succeeded: batch.length });
   expect(instancesOf(usual)).toEqual(expect.arrayContaining(['main compress', 'worker multiply']));
   expect(instancesOf(plain)).toEqual([]);
 });

@@ -8,6 +8,7 @@ import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { BATCH_MIN } from '../../ledger/crypto/ed25519.ts';
 import * as native from '../../ledger/crypto/native.ts';
 import type { Crypto, KeyType, SecretKey } from '../../ledger/crypto/port.ts';
 import * as portable from '../../ledger/crypto/portable.ts';
@@ -16,6 +17,20 @@ import type { PublicKey } from '../../ledger/types/ids.ts';
 import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
 
 const adapters: Record<string, Crypto> = { native, portable };
+
+const COMPANY = Array.from({ length: BATCH_MIN }, (_, i) => {
+  const key: SecretKey = { type: 'ed25519', secret: native.sha256(Uint8Array.of(i)) };
+  return { key: native.publicKeyOf(key), message: EMPTY, signature: native.sign(key, EMPTY), isCofactored: true };
+});
+
+/** Verifies by the cofactored rule with both adapters, alone and in a batch. All must agree. */
+function verifyCofactored(key: string, message: Bytes, signature: Bytes): boolean {
+  const claim = { key: key as PublicKey, message, signature, isCofactored: true };
+  const [verdict] = portable.verifyEach([claim]);
+  expect(native.verifyEach([claim])).toEqual([verdict]);
+  expect(native.verifyEach([claim, ...COMPANY])).toEqual([verdict, ...COMPANY.map(() => true)]);
+  return verdict!;
+}
 
 /** Verifies a signature with both adapters, which must agree. */
 function verifyWithBoth(key: string, message: Bytes, signature: Bytes): boolean {
@@ -64,6 +79,10 @@ describe.skipIf(!hasSharedVectors)(vectorsTitle('ed25519, published cases'), () 
     // 0–2: points of small order. 3: A and R of mixed order, valid even without the cofactor. 4, 5: valid only with the
     // cofactor. 6, 7: S not below the group order. 8–11: R or A not canonical.
     expect(verdicts.map(Number).join('')).toBe('000100000000');
+    const cofactored = cases.map(each =>
+      verifyCofactored(`01${each.pub_key}`, fromHex(each.message)!, fromHex(each.signature)!),
+    );
+    expect(cofactored.map(Number).join('')).toBe('000111000000');
   });
 
   test('CCTV: 43 of 914 signatures are valid; all others have a flag that explains the refusal', () => {
@@ -76,11 +95,10 @@ describe.skipIf(!hasSharedVectors)(vectorsTitle('ed25519, published cases'), () 
     });
     expect(verdicts.length).toBe(914);
     expect(verdicts.filter(Boolean).length).toBe(43);
-    // Keys that have signed often are verified differently.
-    for (let i = 0; i < 20; i++)
-      expect(
-        cases.map(each => native.verify(`01${each.key}` as PublicKey, utf8(each.msg), fromHex(each.sig)!)),
-      ).toEqual(verdicts);
+    for (const { key, msg, sig, flags } of cases)
+      expect(verifyCofactored(`01${key}`, utf8(msg), fromHex(sig)!), `flags ${flags}`).toBe(
+        !invalidFlags.some(flag => flag !== 'low_order_residue' && flags?.includes(flag)),
+      );
     expect(native.sha256Hex(utf8(verdicts.map(Number).join('')))).toBe(
       '9111cd3acbe211e15031707588bc9d68cb7b0c2d8f500fad1ebfedfc4362ffab',
     );
@@ -126,6 +144,7 @@ describe('ed25519, constructed cases', () => {
     ['no key', '', signature, false],
   ])('%s', (_title, ...[each, bytes, expected]) => {
     expect(verifyWithBoth(each, MESSAGE, bytes)).toBe(expected);
+    expect(verifyCofactored(each, MESSAGE, bytes)).toBe(expected);
   });
 });
 
@@ -154,10 +173,8 @@ describe('ed25519, points outside the subgroup and their encodings', () => {
       expect(rest.isSmallOrder()).toBe(true);
       if (rest.is0() !== holdsWithoutCofactor) continue;
       const [key, signature] = [`01${toHex(a)}` as PublicKey, concatBytes(r, numberToBytesLE(s, 32))];
-      const isValid = verifyWithBoth(key, message, signature);
-      // Keys that have signed often are verified differently.
-      for (let again = 0; again < 50; again++) expect(native.verify(key, message, signature)).toBe(isValid);
-      return isValid;
+      expect(verifyCofactored(key, message, signature)).toBe(aScalar !== 0n && rScalar !== 0n);
+      return verifyWithBoth(key, message, signature);
     }
     return expect.fail('no such message');
   }

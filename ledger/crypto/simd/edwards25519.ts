@@ -1,285 +1,198 @@
 /**
- * Additions of points of edwards25519 (RFC 8032 §5.1), in WebAssembly functions that this file generates. The formulas
- * of Hisil, Wong, Carter and Dawson, "Twisted Edwards Curves Revisited" (2008), §3, need two multiplications at a time,
- * as vectors do. Not constant-time: only for public values.
+ * The points of Ed25519 in extended coordinates, two at a time, with the complete formulas of Hisil, Wong, Carter and
+ * Dawson (2008). Everything is kept at fixed addresses of one memory.
  */
+import { numberToBytesLE } from '@noble/curves/utils.js';
 import {
   add,
   FIELD_BYTES,
-  LIMB_SIZES,
+  fieldFunctions,
   LIMBS,
-  limbsOf,
-  multiply,
-  multiplyFunction,
+  MULTIPLY,
   PAIR_BYTES,
-  PAIR_LENGTH,
-  type Pair,
   PRIME,
-  readLimbs,
+  SQUARE,
   subtract,
   VECTOR_BYTES,
   writeFieldConstants,
-  writeLimbs,
+  writeNumber,
 } from './field25519.ts';
-import { invert } from './modular-inverse.ts';
-import {
-  type Code,
-  call,
-  compile,
-  get,
-  integer,
-  load,
-  loadLowerHalf,
-  loadQuarters,
-  pick,
-  set,
-  store,
-  vector,
-  type WasmFunction,
-  xor,
-} from './wasm.ts';
+import { addIntegers, type Code, call, compile, get, integer, load, pick, set, store } from './wasm.ts';
 
-/** A point by its coordinates modulo p. */
-export interface AffinePoint {
-  readonly x: bigint;
-  readonly y: bigint;
-}
+/** The offsets of the coordinates of two points, each of which is a pair. */
+export const [X, Y, Z, T] = [0, PAIR_BYTES, 2 * PAIR_BYTES, 3 * PAIR_BYTES];
+export const POINTS_BYTES = 4 * PAIR_BYTES;
 
-/** The constant d of the curve. */
+/**
+ * An entry is a single point that is ready to be added: y − x, y + x, y − x, 2dxy and −2dxy, each with its limbs next
+ * to each other. The same five numbers, from the second on, are the entry of the negated point.
+ */
+export const NUMBER_BYTES = PAIR_BYTES / 2;
+export const ENTRY_BYTES = 5 * NUMBER_BYTES;
+
+/** A group is so many pairs. Their multiplications do not wait for each other, so the processor overlaps them. */
+export const GROUP_PAIRS = 4;
+
 const D = 37095705934669439343138083508754565189542113879843219016388785533085940283555n;
+const ROOT_OF_MINUS_ONE = 19681161376707505956807079304988542015446066515923890162744021073123829784752n;
 
-// Memory layout, in bytes.
+let used = Math.ceil(FIELD_BYTES / 64) * 64;
 
-/**
- * The current point. It has the extended coordinates X, Y, T and Z, where x = X/Z, y = Y/Z and xy = T/Z, in the pairs
- * (X, Y) and (T, Z).
- */
-const XY = FIELD_BYTES;
-const TZ = XY + PAIR_BYTES;
-/** Pairs for factors and products. */
-const P = TZ + PAIR_BYTES;
-const Q = TZ + 2 * PAIR_BYTES;
-const R = TZ + 3 * PAIR_BYTES;
-const S = TZ + 4 * PAIR_BYTES;
-/** Vectors that change the sign of one number of a pair. */
-const NEGATE_FIRST = S + PAIR_BYTES;
-const NEGATE_SECOND = NEGATE_FIRST + VECTOR_BYTES;
-/** The factors 1 and −2. */
-const ONE_AND_MINUS_TWO = NEGATE_SECOND + VECTOR_BYTES;
-const SCALES = ONE_AND_MINUS_TWO + VECTOR_BYTES;
-/** The pair (2d, 2d). */
-const TWO_D = SCALES + VECTOR_BYTES;
-const SLOTS = TWO_D + PAIR_BYTES;
-const POINT_BYTES = 2 * PAIR_BYTES;
-const SLOT_BYTES = 3 * PAIR_BYTES;
+/** Returns the address of a new part of the memory. Call it only while modules are loaded. */
+export function reserve(bytes: number): number {
+  used += bytes;
+  return used - bytes;
+}
 
-/**
- * An entry is a point that is added often: y − x and y + x for each limb, then 2d · xy for each limb. Single precision
- * is enough for a limb, if it is scaled to the range of the exponents.
- */
-const ENTRY_BYTES = 3 * 4 * LIMBS;
-const PRODUCTS_AT = 2 * 4 * LIMBS;
-const SCALE = 2 ** 128;
+export const CONSTANTS = {
+  one: reserve(PAIR_BYTES),
+  d: reserve(PAIR_BYTES),
+  twiceD: reserve(PAIR_BYTES),
+  rootOfMinusOne: reserve(PAIR_BYTES),
+} as const;
+export const NEUTRAL = reserve(POINTS_BYTES);
+/** The two points to which `addEntries` adds. */
+export const RUNNING_SUM = reserve(POINTS_BYTES);
 
-const HALF = [0, 1, 2, 3, 4, 5, 6, 7];
-/** Builds a vector from the halves of two others, which are numbered from 0 to 3. */
-const halves = (left: Code, right: Code, ...which: readonly number[]): Code => pick(left, right, HALF, ...which);
-const swapped = (value: Code): Code => halves(value, value, 1, 0);
-const eachLimb = (code: (offset: number) => Code): Code =>
-  Array.from({ length: LIMBS }, (_, i) => code(i * VECTOR_BYTES));
-const product = (result: number, left: number, right: number): Code =>
-  call(0, integer(result), integer(left), integer(right));
+/** A fixed address, or an offset from the address in a parameter. */
+type Place = number | readonly [parameter: number, offset: number];
 
-/**
- * Computes the new coordinates, which are X = EF, Y = GH, T = EH and Z = FG. For each limb, `code` sets the local
- * variable `EH` to the pair (E, H), and `FG` to (F, G).
- */
-const newPoint = (EH: number, FG: number, code: (offset: number) => Code): Code => [
-  eachLimb(at => [
-    code(at),
-    store(P + at, get(EH)),
-    store(Q + at, get(FG)),
-    store(R + at, halves(get(EH), get(FG), 0, 2)),
-    store(S + at, halves(get(EH), get(FG), 1, 3)),
+// Intermediate results, with the letters of the paper.
+const pair = (): number => reserve(PAIR_BYTES);
+const [A, B, C, E, F, G, H] = [pair(), pair(), pair(), pair(), pair(), pair(), pair()];
+const [DIFFERENCE, SUM, PRODUCT] = [pair(), pair(), pair()];
+/** Local vectors, which follow the parameters. */
+const [U, V] = [3, 4];
+
+const shifted = (place: Place, by: number): Place =>
+  typeof place === 'number' ? place + by : [place[0], place[1] + by];
+const addressOf = (place: Place): Code =>
+  typeof place === 'number' ? integer(place) : addIntegers(get(place[0]), integer(place[1]));
+const read = (place: Place, at: number): Code =>
+  typeof place === 'number' ? load(place + at) : load(place[1] + at, get(place[0]));
+const forLimbs = (code: (at: number) => Code, count = LIMBS): Code =>
+  Array.from({ length: count }, (_, i) => code(VECTOR_BYTES * i));
+const forPairs = (code: (at: number) => Code): Code =>
+  Array.from({ length: GROUP_PAIRS }, (_, i) => code(PAIR_BYTES * i));
+const multiplied = (...places: readonly [Place, Place, Place]): Code => call(MULTIPLY, ...places.map(addressOf));
+const squared = (...places: readonly [Place, Place]): Code => call(SQUARE, ...places.map(addressOf));
+
+const sumAndDifference = (sum: number, difference: number, left: readonly Place[], right: Place): Code =>
+  forLimbs(at => [
+    set(U, add(...left.map(term => read(term, at)))),
+    set(V, read(right, at)),
+    store(sum + at, add(get(U), get(V))),
+    store(difference + at, subtract(get(U), get(V))),
+  ]);
+
+/** The last step of all formulas. */
+const coordinates = (result: Place): Code => [
+  multiplied(shifted(result, X), E, F),
+  multiplied(shifted(result, Y), G, H),
+  multiplied(shifted(result, T), E, H),
+  multiplied(shifted(result, Z), F, G),
+];
+
+/** Adds the points with y − x in DIFFERENCE, y + x in SUM and 2dxy in PRODUCT. `z` is the product of both Z. */
+const addition = (to: Place, z: Place): Code => [
+  multiplied(C, shifted(to, T), PRODUCT),
+  sumAndDifference(B, A, [shifted(to, Y)], shifted(to, X)),
+  multiplied(A, A, DIFFERENCE),
+  multiplied(B, B, SUM),
+  sumAndDifference(H, E, [B], A),
+  sumAndDifference(G, F, [z, z], C),
+  coordinates(to),
+];
+
+const FLOAT_BYTES = [0, 1, 2, 3, 4, 5, 6, 7];
+
+/** Makes a pair of the numbers at this offset in the entries of the first two parameters. */
+const interleave = (to: number, offset: number): Code =>
+  forLimbs(
+    at => [
+      set(U, load(offset + at, get(0))),
+      set(V, load(offset + at, get(1))),
+      store(to + 2 * at, pick(get(U), get(V), FLOAT_BYTES, 0, 2)),
+      store(to + 2 * at + VECTOR_BYTES, pick(get(U), get(V), FLOAT_BYTES, 1, 3)),
+    ],
+    LIMBS / 2,
+  );
+
+const doubling = (): Code => [
+  forLimbs(at => store(E + at, add(read([0, X], at), read([0, Y], at)))),
+  squared(A, [0, X]),
+  squared(B, [0, Y]),
+  squared(C, [0, Z]),
+  squared(E, E),
+  sumAndDifference(H, G, [A], B),
+  forLimbs(at => [
+    store(E + at, subtract(read(H, at), read(E, at))),
+    store(F + at, add(read(C, at), read(C, at), read(G, at))),
   ]),
-  product(XY, P, Q),
-  product(TZ, R, S),
+  coordinates([0, 0]),
 ];
 
-function doubling(): Code {
-  const EH = 0;
-  const FG = 1;
-  const GH = 2;
-  const EF = 3;
-  return [
-    eachLimb(at => [
-      set(GH, load(XY + at)),
-      store(P + at, halves(add(get(GH), swapped(get(GH))), load(TZ + at), 0, 3)),
-    ]),
-    product(Q, XY, XY),
-    product(R, P, P),
-    newPoint(EH, FG, at => [
-      // G = Y² − X² and H = −X² − Y². E has three terms and F four: no product of sums may have more than these 12.
-      set(GH, load(Q + at)),
-      set(GH, subtract(xor(swapped(get(GH)), load(NEGATE_SECOND)), get(GH))),
-      // E = (X + Y)² + H and F = G − 2Z².
-      set(EF, add(swapped(get(GH)), multiply(load(R + at), load(ONE_AND_MINUS_TWO)))),
-      set(EH, halves(get(EF), get(GH), 0, 3)),
-      set(FG, halves(get(EF), get(GH), 1, 2)),
-    ]),
-  ];
-}
+const define = <Name extends string>(name: Name, parameters: number, ...code: Code) =>
+  ({ name, parameters, vectors: V + 1 - parameters, code }) as const;
 
-/** Takes the address of an entry, and that of NEGATE_FIRST to add the entry or of NEGATE_SECOND to subtract it. */
-function addition(): Code {
-  const ENTRY = 0;
-  const SIGN_AT = 1;
-  const EH = 2;
-  const FG = 3;
-  const SIGN = 4;
-  const SCALE_BACK = 5;
-  const double = (single: Code): Code => multiply([single, vector('f64x2.promote_low_f32x4')], get(SCALE_BACK));
-  /** Turns (a, b) into (b − a, b + a), or into (b + a, a − b) to subtract. */
-  const crossed = (value: Code): Code => add(swapped(value), xor(value, get(SIGN)));
-  return [
-    set(SIGN, load(0, get(SIGN_AT))),
-    set(SCALE_BACK, load(SCALES)),
-    eachLimb(at => [
-      set(EH, load(XY + at)),
-      store(P + at, crossed(get(EH))),
-      store(Q + at, double(loadLowerHalf(at / 2, get(ENTRY)))),
-      store(R + at, double(loadQuarters(PRODUCTS_AT + at / 4, get(ENTRY)))),
-    ]),
-    product(P, P, Q),
-    product(R, R, TZ),
-    newPoint(EH, FG, at => [
-      set(EH, load(P + at)),
-      set(EH, crossed(get(EH))),
-      // F = 2Z − C and G = 2Z + C, where C is the product of T and 2d · xy.
-      set(FG, load(TZ + at)),
-      set(FG, halves(get(FG), get(FG), 1, 1)),
-      set(FG, add(get(FG), get(FG), xor(halves(load(R + at), load(R + at), 0, 0), get(SIGN)))),
-    ]),
-  ];
-}
-
-export const pointFunctions = (): readonly (WasmFunction & { readonly name: 'multiply' | 'double' | 'add' })[] => [
-  multiplyFunction(),
-  { name: 'double', parameters: 0, vectors: 4, code: doubling() },
-  { name: 'add', parameters: 2, vectors: 4, code: addition() },
+/** All parameters are addresses, and the first of a result is that of the result. */
+export const curveFunctions = () => [
+  ...fieldFunctions(),
+  define(
+    'addEntries',
+    2,
+    interleave(DIFFERENCE, 0),
+    interleave(SUM, NUMBER_BYTES),
+    interleave(PRODUCT, 3 * NUMBER_BYTES),
+    addition(RUNNING_SUM, RUNNING_SUM + Z),
+  ),
+  define(
+    'addPoints',
+    2,
+    sumAndDifference(SUM, DIFFERENCE, [[1, Y]], [1, X]),
+    multiplied(PRODUCT, [1, T], CONSTANTS.twiceD),
+    multiplied([0, Z], [0, Z], [1, Z]),
+    addition([0, 0], [0, Z]),
+  ),
+  define('doublePoints', 1, doubling()),
+  define(
+    'multiplyGroups',
+    3,
+    forPairs(at => multiplied([0, at], [1, at], [2, at])),
+  ),
+  define(
+    'multiplyGroupByPair',
+    3,
+    forPairs(at => multiplied([0, at], [1, at], [2, 0])),
+  ),
+  define(
+    'squareGroup',
+    2,
+    forPairs(at => squared([0, at], [1, at])),
+  ),
 ];
 
-export function writePointConstants(floats: Float64Array): void {
-  writeFieldConstants(floats);
-  floats.set([-0, 0, 0, -0, 1, -2, SCALE, SCALE], NEGATE_FIRST / 8);
+type FunctionName = ReturnType<typeof curveFunctions>[number]['name'];
+
+export interface Curve {
+  /** The memory. The index of a number is its address divided by 8, plus 1 for the second of a pair. */
+  readonly floats: Float64Array;
+  readonly run: Readonly<Record<FunctionName, (...addresses: number[]) => void>>;
 }
 
-/**
- * A current point, to which entries of a table are added. It can be saved in slots, from which entries are made. Slots
- * and entries are numbered from 0 on.
- */
-export interface Accumulator {
-  start(point: AffinePoint): void;
-  double(): void;
-  /** Adds an entry if the bit `sign` is 0, and subtracts it if that is 1. */
-  add(entry: number, sign: number): void;
-  /** Begins to load an entry into the processor's cache. Many can be on their way at once, unlike in additions. */
-  prefetch(entry: number): void;
-  save(slot: number): void;
-  load(slot: number): void;
-  /**
-   * Replaces X and Y of `count` slots from `first` on by the affine coordinates of the point. This takes little longer
-   * for many than for one. Such a slot must not be loaded until a point is saved in it again.
-   */
-  normalise(first: number, count: number): void;
-  /** Writes the limbs of both coordinates of a normalised slot. */
-  read(slot: number, x: Float64Array, y: Float64Array): void;
-  /** Writes the point of a normalised slot to an entry. */
-  write(entry: number, slot: number): void;
-}
-
-/** Creates an accumulator. An entry takes 144 bytes of memory once it is written, a slot 576. */
-export function createAccumulator(slots: number, entries: number): Accumulator {
-  const entriesAt = SLOTS + slots * SLOT_BYTES;
-  const { memory, run } = compile(pointFunctions(), entriesAt + entries * ENTRY_BYTES);
+export function createCurve(): Curve {
+  const { memory, run } = compile<FunctionName>(curveFunctions(), used);
   const floats = new Float64Array(memory);
-  const singles = new Float32Array(memory);
-  const pairAt = (at: number): Pair => floats.subarray(at / 8, at / 8 + PAIR_LENGTH);
-  writePointConstants(floats);
-  writeLimbs(limbsOf((2n * D) % PRIME), limbsOf((2n * D) % PRIME), pairAt(TWO_D));
-  const p = pairAt(P);
-  const q = pairAt(Q);
-  const limbs = new Float64Array(LIMBS);
-  const copy = (from: number, to: number, bytes: number): void =>
-    void floats.copyWithin(to / 8, from / 8, (from + bytes) / 8);
-
-  const slotAt = (slot: number): number => SLOTS + slot * SLOT_BYTES;
-  const points = Array.from({ length: slots }, (_, slot) => pairAt(slotAt(slot)));
-
-  return {
-    start({ x, y }) {
-      // Written as products, because the limbs of limbsOf are too large for a sum that is squared.
-      const xLimbs = limbsOf(x);
-      const yLimbs = limbsOf(y);
-      const one = limbsOf(1n);
-      writeLimbs(xLimbs, yLimbs, p);
-      writeLimbs(one, one, q);
-      run.multiply(XY, P, Q);
-      writeLimbs(xLimbs, one, p);
-      writeLimbs(yLimbs, one, q);
-      run.multiply(TZ, P, Q);
-    },
-    double: run.double,
-    add: (entry, sign) =>
-      run.add(entriesAt + entry * ENTRY_BYTES, NEGATE_FIRST + sign * (NEGATE_SECOND - NEGATE_FIRST)),
-    prefetch(entry) {
-      const at = (entriesAt + entry * ENTRY_BYTES) >> 2;
-      // An entry lies in three cache lines. The compiler would leave out the reads unless their sum is stored, and P
-      // holds nothing between operations.
-      p[0] = singles[at]! + singles[at + ENTRY_BYTES / 8]! + singles[at + ENTRY_BYTES / 4 - 1]!;
-    },
-    save: slot => copy(XY, slotAt(slot), POINT_BYTES),
-    load: slot => copy(slotAt(slot), XY, POINT_BYTES),
-    normalise(first, count) {
-      // Montgomery's trick: all Z are inverted with one inversion of their product. A slot has Z twice, and behind it
-      // the product of all Z before.
-      const z = PAIR_BYTES;
-      const product = 2 * PAIR_BYTES;
-      q.fill(0).set([1, 1]);
-      for (let slot = first; slot < first + count; slot++) {
-        const at = (slotAt(slot) + z) / 8;
-        for (let j = 0; j < PAIR_LENGTH; j += 2) floats[at + j] = floats[at + j + 1]!;
-        copy(Q, slotAt(slot) + product, PAIR_BYTES);
-        run.multiply(Q, Q, slotAt(slot) + z);
-      }
-      readLimbs(q, 0, limbs);
-      invert(limbs, LIMB_SIZES);
-      writeLimbs(limbs, limbs, p);
-      for (let slot = first + count - 1; slot >= first; slot--) {
-        const at = slotAt(slot);
-        // The pair P is the inverse of the product up to here.
-        run.multiply(Q, P, at + product);
-        run.multiply(at, at, Q);
-        run.multiply(P, P, at + z);
-      }
-    },
-    read(slot, x, y) {
-      readLimbs(points[slot]!, 0, x);
-      readLimbs(points[slot]!, 1, y);
-    },
-    write(entry, slot) {
-      const from = slotAt(slot) / 8;
-      const to = (entriesAt + entry * ENTRY_BYTES) / 4;
-      for (let i = 0; i < PAIR_LENGTH; i++) q[i] = floats[from + (i ^ 1)]!;
-      run.multiply(Q, Q, slotAt(slot));
-      run.multiply(Q, Q, TWO_D);
-      for (let i = 0; i < LIMBS; i++) {
-        const x = floats[from + 2 * i]!;
-        const y = floats[from + 2 * i + 1]!;
-        singles[to + 2 * i] = (y - x) / SCALE;
-        singles[to + 2 * i + 1] = (y + x) / SCALE;
-        singles[to + 2 * LIMBS + i] = q[2 * i]! / SCALE;
-      }
-    },
-  };
+  writeFieldConstants(floats);
+  const constants = [
+    [CONSTANTS.one, 1n],
+    [CONSTANTS.d, D],
+    [CONSTANTS.twiceD, (2n * D) % PRIME],
+    [CONSTANTS.rootOfMinusOne, ROOT_OF_MINUS_ONE],
+    [NEUTRAL + Y, 1n],
+    [NEUTRAL + Z, 1n],
+  ] as const;
+  for (const [address, value] of constants)
+    for (const lane of [0, 1]) writeNumber(numberToBytesLE(value, 32), 0, floats, address / 8 + lane);
+  return { floats, run };
 }

@@ -18,17 +18,16 @@ export const integer = (value: number): Code => {
   return [0x41, signed(value)];
 };
 
+export const addIntegers = (left: Code, right: Code): Code => [left, right, 0x6a];
+
 /** The instructions for vectors that modules use, by their names in the specification. */
 const VECTOR_INSTRUCTIONS = {
   'v128.load': 0x00,
-  'v128.load32_splat': 0x09,
   'v128.store': 0x0b,
   'i8x16.shuffle': 0x0d,
   'v128.or': 0x50,
   'v128.xor': 0x51,
   'v128.bitselect': 0x52,
-  'v128.load64_zero': 0x5d,
-  'f64x2.promote_low_f32x4': 0x5f,
   'i32x4.shl': 0xab,
   'i32x4.shr_u': 0xad,
   'i32x4.add': 0xae,
@@ -53,10 +52,6 @@ const ZERO = integer(0);
 /** Loads a vector from the constant address `at`, or from that many bytes after `base`. */
 export const load = (at: number, base = ZERO): Code => [base, vector('v128.load'), 0, leb(at)];
 export const store = (at: number, value: Code, base = ZERO): Code => [base, value, vector('v128.store'), 0, leb(at)];
-/** Loads the 8 bytes at this address, and fills the upper half of the vector with zeros. */
-export const loadLowerHalf = (at: number, base: Code): Code => [base, vector('v128.load64_zero'), 0, leb(at)];
-/** Loads the 4 bytes at this address into each quarter of the vector. */
-export const loadQuarters = (at: number, base: Code): Code => [base, vector('v128.load32_splat'), 0, leb(at)];
 
 export const copyMemory = (to: Code, from: Code, count: Code): Code => [to, from, count, 0xfc, 10, 0, 0];
 

@@ -170,7 +170,7 @@ export function provenClaim(
   if (known === null) return refuse('UNKNOWN_LEDGER', ledger);
   const decoded = rulesVersion >= CHECKPOINTS_SINCE ? decode(bundle, proof) : null;
   const first = decoded?.ok ? decoded.value.changes[0] : undefined;
-  const verified = verifyProof(proof, trustedFrom(state, ledger, known, first));
+  const verified = verifyProof(proof, trustedFrom(state, ledger, known, first), { isStrict: true });
   return verified.ok ? { ok: true, value: verified.value.claim } : refuse('BAD_PROOF', ledger);
 }
 

@@ -6,6 +6,7 @@ import { engines } from '../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../ledger/admission.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import { createMempool } from '../../../ledger/mempool/mempool.ts';
+import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
@@ -100,7 +101,7 @@ describe('an envelope that names another sender than its signer', () => {
   it('is found by an audit', async () => {
     const { rules, genuine, forged } = await start();
     const audit = createSignatureAudit(rules, null);
-    await audit.add(1, [genuine, forged]);
+    await audit.add(1, [genuine, forged], RULES_VERSION_MAX);
     expect(audit.finish()).toEqual([{ code: 'SIGNATURE_INVALID', height: 1, message: forged.id }]);
   });
 });

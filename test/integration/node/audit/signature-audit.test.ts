@@ -3,10 +3,12 @@ import { verifyEach } from '#crypto';
 import { signTransaction } from '../../../../client/transactions/transaction.ts';
 import { identify } from '../../../../ledger/crypto/ids.ts';
 import { hasValidSignatures } from '../../../../ledger/crypto/signatures.ts';
+import { RULES_VERSION_MAX, SIGNATURES_COFACTORED } from '../../../../ledger/rules-version.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { AUDIT_BATCH_SIGNATURES, createSignatureAudit } from '../../../../node/audit/signature-audit.ts';
 import { startVerificationPool, type VerificationPool } from '../../../../node/signatures/verification-pool.ts';
 import { TOKEN } from '../../../support/funded-network.ts';
+import { signedWithTorsion } from '../../../support/torsion.ts';
 import { alice, bob, createTestLedger, op, transaction } from '../../../unit/ledger/fixtures.ts';
 import { secretOf } from '../../../unit/node/network/nodes.ts';
 
@@ -44,7 +46,7 @@ it.each([
   ['with a thread that ends', () => startThread('process.exit(0)')],
 ])('finds each forged transaction once and in order, %s', async (_, start) => {
   const audit = createSignatureAudit(createTestLedger().rules, await start());
-  for (const [height, transactions] of BLOCKS.entries()) await audit.add(height, transactions);
+  for (const [height, transactions] of BLOCKS.entries()) await audit.add(height, transactions, RULES_VERSION_MAX);
   expect(invalid).toHaveLength(3);
   expect(audit.finish()).toMatchObject(
     BLOCKS.flatMap((block, height) =>
@@ -56,9 +58,17 @@ it.each([
 it('leaves a full batch to a thread, and counts its forgeries when it answers', async () => {
   const verify = vi.fn<VerificationPool['verify']>();
   const audit = createSignatureAudit(createTestLedger().rules, { freeSlots: () => 1, verify });
-  await audit.add(1, new Array(AUDIT_BATCH_SIGNATURES).fill(KINDS[0]).with(7, KINDS[1]));
+  await audit.add(1, new Array(AUDIT_BATCH_SIGNATURES).fill(KINDS[0]).with(7, KINDS[1]), RULES_VERSION_MAX);
   expect(audit.found()).toBe(0);
   const [claims, done] = verify.mock.lastCall!;
   done(verifyEach(claims));
   expect(audit.found()).toBe(1);
+});
+
+it('judges the signatures of each block by its version of the rules, also on a thread', async () => {
+  const audit = createSignatureAudit(createTestLedger().rules, await startThread());
+  const block = new Array(AUDIT_BATCH_SIGNATURES).fill(KINDS[0]).with(7, signedWithTorsion(KINDS[0]!, ONE_KEY[0]!));
+  await audit.add(1, block, SIGNATURES_COFACTORED - 1);
+  await audit.add(2, block, SIGNATURES_COFACTORED);
+  expect(audit.finish()).toMatchObject([{ height: 1 }]);
 });

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it, test, vi } from 'vitest';
 import { sign, verify, verifyEach } from '#crypto';
 import { identify, transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
+import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import type { FaultError } from '../../../../ledger/types/errors.ts';
@@ -115,9 +116,12 @@ describe.each([
       return identify({ body, signatures: [{ key: alice.keys[0]!, signature }] });
     });
     const swapped = payments.with(5, identify({ ...payments[5]!, signatures: payments[6]!.signatures }));
-    expect(await verifyTransactions(create(), createTestLedger().rules, swapped, { priority: 'peer' })).toEqual(
-      swapped.map((_, i) => i !== 5),
-    );
+    expect(
+      await verifyTransactions(create(), createTestLedger().rules, swapped, {
+        priority: 'peer',
+        rulesVersion: RULES_VERSION_MAX,
+      }),
+    ).toEqual(swapped.map((_, i) => i !== 5));
   });
 
   it('returns null while its queue is full', async () => {

@@ -25,16 +25,13 @@ function claimOf(i: number): SignatureClaim & { readonly isValid: boolean } {
 }
 
 test.each([
-  ['native', native, 3],
-  ['portable', portable, 1],
-])('%s: many claims together have the results that they have one by one', (_, { verify, verifyEach }, rounds) => {
+  ['native', native],
+  ['portable', portable],
+])('%s: many claims together have the results that they have one by one', (_, { verify, verifyEach }) => {
   const claims = Array.from({ length: 100 }, (_, i) => claimOf(i));
   const expected = claims.map(({ isValid }) => isValid);
-  // Keys that have signed often are verified in another way.
-  for (let round = 0; round < rounds; round++) {
-    expect(verifyEach(claims)).toEqual(expected);
-    expect(claims.map(({ key, message, signature }) => verify(key, message, signature))).toEqual(expected);
-  }
+  expect(verifyEach(claims.map((claim, i) => ({ ...claim, isCofactored: i % 3 > 0 })))).toEqual(expected);
+  expect(claims.map(({ key, message, signature }) => verify(key, message, signature))).toEqual(expected);
   expect(verifyEach([])).toEqual([]);
 });
 

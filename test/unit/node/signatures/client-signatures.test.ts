@@ -14,6 +14,7 @@ import { identify, transactionSigningBytes } from '../../../../ledger/crypto/ids
 import { ENGINE_PARAMS_DEFAULT } from '../../../../ledger/genesis/genesis.ts';
 import { MEMPOOL_LIMITS, type MempoolLimits } from '../../../../ledger/mempool/limits.ts';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';
+import { RULES_VERSION_MAX, SIGNATURES_COFACTORED } from '../../../../ledger/rules-version.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { type Bytes, EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
@@ -45,14 +46,15 @@ import {
   verifyTransactions,
 } from '../../../../node/signatures/client-signatures.ts';
 import {
+  BATCHED_COST,
   CLIENT_WAIT_MS_MAX,
   createVerifier,
   type SignatureClaim,
   VERIFY_BACKLOG,
   VERIFY_SLICE,
-  VERIFY_SLICE_SHORT,
 } from '../../../../node/signatures/verifier.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
+import { signedWithTorsion } from '../../../support/torsion.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 import {
   alice,
@@ -68,6 +70,9 @@ import {
 } from '../../ledger/fixtures.ts';
 import { type PerformerPorts, performerOf } from '../agreement/performer.ts';
 import { unpaced } from '../intake/unpaced.ts';
+
+/** How many signatures of transactions a slice takes. */
+const SLICE = VERIFY_SLICE / BATCHED_COST;
 
 const CRASH = ['raft', 'paxos'];
 const BYZANTINE = ['pbft', 'pos'];
@@ -97,7 +102,7 @@ const RULES = createTestLedger().rules;
 
 function signatureClaims([only]: readonly IdentifiedTransaction[]) {
   const claims: SignatureClaim[] = [];
-  addClaims(claims, RULES, only!);
+  addClaims(claims, RULES, only!, { rulesVersion: 1 });
   return claims;
 }
 
@@ -105,9 +110,15 @@ function signatureClaims([only]: readonly IdentifiedTransaction[]) {
 const [NODE0, NODE1] = [key(200), key(201)] as const;
 
 /** A validator at genesis, without a network. */
-function node(engine: string, isLeader = false, limits: Partial<MempoolLimits> = {}, pacer = unpaced()) {
+function node(
+  engine: string,
+  isLeader = false,
+  limits: Partial<MempoolLimits> = {},
+  pacer = unpaced(),
+  version = RULES_VERSION_MAX,
+) {
   const module = engines.get(engine)!;
-  const { chain, rules, start } = createTestLedger();
+  const { chain, rules, start } = createTestLedger(undefined, version);
   const pool = createMempool(rules, { ...MEMPOOL_LIMITS, senderBacklogMax: BACKLOG_MAX / 4, ...limits });
   const checked: PublicKey[] = [];
   const verifier = createVerifier({
@@ -243,11 +254,12 @@ test('a transaction is valid only if all its signatures are', async () => {
   const signedBy = (one: TestAccount, other: TestAccount) =>
     identify({ body, signatures: [signature(first, one), signature(second, other)] });
   const transactions = [signedBy(first, second), signedBy(first, clerk), signedBy(clerk, second)];
-  expect(await verifyTransactions(createVerifier(), RULES, transactions, { priority: 'client' })).toEqual([
-    true,
-    false,
-    false,
-  ]);
+  expect(
+    await verifyTransactions(createVerifier(), RULES, transactions, {
+      priority: 'client',
+      rulesVersion: RULES_VERSION_MAX,
+    }),
+  ).toEqual([true, false, false]);
 });
 
 describe('a node that stops', () => {
@@ -385,7 +397,7 @@ describe('a batch from another node', () => {
     expect(await intake.takeBatch(EMPTY)).toBe('ignore');
     isFull.mockRestore();
     const waiting = signatureClaims([payment(alice)]);
-    const many = Array(PEER_SIGNATURES_WAITING_MAX + VERIFY_SLICE + 1).fill(waiting[0]);
+    const many = Array(PEER_SIGNATURES_WAITING_MAX + SLICE + 1).fill(waiting[0]);
     const all = verifier.verify(many, 'peer', 'org0');
     expect(await intake.takeBatch(EMPTY)).toBe('ignore');
     verifier.stop();
@@ -451,7 +463,7 @@ describe('a proposal', () => {
     performer.perform({ type: 'validate', block: earlier.id });
     expect(await verdictOn(later)).toBe(true);
     // Only the slice that had started is finished first.
-    expect(checked.indexOf(bob.keys[0]!)).toBeLessThanOrEqual(VERIFY_SLICE);
+    expect(checked.indexOf(bob.keys[0]!)).toBeLessThanOrEqual(SLICE);
   });
 
   it('that fills the queue does not keep a later one out', async () => {
@@ -479,7 +491,7 @@ describe('a proposal', () => {
     chain.adopt(other.id, 1);
     held.prune(1);
     await waitUntil(() => verifier.waiting() === 0);
-    expect(checks()).toBeLessThanOrEqual(2 * VERIFY_SLICE);
+    expect(checks()).toBeLessThanOrEqual(2 * SLICE);
   });
 });
 
@@ -517,7 +529,9 @@ test('a client whose signatures have waited too long is told to retry, and not t
   const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
   const { intake, pool } = node('pbft');
-  const payments = Array.from({ length: VERIFY_SLICE }, () => encodeTransaction(payment(clerk)));
+  const payments = Array.from({ length: SLICE + 20 }, (_, i) =>
+    encodeTransaction(payment([alice, bob, clerk][i % 3]!)),
+  );
   const [submitted, checked] = [intake.submit(payments), intake.check(payments[0]!)];
   clock.mockReturnValue(CLIENT_WAIT_MS_MAX);
   const answers = (await submitted).map(each => (each.type === 'refused' ? each.fault.code : each.type));
@@ -546,7 +560,7 @@ describe('a member that floods a node with signatures', () => {
     expect(await intake.takeBatch(batchOf(payment(bob)), NODE1)).toBe('ignore');
     expect(await intake.takeBatch(batchOf(payment(alice)), NODE0)).toBe('accept');
     expect(await intake.submit([encodeTransaction(payment(clerk))])).toMatchObject([{ type: 'admitted' }]);
-    expect(checks()).toBeLessThan(10 * VERIFY_SLICE);
+    expect(checks()).toBeLessThan(10 * SLICE);
     verifier.stop();
     expect(await flood).toBeNull();
   });
@@ -582,7 +596,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
   it('finds the transactions that a proposal names, and verifies them first and only once', async () => {
     const { intake, pool, compacts, verdictOn, checks } = node('pbft');
     const verified = vi.spyOn(intake.peerSignatures, 'markVerified');
-    const waiting = many(4 * VERIFY_SLICE_SHORT);
+    const waiting = many(2 * SLICE);
     const batch = intake.takeBatch(batchOf(...waiting));
     const named = waiting.slice(-2);
     const block = compacts.offer(compactOf(proposal(...named)), key(101));
@@ -597,7 +611,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
 
   it('relays a batch of which a part was verified for a block that has become final', async () => {
     const { chain, intake, pool, compacts, verdictOn, checks } = node('pbft');
-    const waiting = many(VERIFY_BACKLOG);
+    const waiting = many(2 * SLICE);
     const batch = intake.takeBatch(batchOf(...waiting));
     const block = compacts.offer(compactOf(proposal(...waiting.slice(-2))), key(101)) as IdentifiedBlock;
     expect(await verdictOn(block)).toBe(true);
@@ -609,7 +623,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
 
   it('finds a transaction that was also sent with invalid signatures', async () => {
     const { intake, compacts } = node('pbft');
-    const [before, sound] = [many(VERIFY_SLICE_SHORT), payment(alice)];
+    const [before, sound] = [many(SLICE), payment(alice)];
     const forged = identify({
       body: sound.body,
       signatures: sound.signatures.map(each => ({ ...each, signature: new Uint8Array(64).fill(1) })),
@@ -635,7 +649,7 @@ describe('a validator that is behind with verifying transactions of other nodes'
   it('does not trust a transaction before it is verified', async () => {
     const { intake, pool, compacts, verdictOn, warnings } = node('pbft');
     const forged = forgedPayment();
-    const batch = intake.takeBatch(batchOf(...many(VERIFY_SLICE_SHORT), forged));
+    const batch = intake.takeBatch(batchOf(...many(SLICE), forged));
     const block = compacts.offer(compactOf(proposal(forged)), key(101)) as IdentifiedBlock;
     expect(block.transactions).toEqual([forged]);
     expect(await verdictOn(block)).toBe(false);
@@ -646,14 +660,14 @@ describe('a validator that is behind with verifying transactions of other nodes'
 
   it('neither verifies nor admits transactions that were recorded meanwhile', async () => {
     const { chain, intake, pool, checks } = node('pbft');
-    const waiting = many(4 * VERIFY_SLICE_SHORT);
+    const waiting = many(2 * SLICE);
     const batch = intake.takeBatch(batchOf(...waiting));
     const request = { parent: chain.final.id, time: NOW, proposer: key(101), seal: EMPTY };
-    const { block } = chain.build(sourceOf(waiting.slice(VERIFY_SLICE_SHORT)), request)!;
+    const { block } = chain.build(sourceOf(waiting.slice(SLICE)), request)!;
     chain.adopt(block.id, 1);
     expect(await batch).toBe('ignore');
-    expect(checks()).toBe(VERIFY_SLICE_SHORT);
-    expect(pool.transactions).toBe(VERIFY_SLICE_SHORT);
+    expect(checks()).toBe(SLICE);
+    expect(pool.transactions).toBe(SLICE);
   });
 });
 
@@ -686,10 +700,10 @@ describe('a block of this node’s own under raft', () => {
 
   it('is verified in slices, so that a vote does not wait for it', async () => {
     const { intake, verifier, build, built, posted, checks } = node('raft');
-    const all = Array.from({ length: 3 * VERIFY_SLICE_SHORT }, (_, i) => payment(i % 2 ? alice : clerk));
+    const all = Array.from({ length: 2 * SLICE }, (_, i) => payment(i % 2 ? alice : clerk));
     await intake.takeBatch(batchOf(...all));
     build('1/1');
-    expect(checks()).toBe(VERIFY_SLICE_SHORT);
+    expect(checks()).toBe(SLICE);
     const message = utf8('ack');
     const vote = { key: alice.keys[0]!, message, signature: sign(secretOf(alice), message) };
     expect(await verifier.verify([vote], 'vote')).toEqual([true]);
@@ -742,7 +756,7 @@ it('nothing is verified that an overloaded line has no capacity for', async () =
 it('a waiting transaction with an invalid signature is dropped instead of being broadcast again', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   onTestFinished(() => void vi.useRealTimers());
-  const { intake, pool, verifier } = node('raft');
+  const { intake, pool, verifier, chain } = node('raft');
   const [sound, forged] = [payment(clerk), forgedPayment()];
   await intake.takeBatch(batchOf(sound, forged));
   const published: Bytes[] = [];
@@ -751,7 +765,7 @@ it('a waiting transaction with an invalid signature is dropped instead of being 
     now: () => NOW + REBROADCAST_MS,
     connectionAges: () => [],
     leaderConnectionAge: () => null,
-    verify: each => verifyPooled(pool, verifier, RULES, each, 'peer'),
+    verify: each => verifyPooled(pool, verifier, chain, each, 'peer'),
     publish: batch => published.push(batch),
     fatal: error => expect.fail(String(error)),
   });
@@ -770,4 +784,31 @@ it('a transaction from a peer counts as repeated only if the pool has it with th
   expect(repeated).toEqual([]);
   await intake.takeBatch(batchOf(sound));
   expect(repeated).toEqual([sound.id]);
+});
+
+describe.each([
+  [SIGNATURES_COFACTORED - 1, false],
+  [SIGNATURES_COFACTORED, true],
+])('a signature that only the cofactored rule accepts, under version %i', (version, isValid) => {
+  const validator = () => node('pbft', false, {}, unpaced(), version);
+  const unusual = () => signedWithTorsion(payment(alice), secretOf(alice));
+
+  test(`is ${isValid ? 'accepted' : 'refused'} from a client`, async () => {
+    expect((await validator().intake.check(encodeTransaction(unusual()))).ok).toBe(isValid);
+  });
+
+  test('is not held against a peer, unlike a forgery', async () => {
+    const { intake, pool } = validator();
+    const [first, second] = [unusual(), unusual()];
+    expect(await intake.takeBatch(batchOf(payment(clerk), first))).toBe(isValid ? 'accept' : 'ignore');
+    expect(pool.get(first.id) !== null).toBe(isValid);
+    expect(await intake.takeBatch(batchOf(second, forgedPayment()))).toBe('reject');
+  });
+
+  test(`makes a block ${isValid ? 'no less valid' : 'invalid'}`, async () => {
+    const { chain, start } = createTestLedger(undefined, version);
+    const source = sourceOf([unusual(), ...Array.from({ length: 10 }, () => payment(clerk))]);
+    const { block } = chain.build(source, { parent: start.id, time: NOW, proposer: key(101), seal: EMPTY })!;
+    expect(await validator().verdictOn(block)).toBe(isValid);
+  });
 });

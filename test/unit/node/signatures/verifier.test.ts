@@ -4,7 +4,10 @@ import { publicKeyOf, sign } from '#crypto';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { costOfSignature } from '../../../../ledger/types/signature-cost.ts';
 import { pauseForShortSteps } from '../../../../node/scheduling/scheduler.ts';
+import { checkClaims } from '../../../../node/signatures/claims.ts';
+import { SUSPECTED_MS } from '../../../../node/signatures/suspects.ts';
 import {
+  BATCHED_COST,
   CLIENT_WAIT_MS_MAX,
   createVerifier,
   type Priority,
@@ -27,6 +30,30 @@ const SLOW = { ...SAME, key: publicKeyOf({ ...secretOf('signer'), type: 'secp256
 const many = (count: number): SignatureClaim[] => new Array(count).fill(SAME);
 
 describe('verifier', () => {
+  it('keeps a caller out of batches for a while after an invalid signature, and nobody else', async () => {
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
+    let slices: SignatureClaim[][] = [];
+    const verifier = createVerifier({
+      verifyEach(claims) {
+        slices.push([...claims]);
+        return checkClaims(claims);
+      },
+    });
+    async function firstSliceOf(caller: string) {
+      slices = [];
+      const claims = new Array(200).fill({ ...SAME, isCofactored: true });
+      expect(await verifier.verify(claims, 'client', caller)).not.toContain(false);
+      await setImmediate();
+      return [slices[0]!.length, slices[0]![0]!.isCofactored === true];
+    }
+    await verifier.verify([{ ...claim('forged', false), isCofactored: true }], 'client', 'forger');
+    expect(await firstSliceOf('forger')).toEqual([VERIFY_SLICE, false]);
+    expect(await firstSliceOf('honest')).toEqual([VERIFY_SLICE / BATCHED_COST, true]);
+    clock.mockReturnValue(SUSPECTED_MS);
+    expect(await firstSliceOf('forger')).toEqual([VERIFY_SLICE / BATCHED_COST, true]);
+  });
+
   it('gives a verdict for each claim, in order', async () => {
     const claims = Array.from({ length: 100 }, (_, i) => claim(`message ${i}`, i % 3 !== 0));
     expect(await createVerifier().verify(claims, 'peer')).toEqual(claims.map((_, i) => i % 3 !== 0));
