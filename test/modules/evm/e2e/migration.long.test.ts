@@ -124,13 +124,18 @@ it('every balance, slot and code arrives, and owners go on with their keys and s
   const old = connect(geth.url);
   const contracts = await buildChain(old, cwd);
   await runScript(old, contracts, 3n);
-  const { stateRoot } = (await old.getBlock('latest'))!;
+  const { stateRoot, number } = (await old.getBlock('latest'))!;
 
   function run(step: (typeof STEPS)[number], url?: string): string {
     const script = `geth() { command "${geth.program}" "$@"; }
       quorate() { if [ "$2" = create ]; then set -- "$@" --base-port 0; fi; "${process.execPath}" "${PROGRAM}" "$@"; }
       ${BLOCKS[STEPS.indexOf(step)]!.replace('http://127.0.0.1:8545', geth.url)}`;
-    const env = { ...process.env, TOKEN: String(contracts.coin.target), ...(url && { QUORATE_RPC: url }) };
+    const env = {
+      ...process.env,
+      TOKEN: String(contracts.coin.target),
+      LAST: String(number),
+      ...(url && { QUORATE_RPC: url }),
+    };
     return execFileSync('bash', ['-eo', 'pipefail', '-c', script], { cwd, env, encoding: 'utf8', stdio: 'pipe' });
   }
 
