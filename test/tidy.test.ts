@@ -48,7 +48,7 @@ const start = (...patterns: readonly string[]) => new RegExp(`^(${patterns.join(
 const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   { files: start('ledger/types/'), own: start('ledger/types/'), packages: /^$/ },
   {
-    files: start('ledger/crypto/native.ts'),
+    files: start('ledger/crypto/(native|ed25519|simd/ed25519|simd/edwards25519).ts'),
     own: start('ledger/(types|crypto)/'),
     packages: /^(node:(crypto|worker_threads)|@noble\/(curves|hashes)\/.+)$/,
   },
@@ -314,7 +314,7 @@ describe('deterministic files', () => {
   const pure = product.filter(
     path =>
       /^(consensus|ledger|modules\/\w+\/(rules|replication|protocol))\//.test(path) &&
-      !/^ledger\/crypto\/(native|portable|recovery|keccak|sodium)\.ts$/.test(path),
+      !/^ledger\/crypto\/(native|(simd\/)?ed25519|portable|recovery|keccak|sodium)\.ts$/.test(path),
   );
 
   it.each(pure)('%s', path => {

@@ -1,7 +1,6 @@
 /** Loads libsodium. Its binary for Linux needs glibc 2.33, and some platforms have none. */
 import { createRequire } from 'node:module';
 import type library from 'sodium-native';
-import type { Bytes } from '../types/bytes.ts';
 
 export type Sodium = typeof library;
 
@@ -25,4 +24,4 @@ export const sodium: Sodium | null = loaded;
 export const sodiumFailure: string | null = failure;
 
 /** Casts bytes to the type that the binding declares. It accepts any view, so a copy would only cost time. */
-export const view = (bytes: Bytes): Buffer => bytes as Buffer;
+export const view = (bytes: Uint8Array): Buffer => bytes as Buffer;

@@ -6,7 +6,7 @@
 import { randomFillSync } from 'node:crypto';
 import { assert } from '../../types/assert.ts';
 import { type Bytes, fromHex } from '../../types/bytes.ts';
-import type { Sodium } from '../sodium.ts';
+import { type Sodium, view } from '../sodium.ts';
 import { decompress, POINT_BYTES } from './decompression.ts';
 import { createCurve, ENTRY_BYTES } from './edwards25519.ts';
 import { ENTRIES, Pippenger, SCALAR_STRIDE, TERMS_MAX } from './pippenger.ts';
@@ -55,7 +55,7 @@ export class SignatureBatch {
   readonly #factor = new Float64Array(SCALAR_LIMBS);
   readonly #ofKey = new Float64Array(PRODUCT_LIMBS);
   readonly #ofBase = new Float64Array(PRODUCT_LIMBS);
-  readonly #wide = Buffer.alloc(64);
+  readonly #wide = new Uint8Array(64);
   #size = 0;
   #added = 0;
 
@@ -114,6 +114,6 @@ export class SignatureBatch {
       wide[3 * i + 1] = limb >> 8;
       wide[3 * i + 2] = limb >> 16;
     }
-    this.#sodium.crypto_core_ed25519_scalar_reduce(this.#scalars[term]!, wide);
+    this.#sodium.crypto_core_ed25519_scalar_reduce(view(this.#scalars[term]!), view(wide));
   }
 }

@@ -135,8 +135,8 @@ const doubling = (): Code => [
 const define = <Name extends string>(name: Name, parameters: number, ...code: Code) =>
   ({ name, parameters, vectors: V + 1 - parameters, code }) as const;
 
-/** All parameters are addresses, and the first of a result is that of the result. */
-export const curveFunctions = () => [
+/** All parameters are addresses. Except in `addEntries`, the first is that of the result. */
+const curveFunctions = () => [
   ...fieldFunctions(),
   define(
     'addEntries',

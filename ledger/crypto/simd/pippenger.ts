@@ -59,8 +59,8 @@ interface Lane {
 const createLane = (): Lane => ({ entries: new Int32Array(TERMS_MAX), ends: new Int32Array(DIGIT_MAX + 1) });
 
 export class Pippenger {
-  readonly scalars = Buffer.alloc(TERMS_MAX * SCALAR_STRIDE);
-  readonly #view = new DataView(this.scalars.buffer, this.scalars.byteOffset);
+  readonly scalars = new Uint8Array(TERMS_MAX * SCALAR_STRIDE);
+  readonly #view = new DataView(this.scalars.buffer);
   readonly #curve: Curve;
   readonly #lanes = [createLane(), createLane()] as const;
   readonly #carries = new Uint8Array(TERMS_MAX);
