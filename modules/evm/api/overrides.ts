@@ -11,7 +11,7 @@ import { bytesOf, hexOf, isPrecompile, LEDGER_ADDRESS, tokenAt } from '../rules/
 import { wordOf } from '../rules/native/abi.ts';
 import { accountsOf } from '../rules/payments.ts';
 import { type Hex, NO_ACCOUNT } from '../rules/port.ts';
-import { codes, evmAccounts, slots, tokenAddresses } from '../rules/state.ts';
+import { codes, evmAccounts, slots, tokensByAddress } from '../rules/state.ts';
 import { address, data, hash, lower, maybe, quantity } from './schemas.ts';
 
 /** They are applied in one step. */
@@ -65,7 +65,7 @@ function setBalance(state: Overlay, at: Hex, balance: bigint): void {
 }
 
 const isNative = (state: Overlay, at: Hex): boolean =>
-  isPrecompile(at) || at === LEDGER_ADDRESS || tokenAt(at) !== null || tokenAddresses.get(state, at) !== null;
+  isPrecompile(at) || at === LEDGER_ADDRESS || tokenAt(at) !== null || tokensByAddress.get(state, at) !== null;
 
 export function overridden(version: StateVersion, overrides: Overrides): Result<StateVersion, Fault> {
   const accounts = Object.entries(overrides).map(([at, override]) => [lower(at), override] as const);
