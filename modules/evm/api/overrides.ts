@@ -5,13 +5,15 @@ import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { AMOUNT_MAX, holdingOf, holdings, tokens } from '../../../ledger/system/tokens/token.ts';
 import { CODE_BYTES_LIMIT, parameters, parametersOf } from '../../../ledger/system/validators/parameters.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { fault, note, type StateVersion } from '../../../node/module.ts';
-import { bytesOf, hexOf, isPrecompile, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
+import { bytesOf, hexOf, isPrecompile, LEDGER_ADDRESS } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import { accountsOf } from '../rules/payments.ts';
 import { type Hex, NO_ACCOUNT } from '../rules/port.ts';
-import { codes, evmAccounts, slots, tokensByAddress } from '../rules/state.ts';
+import { codes, evmAccounts, slots } from '../rules/state.ts';
+import { symbolAt } from '../rules/world.ts';
 import { address, data, hash, lower, maybe, quantity } from './schemas.ts';
 
 /** They are applied in one step. */
@@ -65,7 +67,7 @@ function setBalance(state: Overlay, at: Hex, balance: bigint): void {
 }
 
 const isNative = (state: Overlay, at: Hex): boolean =>
-  isPrecompile(at) || at === LEDGER_ADDRESS || tokenAt(at) !== null || tokensByAddress.get(state, at) !== null;
+  isPrecompile(at) || at === LEDGER_ADDRESS || symbolAt(state, rulesVersionOf(state), at) !== null;
 
 export function overridden(version: StateVersion, overrides: Overrides): Result<StateVersion, Fault> {
   const accounts = Object.entries(overrides).map(([at, override]) => [lower(at), override] as const);

@@ -16,7 +16,7 @@ import { CREATE2_DEPLOYER } from './predeploys.ts';
 import { codes, evmAccounts, mayDeploy, slots, tokensByAddress } from './state.ts';
 
 /** The symbol that an address stands for, whether or not the token exists. */
-const symbolAt = (state: StateReader, rulesVersion: number, address: Hex): string | null =>
+export const symbolAt = (state: StateReader, rulesVersion: number, address: Hex): string | null =>
   tokenAt(address) ?? (rulesVersion < STATE_IMPORTED ? null : tokensByAddress.get(state, address));
 
 function isNative(state: StateReader, rulesVersion: number, address: Hex): boolean {
