@@ -6,7 +6,6 @@ import { extendDedupWindow } from './dedup-window.ts';
 import type { ExecutionResult } from './execute.ts';
 import { receiptsRoot } from './receipts.ts';
 import { senderCacheAfter } from './sender-cache.ts';
-import { withRecentWrites } from './state/recent-writes.ts';
 import { treeRoot, updateInSteps } from './state/tree.ts';
 import { activeSet } from './system/validators/active-set.ts';
 import { RULES_VERSION_PATH, rulesVersionOf } from './system/validators/rules.ts';
@@ -44,7 +43,7 @@ export function* nextStateInSteps(
   executed: ExecutionResult,
   proposed: BlockAttributes,
 ): Coroutine<BlockState> {
-  const tree = withRecentWrites(yield* updateInSteps(parent.tree, executed.changes), executed.changes);
+  const tree = yield* updateInSteps(parent.tree, executed.changes);
   const validators = executed.changes.has(activeSet.path()) ? validatorsOf(tree) : parent.validators;
   const header: Header = {
     version: HEADER_VERSION,

@@ -3,7 +3,7 @@
  * it. All others are next to their only user. Times are in ms. The assertions at the end state how limits depend on
  * each other: a node does not start with values that contradict.
  */
-import { LEAF_ENTRIES_MAX } from '../ledger/state/leaf.ts';
+import { LEAF_ENTRIES_MAX } from '../ledger/state/node.ts';
 import { STATE_KEY_BYTES_MAX } from '../ledger/state/overlay.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { BLOCK_BYTES_MAX } from '../ledger/types/block.ts';

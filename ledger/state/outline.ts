@@ -4,27 +4,28 @@
  * the chunks.
  */
 import { hexDigests, sha256Binary } from '#crypto';
-import type { Bytes } from '../types/bytes.ts';
+import { type Bytes, compareText } from '../types/bytes.ts';
 import { type Codec, list, struct, uint } from '../types/codec.ts';
 import { type Hash, hash } from '../types/ids.ts';
 import type { Coroutine } from '../types/support/coroutine.ts';
-import { type Entry, hashWrites, sortByPath } from './change.ts';
-import { leafLength } from './leaf.ts';
+import { hashWrites, headsAt } from './change.ts';
 import {
-  BRANCH_HEAD,
-  type Branch,
+  ABSENT,
   bitmapOf,
   branchBytes,
+  bySlot,
   CHILDREN,
+  childDigest,
   digestOf,
   EMPTY_DIGEST,
+  type Head,
   isBranch,
-  loadBranch,
-  type Node,
+  nodeOf,
 } from './node.ts';
 import { STATE_KEY_BYTES_MAX } from './overlay.ts';
-import { comparePaths, DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathsOf, toHash } from './path.ts';
-import { subtree, type Tree } from './tree.ts';
+import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, HEX_DIGITS, pathsOf, toHash } from './path.ts';
+import type { Tree } from './tree.ts';
+import { comparePrefix } from './views.ts';
 
 /** Maximum number of chunks of a state. A larger state is cut into larger chunks. */
 export const CHUNKS_MAX = 2 ** 13;
@@ -63,13 +64,12 @@ export interface CutState {
 }
 
 /**
- * Cuts a tree into chunks of at most `bytesMax`, counting the values and 64 bytes for each entry, and of at most
+ * Cuts a tree into chunks of at most `bytesMax`, counting the values and 68 bytes for each entry, and of at most
  * `withKeysBytesMax` even if all keys have the maximum length: the tree does not know them. A leaf that is larger
- * becomes a chunk of its own. Returns null if there would be more chunks than an outline may have. Each step visits
- * about as many entries as a chunk has.
+ * becomes a chunk of its own. Returns null if there would be more chunks than an outline may have.
  */
 export function* cutTree(
-  { node, digest }: Tree,
+  tree: Tree,
   bytesMax: number,
   withKeysBytesMax = Number.POSITIVE_INFINITY,
 ): Coroutine<CutState | null> {
@@ -77,46 +77,25 @@ export function* cutTree(
   const digests: Hash[] = [];
   const chunks: Chunk[] = [];
 
-  function fits(branch: Branch): boolean {
-    const limit = Math.min(bytesMax, withKeysBytesMax - branch.size * STATE_KEY_BYTES_MAX);
-    return bytesUpTo(branch, limit) <= limit;
-  }
-
-  function* addChunks(subtree: Node | null, subtreeDigest: Digest, prefix: string): Coroutine<void> {
+  function* addChunks(prefix: string): Coroutine<void> {
     yield;
     if (chunks.length > CHUNKS_MAX) return;
-    if (!isBranch(subtree) || fits(subtree)) {
-      const chunk = { prefix, digest: toHash(subtreeDigest) };
+    const node = tree.nodeAt(prefix);
+    if (!isBranch(node) || node.bytes <= Math.min(bytesMax, withKeysBytesMax - node.size * STATE_KEY_BYTES_MAX)) {
+      const chunk = { prefix, digest: toHash(digestOf(node)) };
       shape.push(0);
       digests.push(chunk.digest);
       chunks.push(chunk);
       return;
     }
-    const { children, committed } = loadBranch(subtree);
-    shape.push(bitmapOf(committed));
-    let at = BRANCH_HEAD;
-    for (const [slot, child] of children.entries()) {
-      if (child === null) continue;
-      yield* addChunks(child, committed.slice(at, at + DIGEST_BYTES), prefix + HEX_DIGITS[slot]);
-      at += DIGEST_BYTES;
-    }
+    shape.push(bitmapOf(node));
+    for (const [slot, digest] of node.digests.entries())
+      if (digest !== ABSENT) yield* addChunks(prefix + HEX_DIGITS[slot]);
   }
 
-  yield* addChunks(node, digest, '');
+  yield* tree.prepareNodes();
+  yield* addChunks('');
   return shape.length <= NODES_MAX && chunks.length <= CHUNKS_MAX ? { outline: { shape, digests }, chunks } : null;
-}
-
-/** Returns the size of a subtree. Stops counting above `limit`. */
-function bytesUpTo(node: Node | null, limit: number): number {
-  if (node === null) return 0;
-  if (!isBranch(node)) return leafLength(node);
-  if (node.children === null) return node.page!.leafBytes;
-  let bytes = 0;
-  for (const child of node.children) {
-    if (bytes > limit) break;
-    bytes += bytesUpTo(child, limit - bytes);
-  }
-  return bytes;
 }
 
 /**
@@ -159,48 +138,36 @@ export const CHUNK_ENTRIES_PER_STEP = 2_000;
 
 /** Returns whether `entries`, in any order, are exactly the entries of the chunk. Yields regularly. */
 export function* verifyChunk({ prefix, digest }: Chunk, entries: ChunkEntries): Coroutine<boolean> {
-  const hashed: Entry[] = [];
+  const heads: Head[] = [];
   for (let at = 0; at < entries.length; at += CHUNK_ENTRIES_PER_STEP) {
-    for (const entry of hashWrites(entries.slice(at, at + CHUNK_ENTRIES_PER_STEP))) {
-      if (!hasPrefix(entry, prefix)) return false;
-      hashed.push(entry);
-    }
+    const { view, starts } = hashWrites(entries.slice(at, at + CHUNK_ENTRIES_PER_STEP));
+    if (starts.some(start => comparePrefix(view, start, prefix) !== 0)) return false;
+    heads.push(...headsAt(view, starts));
     yield;
   }
-  return (yield* digestInSteps(hashed, prefix.length)) === fromHash(digest);
+  const found = heads.length === 0 ? EMPTY_DIGEST : yield* digestInSteps(heads, prefix.length);
+  return found === fromHash(digest);
 }
 
-/** Returns the digest of the subtree at `depth` that has these entries, in any order; null if a path appears twice. */
-function* digestInSteps(entries: Entry[], depth: number): Coroutine<Digest | null> {
-  if (entries.length <= CHUNK_ENTRIES_PER_STEP) {
-    if (!sortByPath(entries, depth)) return null;
-    const node = subtree(entries, 0, entries.length, depth);
-    return node === null ? EMPTY_DIGEST : digestOf(node);
+const haveSamePath = (a: Head, b: Head): boolean => a.startsWith(b.slice(0, DIGEST_BYTES));
+
+/** Returns `childDigest` of the subtree at `depth` that has these entries; null if a path appears twice. */
+function* digestInSteps(heads: Head[], depth: number): Coroutine<Digest | null> {
+  if (heads.length <= CHUNK_ENTRIES_PER_STEP) {
+    const hasRepeat = heads.sort(compareText).some((head, i) => i > 0 && haveSamePath(head, heads[i - 1]!));
+    return hasRepeat ? null : childDigest(nodeOf(heads, depth));
   }
   // Copies of one entry would never be divided.
-  if (entries.every(entry => comparePaths(entry, 0, entries[0]!, 0) === 0)) return null;
-  const children = Array.from({ length: CHILDREN }, (): Entry[] => []);
-  for (const entry of entries) children[nibble(entry, depth)]!.push(entry);
-  let bitmap = 0;
-  let joined = '';
-  for (const [slot, child] of children.entries()) {
-    if (child.length === 0) continue;
+  if (heads.every(head => haveSamePath(head, heads[0]!))) return null;
+  const digests: Digest[] = [];
+  for (const child of bySlot(heads, depth)) {
     yield;
     const digest = yield* digestInSteps(child, depth + 1);
     if (digest === null) return null;
-    bitmap |= 1 << slot;
-    joined += digest;
+    digests.push(digest);
   }
-  return sha256Binary(branchBytes(bitmap, joined));
+  return digestOf({ digests });
 }
-
-function hasPrefix(path: Digest, prefix: string): boolean {
-  for (let depth = 0; depth < prefix.length; depth++)
-    if (HEX_DIGITS[nibble(path, depth)] !== prefix[depth]) return false;
-  return true;
-}
-
-const HEX_DIGITS = '0123456789abcdef';
 
 /**
  * Returns a function that returns, for each entry, the index of the chunk to which its key belongs; -1 if there is

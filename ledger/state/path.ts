@@ -34,14 +34,8 @@ export function nibble(path: Digest, depth: number): number {
   return depth % 2 === 0 ? byte >>> 4 : byte & 15;
 }
 
-/** Compares the path at `aAt` in `a` with the path at `bAt` in `b`. */
-export function comparePaths(a: string, aAt: number, b: string, bAt: number): number {
-  for (let i = 0; i < DIGEST_BYTES; i++) {
-    const difference = a.charCodeAt(aAt + i) - b.charCodeAt(bAt + i);
-    if (difference !== 0) return difference;
-  }
-  return 0;
-}
+/** A subtree is named by its prefix, with one of these for each nibble that its paths share. */
+export const HEX_DIGITS: readonly string[] = [...'0123456789abcdef'];
 
 export const toHash = (digest: Digest): Hash => toHex(fromBinaryString(digest, 0, DIGEST_BYTES)) as Hash;
 

@@ -3,9 +3,17 @@ import { sha256Binary } from '#crypto';
 import { type Bytes, compareText } from '../types/bytes.ts';
 import { ascending, type Codec, list, option, struct, uint } from '../types/codec.ts';
 import { type Hash, hash } from '../types/ids.ts';
-import { ENTRY_BYTES, valueDigest } from './change.ts';
-import { committedEntries, LEAF_ENTRIES_MAX, type Leaf, leafBytes } from './leaf.ts';
-import { BRANCH_HEAD, bitmapOf, branchBytes, CHILDREN, EMPTY_DIGEST, isBranch, loadBranch, rank } from './node.ts';
+import {
+  ABSENT,
+  bitmapOf,
+  branchBytes,
+  CHILDREN,
+  EMPTY_DIGEST,
+  isBranch,
+  LEAF_ENTRIES_MAX,
+  leafBytes,
+  rank,
+} from './node.ts';
 import { DEPTH_MAX, DIGEST_BYTES, type Digest, fromHash, nibble, pathOf, toHash } from './path.ts';
 import type { Tree } from './tree.ts';
 
@@ -41,35 +49,17 @@ export const stateProof: Codec<StateProof> = struct({
 /** Proves which value `key` has under the root of `tree`, or that it has none. */
 export function proveState(tree: Tree, key: string): StateProof {
   const path = pathOf(key);
+  const hexPath = toHash(path);
   const branches: ProofBranch[] = [];
-  let node = tree.node;
+  let node = tree.nodeAt('');
   while (isBranch(node)) {
     const slot = nibble(path, branches.length);
-    const { children, committed } = loadBranch(node);
-    const child: typeof tree.node = children[slot]!;
-    const bitmap = bitmapOf(committed);
-    const siblings: Hash[] = digestsOf(committed.slice(BRANCH_HEAD)).map(toHash);
-    if (child !== null) siblings.splice(rank(bitmap, slot), 1);
-    branches.push({ bitmap, siblings });
-    node = child;
+    const siblings = node.digests.filter((digest, at) => at !== slot && digest !== ABSENT).map(toHash);
+    branches.push({ bitmap: bitmapOf(node), siblings });
+    node = tree.nodeAt(hexPath.slice(0, branches.length));
   }
-  return { branches, others: node === null ? null : othersOf(node, toHash(path)) };
-}
-
-function digestsOf(joined: string): Digest[] {
-  const digests: Digest[] = [];
-  for (let at = 0; at < joined.length; at += DIGEST_BYTES) digests.push(joined.slice(at, at + DIGEST_BYTES));
-  return digests;
-}
-
-function othersOf(leaf: Leaf, path: Hash): ProofEntry[] {
-  const others: ProofEntry[] = [];
-  const entries = committedEntries(leaf);
-  for (let at = 0; at < entries.length; at += ENTRY_BYTES) {
-    const [key, value] = digestsOf(entries.slice(at, at + ENTRY_BYTES)).map(toHash);
-    if (key !== path) others.push({ path: key!, value: value! });
-  }
-  return others;
+  const entries = node.heads.map(head => ({ path: toHash(head), value: toHash(head.slice(DIGEST_BYTES)) }));
+  return { branches, others: node.size === 0 ? null : entries.filter(entry => entry.path !== hexPath) };
 }
 
 /**
@@ -85,9 +75,6 @@ export function verifyStateProof(root: Hash, key: string, value: Bytes | null, p
   return node !== null && toHash(node === ABSENT ? EMPTY_DIGEST : node) === root;
 }
 
-/** Stands for the digest of a missing child, or of an empty tree. */
-const ABSENT = '';
-
 /**
  * Returns the digest of the node at the end of the path. Returns null if the proof cannot be valid for this key and
  * value.
@@ -96,7 +83,7 @@ function lastDigest(path: Digest, value: Bytes | null, others: StateProof['other
   if (others === null) return value === null ? ABSENT : null;
   const entries = others.map(entry => fromHash(entry.path) + fromHash(entry.value));
   if (entries.some(entry => entry.startsWith(path))) return null;
-  if (value !== null) entries.push(path + valueDigest(value));
+  if (value !== null) entries.push(path + sha256Binary(value));
   if (entries.length === 0 || entries.length > LEAF_ENTRIES_MAX) return null;
   return sha256Binary(leafBytes(entries.sort(compareText).join('')));
 }

@@ -10,13 +10,11 @@ import type { Certificate } from '../../ledger/types/certificate.ts';
 import type { BlockId, Height, Millis } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
-import type { StateCache } from '../state/state-cache.ts';
 import type { Store } from '../storage/store.ts';
 
 export interface FinalityPorts {
   readonly chain: Chain;
   readonly store: Pick<Store, 'commit'>;
-  readonly cache: Pick<StateCache, 'update'>;
   readonly pool: Mempool;
   readonly finalityWaiters: FinalityWaiters;
   now(): Millis;
@@ -37,13 +35,13 @@ export interface FinalityPorts {
 export interface Finality {
   /**
    * Moves the ledger to `head` and makes its branch final up to height `final`. Does nothing if that is already the
-   * case, or if a greater height is final. Resolves when store and cache can take more data. The engine is informed
+   * case, or if a greater height is final. Resolves when the store can take more data. The engine is informed
    * only then, so that a slow disk slows down consensus (backpressure).
    */
   adopt(head: BlockId, final: Height, certificate: Certificate | null): Promise<void>;
 }
 
-export function createFinality({ chain, store, cache, pool, finalityWaiters, now, ...ports }: FinalityPorts): Finality {
+export function createFinality({ chain, store, pool, finalityWaiters, now, ...ports }: FinalityPorts): Finality {
   function notify(final: FinalBlock): void {
     const { header, transactions } = final.block;
     const context = createAdmissionContext(chain.final, header.time + 1);
@@ -54,16 +52,13 @@ export function createFinality({ chain, store, cache, pool, finalityWaiters, now
 
   function finalise(head: BlockId, final: Height, certificate: Certificate | null): Promise<void>[] {
     if (certificate !== null) ports.certified(certificate, chain.final.validators);
-    const finals = chain.adopt(head, final);
-    const writes = finals.map(block => {
+    return chain.adopt(head, final).map(block => {
       const committed = { ...block, certificate: certificate?.block === block.block.id ? certificate : null };
       const stored = store.commit(committed);
       // In the same tick: the API relies on no transaction in the pool being final.
       notify(committed);
       return stored;
     });
-    const changes = finals.map(final => final.changes);
-    return [...writes, cache.update(chain.final.tree, changes)];
   }
 
   return {

@@ -3,8 +3,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { engines } from '../../consensus/registry.ts';
 import type { Rules } from '../../ledger/admission.ts';
+import type { Chain } from '../../ledger/chain.ts';
 import { createChain } from '../../ledger/chain.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
+import type { ImportedState } from '../../ledger/genesis/imported-state.ts';
 import { verifyFinality } from '../../ledger/proof/succession.ts';
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
@@ -13,9 +15,9 @@ import { FaultError } from '../../ledger/types/errors.ts';
 import type { Hash, Height } from '../../ledger/types/ids.ts';
 import { headerFault } from '../../ledger/types/work/header-rule.ts';
 import { isDamage } from '../home/disk-faults.ts';
-import type { ExecutedGenesis } from '../state/resume.ts';
+import { executeGenesis } from '../state/resume.ts';
 import type { StateCache } from '../state/state-cache.ts';
-import type { Store } from '../storage/store.ts';
+import type { CommittedBlock, Store } from '../storage/store.ts';
 import { createDatabaseAudit, type ExecutedBlock } from './database-audit.ts';
 import type { Finding, Report } from './finding.ts';
 import type { SignatureAudit } from './signature-audit.ts';
@@ -39,15 +41,32 @@ const FINDINGS_MAX = 100;
 /** Blocks between two turns of the event loop, in which signals are handled. */
 const BLOCKS_PER_TURN = 16;
 
+interface AuditStart {
+  readonly genesis: Genesis;
+  readonly first: CommittedBlock;
+  readonly chain: Chain;
+}
+
+/** The result does not have the state after block 0, which would keep all later changes in memory. */
+export function startAudit(
+  genesis: Genesis,
+  imported: ImportedState | null,
+  rules: Rules,
+  cache: StateCache,
+): AuditStart {
+  const { committed, state } = executeGenesis(genesis, imported);
+  cache.limit(state.tree.trie);
+  return { genesis, first: committed, chain: createChain(rules, state) };
+}
+
 /** The store must have all blocks. Rejects with WRONG_GENESIS or UNKNOWN_SUCCESSION. */
 export async function auditChain(
-  { genesis, first }: { readonly genesis: Genesis; readonly first: ExecutedGenesis },
-  rules: Rules,
+  start: AuditStart,
   store: Store,
-  cache: StateCache,
   signatures: SignatureAudit,
   onProgress: (height: Height, total: Height) => void,
 ): Promise<Verification> {
+  const { genesis } = start;
   const stored = store.recovered.final?.height ?? -1;
   // After a crash the last decided blocks may be in the log only.
   const logged = store.recovered.replay;
@@ -56,7 +75,7 @@ export async function auditChain(
   let height = 0;
   let transactions = 0;
   const report: Report = (code, message) => void findings.push({ code, height, message });
-  const { chain, execute } = createExecutor(genesis, first, rules, report);
+  const { chain, execute } = createExecutor(start, report);
   const database = createDatabaseAudit(store, last, report);
 
   /** Returns whether the next block can be verified. */
@@ -73,7 +92,6 @@ export async function auditChain(
     transactions += executed.block.transactions.length;
     await signatures.add(height, executed.block.transactions, rulesVersion);
     if (!inLog) database.add(executed, chain.final);
-    await cache.update(chain.final.tree, [executed.changes]);
     if (height === stored) await database.finish(chain.final);
     return true;
   }
@@ -101,8 +119,7 @@ export async function auditChain(
   };
 }
 
-function createExecutor(genesis: Genesis, first: ExecutedGenesis, rules: Rules, report: Report) {
-  const chain = createChain(rules, first.state);
+function createExecutor({ genesis, first, chain }: AuditStart, report: Report) {
   const rule = engines.get(genesis.consensus.engine)!.spec.certificate;
   const { work } = trustedGenesis(genesis);
 
@@ -118,9 +135,9 @@ function createExecutor(genesis: Genesis, first: ExecutedGenesis, rules: Rules, 
   /** Verifies the next block, except its client signatures, and makes it final in `chain`. Null if it is not valid. */
   function execute(block: IdentifiedBlock, certificate: Certificate | null): ExecutedBlock | null {
     if (block.header.height === 0) {
-      if (block.id !== first.state.id) throw otherGenesis();
+      if (block.id !== first.block.id) throw otherGenesis();
       if (block.transactions.length > 0) report('BLOCK_INVALID', 'block 0 has transactions');
-      return first.committed;
+      return first;
     }
     checkCertificate(block, certificate);
     const workFault = work && headerFault(work.params, chain.final, block);

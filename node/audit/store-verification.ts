@@ -13,10 +13,10 @@ import { type Home, loadHome } from '../home/home.ts';
 import { loadImportedState } from '../home/imported-state.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { startVerificationPool, type VerificationPool } from '../signatures/verification-pool.ts';
-import { applySuccessions, executeGenesis, resumeChain } from '../state/resume.ts';
+import { applySuccessions, resumeChain } from '../state/resume.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { withTemporaryCopy } from '../storage/temporary-copy.ts';
-import { auditChain, type Verification } from './chain-audit.ts';
+import { auditChain, startAudit, type Verification } from './chain-audit.ts';
 import { createSignatureAudit } from './signature-audit.ts';
 import { withStore } from './stopped-node.ts';
 
@@ -39,11 +39,11 @@ export async function verifyStore(
   return withStore(opened, async (store, cache, modules) => {
     if (store.recovered.final === null && store.recovered.replay.length === 0) throw noData(dataDirectory);
     if (store.oldest > 0) throw pruned(store.oldest);
-    const first = executeGenesis(genesis, loadImportedState(opened.path, genesis));
-    const pool = await startThreads();
     const rules = rulesOf(genesis, modules);
+    const start = startAudit(genesis, loadImportedState(opened.path, genesis), rules, cache);
+    const pool = await startThreads();
     const signatures = createSignatureAudit(rules, pool);
-    return auditChain({ genesis, first }, rules, store, cache, signatures, onProgress).finally(pool?.stop);
+    return auditChain(start, store, signatures, onProgress).finally(pool?.stop);
   });
 }
 

@@ -113,7 +113,7 @@ function setUpProposer(
 
 /** The parts refer to each other, so functions here use some before they are defined. None runs before the start. */
 function createParts(ports: AgreementPorts) {
-  const { home, module, store, chain, cache, pool, verifier, finalityWaiters, clock, log, fatal } = ports;
+  const { home, module, store, chain, pool, verifier, finalityWaiters, clock, log, fatal } = ports;
   const { params } = home.genesis.consensus;
   const held = createHeldBlocks();
   const compacts = createCompactBlocks(
@@ -147,7 +147,6 @@ function createParts(ports: AgreementPorts) {
   const finality = createFinality({
     chain,
     store,
-    cache,
     pool,
     finalityWaiters,
     now,

@@ -44,7 +44,7 @@ export async function openLedger(context: Context) {
     log.info({}, 'the node is building block 0 from genesis.state');
   const loadImported = () => loadImportedState(home.path, genesis);
   const chain = await resumeChain(genesis, context.modules.rules, store, cache, progress, loadImported);
-  await applySuccessions(chain, module.spec.certificate, store, cache);
+  await applySuccessions(chain, module.spec.certificate, store);
   const stateIndexes = new Map<StateIndex, OpenStateIndex>();
   for (const index of indexes.state) {
     const opened = await openStateIndex(index, chain, store, cache.keyPages, read => progress(index.name, read));

@@ -1,36 +1,34 @@
 import { statfs } from 'node:fs/promises';
-import { getHeapStatistics } from 'node:v8';
+import { totalmem } from 'node:os';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { MIB } from '../limits.ts';
 import type { Config } from './settings.ts';
 
 const STATE_CACHE_MB_MAX = 1_024;
-/** The heap has to hold the cache, and about twice as much garbage before it is collected. */
-const HEAP_PER_CACHE = 3;
+const AUTOMATIC_SHARE = 1 / 6;
+/** The ordered keys, the heap and the page cache need the rest. */
+const CACHE_SHARE_MAX = 1 / 2;
 
-/** The memory that V8 lets this process use for objects, in MiB. It respects the limit of a container. */
-const heapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MIB);
+/** The memory of this machine or container, in MiB. */
+const memoryMb = (): number => Math.floor(Math.min(totalmem(), process.constrainedMemory() || totalmem()) / MIB);
 
 /** Returns the size of the state cache in MiB. */
 export function stateCacheMb({ storage }: Config): number {
   if (storage.stateCacheMb !== 'auto') return storage.stateCacheMb;
-  return Math.max(1, Math.min(STATE_CACHE_MB_MAX, Math.floor(heapMb() / HEAP_PER_CACHE)));
+  return Math.max(1, Math.min(STATE_CACHE_MB_MAX, Math.floor(AUTOMATIC_SHARE * memoryMb())));
 }
 
-export const memoryText = (config: Config): string => `${heapMb()} MB for a cache of ${stateCacheMb(config)} MB`;
+export const memoryText = (config: Config): string => `${memoryMb()} MB for a cache of ${stateCacheMb(config)} MB`;
 
-/** Returns a fault if the state cache, once it is full, would not fit into the memory of this process. */
+/** Returns a fault if the state cache, once it is full, would leave too little memory for the rest. */
 export function memoryFault(config: Config): Fault | null {
   const cache = stateCacheMb(config);
-  const heap = heapMb();
-  const needed = HEAP_PER_CACHE * cache;
-  if (needed <= heap) return null;
+  const cacheMax = Math.floor(CACHE_SHARE_MAX * memoryMb());
+  if (cache <= cacheMax) return null;
   return {
     code: 'MEMORY_SHORT',
-    message: `a full cache of ${cache} MB needs ${needed} MB, and Node gives this process ${heap}`,
-    hint:
-      `remove storage.stateCacheMb from the settings, or set it to ${Math.floor(heap / HEAP_PER_CACHE)}; ` +
-      `or, if the machine has that much memory, set NODE_OPTIONS=--max-old-space-size=${needed}`,
+    message: `a full cache of ${cache} MB would take more than half of the ${memoryMb()} MB that this node can use`,
+    hint: `remove storage.stateCacheMb from the settings, or set it to at most ${cacheMax}`,
   };
 }
 

@@ -394,7 +394,7 @@ export const settings = {
       1,
       1_000_000,
       'megabytes (of 1,048,576 bytes) of the state that are kept in memory; the rest is swapped out to the disk ' +
-        'and read when it is needed; auto: 1024, or a third of the memory that Node gives the process if that is ' +
+        'and read when it is needed; auto: 1024, or a sixth of the memory of the machine or container if that is ' +
         'less. The modules’ indexes of the state get a quarter of it in addition',
     ),
     retention: duration(

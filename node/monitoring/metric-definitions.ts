@@ -304,7 +304,7 @@ const definitions = {
   },
   quorate_ledger_state_memory_bytes: {
     type: 'gauge',
-    help: 'Upper bound of the memory that the final state takes',
+    help: 'Memory that the state takes',
     read: ({ cache }) => cache.bytes,
   },
   quorate_ledger_supply_index_memory_bytes: {
@@ -328,7 +328,7 @@ const definitions = {
     read: ({ cache }) => cache.reads,
     alarm:
       'Grows by more than the number of transactions: the part of the state or of its indexes that is in use ' +
-      'exceeds `storage.stateCacheMb`, or has values of 445 bytes or more, which stay on the disk once they were ' +
+      'exceeds `storage.stateCacheMb`, or has values of 512 bytes or more, which stay on the disk once they were ' +
       'moved there. Add memory.',
   },
   quorate_ledger_id_chunk_reads_total: {

@@ -81,6 +81,7 @@ export function prover(ports: ProverPorts): Prover {
       if (!tree) return err(fault('PRUNED', `the state of block ${height} is no longer held`));
       const chainEvidence = await evidence(height, waiter);
       if (!chainEvidence.ok) return chainEvidence;
+      await scheduler.run('call', tree.prepareNodes(), waiter);
       const build = (): Result<Bytes, Fault> => {
         if ((tree.get(key)?.length ?? 0) > STATE_VALUE_BYTES_MAX)
           return err(

@@ -73,7 +73,6 @@ export async function resumeChain(
     store.recovered.final === null
       ? await createFromGenesis(rules, executeGenesis(genesis, loadImported()), store, cache)
       : await loadFromStore(rules, store, cache, progress);
-  await cache.update(chain.final.tree, []);
   const [differing] = conflictingSuccessions(genesis, store);
   if (differing !== undefined) throw successionDiffers(differing, store);
   // If a succession created the current validator set, genesis.json has to contain it.
@@ -88,7 +87,7 @@ export async function resumeChain(
       throw damaged(
         `the stored block at height ${height} is not valid: ${verdict.error.code} ${verdict.error.concerns}`,
       );
-    await finalize(chain, store, cache, block.id, certificate);
+    await finalize(chain, store, block.id, certificate);
     progress('replay', done + 1);
   }
   return chain;
@@ -113,14 +112,9 @@ function checkSuccession({ successions }: Rules, certificate: Certificate | null
  * Applies the successions that genesis.json contains for the heights directly above the final block. Throws
  * SUCCESSION_INVALID.
  */
-export async function applySuccessions(
-  chain: Chain,
-  rule: CertificateRule | null,
-  store: Store,
-  cache: StateCache,
-): Promise<void> {
+export async function applySuccessions(chain: Chain, rule: CertificateRule | null, store: Store): Promise<void> {
   for (let next = executeNextSuccession(chain, rule); next !== null; next = executeNextSuccession(chain, rule))
-    await finalize(chain, store, cache, next.block, next);
+    await finalize(chain, store, next.block, next);
 }
 
 /**
@@ -150,17 +144,8 @@ export function executeNextSuccession(
 }
 
 /** Makes the executed block above the final one final, in the chain and in the store. */
-async function finalize(
-  chain: Chain,
-  store: Store,
-  cache: StateCache,
-  id: BlockId,
-  certificate: Certificate | null,
-): Promise<void> {
-  for (const each of chain.adopt(id, chain.final.header.height + 1)) {
-    await store.commit({ ...each, certificate });
-    await cache.update(chain.final.tree, [each.changes]);
-  }
+async function finalize(chain: Chain, store: Store, id: BlockId, certificate: Certificate | null): Promise<void> {
+  for (const each of chain.adopt(id, chain.final.header.height + 1)) await store.commit({ ...each, certificate });
 }
 
 /**
@@ -212,6 +197,7 @@ async function createFromGenesis(
   cache: StateCache,
 ): Promise<Chain> {
   await store.commit(committed);
+  cache.limit(state.tree.trie);
   return createChain(rules, { ...state, dedupWindow: createDedupWindow([], cache.idChunks) });
 }
 

@@ -4,9 +4,9 @@
  */
 
 import type { Chain } from '../../ledger/chain.ts';
-import { unsharedMemory } from '../../ledger/state/paging.ts';
+import { PARTS } from '../../ledger/state/change.ts';
 import { pathOf } from '../../ledger/state/path.ts';
-import { PARTS, partIndex, type Tree, update } from '../../ledger/state/tree.ts';
+import { type Tree, withWrites } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
@@ -25,9 +25,9 @@ export const REBUILT_BYTES_MAX = 256 * 1024 * 1024;
 /** The share of that for one block. Its undo record is read in one step, which clients could repeat at will. */
 const BLOCK_SHARE_MAX = 1 / 4;
 /** Replaced entries that are handled in one step: a few milliseconds, for which consensus waits. */
-const STEP_BYTES = 256 * 1024;
-/** Approximate memory of a replaced entry besides its key and value. */
-const ENTRY_OVERHEAD_BYTES = 256;
+const STEP_BYTES = 1024 * 1024;
+/** Approximate memory of a replaced entry besides its key and value, once the nodes above it are known. */
+const ENTRY_OVERHEAD_BYTES = 512;
 
 const THIS_NODE: Requester = { caller: null };
 
@@ -66,11 +66,10 @@ function bytesOf(values: StateValues): number {
 
 /** Yields the writes in groups of about {@link STEP_BYTES}, and lets go of each part when it is done. */
 function* groupsOf(parts: readonly Map<string, Bytes | null>[]): Generator<StateValues> {
+  let group = new Map<string, Bytes | null>();
+  let bytes = 0;
   for (const part of parts) {
-    let group = new Map<string, Bytes | null>();
-    let bytes = 0;
     for (const [key, value] of part) {
-      // Members can choose keys that are all in the same part.
       if (bytes >= STEP_BYTES) {
         yield group;
         group = new Map();
@@ -79,9 +78,9 @@ function* groupsOf(parts: readonly Map<string, Bytes | null>[]): Generator<State
       group.set(key, value);
       bytes += entryBytes(key, value);
     }
-    yield group;
     part.clear();
   }
+  yield group;
 }
 
 /** `bytesMax` limits the memory of one rebuilt state, and of all that are cached. */
@@ -130,7 +129,7 @@ export function stateVersions(
           stepBytes = 0;
         }
         stepBytes += entryBytes(key, value);
-        const part = parts[partIndex(pathOf(key), 0)]!;
+        const part = parts[pathOf(key).charCodeAt(0)]!;
         if (part.has(key)) continue;
         part.set(key, value);
         bytes += entryBytes(key, value);
@@ -147,19 +146,15 @@ export function stateVersions(
    */
   function* rebuild(height: Height): Coroutine<Tree | null> {
     const above = Math.min(versions.newest, ...[...rebuilt.keys()].filter(cached => cached > height));
-    let { tree, bytes: baseBytes } = rebuilt.get(above) ?? { tree: versions.final, bytes: 0 };
+    let { tree, bytes } = rebuilt.get(above) ?? { tree: versions.final, bytes: 0 };
     const parts = yield* collect(height, above);
     if (parts === null) return null;
-    let bytes = 0;
     for (const group of groupsOf(parts)) {
-      const before = tree;
-      tree = update(before, group);
-      // A change of a few bytes can load or copy a leaf with long values.
-      bytes += unsharedMemory(tree.node, before.node);
-      if (bytes > bytesMax) return giveUpHalf(height, above);
+      tree = withWrites(tree, group);
+      bytes += bytesOf(group);
       yield;
     }
-    rebuilt.set(height, { tree, bytes: baseBytes + bytes });
+    rebuilt.set(height, { tree, bytes });
     evict();
     return tree;
   }

@@ -2,9 +2,11 @@
  * Keeps the older ids of the deduplication window in swap space. A busy network records millions of them within the
  * window, and hardly any is looked at again (docs/decisions/state.md).
  */
+
 import { LRUCache } from 'lru-cache';
 import type { ChunkStore } from '../../ledger/recorded-ids.ts';
-import { type DiskEvents, readAndReport, type Swap, type SwapPointer, writeOrReport } from './swap.ts';
+import type { SwapPointer } from '../../ledger/state/pager.ts';
+import { type DiskEvents, readAndReport, type Swap, writeOrReport } from './swap.ts';
 
 /** The newest chunks stay in memory, 1.5 MB: transactions that arrive twice mostly do so within seconds. */
 const RESIDENT_CHUNKS = 256;
@@ -15,7 +17,7 @@ interface Place {
 
 /** A chunk that could not be written stays in memory. */
 export function swapChunks(
-  swap: Pick<Swap, 'writeBytes' | 'readBytes' | 'free'>,
+  swap: Pick<Swap, 'write' | 'read' | 'free'>,
   events: DiskEvents,
   residentMax = RESIDENT_CHUNKS,
 ): ChunkStore {
@@ -31,16 +33,16 @@ export function swapChunks(
   let hasWriteFailed = false;
 
   function write(place: Place, words: Int32Array): void {
-    hasWriteFailed = !writeOrReport(events, () => {
-      place.content = swap.writeBytes(new Uint8Array(words.buffer));
-    });
+    const pointer = writeOrReport(events, () => swap.write(new Uint8Array(words.buffer)));
+    hasWriteFailed = pointer === null;
+    place.content = pointer ?? words;
   }
 
   function read(place: Place): Int32Array {
     const { content } = place;
     if (content instanceof Int32Array) return content;
     if (lastRead?.place !== place)
-      lastRead = { place, words: readAndReport(events, () => new Int32Array(swap.readBytes(content).buffer)) };
+      lastRead = { place, words: readAndReport(events, () => new Int32Array(swap.read(content).buffer)) };
     return lastRead.words;
   }
 

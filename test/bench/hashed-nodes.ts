@@ -1,11 +1,15 @@
-import { committedLength } from '../../ledger/state/leaf.ts';
-import { isBranch, loadBranch, type Node } from '../../ledger/state/node.ts';
+import { ABSENT, BRANCH_HEAD, ENTRY_BYTES, isBranch } from '../../ledger/state/node.ts';
+import { HEX_DIGITS } from '../../ledger/state/path.ts';
+import type { Tree } from '../../ledger/state/tree.ts';
 
-/** Returns the number of bytes hashed for each node of `after` that is not shared with `before`. */
-export function rehashedBytes(before: Node | null, after: Node | null): number[] {
-  if (after === null || after === before) return [];
-  if (!isBranch(after)) return [committedLength(after)];
-  const { children, committed } = loadBranch(after);
-  const childrenBefore = isBranch(before) ? loadBranch(before).children : null;
-  return [committed.length, ...children.flatMap((child, slot) => rehashedBytes(childrenBefore?.[slot] ?? null, child))];
+/** Returns the number of bytes hashed for each node of `after` that differs from `before`. */
+export function rehashedBytes(before: Tree, after: Tree, prefix = ''): number[] {
+  const node = after.nodeAt(prefix);
+  if (!isBranch(node)) return [1 + ENTRY_BYTES * node.size];
+  const old = before.nodeAt(prefix);
+  const changed = HEX_DIGITS.filter(
+    (_, slot) => node.digests[slot] !== ABSENT && !(isBranch(old) && old.digests[slot] === node.digests[slot]),
+  );
+  const below = changed.flatMap(digit => rehashedBytes(before, after, prefix + digit));
+  return [BRANCH_HEAD + node.digests.join('').length, ...below];
 }

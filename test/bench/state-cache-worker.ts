@@ -25,9 +25,7 @@ export interface StateCacheReport {
   readonly root: string;
   readonly read: number;
   readonly update: number;
-  /** Waiting until the cache has room for the next block. */
-  readonly wait: number;
-  /** The sum of the three for a block. */
+  /** The sum of the two. */
   readonly all: number;
   /** Pages read from disk per key. */
   readonly pageReads: number;
@@ -61,9 +59,8 @@ async function report({ keys, valueBytes, cacheBytes, updates, blocks }: StateCa
   });
   const started = performance.now();
   let tree = await loadTree(pagesOf(keys, valueBytes), cache, () => {});
-  await cache.update(tree, []);
   const startSeconds = (performance.now() - started) / 1_000;
-  const times = { read: [] as number[], update: [] as number[], wait: [] as number[], all: [] as number[] };
+  const times = { read: [] as number[], update: [] as number[], all: [] as number[] };
   let readsBefore = 0;
   for (let i = 0; i < 2 * blocks; i++) {
     if (i === blocks) readsBefore = cache.reads;
@@ -73,17 +70,12 @@ async function report({ keys, valueBytes, cacheBytes, updates, blocks }: StateCa
     timestamps.push(performance.now());
     tree = update(tree, changes);
     timestamps.push(performance.now());
-    await cache.update(tree, [changes]);
     await setImmediate();
-    timestamps.push(performance.now());
     if (i < blocks) continue;
-    const [readTime, updateTime, waitTime] = [1, 2, 3].map(
-      at => ((timestamps[at]! - timestamps[at - 1]!) * 1_000) / updates,
-    );
+    const [readTime, updateTime] = [1, 2].map(at => ((timestamps[at]! - timestamps[at - 1]!) * 1_000) / updates);
     times.read.push(readTime!);
     times.update.push(updateTime!);
-    times.wait.push(waitTime!);
-    times.all.push(readTime! + updateTime! + waitTime!);
+    times.all.push(readTime! + updateTime!);
   }
   const { pages, reads, diskBytes } = cache;
   const residentMb = process.memoryUsage().rss / 2 ** 20;
@@ -96,7 +88,6 @@ async function report({ keys, valueBytes, cacheBytes, updates, blocks }: StateCa
   return {
     read: mean(times.read),
     update: mean(times.update),
-    wait: mean(times.wait),
     all: mean(times.all),
     pageReads: (reads - readsBefore) / (blocks * updates),
     pages,

@@ -58,7 +58,6 @@ export async function benchStateCache(
       stateMb: rounded((STATE_TO_CACHE * cacheBytes) / 2 ** 20, 1),
       readMicrosecondsPerKey: rounded(report.read, 2),
       updateMicrosecondsPerKey: rounded(report.update, 2),
-      waitMicrosecondsPerKey: rounded(report.wait, 2),
       pageReadsPerKey: rounded(report.pageReads, 2),
       inMemoryReadMicrosecondsPerKey: rounded(read, 2),
       inMemoryUpdateMicrosecondsPerKey: rounded(update, 2),

@@ -75,11 +75,13 @@ function hashCost(): { readonly call: number; readonly byte: number } {
   return { call: short - 64 * byte, byte };
 }
 
-function measure(tree: Tree, keys: number, updates: number, blocks: number): StateRun {
+/** The newest version. An older one would keep all later changes in memory. */
+let version: Tree = treeFrom([]);
+
+function measure(keys: number, updates: number, blocks: number): StateRun {
   const updateTimes: number[] = [];
   const readTimes: number[] = [];
   const afterReadTimes: number[] = [];
-  let version = tree;
   const perKey = (ms: number): number => (ms * 1000) / updates;
   for (let i = 0; i < WARM_UP_UPDATES / updates; i++) version = update(version, changedBalances(keys, updates));
   for (let i = 0; i < 2 * blocks; i++) {
@@ -108,7 +110,7 @@ function measure(tree: Tree, keys: number, updates: number, blocks: number): Sta
       countHash(key.length);
       countHash(value.length);
     }
-    for (const bytes of rehashedBytes(version.node, after.node)) countHash(bytes);
+    for (const bytes of rehashedBytes(version, after)) countHash(bytes);
     version = after;
   }
   hashes /= COUNTED_BLOCKS * updates;
@@ -132,9 +134,11 @@ function report({ keys, valueBytes, runs }: StateTask): StateReport {
     for (const _ of balances(keys, valueBytes));
   });
   const before = heapBytes();
-  const building = timed(() => treeFrom(balances(keys, valueBytes)));
+  const building = timed(() => {
+    version = treeFrom(balances(keys, valueBytes));
+  });
   const bytesPerKey = (heapBytes() - before) / keys;
-  const measured = runs.map(({ updates, blocks }) => measure(building.result, keys, updates, blocks));
+  const measured = runs.map(({ updates, blocks }) => measure(keys, updates, blocks));
   return {
     buildSeconds: (building.ms - generating.ms) / 1000,
     bytesPerKey,

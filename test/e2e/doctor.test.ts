@@ -204,12 +204,11 @@ describe('the doctor', () => {
   });
 
   it('finds too little memory, and a clock or genesis that differs from the node given with --rpc', async () => {
-    const node = ['--max-old-space-size=500'];
-    expect(await problemsOf(copyHome('memory'), [], node)).toEqual([]);
+    expect(await problemsOf(copyHome('memory'))).toEqual([]);
     const large = copyHome('large-cache', copy =>
-      appendFileSync(join(copy, 'config.toml'), '\n[storage]\nstateCacheMb = 1024\n'),
+      appendFileSync(join(copy, 'config.toml'), '\n[storage]\nstateCacheMb = 1000000\n'),
     );
-    expect(await problemsOf(large, [], node)).toEqual(['warning memory MEMORY_SHORT']);
+    expect(await problemsOf(large)).toEqual(['warning memory MEMORY_SHORT']);
     const fastClock = ['--import', 'data:text/javascript,const{now}=Date;Date.now=()=>now()+7000'];
     const others = ['--rpc', network.urls[0]!];
     expect(await problemsOf(home(), others, fastClock)).toEqual(['warning clock CLOCK_OFF']);

@@ -3,8 +3,9 @@
  * its parent knows where a page is, so nothing stays in memory for a subtree that is on the disk, as in LeanStore (Leis
  * et al., 2018). See docs/decisions/state.md.
  */
+import type { SwapPointer } from '../../../ledger/state/pager.ts';
 import { type Bytes, fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
-import { type DiskEvents, readAndReport, type Swap, type SwapPointer, writeOrReport } from '../swap.ts';
+import { type DiskEvents, readAndReport, type Swap, writeOrReport } from '../swap.ts';
 import { KeyBranch } from './key-branch.ts';
 import { KeyLeaf } from './key-leaf.ts';
 
@@ -43,7 +44,7 @@ export interface KeyPages {
 
 /** Once a page could not be written, all stay in memory. */
 export function createKeyPages(
-  swap: Pick<Swap, 'writeBytes' | 'readBytes' | 'free'>,
+  swap: Pick<Swap, 'write' | 'read' | 'free'>,
   events: DiskEvents,
   bytesMax: number,
 ): KeyPages {
@@ -75,13 +76,12 @@ export function createKeyPages(
   }
 
   const load = ({ isLeaf, stored }: KeyPage): KeyNode =>
-    readAndReport(events, () => decodeNode(swap.readBytes(stored!), isLeaf));
+    readAndReport(events, () => decodeNode(swap.read(stored!), isLeaf));
 
   function swapOut(page: KeyPage): void {
-    hasWriteFailed = !writeOrReport(events, () => {
-      page.stored ??= swap.writeBytes(encodeNode(page.node!));
-      detach(page);
-    });
+    page.stored ??= writeOrReport(events, () => swap.write(encodeNode(page.node!)));
+    hasWriteFailed = page.stored === null;
+    if (!hasWriteFailed) detach(page);
   }
 
   return {

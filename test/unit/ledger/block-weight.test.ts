@@ -4,7 +4,7 @@ import { sourceOf } from '../../../ledger/build.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
 import { type Context, done, refuse, weigh } from '../../../ledger/module/operation.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
-import { emptyTree, treeFrom } from '../../../ledger/state/tree.ts';
+import { treeFrom } from '../../../ledger/state/tree.ts';
 import { moveAccount } from '../../../ledger/system/members/move-account.ts';
 import { AMOUNT_MAX, holdings } from '../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
@@ -60,7 +60,7 @@ describe('the weight of accesses', () => {
   });
 
   it('does not depend on when a value is encoded: the longest balance may be written lazily, a long value may not', () => {
-    const state = new Overlay(emptyTree);
+    const state = new Overlay(treeFrom([]));
     const longest = { amount: AMOUNT_MAX, frozen: true, setAside: AMOUNT_MAX, staked: AMOUNT_MAX };
     holdings.set(state, longest, 'QRT', alice.address);
     expect(state.writes().size).toBe(1);

@@ -10,7 +10,7 @@ import { blockId, historyLeaf } from '../../../ledger/crypto/ids.ts';
 import { appendLeaf, completeNodes, EMPTY_FRONTIER, frontierRoot, inclusionOf } from '../../../ledger/crypto/merkle.ts';
 import { genesisBlock } from '../../../ledger/genesis/block.ts';
 import { buildStateProof } from '../../../ledger/proof/build.ts';
-import { emptyTree, treeRoot, update } from '../../../ledger/state/tree.ts';
+import { treeFrom, treeRoot, update } from '../../../ledger/state/tree.ts';
 import { moveCountOf } from '../../../ledger/system/members/consent.ts';
 import { moveAccount } from '../../../ledger/system/members/move-account.ts';
 import { bond } from '../../../ledger/system/staking/bond.ts';
@@ -104,7 +104,7 @@ const thereGenesis = genesisOf('there', thereSet);
 
 function decisionThere(deal: TransactionId, outcome: DealOutcome): Bytes {
   const key = endedDeals.path(deal);
-  const tree = update(emptyTree, new Map([[key, encode(endedDeal, { outcome, transaction: deal })]]));
+  const tree = update(treeFrom([]), new Map([[key, encode(endedDeal, { outcome, transaction: deal })]]));
   const origin = genesisBlock(thereGenesis).state.header;
   const leaf = historyLeaf(blockId(origin));
   const historyRoot = frontierRoot(appendLeaf(EMPTY_FRONTIER, leaf));

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { sha256Hex } from '#crypto';
 import type { Chain } from '../../../../ledger/chain.ts';
-import { emptyTree, update } from '../../../../ledger/state/tree.ts';
+import { treeFrom, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { supplyIndex } from '../../../../modules/supply/indexes/supply-index.ts';
 import { uncountedPrefix } from '../../../../modules/supply/rules/queries/uncounted.ts';
@@ -12,7 +12,7 @@ import { keyPagesInMemory } from '../../../unit/node/state/memory-swap.ts';
 
 test('queries see the newest final state, at the start and after each block', async () => {
   const stored = Array.from({ length: 2_500 }, (_, i) => `supply/class/${String(i).padStart(4, '0')}`);
-  const chain = { final: { tree: update(emptyTree, new Map(stored.map(key => [key, utf8(key)]))) } };
+  const chain = { final: { tree: update(treeFrom([]), new Map(stored.map(key => [key, utf8(key)]))) } };
   const store = entryLister(stored, utf8);
   const lists = vi.spyOn(store, 'listState');
   const onProgress = vi.fn();
@@ -43,7 +43,7 @@ test('entries that queries never list are not in the lists, and are skipped at t
   );
   const get = vi.fn(utf8);
   const store = entryLister(stored, get);
-  const chain = { final: { tree: emptyTree } };
+  const chain = { final: { tree: treeFrom([]) } };
   const index = await openStateIndex(supplyIndex, chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
   index.apply(new Map([['supply/item/new', utf8('')]]));
   const families = index.reader.list('supply/', null, stored.length).map(row => row.key.split('/')[1]);
@@ -54,7 +54,7 @@ test('entries that queries never list are not in the lists, and are skipped at t
 test('queries find lots without a quantity by place, at the start and after each block', async () => {
   const key = (lot: string) => `supply/moved/${lot}/transit/beta/acme/${'0'.repeat(64)}`;
   const store = entryLister([key('A')]);
-  const chain = { final: { tree: update(emptyTree, new Map([[key('A'), utf8('')]])) } };
+  const chain = { final: { tree: update(treeFrom([]), new Map([[key('A'), utf8('')]])) } };
   const index = await openStateIndex(supplyIndex, chain as Pick<Chain, 'final'>, store, keyPagesInMemory());
   const prefix = uncountedPrefix('transit/beta');
   const lots = () => index.reader.list(prefix, null, 10).map(row => row.key.slice(prefix.length).split('/')[1]);
@@ -68,7 +68,12 @@ test('queries find lots without a quantity by place, at the start and after each
 test('an event that names one item takes less than 64 bytes of memory', async () => {
   const none = { listState: async () => [] };
   const pages = keyPagesInMemory(Number.POSITIVE_INFINITY);
-  const index = await openStateIndex(supplyIndex, { final: { tree: emptyTree } } as Pick<Chain, 'final'>, none, pages);
+  const index = await openStateIndex(
+    supplyIndex,
+    { final: { tree: treeFrom([]) } } as Pick<Chain, 'final'>,
+    none,
+    pages,
+  );
   const keysOf = (event: number): readonly string[] => {
     const hash = sha256Hex(utf8(String(event)));
     const time = String(1_769_860_795_000 + event * 37).padStart(15, '0');

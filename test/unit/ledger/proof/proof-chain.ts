@@ -23,7 +23,7 @@ import { buildStateProof, type FinalityEvidence } from '../../../../ledger/proof
 import type { FinalHeader, FinalityProof } from '../../../../ledger/proof/bundle.ts';
 import { findSkippingPath, type SetHistory } from '../../../../ledger/proof/skipping-path.ts';
 import type { TrustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
-import { emptyTree, type Tree, treeRoot, update } from '../../../../ledger/state/tree.ts';
+import { type Tree, treeFrom, treeRoot, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, compareText, EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
 import {
   BYZANTINE_COMMIT,
@@ -145,7 +145,7 @@ export function makeChain({
     successions: [],
     work: null,
   };
-  let tree = update(emptyTree, new Map(Array.from({ length: 40 }, (_, i) => [stateKey(i), utf8(`first ${i}`)])));
+  let tree = update(treeFrom([]), new Map(Array.from({ length: 40 }, (_, i) => [stateKey(i), utf8(`first ${i}`)])));
   const origin: Header = {
     version: 1,
     chainId,

@@ -5,7 +5,7 @@ import { EMPTY_ROOT } from '../../../../ledger/crypto/merkle.ts';
 import type { OwnParams } from '../../../../ledger/genesis/genesis.ts';
 import { buildStateProof } from '../../../../ledger/proof/build.ts';
 import { type TrustedGenesis, trustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
-import { emptyTree, type Tree, treeRoot, update } from '../../../../ledger/state/tree.ts';
+import { type Tree, treeFrom, treeRoot, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { Header } from '../../../../ledger/types/header.ts';
@@ -76,7 +76,7 @@ export function mineChain(genesis: TrustedGenesis, length: number, mining: Minin
   const { salt = '', spacingMs = INTERVAL_MS, change = transaction => transaction } = mining;
   const { origin, params } = genesis.work!;
   const blocks: WorkBlock[] = [];
-  let [parent, tree] = [origin, emptyTree];
+  let [parent, tree] = [origin, treeFrom([])];
   for (let height = 1; height <= length; height++) {
     const transactions = [0, 1, 2].map(i => change(transactionOf(genesis.chainId, `${salt}${height}.${i}`)));
     const receipts = transactions.map(receiptOf);

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { sortByPath } from '../../../../ledger/state/change.ts';
-import { DEPTH_MAX, DIGEST_BYTES } from '../../../../ledger/state/path.ts';
+import { Changes, headsAt } from '../../../../ledger/state/change.ts';
+import { DIGEST_BYTES } from '../../../../ledger/state/path.ts';
+import { setDigest } from '../../../../ledger/state/views.ts';
 import { shortBinaryString } from '../../../../ledger/types/bytes.ts';
 
 /** Paths with a common beginning of any length, of the lowest or the highest bytes. */
@@ -13,18 +14,18 @@ const paths = fc
   })
   .map(({ shared, byte, digests }) => digests.map(each => shortBinaryString(each.slice().fill(byte, 0, shared))));
 
-test('changes are sorted like strings, however alike their paths begin and whatever depth is given', () => {
+test('changes are sorted by path, however alike their paths begin and whatever their values are', () => {
   fc.assert(
-    fc.property(paths, fc.integer({ min: 0, max: DEPTH_MAX }), (unsorted, depth) => {
-      const changes = unsorted.slice();
-      expect(sortByPath(changes, depth)).toBe(new Set(unsorted).size === unsorted.length);
-      expect(changes).toEqual(unsorted.toSorted());
+    fc.property(paths, fc.integer({ min: 0, max: DIGEST_BYTES - 2 }), (unsorted, sharedBytes) => {
+      const changes = new Changes();
+      for (const [i, path] of unsorted.entries()) {
+        const at = changes.add(i - 1);
+        setDigest(changes.view, at, path);
+      }
+      expect(changes.sort(sharedBytes)).toBe(new Set(unsorted).size === unsorted.length);
+      const sorted = headsAt(changes.view, changes.starts).map(head => head.slice(0, DIGEST_BYTES));
+      expect(sorted).toEqual(unsorted.toSorted());
     }),
     { numRuns: 500 },
   );
-});
-
-test('a path appears twice even if its values differ', () => {
-  const path = 'p'.repeat(DIGEST_BYTES);
-  expect(sortByPath([`${path}a value`, path], 0)).toBe(false);
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { LEAF_ENTRIES_MAX } from '../../../../ledger/state/leaf.ts';
+import { LEAF_ENTRIES_MAX } from '../../../../ledger/state/node.ts';
 import {
   CHUNK_ENTRIES_PER_STEP,
   type Chunk,
@@ -12,7 +12,7 @@ import {
   verifiedChunks,
   verifyChunk,
 } from '../../../../ledger/state/outline.ts';
-import { emptyTree, treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
+import { treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
@@ -78,8 +78,8 @@ describe('a state in chunks', () => {
   });
 
   test('is a single empty chunk if the state is empty', () => {
-    const root = treeRoot(emptyTree);
-    const [chunk] = verifiedChunks(root, runToCompletion(cutTree(emptyTree, 1_000))!.outline)!;
+    const root = treeRoot(treeFrom([]));
+    const [chunk] = verifiedChunks(root, runToCompletion(cutTree(treeFrom([]), 1_000))!.outline)!;
     expect(runToCompletion(verifyChunk(chunk!, []))).toBe(true);
     expect(runToCompletion(verifyChunk(chunk!, entriesOf(1)))).toBe(false);
   });

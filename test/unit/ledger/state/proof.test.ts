@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { proveState, type StateProof, stateProof, verifyStateProof } from '../../../../ledger/state/proof.ts';
-import { emptyTree, type Tree, treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
+import { type Tree, treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
@@ -47,9 +47,9 @@ describe.each([1, 16, 17, 40, 300, 5000])('in a state of %i entries', count => {
 });
 
 test('the proof for the empty state is empty', () => {
-  expect(proveState(emptyTree, 'a')).toEqual({ branches: [], others: null });
-  expect(holds(emptyTree, 'a', null, { branches: [], others: null })).toBe(true);
-  expect(holds(emptyTree, 'a', null, { branches: [], others: [] })).toBe(false);
+  expect(proveState(treeFrom([]), 'a')).toEqual({ branches: [], others: null });
+  expect(holds(treeFrom([]), 'a', null, { branches: [], others: null })).toBe(true);
+  expect(holds(treeFrom([]), 'a', null, { branches: [], others: [] })).toBe(false);
   expect(holds(treeOf(1), 'a', null, { branches: [], others: null })).toBe(false);
 });
 

@@ -24,7 +24,7 @@ function hashesPerKey(tree: Tree, count: number): number {
   const random = rng(7n);
   const writes = new Map<string, Bytes>();
   while (writes.size < 1000) writes.set(keyOf(below(random, count)), numbered(below(random, 1_000_000)));
-  return rehashedBytes(tree.node, update(tree, writes).node).length / writes.size;
+  return rehashedBytes(tree, update(tree, writes)).length / writes.size;
 }
 
 describe.each([100_000, 1_000_000])('a state of %i keys', count => {

@@ -1,15 +1,16 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
-import { isBranch, loadBranch } from '../../../../ledger/state/node.ts';
+import { describe, expect, test, vi } from 'vitest';
+import { cutTree } from '../../../../ledger/state/outline.ts';
+import { proveState } from '../../../../ledger/state/proof.ts';
 import {
-  emptyTree,
   type Tree,
   treeFrom,
   treeRoot,
   treeSize,
   update,
   updateInSteps,
+  withWrites,
 } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
@@ -40,14 +41,14 @@ describe('the root', () => {
 
   test.each([0, 5, 12_000])('is the same in steps, when many entries are added and all but %i deleted', left => {
     const keys = numbered(25_001);
-    const full = runToCompletion(updateInSteps(emptyTree, contentOf(keys)));
+    const full = runToCompletion(updateInSteps(treeFrom([]), contentOf(keys)));
     expect(treeRoot(full)).toBe(treeRoot(treeFrom(contentOf(keys))));
     const rest = runToCompletion(updateInSteps(full, new Map(keys.slice(left).map(key => [key, null]))));
     expect(treeRoot(rest)).toBe(referenceRoot(contentOf(keys.slice(0, left))));
   });
 
   test('has fixed values, for other implementations to compare', () => {
-    expect(treeRoot(emptyTree)).toBe('dbc1b4c900ffe48d575b5da5c638040125f65db0fe3e24494b76ea986457d986');
+    expect(treeRoot(treeFrom([]))).toBe('dbc1b4c900ffe48d575b5da5c638040125f65db0fe3e24494b76ea986457d986');
     expect(treeRoot(treeFrom([['a', utf8('1')]]))).toBe(
       '40b3aff522c0bae10cbe057e460498e836bd21445897adb3dcf19bd6198b7260',
     );
@@ -80,13 +81,13 @@ describe('the root', () => {
   test('distinguishes an empty value from a missing one', () => {
     const tree = treeFrom([['a', new Uint8Array(0)]]);
     expect(tree.get('a')).toEqual(new Uint8Array(0));
-    expect(treeRoot(tree)).not.toBe(treeRoot(emptyTree));
+    expect(treeRoot(tree)).not.toBe(treeRoot(treeFrom([])));
   });
 });
 
 type Write = [key: string, value: Bytes | null];
 
-/** With some long values, so that leaves change their form in both directions. */
+/** With some long values, which lie outside of their page. */
 const someValue = fc.oneof(
   { weight: 7, arbitrary: fc.uint8Array({ maxLength: 90 }) },
   { weight: 1, arbitrary: fc.nat(255).map(byte => new Uint8Array(900).fill(byte)) },
@@ -114,7 +115,7 @@ describe('any sequence of updates', () => {
     let collapses = 0;
     fc.assert(
       fc.property(writes, blocks => {
-        let tree = emptyTree;
+        let tree = treeFrom([]);
         const content = new Map<string, Bytes>();
         const versions: { tree: Tree; root: string; values: (Bytes | null)[] }[] = [];
         for (const block of blocks) {
@@ -150,7 +151,7 @@ describe('any sequence of updates', () => {
         fc.shuffledSubarray(content, { minLength: content.length }),
         fc.integer({ min: 1, max: 40 }),
         (order, size) => {
-          let tree = emptyTree;
+          let tree = treeFrom([]);
           for (let i = 0; i < order.length; i += size) tree = update(tree, new Map(order.slice(i, i + size)));
           expect(treeRoot(tree)).toBe(whole);
         },
@@ -162,17 +163,67 @@ describe('any sequence of updates', () => {
   test('that deletes everything results in the empty tree', () => {
     const keys = POOL;
     const tree = update(treeFrom(contentOf(keys)), new Map(keys.map(key => [key, null])));
-    expect(treeRoot(tree)).toBe(treeRoot(emptyTree));
-    expect(tree.node).toBeNull();
+    expect(treeRoot(tree)).toBe(treeRoot(treeFrom([])));
   });
 
-  test('shares unchanged subtrees', () => {
-    const before = treeFrom(contentOf(numbered(1000)));
-    const after = update(before, new Map([['tokens/balance/QRT/7', utf8('new')]]));
-    const children = (tree: Tree) => (isBranch(tree.node) ? loadBranch(tree.node).children : []);
-    const changed = children(after).filter((child, i) => child !== children(before)[i]);
-    expect(changed).toHaveLength(1);
-    expect(update(before, new Map()).node).toBe(before.node);
+  test('on any earlier version leaves all of them with the proofs and the outline of their content', () => {
+    const describeTree = (tree: Tree) => ({
+      root: treeRoot(tree),
+      values: read(tree),
+      proofs: POOL.filter((_, i) => i % 7 === 0).map(key => proveState(tree, key)),
+      outline: runToCompletion(cutTree(tree, 3_000)),
+    });
+    const steps = fc.array(fc.tuple(fc.nat(), fc.oneof(someWrites, someWrites, purge), fc.boolean(), fc.boolean()), {
+      maxLength: 10,
+      size: 'max',
+    });
+    fc.assert(
+      fc.property(steps, steps => {
+        const versions = [{ tree: treeFrom([]), content: new Map<string, Bytes>() }];
+        for (const [from, block, isReadOnly, isAsked] of steps) {
+          const parent = versions[from % versions.length]!;
+          const content = new Map([...new Map([...parent.content, ...block])].filter(([, value]) => value !== null));
+          const tree = (isReadOnly ? withWrites : update)(parent.tree, new Map(block));
+          versions.push({ tree, content: content as Map<string, Bytes> });
+          if (isAsked) describeTree(parent.tree);
+        }
+        for (const { tree, content } of versions) {
+          expect(describeTree(tree)).toEqual(describeTree(treeFrom(content)));
+          expect(treeRoot(tree)).toBe(referenceRoot(content));
+        }
+      }),
+      { numRuns: 100, seed: 3 },
+    );
+  });
+
+  test('can be proven from a version that is ten thousand updates old', () => {
+    const first = treeFrom(contentOf(numbered(20)));
+    const proof = proveState(first, POOL[0]!);
+    let tree = first;
+    for (let i = 0; i < 10_000; i++) tree = update(tree, new Map([[POOL[0]!, utf8(`${i}`)]]));
+    expect(proveState(first, POOL[0]!)).toEqual(proof);
+  });
+
+  test('in steps gives each of two rivals its own root, and they do not take turns', () => {
+    const parent = treeFrom(contentOf(numbered(100)));
+    const contents = ['a', 'b'].map(name => contentOf(numbered(35_000).map(key => name + key)));
+    const rivals = contents.map(content => updateInSteps(parent, content));
+    const applied = vi.spyOn(parent.trie, 'apply');
+    const roots: string[] = [];
+    while (roots[0] === undefined || roots[1] === undefined)
+      for (const [i, rival] of rivals.entries()) {
+        const { value } = rival.next();
+        if (value) roots[i] = treeRoot(value);
+      }
+    expect(applied.mock.calls.length).toBeLessThan(20);
+    expect(roots).toEqual(contents.map(content => treeRoot(treeFrom([...contentOf(numbered(100)), ...content]))));
+  });
+
+  test('that deletes everything gives back the memory', () => {
+    const content = new Map(numbered(5_000).map((key, i) => [key, new Uint8Array(i % 1_000)]));
+    const tree = treeFrom(content);
+    update(tree, new Map(content.keys().map(key => [key, null])));
+    expect(tree.trie.pager.bytes).toBeLessThan(2_000);
   });
 });
 

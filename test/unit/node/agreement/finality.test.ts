@@ -25,7 +25,6 @@ function node(succession: () => Certificate | null = () => null) {
     succession,
     now: () => 1,
     finalityWaiters: createFinalityWaiters(1),
-    cache: { update: async () => {} },
     store: {
       commit: async ({ block }) => {
         calls.push(`commit ${block.header.height}`);

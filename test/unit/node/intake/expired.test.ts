@@ -65,7 +65,6 @@ function node(ports: Partial<IntakePorts> = {}, at?: Millis) {
       applied() {},
       finalised() {},
     },
-    cache: { update: async () => {} },
     store: { commit: async () => {} },
     fatal: (error: unknown) => expect.fail(String(error)),
   } satisfies FinalityPorts);

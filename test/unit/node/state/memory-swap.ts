@@ -8,11 +8,11 @@ export function keyPagesInMemory(bytesMax = 256 * 1024): KeyPages {
   let offset = 0;
   return createKeyPages(
     {
-      writeBytes(bytes) {
+      write(bytes) {
         written.set(++offset, bytes.slice());
         return { offset, bytes: bytes.length, checksum: 0 };
       },
-      readBytes: pointer => written.get(pointer.offset)!.slice(),
+      read: pointer => written.get(pointer.offset)!.slice(),
       free: pointer => assert(written.delete(pointer.offset), 'a page is freed once'),
     },
     {

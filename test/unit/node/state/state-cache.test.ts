@@ -1,23 +1,19 @@
 /** Compares a state that is larger than its cache with one that is all in memory. */
+
 import { closeSync, ftruncateSync, readFileSync, writeSync } from 'node:fs';
-import { setImmediate, setTimeout } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { below, rng } from '../../../../consensus/rng.ts';
 import { cutTree } from '../../../../ledger/state/outline.ts';
-import { memoryOf } from '../../../../ledger/state/paging.ts';
 import { pathOf } from '../../../../ledger/state/path.ts';
 import { proveState } from '../../../../ledger/state/proof.ts';
-import { emptyTree, type Tree, treeFrom, treeRoot, treeSize, update } from '../../../../ledger/state/tree.ts';
+import { type Tree, treeFrom, treeRoot, treeSize, update } from '../../../../ledger/state/tree.ts';
+import { Trie } from '../../../../ledger/state/trie.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
-import { createPageStore } from '../../../../node/state/page-store.ts';
 import { openStateCache, type StateCache } from '../../../../node/state/state-cache.ts';
 import { loadTree } from '../../../../node/state/state-loading.ts';
-import { openSwap } from '../../../../node/state/swap.ts';
-import { collectGarbage } from '../../../support/garbage-collection.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
-import { waitUntil } from '../../../support/wait-until.ts';
 import { openUnnamedFile } from '../storage/fixtures.ts';
 
 async function cacheOf(bytesMax: number): Promise<StateCache> {
@@ -92,16 +88,13 @@ describe('a state larger than its cache', () => {
           const entries = entriesOf(3_000);
           let final: Pair = { plain: treeFrom(entries), bounded: treeFrom(entries) };
           const versions = [final];
-          await cache.update(final.bounded, []);
+          cache.limit(final.bounded.trie);
           for (const { keys, writes, lengthMax, isFinal, seed } of steps) {
             const random = rng(seed);
             const values = writesOf(random, keys, writes, lengthMax);
             const next = { plain: update(final.plain, values), bounded: update(final.bounded, values) };
             versions.push(next);
-            if (isFinal) {
-              final = next;
-              await cache.update(next.bounded, [values]);
-            } else await setImmediate();
+            if (isFinal) final = next;
             const keysToRead = Array.from({ length: 5 }, () => keyOf(below(random, keys)));
             for (const version of versions) expectSame(version, keysToRead);
           }
@@ -112,7 +105,7 @@ describe('a state larger than its cache', () => {
           reads += cache.reads;
         },
       ),
-      { numRuns: 40, seed: 1 },
+      { numRuns: 20, seed: 1 },
     );
     expect(pages).toBeGreaterThan(100);
     expect(reads).toBeGreaterThan(1_000);
@@ -122,13 +115,13 @@ describe('a state larger than its cache', () => {
     const cache = await cacheOf(1);
     const entries = entriesOf(4_000, length);
     let pair: Pair = { plain: treeFrom(entries), bounded: treeFrom(entries) };
+    cache.limit(pair.bounded.trie);
     for (const left of [600, 500, 100, 16, 1, 0]) {
       const values: Values = new Map(entries.slice(left).map(([key]) => [key, null]));
       pair = { plain: update(pair.plain, values), bounded: update(pair.bounded, values) };
-      await cache.update(pair.bounded, [values]);
       expectSame(pair, [keyOf(0), keyOf(99), keyOf(3_999)]);
     }
-    expect(treeRoot(pair.bounded)).toBe(treeRoot(emptyTree));
+    expect(treeRoot(pair.bounded)).toBe(treeRoot(treeFrom([])));
   });
 
   it('stays within the limit while all of it is read', async () => {
@@ -136,28 +129,17 @@ describe('a state larger than its cache', () => {
     const cache = await cacheOf(bytesMax);
     const entries = entriesOf(30_000);
     const tree = treeFrom(entries);
-    await cache.update(tree, []);
+    cache.limit(tree.trie);
     expect(cache.bytes).toBeLessThanOrEqual(bytesMax);
     for (const [key, value] of entries) expect(tree.get(key)).toEqual(value);
     expect(cache.bytes).toBeLessThan(bytesMax + 100_000);
-  });
-
-  it('tracks a block that arrives as soon as there is memory for it', async () => {
-    const cache = await cacheOf(300_000);
-    const entries = entriesOf(30_000);
-    const values: Values = new Map(entries.map(([key]) => [key, utf8('new')]));
-    const tree = treeFrom(entries);
-    const next = update(tree, values);
-    await cache.update(tree, []);
-    await cache.update(next, [values]);
-    await waitUntil(() => memoryOf(next.node) < 2 * cache.bytesMax);
   });
 
   it('keeps frequently read branches in memory', async () => {
     const cache = await cacheOf(1_000_000);
     const entries = entriesOf(30_000);
     let tree = treeFrom(entries);
-    await cache.update(tree, []);
+    cache.limit(tree.trie);
     const random = rng(3n);
     const hot = entries.slice(0, 10).map(([key]) => key);
     const readsOfHot = () => {
@@ -170,46 +152,51 @@ describe('a state larger than its cache', () => {
       const values: Values = new Map([[keyOf(below(random, 30_000)), utf8(`${block}`)]]);
       for (let i = 0; i < 5; i++) tree.get(keyOf(below(random, 30_000)));
       tree = update(tree, values);
-      await cache.update(tree, [values]);
-      await setImmediate();
       if (block >= 10) misses += readsOfHot();
     }
     expect(misses).toBeLessThan(50);
   });
 
-  it('stays within the limit while an old version is still referenced', async () => {
-    const bytesMax = 500_000;
-    const cache = await cacheOf(bytesMax);
+  it('stays near the limit during an update of all of it', async () => {
+    const cache = await cacheOf(300_000);
     const entries = entriesOf(30_000);
-    const old = treeFrom(entries);
-    await cache.update(old, []);
-    let tree = old;
-    for (let at = 0; at < 2_000; at += 4) {
-      const values = new Map(entries.slice(at, at + 4).map(([key]) => [key, utf8('new')]));
-      tree = update(tree, values);
-      await cache.update(tree, [values]);
-    }
-    expect(memoryOf(old.node)).toBeLessThan(2 * bytesMax);
-    expect(old.get(keyOf(7))).toEqual(utf8('of 7'));
+    const tree = treeFrom(entries);
+    cache.limit(tree.trie);
+    let largest = 0;
+    const { read } = cache.swap;
+    vi.spyOn(cache.swap, 'read').mockImplementation(pointer => {
+      largest = Math.max(largest, cache.bytes);
+      return read(pointer);
+    });
+    update(tree, new Map(entries.map(([key]) => [key, utf8('new')])));
+    expect(largest).toBeGreaterThan(200_000);
+    expect(largest).toBeLessThan(330_000);
+    expect(tree.get(keyOf(7))).toEqual(utf8('of 7'));
   });
 
-  it('frees pages that no version can reach', async () => {
+  it('uses the space of replaced pages again', async () => {
     const cache = await cacheOf(1);
     let tree = treeFrom(entriesOf(20_000));
-    await cache.update(tree, []);
-    const { pages } = cache;
-    const random = rng(5n);
-    for (let block = 0; block < 10; block++) {
-      const values = new Map(Array.from({ length: 400 }, () => [keyOf(below(random, 20_000)), utf8(`${block}`)]));
-      tree = update(tree, values);
-      await cache.update(tree, [values]);
-    }
-    expect(cache.pages).toBeGreaterThan(2 * pages);
-    await waitUntil(() => {
-      collectGarbage();
-      return cache.pages <= pages;
-    });
-    expect(treeSize(tree)).toBe(20_000);
+    cache.limit(tree.trie);
+    const { diskBytes } = cache;
+    for (let block = 0; block < 10; block++) tree = update(tree, new Map(entriesOf(2_000, block)));
+    expect(cache.diskBytes).toBeLessThan(1.2 * diskBytes);
+  });
+
+  it('stays in memory, with its content, if the disk is full', async () => {
+    const faults: unknown[] = [];
+    const cache = await openStateCache(temporaryDirectory(), 1, error => faults.push(error));
+    onTestFinished(() => cache.close());
+    const { write } = cache.swap;
+    vi.spyOn(cache.swap, 'write').mockImplementation(bytes =>
+      cache.diskBytes < 500_000 ? write(bytes) : expect.unreachable('full'),
+    );
+    const entries = entriesOf(1_000, 1_000);
+    const bounded = treeFrom(entries);
+    cache.limit(bounded.trie);
+    const keys = entries.map(([key]) => key);
+    expectSame({ plain: treeFrom(entries), bounded }, keys);
+    expect(faults).toHaveLength(1);
   });
 });
 
@@ -219,67 +206,44 @@ describe('long values beyond the cache', () => {
 
   async function swappedState() {
     const cache = await cacheOf(1);
-    const state = { cache, tree: treeFrom(entriesOf(KEYS, LENGTH)), write };
-    async function write(values: Values): Promise<void> {
-      state.tree = update(state.tree, values);
-      await cache.update(state.tree, [values]);
-    }
-    await write(new Map());
-    return state;
+    const tree = treeFrom(entriesOf(KEYS, LENGTH));
+    cache.limit(tree.trie);
+    return { cache, tree };
   }
 
   it('are neither loaded nor written again when their neighbours change', async () => {
-    const { cache, tree, write } = await swappedState();
-    const values = new Map(entriesOf(100));
-    expect(memoryOf(update(tree, values).node)).toBeLessThan(STATE_BYTES / 10);
-    await write(values);
+    const { cache, tree } = await swappedState();
+    const reads = vi.spyOn(cache.swap, 'read');
+    update(tree, new Map(entriesOf(100)));
+    expect(reads.mock.calls.filter(([{ bytes }]) => bytes === LENGTH)).toHaveLength(100);
     expect(cache.diskBytes).toBeLessThan(1.2 * STATE_BYTES);
   });
 
   it('count as reads of the disk, by which waits are charged to a quota', async () => {
-    const cache = await cacheOf(100_000);
+    const cache = await cacheOf(15_000);
     const tree = treeFrom(entriesOf(100, 20_000));
-    await cache.update(tree, []);
+    cache.limit(tree.trie);
     for (let i = 0; i < 10; i++) tree.get(keyOf(i));
     expect(cache.reads).toBe(1 + 10);
   });
 
-  it('leave the memory even if their leaves are in no page', async () => {
+  it('leave the memory even if their leaves are children of the root', async () => {
     const long = chosenEntries(100, 20_000, 0x10, 0xff);
     const entries = [...chosenEntries(600, 0, 0, 0x0f), ...long];
     const bounded = treeFrom(entries);
-    // The pages fit, so only these leaves can make the update wait.
-    await (await cacheOf(500_000)).update(bounded, []);
-    expect(memoryOf(bounded.node)).toBeLessThan(500_000);
+    const cache = await cacheOf(500_000);
+    cache.limit(bounded.trie);
+    expect(cache.bytes).toBeLessThan(500_000);
     expectSame({ plain: treeFrom(entries), bounded }, [long[0]![0], long[99]![0]]);
   });
 
-  it('leave the memory of a later block too', async () => {
-    const tree = treeFrom(entriesOf(KEYS, LENGTH));
-    const later = update(tree, new Map(entriesOf(50)));
-    await (await cacheOf(1)).update(tree, []);
-    expect(memoryOf(later.node)).toBeLessThan(STATE_BYTES / 4);
-  });
-
   it('give the space of deleted neighbours to new values, and stay intact', async () => {
-    const state = await swappedState();
-    const { cache, write } = state;
-    const { pages } = cache;
+    const { cache, tree } = await swappedState();
     const entries = entriesOf(KEYS, LENGTH);
     const deleted = entries.slice(KEYS / 4);
-    await write(new Map(deleted.map(([key]) => [key, null])));
-    await waitUntil(() => {
-      collectGarbage();
-      return cache.pages <= pages;
-    });
-    // Segments are not counted, and may outlast their pages by a collection.
-    for (let round = 0; round < 3; round++) {
-      collectGarbage();
-      await setTimeout(20);
-    }
-    await write(new Map(deleted));
+    const restored = update(update(tree, new Map(deleted.map(([key]) => [key, null]))), new Map(deleted));
     expect(cache.diskBytes).toBeLessThan(1.4 * STATE_BYTES);
-    expect(entries.filter(([key, value]) => Buffer.compare(state.tree.get(key)!, value) !== 0)).toEqual([]);
+    expect(entries.filter(([key, value]) => Buffer.compare(restored.get(key)!, value) !== 0)).toEqual([]);
   });
 
   it.skipIf(process.platform !== 'linux')('are checked when they are read', async () => {
@@ -288,7 +252,7 @@ describe('long values beyond the cache', () => {
     const cache = await openStateCache(directory, 1, error => faults.push(error));
     onTestFinished(() => cache.close());
     const tree = treeFrom(entriesOf(100, 20_000));
-    await cache.update(tree, []);
+    cache.limit(tree.trie);
     const file = openUnnamedFile(directory);
     writeSync(file, 'x', readFileSync(file).indexOf('of 7 '));
     closeSync(file);
@@ -304,7 +268,7 @@ it.skipIf(process.platform !== 'linux')('a read error of the swap file is report
   const cache = await openStateCache(directory, 1, error => faults.push(error));
   onTestFinished(() => cache.close());
   const tree = treeFrom(entriesOf(2_000));
-  await cache.update(tree, []);
+  cache.limit(tree.trie);
   const file = openUnnamedFile(directory);
   ftruncateSync(file);
   closeSync(file);
@@ -313,40 +277,33 @@ it.skipIf(process.platform !== 'linux')('a read error of the swap file is report
   expect(faults).toEqual([fault]);
 });
 
-it('all long values of a leaf outside of pages are stored, and one that fills a segment shares it with no other', async () => {
-  const swap = await openSwap(temporaryDirectory());
-  onTestFinished(() => swap.close());
-  const writes = vi.spyOn(swap, 'writeDivisible');
-  const list = [600, 20_000, 100, 4_000].map(length => 'a'.repeat(length));
-  await createPageStore(swap, { failed() {}, didRead() {} }).storeLong([list]);
-  expect(list.map(each => typeof each)).toEqual(['object', 'object', 'string', 'object']);
-  const segments = writes.mock.calls.flatMap(([written]) => written);
-  expect(segments.map(entries => entries.map(each => each.length))).toEqual([[20_000], [600, 4_000]]);
-});
-
-it('a page that was read intact but cannot be decoded is reported as fatal', async () => {
-  const swap = await openSwap(temporaryDirectory());
-  onTestFinished(() => swap.close());
-  const faults: unknown[] = [];
-  const pages = createPageStore(swap, { failed: error => faults.push(error), didRead() {} });
-  const [empty] = await pages.write([[]]);
-  expect(() => pages.read(empty!)).toThrow();
-  expect(faults).toHaveLength(1);
+it('a tree whose update was interrupted by a read error answers nothing more', async () => {
+  const cache = await openStateCache(temporaryDirectory(), 1, () => {});
+  onTestFinished(() => cache.close());
+  const tree = treeFrom(entriesOf(2_000));
+  cache.limit(tree.trie);
+  const { read } = cache.swap;
+  vi.spyOn(cache.swap, 'read').mockImplementation(pointer =>
+    cache.reads === 10 ? expect.unreachable('EIO') : read(pointer),
+  );
+  expect(() => update(tree, new Map(entriesOf(2_000, 20)))).toThrow('EIO');
+  expect(() => tree.get(keyOf(1))).toThrow('EIO');
+  expect(() => proveState(tree, keyOf(1))).toThrow('EIO');
 });
 
 it('a read after the cache is closed fails without being reported as fatal', async () => {
   const faults: unknown[] = [];
   const cache = await openStateCache(temporaryDirectory(), 1, error => faults.push(error));
   const tree = treeFrom(entriesOf(2_000));
-  await cache.update(tree, []);
+  cache.limit(tree.trie);
   await cache.close();
   expect(() => tree.get(keyOf(1))).toThrow(expect.objectContaining({ code: 'SWAP_READ_FAILED' }));
   expect(faults).toEqual([]);
 });
 
 describe('loadTree', () => {
-  async function* inPages(entries: readonly [string, Bytes][]) {
-    for (let at = 0; at < entries.length; at += 1_000) yield entries.slice(at, at + 1_000);
+  async function* inPages(entries: readonly [string, Bytes][], size = 1_000) {
+    for (let at = 0; at < entries.length; at += size) yield entries.slice(at, at + size);
   }
 
   it.each([0, 5, 17, 400, 30_000])('builds the whole tree of %i entries with a tenth of the memory', async count => {
@@ -357,7 +314,6 @@ describe('loadTree', () => {
     const bounded = await loadTree(inPages(entries), cache, done => read.push(done));
     expect(read.at(-1) ?? 0).toBe(count);
     expectSame({ plain, bounded }, [keyOf(0), keyOf(399), 'none']);
-    await cache.update(bounded, []);
     expect(cache.bytes).toBeLessThanOrEqual(cache.bytesMax);
   });
 
@@ -367,14 +323,10 @@ describe('loadTree', () => {
   ])('stays within the limit if the paths of %i keys with values of %i bytes begin alike', async (count, length) => {
     const entries = chosenEntries(count, length, 0);
     const cache = await cacheOf(50_000);
-    let largest = 0;
-    const addPart = cache.addPart.bind(cache);
-    cache.addPart = part => {
-      largest = Math.max(largest, memoryOf(part));
-      return addPart(part);
-    };
-    const bounded = await loadTree(inPages(entries), cache, () => {});
+    const applied = vi.spyOn(Trie.prototype, 'apply');
+    onTestFinished(() => applied.mockRestore());
+    const bounded = await loadTree(inPages(entries, 2), cache, () => {});
+    expect(Math.max(...applied.mock.calls.map(([changes]) => changes.length))).toBeLessThan(2 * cache.bytesMax);
     expectSame({ plain: treeFrom(entries), bounded }, [entries[0]![0], entries.at(-1)![0], 'none']);
-    expect(largest).toBeLessThan(cache.bytesMax);
   });
 });

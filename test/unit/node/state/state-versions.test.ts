@@ -4,7 +4,7 @@ import { type Chain, createChain } from '../../../../ledger/chain.ts';
 import { genesisBlock } from '../../../../ledger/genesis/block.ts';
 import { genesisId, rulesOf } from '../../../../ledger/genesis/genesis.ts';
 import { pathOf } from '../../../../ledger/state/path.ts';
-import { partIndex, treeFrom, treeRoot, update } from '../../../../ledger/state/tree.ts';
+import { treeFrom, treeRoot, treeSize, update } from '../../../../ledger/state/tree.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Hash, Height } from '../../../../ledger/types/ids.ts';
@@ -149,7 +149,7 @@ describe('the memory for earlier states', () => {
     const tree = treeFrom(
       records.flatMap(record => [...record.keys()].map(each => [each, new Uint8Array(256)] as const)),
     );
-    expect((await history(records, REBUILT_BYTES_MAX / 8, tree).versions.at(0))?.node).toBeNull();
+    expect(treeSize((await history(records, REBUILT_BYTES_MAX / 8, tree).versions.at(0))!)).toBe(0);
   });
 
   it('is not spent on a state before a block that has replaced too much', async () => {
@@ -164,11 +164,6 @@ describe('the memory for earlier states', () => {
     expect(await versions.at(0)).toBeNull();
     expect([versions.oldest, undo.mock.calls.length]).toEqual([4, 5]);
     expect((await versions.at(4))!.get('4/0')).toEqual(LONG);
-  });
-
-  it('counts the entries that are copied beside those that have changed', async () => {
-    const tree = treeFrom(entries('a', 30_000, new Uint8Array(120)) as Map<string, Bytes>);
-    expect(await history([entries('a', 900, null)], MB, tree).versions.at(0)).toBeNull();
   });
 
   it('does not count long values that states share', async () => {
@@ -194,7 +189,7 @@ describe('the memory for earlier states', () => {
   });
 
   it('is filled in short steps, even if all keys are in one part of the tree', async () => {
-    const record = new Map([...entries('a', 200_000, LONG)].filter(([each]) => partIndex(pathOf(each), 0) === 0));
+    const record = new Map([...entries('a', 200_000, LONG)].filter(([each]) => pathOf(each).charCodeAt(0) === 0));
     const steps = vi.spyOn(callSlices(), 'shouldYield').mockReturnValue(false);
     onTestFinished(() => steps.mockRestore());
     const stepsFor = async (values: Map<string, Bytes | null>) => {
@@ -202,6 +197,6 @@ describe('the memory for earlier states', () => {
       expect(treeRoot((await history([values]).versions.at(0))!)).toBe(treeRoot(update(treeFrom([]), values)));
       return steps.mock.calls.length;
     };
-    expect(await stepsFor(record)).toBeGreaterThan((await stepsFor(entries('a', 1, LONG))) + 20);
+    expect(await stepsFor(record)).toBeGreaterThan((await stepsFor(entries('a', 1, LONG))) + 5);
   });
 });

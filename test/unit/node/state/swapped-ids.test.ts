@@ -10,7 +10,7 @@ const wordsOf = (n: number) => Int32Array.from({ length: CHUNK_BYTES / 4 }, (_, 
 async function setUp() {
   const swap = await openSwap(temporaryDirectory());
   onTestFinished(swap.close);
-  const reads = vi.spyOn(swap, 'readBytes');
+  const reads = vi.spyOn(swap, 'read');
   const [failed, didRead] = [vi.fn(), vi.fn()];
   const store = swapChunks(swap, { failed, didRead }, RESIDENT);
   return {

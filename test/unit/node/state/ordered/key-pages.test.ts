@@ -43,7 +43,7 @@ it('keeps the pages that are in use, and writes none again that was only read', 
   const { keys, disk, swap, pages } = await setUp(256 * KIB, all);
   const find = (key: string) => expect(keys.list(key, null, 1)).toEqual([key]);
   for (const key of [...all, ...all, all[0]!]) find(key);
-  const writes = vi.spyOn(swap, 'writeBytes');
+  const writes = vi.spyOn(swap, 'write');
   let misses = 0;
   for (const key of all) {
     keys.add(key);
@@ -62,7 +62,7 @@ it('frees the memory and the disk space of deleted keys', async () => {
   const { keys, pages, swap } = await setUp(64 * KIB, all);
   for (const key of all) keys.delete(key);
   expect(pages.bytes).toBeLessThan(KIB);
-  expect(swap.writeBytes(new Uint8Array(swap.bytes)).offset).toBe(0);
+  expect(swap.write(new Uint8Array(swap.bytes)).offset).toBe(0);
 });
 
 it('reports a failed write once, and keeps the keys', async () => {
