@@ -26,8 +26,8 @@ const BECH32M = 0x2bc830a3;
 const CHECKSUM_LENGTH = 6;
 /** 34 bytes are 272 bits: 55 groups of five, the last with three bits of padding. */
 const DATA_LENGTH = 55;
-const HEAD = `${PREFIX}1`;
-const DATA_END = HEAD.length + DATA_LENGTH;
+export const ADDRESS_HEAD = `${PREFIX}1`;
+const DATA_END = ADDRESS_HEAD.length + DATA_LENGTH;
 export const ADDRESS_LENGTH = DATA_END + CHECKSUM_LENGTH;
 
 // Every transaction names two addresses, and a network may have more than any cache holds. So both directions use
@@ -52,7 +52,7 @@ const AFTER_PREFIX = [...codesOf(PREFIX).map(code => code >>> 5), 0, ...codesOf(
 );
 
 /** The characters of the address that is being encoded. */
-const codes = codesOf(HEAD.padEnd(ADDRESS_LENGTH));
+const codes = codesOf(ADDRESS_HEAD.padEnd(ADDRESS_LENGTH));
 
 function encodeText(bytes: Bytes): Address {
   let checksum = AFTER_PREFIX;
@@ -61,7 +61,7 @@ function encodeText(bytes: Bytes): Address {
     const pair = (bytes[at]! << 8) | (at + 1 < ADDRESS_BYTES ? bytes[at + 1]! : 0);
     const group = (pair >>> (11 - ((5 * i) & 7))) & 31;
     checksum = polymod(checksum, group);
-    codes[HEAD.length + i] = CODES[group]!;
+    codes[ADDRESS_HEAD.length + i] = CODES[group]!;
   }
   for (let i = 0; i < CHECKSUM_LENGTH; i++) checksum = polymod(checksum, 0);
   checksum ^= BECH32M;
@@ -74,11 +74,11 @@ const decoded = new Uint8Array(ADDRESS_BYTES);
 
 /** Returns whether `text` is an address. If so, its bytes are in {@link decoded}. */
 function decodeText(text: string): boolean {
-  if (text.length !== ADDRESS_LENGTH || !text.startsWith(HEAD)) return false;
+  if (text.length !== ADDRESS_LENGTH || !text.startsWith(ADDRESS_HEAD)) return false;
   let checksum = AFTER_PREFIX;
   let buffer = 0;
   let bits = 0;
-  for (let i = HEAD.length, at = 0; i < ADDRESS_LENGTH; i++) {
+  for (let i = ADDRESS_HEAD.length, at = 0; i < ADDRESS_LENGTH; i++) {
     const code = text.charCodeAt(i);
     const group = code < VALUES.length ? VALUES[code]! : -1;
     if (group < 0) return false;

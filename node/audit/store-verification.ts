@@ -73,7 +73,7 @@ export async function dryRunStart(home: Home, forMs: Millis): Promise<'whole' | 
         const readOnlyStore = { ...store, commit: async () => {} };
         const loadImported = () => loadImportedState(home.path, genesis);
         const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress, loadImported);
-        await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore, cache);
+        await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore);
       }),
     );
     return 'whole';

@@ -24,7 +24,9 @@ export async function openLedger(context: Context) {
   // a snapshot.
   const keptMs = Math.max(retention, SNAPSHOT_AGE_MS_MAX + 2 * genesis.limits.windowMs);
   const indexes = indexesOf(context.modules.apis);
+  const progress = progressLog(log);
   const store = await openStore(dataDirectory, {
+    progress,
     genesisId: networkId,
     indexes,
     accountHistory,
@@ -39,7 +41,6 @@ export async function openLedger(context: Context) {
   onStop(() => disk.stop());
   const cache = await openStateCache(dataDirectory, stateCacheMb(home.config) * MIB, fatal);
   onStop(() => cache.close());
-  const progress = progressLog(log);
   if (genesis.evm?.state && store.recovered.final === null)
     log.info({}, 'the node is building block 0 from genesis.state');
   const loadImported = () => loadImportedState(home.path, genesis);

@@ -23,25 +23,23 @@ import { type Succession, successionOf } from '../../ledger/types/succession.ts'
 import { replaceDatabase, WITHOUT_LEDGER } from '../home/disk-faults.ts';
 import type { Log } from '../log/log.ts';
 import { PROGRESS_INTERVAL_MS } from '../log/progress-log.ts';
+import type { Progress } from '../storage/migration.ts';
 import type { CommittedBlock, Store } from '../storage/store.ts';
 import type { StateCache } from './state-cache.ts';
 import { loadTree } from './state-loading.ts';
 
 const HEADERS_PAGE = 1_000;
 
-/**
- * Reports how far the start is. `step` is `history`, `state`, `window`, `replay`, or the name of an index of the state.
- * `done` is the number of entries or blocks that were read.
- */
-type ResumeProgress = (step: string, done: number) => void;
-
 /** Logs how far a long start is: reading a large state takes minutes, and the node answers nobody meanwhile. */
-export function progressLog(log: Pick<Log, 'info'>, now: () => Millis = () => performance.now()): ResumeProgress {
+export function progressLog(log: Pick<Log, 'info'>, now: () => Millis = () => performance.now()): Progress {
   let loggedAt = now();
-  return (step, done) => {
+  return (step, done, total) => {
     if (now() - loggedAt < PROGRESS_INTERVAL_MS) return;
     loggedAt = now();
-    log.info({ step, done }, 'the node is reading its ledger, and answers when that is done');
+    log.info(
+      { step, done, ...(total !== undefined && { total }) },
+      'the node is reading its ledger, and answers when that is done',
+    );
   };
 }
 
@@ -65,7 +63,7 @@ export async function resumeChain(
   modules: readonly LedgerModule[],
   store: Store,
   cache: StateCache,
-  progress: ResumeProgress,
+  progress: Progress,
   loadImported: () => ImportedState | null = () => null,
 ): Promise<Chain> {
   const rules = rulesOf(genesis, modules);
@@ -201,7 +199,7 @@ async function createFromGenesis(
   return createChain(rules, { ...state, dedupWindow: createDedupWindow([], cache.idChunks) });
 }
 
-async function loadFromStore(rules: Rules, store: Store, cache: StateCache, progress: ResumeProgress): Promise<Chain> {
+async function loadFromStore(rules: Rules, store: Store, cache: StateCache, progress: Progress): Promise<Chain> {
   const { height } = store.recovered.final!;
   const { header } = headerAt(store, height);
   // Loading the state takes longest, so it comes last: damage elsewhere is reported sooner.
@@ -224,7 +222,7 @@ function headerAt(store: Store, height: Height): IdentifiedHeader {
 }
 
 /** Builds the history tree of all blocks below `height`, beginning with the one that was saved last. */
-async function loadHistory(store: Store, height: Height, progress: ResumeProgress): Promise<Frontier> {
+async function loadHistory(store: Store, height: Height, progress: Progress): Promise<Frontier> {
   const saved = store.blockHistory.frontier;
   // A power failure can lose blocks that were stored before it was saved.
   let history = saved.size <= height ? saved : EMPTY_FRONTIER;
@@ -244,12 +242,7 @@ async function loadHistory(store: Store, height: Height, progress: ResumeProgres
  * Yields the transaction ids of the blocks since the time `start`, oldest block first, for deduplication. They may be
  * millions, so only those of one block are in memory at a time.
  */
-function* loadWindow(
-  store: Store,
-  last: Header,
-  start: number,
-  progress: ResumeProgress,
-): Generator<BlockTransactionIds> {
+function* loadWindow(store: Store, last: Header, start: number, progress: Progress): Generator<BlockTransactionIds> {
   let first = last.height + 1;
   while (first > 1 && headerAt(store, first - 1).header.time >= start) first--;
   for (let height = first; height <= last.height; height++) {

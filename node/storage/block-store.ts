@@ -1,39 +1,20 @@
-/**
- * Stores final blocks with their certificates and receipts by height, and finds heights by block id and by transaction
- * id.
- */
+/** Stores final blocks with their certificates and receipts by height, and finds heights by block id. */
 import { blockId, identify, identifyAll } from '../../ledger/crypto/ids.ts';
 import { encodeReceipts } from '../../ledger/receipts.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
-import {
-  type Codec,
-  type DecodeError,
-  decode,
-  encode,
-  list,
-  struct,
-  uint,
-  zeroCopy,
-} from '../../ledger/types/codec.ts';
+import { type Codec, type DecodeError, decode, encode, list, zeroCopy } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
 import { type BlockId, HASH_LENGTH, type Height, height, type TransactionId } from '../../ledger/types/ids.ts';
 import type { Reader } from '../../ledger/types/reader.ts';
 import { type Receipt, receipt, skipReceipt } from '../../ledger/types/receipt.ts';
-import {
-  cachedLeaves,
-  type IdentifiedTransaction,
-  LEAF_BYTES,
-  skipTransaction,
-  transaction,
-} from '../../ledger/types/transaction.ts';
+import { type IdentifiedTransaction, skipTransaction, transaction } from '../../ledger/types/transaction.ts';
 import { storeDamaged } from '../home/disk-faults.ts';
 import { type EncodedList, type LazyList, lazyList } from './lazy-list.ts';
-import { BUCKET, forEachHashKey, heightKey, heightOf, idKey } from './level/database-keys.ts';
+import { BUCKET, heightKey, heightOf, idKey } from './level/database-keys.ts';
 import type { Level, LevelBatch } from './level/level.ts';
-import { encodeIntegers } from './scratch.ts';
 
 export interface StoredHeader {
   readonly id: BlockId;
@@ -78,26 +59,17 @@ export interface BlockStore {
    */
   receiptIds(height: Height): LazyList<TransactionId> | null;
   heightOf(id: BlockId): Height | null;
-  transactionPosition(id: TransactionId): TransactionPosition | null;
   /** Returns up to `limit` headers, starting at the height `from`. */
   headers(from: Height, limit: number): Promise<StoredHeader[]>;
 }
 
 const transactions = zeroCopy(list(transaction, BLOCK_TRANSACTIONS_MAX));
 const receipts = list(receipt, BLOCK_TRANSACTIONS_MAX);
-const positionCodec: Codec<TransactionPosition> = struct({ height, index: uint(BLOCK_TRANSACTIONS_MAX) });
 
 export const encodeBlock = (block: IdentifiedBlock): EncodedBlock => ({
   header: encode(header, block.header),
   body: encode(transactions, block.transactions),
 });
-
-/** The key of one transaction after the other. Batches copy it. */
-const positionKey = new Uint8Array(1 + HASH_LENGTH).fill(BUCKET.transaction);
-
-function forEachPositionKey({ transactions }: IdentifiedBlock, visit: (index: number) => void): void {
-  forEachHashKey(positionKey, HASH_LENGTH, cachedLeaves(transactions), visit, LEAF_BYTES);
-}
 
 /** Stores a header by height, and its height by block id. */
 export function putHeader(batch: LevelBatch, stored: StoredHeader, encoded: Bytes): void {
@@ -110,12 +82,7 @@ export function putHeight(batch: LevelBatch, { id, header: { height: at } }: Sto
   batch.put(idKey(BUCKET.height, id), encode(height, at));
 }
 
-/** Adds the transactions of a block to their index. */
-export function putPositions(batch: LevelBatch, block: IdentifiedBlock): void {
-  forEachPositionKey(block, index => batch.put(positionKey, encodeIntegers(block.header.height, index)));
-}
-
-/** Stores a block with its receipts, its certificate and the index of its transactions. */
+/** Stores a block with its receipts and its certificate. */
 export function putBlock(
   batch: LevelBatch,
   { block, encoded, receipts: blockReceipts, certificate: blockCertificate }: StoredBlock,
@@ -125,18 +92,12 @@ export function putBlock(
   batch.put(heightKey(BUCKET.body, at), encoded.body);
   batch.put(heightKey(BUCKET.receipts, at), encodeReceipts(blockReceipts));
   if (blockCertificate) batch.put(heightKey(BUCKET.certificate, at), encode(certificate, blockCertificate));
-  putPositions(batch, block);
 }
 
 /** Deletes the transactions and the receipts of a block. Its header and its certificate stay. */
 export function pruneBlock(batch: LevelBatch, at: Height): void {
   batch.delete(heightKey(BUCKET.body, at));
   batch.delete(heightKey(BUCKET.receipts, at));
-}
-
-/** Deletes the transactions of a block from their index. */
-export function prunePositions(batch: LevelBatch, block: IdentifiedBlock): void {
-  forEachPositionKey(block, () => batch.delete(positionKey));
 }
 
 /**
@@ -225,7 +186,6 @@ export function openBlockStore(level: Level, oldest: () => Height = () => 0): Bl
     // A receipt begins with the id.
     receiptIds: at => readReceiptsLazily(at, item => toHex(item, 0, HASH_LENGTH) as TransactionId),
     heightOf: id => read(height, idKey(BUCKET.height, id), `the height of block ${id}`),
-    transactionPosition: id => read(positionCodec, idKey(BUCKET.transaction, id), `the position of transaction ${id}`),
     async headers(from, limit) {
       const after = from === 0 ? null : heightKey(BUCKET.header, from - 1);
       const page = await level.page(Uint8Array.of(BUCKET.header), after, limit);

@@ -1,7 +1,7 @@
 /** Facts about the database that it stores itself, and the checks that it and the log belong together. */
 import { type Frontier, PATH_MAX } from '../../ledger/crypto/merkle.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { type Codec, decode, encode, list, struct, uint } from '../../ledger/types/codec.ts';
+import { type Codec, decode, encode, fixed, list, struct, uint } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type Hash, type Height, hash, height } from '../../ledger/types/ids.ts';
 import { formatTooNew, logDamaged, replaceDatabase, storeDamaged, wrongGenesis } from '../home/disk-faults.ts';
@@ -11,8 +11,9 @@ import { type Level, type LevelBatch, PAGE_ENTRIES_MAX } from './level/level.ts'
 import { type BlockRef, blockRef, type Recovered } from './log/recovery.ts';
 import type { LogContent } from './log/write-ahead-log.ts';
 
-/** The only format that a release has written. */
-export const FORMAT_VERSION = 4;
+export const FORMAT_VERSION = 5;
+/** The first format that a release has written. `migration.ts` brings it up to date. */
+const FORMAT_VERSION_MIN = 4;
 
 interface Meta<T> {
   readonly name: string;
@@ -49,14 +50,12 @@ export const SNAPSHOT_BASE: Meta<BlockRef> = { name: 'base', codec: blockRef };
  */
 export const OLDEST_KEPT: Meta<{ readonly from: Height }> = { name: 'kept', codec: struct({ from: height }) };
 
-/**
- * The height from which on the account history is complete, and the first height of its span that has not ended. Absent
- * while it is off.
- */
-export const HISTORY: Meta<{ readonly from: Height; readonly open: Height }> = {
-  name: 'spans',
-  codec: struct({ from: height, open: height }),
-};
+/** The height from which on the account history is complete. Absent while it is off. */
+export const HISTORY: Meta<{ readonly from: Height }> = { name: 'history', codec: OLDEST_KEPT.codec };
+
+export const TAG_SECRET_BYTES = 16;
+/** What the tags in runs are hashed with. */
+export const TAG_SECRET: Meta<Bytes> = { name: 'tags', codec: fixed(TAG_SECRET_BYTES) };
 
 /** The first block whose replaced values are kept, and the block up to which their index is built. */
 export const PAST: Meta<{ readonly from: Height; readonly indexed: Height }> = {
@@ -131,7 +130,7 @@ export async function checkDatabase(
   const format = readMeta(level, FORMAT);
   if (format === null) throw storeDamaged(level.path, 'its entry "format" is missing');
   if (format.version > FORMAT_VERSION) throw formatTooNew(level.path, format.version);
-  if (format.version < FORMAT_VERSION) throw formatTooOld(level.path, format.version);
+  if (format.version < FORMAT_VERSION_MIN) throw formatTooOld(level.path, format.version);
   if (format.genesisId !== genesisId) throw wrongGenesis(level.path);
   checkLog(level, content, recovered);
   await checkChain(level, blocks);

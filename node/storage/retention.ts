@@ -4,20 +4,18 @@
  */
 
 import { setTimeout } from 'node:timers/promises';
-import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Header } from '../../ledger/types/header.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
-import type { Receipt } from '../../ledger/types/receipt.ts';
 import { ignoreDamage } from '../home/disk-faults.ts';
-import { type BlockStore, pruneBlock, prunePositions } from './block-store.ts';
+import { type BlockStore, pruneBlock } from './block-store.ts';
 import { heightAtTime } from './height-at-time.ts';
 import { type BlockEntries, computeEntries, pruneEntries } from './indexes/block-index.ts';
-import { pruneHistory } from './indexes/history-entries.ts';
 import type { StoredIndexes } from './indexes/module-indexes.ts';
 import { BUCKET, type Bucket, heightKey, heightOf } from './level/database-keys.ts';
-import type { Level, LevelBatch } from './level/level.ts';
+import type { Level } from './level/level.ts';
 import { OLDEST_KEPT, putMeta, readMeta, SNAPSHOT_BASE } from './metadata.ts';
 import { prunePast } from './past/span-index.ts';
+import type { RunSet } from './runs/run-set.ts';
 
 export interface RetentionOptions {
   /** Blocks older than this, compared with the latest ones, are deleted. `Infinity` keeps all. */
@@ -50,35 +48,28 @@ const SPEED_MIN = 2;
 
 /** A block with index entries. */
 interface IndexedBlock {
-  readonly block: IdentifiedBlock;
-  readonly receipts: readonly Receipt[];
+  readonly time: Millis;
   readonly entries: readonly BlockEntries[];
 }
 
-function deleteEntries(
-  batch: LevelBatch,
-  { histories }: StoredIndexes,
-  { block, receipts, entries }: IndexedBlock,
-): void {
-  prunePositions(batch, block);
-  pruneHistory(batch, histories, block, receipts);
-  for (const ofIndex of entries) pruneEntries(batch, ofIndex);
-}
+type Runs = Pick<RunSet, 'removeBelow'>;
 
 export async function createRetention(
   level: Level,
   blocks: BlockStore,
   indexes: StoredIndexes,
+  runs: Runs,
   options: RetentionOptions,
 ): Promise<Retention> {
   const first = await level.firstKey(Uint8Array.of(BUCKET.body));
-  return new Retention(level, blocks, indexes, options, first === null ? 0 : heightOf(first));
+  return new Retention(level, blocks, indexes, runs, options, first === null ? 0 : heightOf(first));
 }
 
 export class Retention {
   readonly #level: Level;
   readonly #blocks: BlockStore;
   readonly #indexes: StoredIndexes;
+  readonly #runs: Runs;
   readonly #keptMs: Millis;
   readonly #keptBlocks: number;
   readonly #stepBlocks: number;
@@ -94,15 +85,23 @@ export class Retention {
   #running: Promise<void> = Promise.resolve();
 
   /** `firstBody` is the lowest height whose transactions the database has. */
-  constructor(level: Level, blocks: BlockStore, indexes: StoredIndexes, options: RetentionOptions, firstBody: Height) {
+  constructor(
+    level: Level,
+    blocks: BlockStore,
+    indexes: StoredIndexes,
+    runs: Runs,
+    options: RetentionOptions,
+    firstBody: Height,
+  ) {
     const { keptMs, keptBlocks = KEPT_BLOCKS, stepBlocks = STEP_BLOCKS, compactionBytes = COMPACTION_BYTES } = options;
     this.#level = level;
     this.#blocks = blocks;
     this.#indexes = indexes;
+    this.#runs = runs;
     this.#keptMs = keptMs;
     this.#keptBlocks = keptBlocks;
     this.#stepBlocks = stepBlocks;
-    this.#compactors = [BUCKET.body, BUCKET.receipts, BUCKET.past].map(bucket =>
+    this.#compactors = [BUCKET.body, BUCKET.receipts, BUCKET.past, BUCKET.runPage].map(bucket =>
       createCompactor(level, bucket, compactionBytes),
     );
     this.#deletedBelow = firstBody;
@@ -177,7 +176,7 @@ export class Retention {
     const block = this.#blocks.block(height);
     const receipts = this.#blocks.receipts(height);
     if (block === null || receipts === null) return null;
-    return { block, receipts, entries: await computeEntries(this.#indexes.blocks, block, receipts) };
+    return { time: block.header.time, entries: await computeEntries(this.#indexes.blocks, block, receipts) };
   }
 
   async #deletePruned(): Promise<void> {
@@ -191,11 +190,11 @@ export class Retention {
       await this.#level.write(batch => {
         for (const [i, each] of pruned.entries()) {
           pruneBlock(batch, this.#deletedBelow + i);
-          if (each !== null) deleteEntries(batch, this.#indexes, each);
+          for (const entries of each?.entries ?? []) pruneEntries(batch, entries);
         }
       });
       this.#deletedBelow += pruned.length;
-      await this.#pause(performance.now() - began, pruned.at(-1)?.block.header.time ?? null);
+      await this.#pause(performance.now() - began, pruned.at(-1)?.time ?? null);
     }
     if (this.#deletedBelow > this.#freedBelow) await this.#freeSpace();
   }
@@ -209,6 +208,7 @@ export class Retention {
 
   async #freeSpace(): Promise<void> {
     this.#freedBelow = this.#deletedBelow;
+    await this.#runs.removeBelow(this.#deletedBelow);
     await this.#level.removeBlobs(this.#deletedBelow);
     for (const compactNext of this.#compactors)
       while (!this.#stopped.signal.aborted) {

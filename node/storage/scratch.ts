@@ -23,30 +23,3 @@ export function scratchAllocator(): Allocator {
     return views[length];
   };
 }
-
-const allocatePair = scratchAllocator();
-
-/**
- * Encodes two integers like two fields of type `uint`, into a shared buffer that is valid until the next call. Faster
- * than the codec: indexes have such a value for every transaction.
- */
-export function encodeIntegers(first: number, second: number): Bytes {
-  const bytes = allocatePair(varintLength(first) + varintLength(second));
-  writeVarint(bytes, writeVarint(bytes, 0, first), second);
-  return bytes;
-}
-
-function varintLength(value: number): number {
-  let length = 1;
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) length++;
-  return length;
-}
-
-/** Returns the offset after the written value. */
-function writeVarint(bytes: Bytes, at: number, value: number): number {
-  let end = at;
-  let rest = value;
-  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes[end++] = (rest % 0x80) + 0x80;
-  bytes[end++] = rest;
-  return end;
-}

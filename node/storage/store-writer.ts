@@ -9,9 +9,9 @@ import type { Height } from '../../ledger/types/ids.ts';
 import type { UnusedKey } from '../home/unused-key.ts';
 import { completeInSlices } from '../scheduling/scheduler.ts';
 import { putBlock } from './block-store.ts';
-import type { GrowingAccountHistory } from './indexes/account-history.ts';
 import { type GrowingBlockHistory, putFrontier } from './indexes/block-history.ts';
 import { type BlockEntries, type BlockIndex, computeEntries, putEntries } from './indexes/block-index.ts';
+import type { TransactionIndex } from './indexes/transaction-index.ts';
 import type { Level } from './level/level.ts';
 import type { BlockRef } from './log/recovery.ts';
 import type { LogState } from './log/state.ts';
@@ -34,7 +34,9 @@ export interface WriterParts {
   readonly log: WriteAheadLog;
   readonly logState: LogState;
   readonly unused: UnusedKey;
-  readonly history: GrowingAccountHistory | null;
+  readonly transactions: TransactionIndex;
+  /** The height from which on the history of accounts is kept; null if it is off. */
+  readonly historyStart: Height | null;
   readonly blockHistory: GrowingBlockHistory;
   readonly retention: Retention;
   readonly past: PastState;
@@ -116,10 +118,11 @@ export class StoreWriter {
   }
 
   async close(): Promise<void> {
-    const { level, log, retention, past } = this.#parts;
+    const { level, log, retention, past, transactions } = this.#parts;
     try {
       await retention.stop();
       await past.stop();
+      await transactions.runs.stop();
       await this.flush();
       await this.#checkpoint();
     } finally {
@@ -129,16 +132,15 @@ export class StoreWriter {
 
   /** Writes consecutive blocks to the database in one batch, with their index entries and their changes of the state. */
   async #write(blocks: readonly UnwrittenBlock[]): Promise<void> {
-    const { level, log, history, blockHistory, retention, past } = this.#parts;
+    const { level, log, transactions, historyStart, blockHistory, retention, past } = this.#parts;
     const { id, header } = blocks.at(-1)!.block;
     const indexed: BlockEntries[] = [];
     for (const { block, receipts } of blocks) indexed.push(...(await computeEntries(this.#indexes, block, receipts)));
     const pastPages: EncodedPage[][] = [];
     for (const block of blocks) pastPages.push(await completeInSlices(past.pagesOf(block)));
     const diffs = blocks.map(({ block, changes, undo }) => ({ height: block.header.height, changes, undo }));
-    await level.write(batch => {
+    await transactions.write(level, blocks, historyStart !== null, batch => {
       for (const each of blocks) putBlock(batch, each);
-      history?.put(batch, blocks);
       for (const entries of indexed) putEntries(batch, entries);
       for (const [key, value] of pastPages.flat()) batch.put(key, value);
       putState(batch, diffs);

@@ -4,7 +4,7 @@
  * after a crash the log brings LevelDB up to date. Any failed write is final: the first one is reported through
  * `failed`, and the node has to stop.
  *
- * `log/` has the log, `level/` the database, and `indexes/` what is derived from blocks. `store-writer.ts` writes to
+ * `log/` has the log, `level/` the database, `indexes/` and `runs/` what is derived from blocks. `store-writer.ts` writes to
  * both, `write-behind.ts` stands between them, `retention.ts` deletes old blocks, and `snapshot-stage.ts` replaces the
  * database.
  */
@@ -23,12 +23,14 @@ import { diskFault } from '../home/disk-faults.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { readUnusedKey } from '../home/unused-key.ts';
 import { type BlockStore, openBlockStore, type StoredHeader, type TransactionPosition } from './block-store.ts';
-import { type AccountHistory, openAccountHistory } from './indexes/account-history.ts';
+import { type AccountHistory, accountHistory, startHistory } from './indexes/account-history.ts';
 import { type BlockHistory, openBlockHistory } from './indexes/block-history.ts';
 import { type BlockIndex, type BlockIndexReader, createCursor, startIndex } from './indexes/block-index.ts';
 import { compareIndexes, type IndexComparison } from './indexes/index-comparison.ts';
 import { assertDistinctBuckets, type StoredIndexes } from './indexes/module-indexes.ts';
 import { type FindNonEmpty, nonEmptyFinder } from './indexes/non-empty-blocks.ts';
+import type { TransactionIndex } from './indexes/transaction-index.ts';
+import { openTransactionIndex } from './indexes/transaction-index.ts';
 import type { LazyList } from './lazy-list.ts';
 import { BUCKET } from './level/database-keys.ts';
 import { type Level, openLevel } from './level/level.ts';
@@ -43,6 +45,7 @@ import {
 import { createLogState } from './log/state.ts';
 import { type LogOptions, readLog, startLog } from './log/write-ahead-log.ts';
 import { checkDatabase, FINAL, readMeta, rebaseOnSnapshot, SNAPSHOT_BASE, setUpDatabase } from './metadata.ts';
+import { migrate, type Progress } from './migration.ts';
 import { openPastState, type PastState } from './past/past-state.ts';
 import { type RecentBlocks, recentBlocks, recentValues } from './recent-blocks.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
@@ -63,10 +66,7 @@ interface BlockReaders extends Pick<BlockStore, 'receipts' | 'receiptIds'> {
   /** For reading few transactions or receipts of a block. */
   lazyTransactions(height: Height): LazyList<IdentifiedTransaction> | null;
   lazyReceipts(height: Height): LazyList<Receipt> | null;
-  /**
-   * Finds a final transaction. Do not look up the id of every new transaction: misses trigger compactions in LevelDB
-   * (seek compaction), which would rewrite the whole index again and again. Ask the pool first.
-   */
+  /** Finds a final transaction. It takes several reads from the disk, so ask the pool first. */
   transactionPosition(id: TransactionId): TransactionPosition | null;
   /**
    * Returns up to `limit` (at most 1000) headers, starting at the height `from`, of blocks committed before the call.
@@ -166,6 +166,8 @@ export interface StoreOptions {
   /** Called with damage that is found in the background, and that the node can go on with. */
   readonly damaged?: (error: unknown) => void;
   readonly synced?: LogOptions['synced'];
+  /** Called while a database of an earlier format is migrated. */
+  readonly progress?: Progress;
   /** Whether to keep the account history. If undefined, it stays as it was. */
   readonly accountHistory?: boolean;
   /** Which old blocks to delete. If undefined, none. */
@@ -219,7 +221,7 @@ function once(failed: (error: Error) => void): (error: Error) => void {
  * 2. Checks that the database and the log belong together and that nothing durable is missing. A database that was
  *    deleted or replaced by a snapshot is accepted: then the log is adapted to it.
  * 3. Starts a new segment of the log. Older ones stay until the database durably has the blocks that they decide.
- * 4. Opens the indexes. The caller then executes and commits the blocks in `recovered.replay` again.
+ * 4. Opens the indexes, and migrates them if necessary. The caller then executes and commits the blocks in `recovered.replay` again.
  */
 async function recoverStore(dataDirectory: string, level: Level, options: StoreOptions): Promise<Store> {
   const { genesisId, indexes, failed, synced, segmentBytesMax, createLogFile: createFile } = options;
@@ -241,25 +243,40 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     segmentBytesMax,
     createFile,
   });
+  let transactions: TransactionIndex | undefined;
   try {
     if (level.isNew) await setUpDatabase(level, genesisId);
     await putStateSentinel(level);
     const indexStarts = new Map<BlockIndex, Height>();
     for (const index of indexes.blocks) indexStarts.set(index, await startIndex(level, index));
+    transactions = await openTransactionIndex(level, indexes.histories, options);
     retention = await createRetention(
       level,
       blocks,
       indexes,
+      transactions.runs,
       options.retention ?? { keptMs: Number.POSITIVE_INFINITY },
     );
-    const history = await openAccountHistory(level, blocks, indexes.histories, oldest, options.accountHistory);
+    await migrate({ level, blocks, index: transactions, oldest: oldest(), progress: options.progress });
+    const historyStart = await startHistory(level, options.accountHistory);
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();
     const blockHistory = openBlockHistory(level, blocks, options.damaged);
     const past = await openPastState(level, indexes.past, oldest);
-    const writerParts: WriterParts = { level, log, logState, unused, history, blockHistory, retention, past };
+    const writerParts: WriterParts = {
+      level,
+      log,
+      logState,
+      unused,
+      transactions,
+      historyStart,
+      blockHistory,
+      retention,
+      past,
+    };
     return await startStore({ ...writerParts, oldest, blocks, indexStarts, recovered }, options);
   } catch (error) {
+    await transactions?.runs.stop();
     await log.close().catch(() => {});
     throw error;
   }
@@ -274,12 +291,26 @@ interface Parts extends WriterParts {
 
 /** Puts the store together: the writer changes the log and the database, and everything else only reads them. */
 async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Promise<Store> {
-  const { level, oldest, blocks, history, blockHistory, indexStarts, log, recovered, logState, unused } = parts;
+  const {
+    level,
+    oldest,
+    blocks,
+    transactions,
+    historyStart,
+    blockHistory,
+    indexStarts,
+    log,
+    recovered,
+    logState,
+    unused,
+  } = parts;
   const indexedFrom = (index: BlockIndex): Height => Math.max(indexStarts.get(index)!, oldest());
   const state = openStateStore(level);
   const recent = recentBlocks(blocks.block);
   const writer = new StoreWriter(parts, indexes.blocks, failed);
   const { writeBehind } = writer;
+  const history =
+    historyStart === null ? null : accountHistory(transactions, writeBehind, () => Math.max(historyStart, oldest()));
   await writer.checkpointIfDue();
   return {
     recovered: {
@@ -312,12 +343,7 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
       return writer.hasCaughtUp;
     },
     ...blockReaders(parts, writeBehind, recent),
-    history: history && {
-      get from() {
-        return history.from;
-      },
-      page: async (id, after, limit) => history.page(id, after, limit, await writeBehind.searchable(after.height)),
-    },
+    history,
     index: index => ({
       get from() {
         return indexedFrom(index);
@@ -346,12 +372,16 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
     },
     undo: height => writeBehind.at(height)?.undo ?? state.undo(height),
     past: parts.past,
-    compareIndexes: () => compareIndexes(level, indexes, history?.from ?? null, indexedFrom),
+    compareIndexes: () => compareIndexes(level, indexes, transactions, history?.from ?? null, indexedFrom),
   };
 }
 
 /** Returns the functions that read final blocks: from the queue of unwritten blocks, else from the database. */
-function blockReaders({ blocks, retention }: Parts, writeBehind: WriteBehind, recent: RecentBlocks): BlockReaders {
+function blockReaders(
+  { blocks, retention, transactions }: Parts,
+  writeBehind: WriteBehind,
+  recent: RecentBlocks,
+): BlockReaders {
   // Clients often ask for the items of these lists one by one. Subscriptions keep an index of a whole block for as long
   // as its receipts are in memory, so those count as the whole block.
   const storedReceipts = recentValues(blocks.receipts, (_, height) => blocks.storedBytes(height));
@@ -399,8 +429,8 @@ function blockReaders({ blocks, retention }: Parts, writeBehind: WriteBehind, re
       unlessPruned(blocks.receiptIds),
     ),
     transactionPosition(id) {
-      const position = writeBehind.transactionPosition(id) ?? blocks.transactionPosition(id);
-      return position === null || position.height < retention.oldest ? null : position;
+      const idAt = ({ height, index }: TransactionPosition) => lazyReceipts(height)?.at(index)?.transaction ?? null;
+      return writeBehind.transactionPosition(id) ?? transactions.find(id, retention.oldest, idAt);
     },
     async headers(from, limit) {
       await writeBehind.flush();

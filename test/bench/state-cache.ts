@@ -21,8 +21,8 @@ const STATE_TO_CACHE = 10;
 const HEAP_MB = 512;
 
 /**
- * Returns the mean time per key, in µs, of blocks that read and then update 1,000 random keys. It includes waiting
- * for room in the cache. Throws if the same blocks give another root in memory.
+ * Returns the mean time per key, in µs, of blocks that read and then update 1,000 random keys. Throws if the same
+ * blocks give another root in memory.
  */
 export async function benchStateCache(
   { keys, valueBytes, blocks }: StateCacheOptions,

@@ -2,18 +2,20 @@
  * Compares the receipts and indexes of the database with its blocks. They must have every entry that committing the
  * blocks again would write, and no other.
  */
+
 import { encodeReceipts } from '../../../ledger/receipts.ts';
 import type { IdentifiedBlock } from '../../../ledger/types/block.ts';
 import { type Bytes, equalOptionalBytes } from '../../../ledger/types/bytes.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
-import { putHeight, putPositions } from '../block-store.ts';
+import { putHeight } from '../block-store.ts';
 import { BUCKET, type Bucket, heightInKey, heightKey } from '../level/database-keys.ts';
 import type { Level, LevelBatch } from '../level/level.ts';
 import { type BlockIndex, putEntries } from './block-index.ts';
-import { createHistoryWriter } from './history-entries.ts';
 import type { StoredIndexes } from './module-indexes.ts';
+import { compareRuns } from './run-comparison.ts';
+import type { TransactionIndex } from './transaction-index.ts';
 
 export interface IndexComparison {
   /** Whether exactly these receipts are stored for the block at `height`. */
@@ -39,20 +41,13 @@ interface Index {
 /** `historyFrom` and `fromOf` give the heights from which on these indexes exist; null if the history is off. */
 export function compareIndexes(
   level: Level,
-  { blocks, histories }: StoredIndexes,
+  { blocks }: StoredIndexes,
+  transactions: TransactionIndex,
   historyFrom: Height | null,
   fromOf: (index: BlockIndex) => Height,
 ): IndexComparison {
   const indexes: Index[] = [
     { name: 'the index of blocks', bucket: BUCKET.height, from: 0, heightOf: () => 0, put: putHeight },
-    { name: 'the index of transactions', bucket: BUCKET.transaction, from: 0, heightOf: () => 0, put: putPositions },
-    {
-      name: 'the history of accounts',
-      bucket: BUCKET.history,
-      from: historyFrom ?? Number.POSITIVE_INFINITY,
-      heightOf: heightInKey,
-      put: createHistoryWriter(histories, historyFrom ?? 0).put,
-    },
     ...blocks.map(
       (index): Index => ({
         name: index.title,
@@ -66,6 +61,7 @@ export function compareIndexes(
       }),
     ),
   ];
+  const runs = compareRuns(level, transactions, historyFrom);
   const counts = new Map(indexes.map(index => [index, 0]));
 
   const has = (key: Bytes, value: Bytes): boolean => equalOptionalBytes(level.get(key), value);
@@ -94,12 +90,14 @@ export function compareIndexes(
 
   return {
     hasReceipts: (height, receipts) => has(heightKey(BUCKET.receipts, height), encodeReceipts(receipts)),
-    compare: (block, receipts) =>
-      indexes
+    compare: (block, receipts) => [
+      ...indexes
         .filter(index => block.header.height >= index.from && !isEqual(index, block, receipts))
         .map(({ name }) => name),
+      ...runs.compare(block, receipts),
+    ],
     async findSurplus() {
-      const found: string[] = [];
+      const found = await runs.findSurplus();
       for (const [index, count] of counts) if ((await countStored(index)) > count) found.push(index.name);
       return found;
     },

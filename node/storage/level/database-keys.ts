@@ -2,8 +2,7 @@
 
 import { assert } from '../../../ledger/types/assert.ts';
 import { allocatePooled, type Bytes, concatBytes, dataViewOf, utf8, writeHex } from '../../../ledger/types/bytes.ts';
-import { HASH_LENGTH, type Height } from '../../../ledger/types/ids.ts';
-import { approximateOrder } from '../../../ledger/types/support/approximate-order.ts';
+import type { Height } from '../../../ledger/types/ids.ts';
 import type { Allocator } from '../scratch.ts';
 
 /**
@@ -23,8 +22,6 @@ export const BUCKET = {
   receipts: 4,
   /** block id → height */
   height: 5,
-  /** transaction id → height, index */
-  transaction: 6,
   /** state key → value, of the final state */
   state: 7,
   /** height → the state values that the block at that height replaced; and a sentinel: state-store.ts */
@@ -33,11 +30,15 @@ export const BUCKET = {
   chunk: 9,
   /** position, and level unless it is the lowest → a node of the history tree: block-history.ts */
   historyNode: 12,
-  /** account or id of a module, descending height → the transactions that concern it: history-entries.ts */
-  history: 13,
   /** height, level, page → values that a block replaced, or where in a span keys have changed: past/pages.ts */
   past: 17,
+  /** last and first height → the size of a run of the indexes of transactions and accounts: runs/run-set.ts */
+  run: 18,
+  /** the same, and a number → a page of its entries: runs/run.ts */
+  runPage: 19,
 } as const;
+/** Format 4 had an entry for each transaction and account in these. */
+export const FORMER_BUCKETS: readonly Bucket[] = [6, 13];
 export type Bucket = number;
 
 /** Returns the key of an id, which must be lower-case hexadecimal. */
@@ -46,26 +47,6 @@ export function idKey(bucket: Bucket, id: string): Bytes {
   key[0] = bucket;
   assert(writeHex(id, key, 1), 'an id is not hexadecimal');
   return key;
-}
-
-/**
- * Writes the first `length` bytes of each of the concatenated hashes to `key`, after its bucket, and calls `visit` with
- * the index of the hash. The keys come nearly in ascending order, in which the database inserts them faster. A hash
- * begins every `stride` bytes.
- */
-export function forEachHashKey(
-  key: Bytes,
-  length: number,
-  hashes: Bytes,
-  visit: (index: number) => void,
-  stride = HASH_LENGTH,
-): void {
-  const leading = new Uint16Array(hashes.length / stride);
-  for (let i = 0; i < leading.length; i++) leading[i] = (hashes[stride * i]! << 8) | hashes[stride * i + 1]!;
-  for (const index of approximateOrder(leading)) {
-    for (let i = 0; i < length; i++) key[1 + i] = hashes[stride * index + i]!;
-    visit(index);
-  }
 }
 
 /** Returns the key of a height. Heights are big-endian, so that the order of keys is the order of blocks. */
@@ -101,18 +82,13 @@ const HEIGHT_TOP = 2 ** (8 * HEIGHT_BYTES) - 1;
 export function newestFirstKey(prefix: Bytes, height: Height): Bytes {
   const key = new Uint8Array(prefix.length + HEIGHT_BYTES);
   key.set(prefix);
-  setHeightInKey(key, height);
-  return key;
-}
-
-/** Replaces the height in a {@link newestFirstKey}. */
-export function setHeightInKey(key: Bytes, height: Height): void {
   let rest = HEIGHT_TOP - height;
   for (let i = key.length - 1; i >= key.length - HEIGHT_BYTES; i--) {
     const higher = Math.floor(rest / 0x100);
     key[i] = rest - higher * 0x100;
     rest = higher;
   }
+  return key;
 }
 
 /** Returns the height of an entry from its {@link newestFirstKey}. */

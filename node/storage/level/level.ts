@@ -395,6 +395,14 @@ export class Level {
     return this.#database.approximateSize(from, until).catch(error => this.#fail(error));
   }
 
+  /** Deletes a range of keys, in several batches. */
+  clear(from: Bytes, until: Bytes): Promise<void> {
+    return this.#writeInTurn(async () => {
+      this.#guard.checkRange(from, until);
+      await this.#database.clear({ gte: from, lt: until });
+    });
+  }
+
   /** Frees the space of deleted entries in a range of keys. Other merges of tables wait meanwhile: keep it short. */
   compact(from: Bytes, until: Bytes): Promise<void> {
     return this.#inTurn('compact', () => this.#compactRange(from, until));

@@ -389,6 +389,10 @@ describe('the store', () => {
     const bound = makeBlock(1, blocks[0]!.id, { time: 1 });
     const proposed = Array.from({ length: 200 }, (_, i) => makeBlock(1, blocks[0]!.id, { time: 2 + i }));
     for (const block of proposed) await store.persist([write('lock', bound.id)], [block, bound]);
+    // A checkpoint removes only the segments that were old when it began.
+    await store.flush();
+    await store.persist([], []);
+    await store.flush();
     const files = readdirSync(join(directory, 'log')).length;
     expect(files, 'old segments are removed although nothing is decided').toBeLessThan(8);
     await store.close();

@@ -1,11 +1,13 @@
-import { openSync, readdirSync, readlinkSync } from 'node:fs';
+import { cpSync, openSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
 import { onTestFinished, vi } from 'vitest';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { MODULE_APIS } from '../../../../modules/api.ts';
 import { indexesOf } from '../../../../node/rpc/module-api.ts';
+import { Level as Adapter } from '../../../../node/storage/level/level.ts';
 import { openStore, type Store, type StoreOptions } from '../../../../node/storage/store.ts';
+import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { GENESIS } from './chain.ts';
 
 /** Opens a store whose failures fail the test. */
@@ -46,4 +48,24 @@ export function interceptCompactions(instead: (compact: () => Promise<void>) => 
   });
   onTestFinished(() => spy.mockRestore());
   return spy;
+}
+
+/** Copies a directory before each batch, as a kill at that moment would leave it. `stop` returns the copies. */
+export function copyBeforeEachWrite(directory: string): { stop(): string[] } {
+  const copies: string[] = [];
+  const { write } = Adapter.prototype;
+  const spy = vi.spyOn(Adapter.prototype, 'write').mockImplementation(async function (this: Adapter, ...batch) {
+    // LevelDB must not move a file meanwhile.
+    await this.flush();
+    await this.compact(Uint8Array.of(0), Uint8Array.of(0xff));
+    copies.push(temporaryDirectory());
+    cpSync(directory, copies.at(-1)!, { recursive: true });
+    return write.apply(this, batch);
+  });
+  return {
+    stop() {
+      spy.mockRestore();
+      return copies;
+    },
+  };
 }

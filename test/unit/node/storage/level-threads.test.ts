@@ -5,7 +5,7 @@ import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 it('lets other work overtake a burst of pages, which still show the database as it was', async () => {
   const level = await openLevel(temporaryDirectory());
-  const [event, state] = [Uint8Array.of(BUCKET.history), Uint8Array.of(BUCKET.state)];
+  const [event, state] = [Uint8Array.of(BUCKET.run), Uint8Array.of(BUCKET.state)];
   let done = 0;
   const pages = Array.from({ length: 2_000 }, () => level.page(event, null, 1).finally(() => done++));
   await level.page(state, null, 1);

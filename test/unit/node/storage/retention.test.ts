@@ -10,11 +10,11 @@ import { MODULE_APIS } from '../../../../modules/api.ts';
 import { eventIndex } from '../../../../modules/supply/indexes/event-index.ts';
 import { indexesOf } from '../../../../node/rpc/module-api.ts';
 import { openBlockStore } from '../../../../node/storage/block-store.ts';
-import { SPAN_BLOCKS } from '../../../../node/storage/indexes/history-entries.ts';
 import { BUCKET, heightKey, heightOf } from '../../../../node/storage/level/database-keys.ts';
 import { BLOB_BYTES_MIN, openLevel } from '../../../../node/storage/level/level.ts';
 import { putMeta, SNAPSHOT_BASE } from '../../../../node/storage/metadata.ts';
 import { createRetention, type Retention, type RetentionOptions } from '../../../../node/storage/retention.ts';
+import { openRuns } from '../../../../node/storage/runs/run-set.ts';
 import type { Store } from '../../../../node/storage/store.ts';
 import { inspect } from '../../../modules/supply/rules/event-builders.ts';
 import { FOREIGN } from '../../../modules/supply/rules/ids.ts';
@@ -42,6 +42,8 @@ async function stored(of: Chain, retention?: RetentionOptions): Promise<string> 
   return directory;
 }
 
+const runsOf = (level: Parameters<typeof openRuns>[0]) => openRuns(level, { failed: expect.unreachable });
+
 /** Counts the entries of each bucket in a closed database. */
 async function countsOf(directory: string): Promise<Record<string, number>> {
   const level = new Level<Uint8Array, Uint8Array>(join(directory, 'level'), { keyEncoding: 'view' });
@@ -56,7 +58,13 @@ async function countsOf(directory: string): Promise<Record<string, number>> {
 async function clear(directory: string, { blocks }: Pick<Chain, 'blocks'>, options: RetentionOptions): Promise<Height> {
   const level = await openLevel(join(directory, 'level'));
   const store = openBlockStore(level, () => retention.oldest);
-  const retention: Retention = await createRetention(level, store, indexesOf(MODULE_APIS), options);
+  const retention: Retention = await createRetention(
+    level,
+    store,
+    indexesOf(MODULE_APIS),
+    await runsOf(level),
+    options,
+  );
   await retention.advance(blocks.at(-1)!.header);
   const first = await level.firstKey(Uint8Array.of(BUCKET.body));
   await level.close();
@@ -86,9 +94,12 @@ it('deletes everything of old blocks except headers and certificates', async () 
     certificate: COUNT - 1,
     body: left,
     receipts: left,
-    transaction: left,
-    history: Math.ceil(left / SPAN_BLOCKS),
   });
+  const level = await openLevel(join(directory, 'level'));
+  const { runs } = await runsOf(level);
+  await level.close();
+  expect(runs[0]!.first).toBeGreaterThan(0);
+  expect(runs.filter(run => run.last < oldest)).toEqual([]);
 });
 
 it('frees the space of small blocks, also of those that were deleted before the start', async () => {
@@ -161,7 +172,9 @@ it('begins with the first block that came with a snapshot', async () => {
     putMeta(batch, SNAPSHOT_BASE, { height: 1_000_010, id: chain.blocks[0]!.id });
     batch.put(heightKey(BUCKET.body, 1_000_000), EMPTY);
   });
-  expect((await createRetention(level, openBlockStore(level), indexesOf(MODULE_APIS), SHORT)).oldest).toBe(1_000_000);
+  expect(
+    (await createRetention(level, openBlockStore(level), indexesOf(MODULE_APIS), await runsOf(level), SHORT)).oldest,
+  ).toBe(1_000_000);
   await level.close();
 });
 
@@ -177,7 +190,7 @@ it.each([
 it('deletes nothing because of one block that is dated years ahead', async () => {
   const directory = await stored(chain);
   const level = await openLevel(join(directory, 'level'));
-  const retention = await createRetention(level, openBlockStore(level), indexesOf(MODULE_APIS), {
+  const retention = await createRetention(level, openBlockStore(level), indexesOf(MODULE_APIS), await runsOf(level), {
     ...STEP,
     keptMs: COUNT,
     keptBlocks: 0,
@@ -191,7 +204,7 @@ it('deletes nothing because of one block that is dated years ahead', async () =>
 it('keeps the remaining blocks when it is turned off', async () => {
   const level = await openLevel(join(await stored(chain), 'level'));
   const store = openBlockStore(level, () => retention.oldest);
-  const retention: Retention = await createRetention(level, store, indexesOf(MODULE_APIS), {
+  const retention: Retention = await createRetention(level, store, indexesOf(MODULE_APIS), await runsOf(level), {
     keptMs: 0,
     keptBlocks: 100,
     stepBlocks: 100,
@@ -200,7 +213,7 @@ it('keeps the remaining blocks when it is turned off', async () => {
   while (retention.oldest === 0) await setImmediate();
   await retention.stop();
   expect(retention.oldest).toBe(100);
-  const reopened = await createRetention(level, store, indexesOf(MODULE_APIS), {
+  const reopened = await createRetention(level, store, indexesOf(MODULE_APIS), await runsOf(level), {
     keptMs: Number.POSITIVE_INFINITY,
   });
   await reopened.advance(chain.blocks.at(-1)!.header);

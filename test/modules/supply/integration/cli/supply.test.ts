@@ -48,7 +48,6 @@ import { eventIndex } from '../../../../../modules/supply/indexes/event-index.ts
 import type { SplitDocument } from '../../../../../modules/supply/rules/epcis/document.ts';
 import { verifyStore } from '../../../../../node/audit/store-verification.ts';
 import { errorObject, fault } from '../../../../../node/errors.ts';
-import { BUCKET } from '../../../../../node/storage/level/database-keys.ts';
 import { type LevelBatch, openLevel } from '../../../../../node/storage/level/level.ts';
 import { countRequests } from '../../../../integration/cli/requests.ts';
 import { LONG } from '../../../../support/long.ts';
@@ -866,11 +865,7 @@ describe('capture', () => {
     expect(await stopNode(home)).toBe('stopped');
     const findings = async () => (await verifyStore(home, () => {})).findings;
     expect(await findings()).toEqual([]);
-    const names = new Map([
-      [eventIndex.bucket, 'the index of supply events'],
-      [BUCKET.history, 'the history of accounts'],
-      [BUCKET.transaction, 'the index of transactions'],
-    ]);
+    const names = new Map([[eventIndex.bucket, 'the index of supply events']]);
     /** Changes each index, given its first entry. */
     const changeAll = async (fill: (batch: LevelBatch, key: Bytes, value: Bytes) => void) => {
       const level = await openLevel(join(home, 'data', 'level'));

@@ -1,17 +1,11 @@
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { accountAddress } from '../../../../../ledger/crypto/keys.ts';
 import { type Address, address, addressBytes } from '../../../../../ledger/types/address.ts';
-import type { Bytes } from '../../../../../ledger/types/bytes.ts';
+import { BLOCK_TRANSACTIONS_MAX } from '../../../../../ledger/types/block.ts';
 import { decodeTrusted } from '../../../../../ledger/types/codec.ts';
 import type { PublicKey } from '../../../../../ledger/types/ids.ts';
 import { kvHistoryId } from '../../../../../modules/kv/api/methods.ts';
-import { encodeBlock, openBlockStore } from '../../../../../node/storage/block-store.ts';
-import { openAccountHistory } from '../../../../../node/storage/indexes/account-history.ts';
-import { SPAN_BLOCKS, SPAN_BYTES } from '../../../../../node/storage/indexes/history-entries.ts';
-import { BUCKET, heightKey } from '../../../../../node/storage/level/database-keys.ts';
-import { openLevel } from '../../../../../node/storage/level/level.ts';
 import type { CommittedBlock, Store } from '../../../../../node/storage/store.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { makeChain } from '../chain.ts';
@@ -54,8 +48,9 @@ it('lists the transactions that an account sent or that name it, newest first', 
   await store.close();
 });
 
+const BLOCKS = 64;
 const ALL = { height: 1_000, index: 0 };
-const long = makeChain(2 * SPAN_BLOCKS + 20, { transactions: 3 }).finals.map(each => paying(each));
+const long = makeChain(2 * BLOCKS + 20, { transactions: 3 }).finals.map(each => paying(each));
 const heightsBelow = (end: number) => Array.from({ length: end }, (_, i) => end - 1 - i);
 const paidHeights = async (store: Store) => (await positionsOf(store, PAYEE, ALL, 999)).map(([height]) => height);
 
@@ -67,65 +62,44 @@ async function differences(store: Store, stored: readonly CommittedBlock[]): Pro
   return [...found, ...(await comparison.findSurplus())];
 }
 
-it('returns any page as a list of all positions would, wherever spans end and the node restarts', async () => {
-  const small = makeChain(SPAN_BLOCKS + 10, { transactions: 3 }).finals;
-  // So large that a span ends early.
-  const large = makeChain(SPAN_BLOCKS, { transactions: 3, payloadBytes: SPAN_BYTES / 100 }).finals;
+it('returns any page as a list of all positions would, wherever runs end and the node restarts', async () => {
+  const small = makeChain(BLOCKS + 10, { transactions: 3 }).finals;
   const step = fc.record({ paid: fc.subarray([0, 1, 2]), restarts: fc.nat(15).map(each => each === 0) });
   const query = fc.record({
-    height: fc.nat(SPAN_BLOCKS + 12),
+    height: fc.nat(BLOCKS + 12),
     index: fc.nat(3),
     limit: fc.integer({ min: 1, max: 120 }),
   });
   const steps = fc.array(fc.tuple(step, query), { minLength: small.length, maxLength: small.length });
-  for (const chain of [small, large])
-    await fc.assert(
-      fc.asyncProperty(steps, async all => {
-        const directory = temporaryDirectory();
-        let store = await open(directory, { accountHistory: true });
-        const stored: CommittedBlock[] = [];
-        const positions: { height: number; index: number }[] = [];
-        for (const [height, final] of chain.entries()) {
-          const [{ paid, restarts }, { limit, ...after }] = all[height]!;
-          const events = [{ kind: 'kv.changed', attributes: { key: 'lock', by: PAYEE } }];
-          stored.push({
-            ...final,
-            receipts: final.receipts.map((each, i) => (paid.includes(i) ? { ...each, events } : each)),
-          });
-          await store.commit(stored[height]!);
-          for (const index of paid) positions.unshift({ height, index });
-          if (height % 3 === 0) await store.flush();
-          if (restarts) {
-            await store.close();
-            store = await open(directory);
-          }
-          const older = positions.filter(each => (each.height - after.height || each.index - after.index) < 0);
-          for (const id of [PAYEE, kvHistoryId('lock')])
-            expect(await store.history!.page(id, after, limit)).toEqual(older.slice(0, limit));
+  await fc.assert(
+    fc.asyncProperty(steps, async all => {
+      const directory = temporaryDirectory();
+      let store = await open(directory, { accountHistory: true });
+      const stored: CommittedBlock[] = [];
+      const positions: { height: number; index: number }[] = [];
+      for (const [height, final] of small.entries()) {
+        const [{ paid, restarts }, { limit, ...after }] = all[height]!;
+        const events = [{ kind: 'kv.changed', attributes: { key: 'lock', by: PAYEE } }];
+        stored.push({
+          ...final,
+          receipts: final.receipts.map((each, i) => (paid.includes(i) ? { ...each, events } : each)),
+        });
+        await store.commit(stored[height]!);
+        for (const index of paid) positions.unshift({ height, index });
+        if (height % 3 === 0) await store.flush();
+        if (restarts) {
+          await store.close();
+          store = await open(directory);
         }
-        expect(await differences(store, stored)).toEqual([]);
-        await store.close();
-      }),
-      { numRuns: 2 },
-    );
-});
-
-it('misses no position while the entries of a span are on their way to the database', async () => {
-  const directory = temporaryDirectory();
-  const level = await openLevel(directory);
-  const history = (await openAccountHistory(level, openBlockStore(level), [], () => 0, true))!;
-  const stored = long.map(each => ({ ...each, encoded: encodeBlock(each.block) }));
-  const heights = async () => (await history.page(PAYEE, ALL, 999)).map(each => each.height);
-  const entries: [Bytes, Bytes][] = [];
-  history.put({ put: (key, value) => entries.push([key.slice(), value.slice()]), delete() {} }, stored);
-  expect(await heights()).toEqual(heightsBelow(long.length));
-  await level.write(batch => {
-    for (const entry of entries) batch.put(...entry);
-  });
-  expect(await heights()).toEqual(heightsBelow(long.length));
-  const withQueued = await history.page(PAYEE, ALL, 999, stored.slice(-30));
-  expect(withQueued.map(each => each.height)).toEqual(heightsBelow(long.length));
-  await level.close();
+        const older = positions.filter(each => (each.height - after.height || each.index - after.index) < 0);
+        for (const id of [PAYEE, kvHistoryId('lock')])
+          expect(await store.history!.page(id, after, limit)).toEqual(older.slice(0, limit));
+      }
+      expect(await differences(store, stored)).toEqual([]);
+      await store.close();
+    }),
+    { numRuns: 4 },
+  );
 });
 
 it('does not mistake other text, or another address, for an account', async () => {
@@ -175,25 +149,40 @@ it('starts with the next block when turned on, and stays as it was without a set
   expect(await run(directory, long.length, true)).toEqual(covering(72, long.length));
 });
 
-it('refuses pages if a block of the open span is damaged, and begins anew after further blocks', async () => {
+it('keeps the positions of a run whose first blocks were deleted', async () => {
   const directory = temporaryDirectory();
-  await run(directory, 70, true);
-  const level = await openLevel(join(directory, 'level'));
-  await level.write(batch => batch.delete(heightKey(BUCKET.body, 66)));
-  await level.close();
-  for (const to of [70, 75]) await expect(run(directory, to, true)).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
-  expect(await run(directory, 80, true)).toEqual(covering(75, 80));
-});
-
-it('keeps the positions of a span whose first blocks were deleted', async () => {
-  const directory = temporaryDirectory();
-  const retention = { keptMs: 0, keptBlocks: SPAN_BLOCKS, stepBlocks: 1 };
+  const retention = { keptMs: 0, keptBlocks: BLOCKS, stepBlocks: 1 };
   let store = await open(directory, { accountHistory: true, retention });
   for (const each of long) await store.commit(each);
   await store.flush();
-  await expect.poll(() => store.oldest).toBe(long.length - SPAN_BLOCKS);
+  await expect.poll(() => store.oldest).toBe(long.length - BLOCKS);
   await store.close();
   store = await open(directory);
-  expect(await paidHeights(store)).toEqual(heightsBelow(long.length).slice(0, SPAN_BLOCKS));
+  expect(await paidHeights(store)).toEqual(heightsBelow(long.length).slice(0, BLOCKS));
+  await store.close();
+});
+
+it('finds the ids that are not ASCII, and every transaction of a full block', async () => {
+  const store = await open(temporaryDirectory(), { accountHistory: true });
+  const [full] = makeChain(1, { transactions: BLOCK_TRANSACTIONS_MAX }).finals;
+  const keys = ['schlüssel', 'ключ', 'key'];
+  const receipts = full!.receipts.map((each, i) =>
+    i < keys.length ? { ...each, events: [{ kind: 'kv.changed', attributes: { key: keys[i]! } }] } : each,
+  );
+  await store.commit({ ...full!, receipts });
+  for (const [index, key] of keys.entries()) expect(await positionsOf(store, kvHistoryId(key))).toEqual([[0, index]]);
+  expect(receipts.filter((each, index) => store.transactionPosition(each.transaction)?.index !== index)).toEqual([]);
+  expect(await positionsOf(store, SENDER, { height: 0, index: 2 ** 40 }, 1)).toEqual([[0, BLOCK_TRANSACTIONS_MAX - 1]]);
+  await store.close();
+});
+
+it('is compared with the blocks, like the index of transactions', async () => {
+  const store = await open(temporaryDirectory(), { accountHistory: true });
+  await commit(store, 0, 2);
+  const names = ['the history of accounts', 'the index of transactions'];
+  expect(await differences(store, [paying(finals[0]!)])).toEqual(expect.arrayContaining(names));
+  const more = [paying(finals[0]!), paying(finals[1]!), finals[2]!];
+  expect(await differences(store, more)).toEqual(expect.arrayContaining(names));
+  expect(await differences(store, finals.slice(0, 2))).toEqual([names[0]]);
   await store.close();
 });

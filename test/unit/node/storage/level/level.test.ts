@@ -34,13 +34,13 @@ describe('keys', () => {
     fc.assert(
       fc.property(keyText, idText, (text, id) => {
         const ofText = concatBytes(Uint8Array.of(BUCKET.state), utf8(text));
-        const ofId = concatBytes(Uint8Array.of(BUCKET.transaction), fromHex(id)!);
+        const ofId = concatBytes(Uint8Array.of(BUCKET.height), fromHex(id)!);
         expect(plain(textKey(BUCKET.state, text, allocate))).toEqual(ofText);
         expect(textKey(BUCKET.state, text)).toEqual(ofText);
-        expect(idKey(BUCKET.transaction, id)).toEqual(ofId);
+        expect(idKey(BUCKET.height, id)).toEqual(ofId);
       }),
     );
-    expect(() => idKey(BUCKET.transaction, 'zz')).toThrow(InvariantError);
+    expect(() => idKey(BUCKET.height, 'zz')).toThrow(InvariantError);
   });
 });
 
@@ -57,7 +57,7 @@ describe('a scan of keys that are text', () => {
     const keys = ['', '\0', 'a\0b', ...numbered, 'ключ', '\ufeffmark', '\ufffd', '😀'];
     await level.write(batch => {
       for (const key of keys) batch.put(textKey(BUCKET.state, key), utf8(key));
-      for (const bucket of [BUCKET.transaction, BUCKET.undo]) batch.put(Uint8Array.of(bucket), utf8('other'));
+      for (const bucket of [BUCKET.height, BUCKET.undo]) batch.put(Uint8Array.of(bucket), utf8('other'));
     });
     expect(await scanned(level)).toEqual(keys.map(key => [key, utf8(key)]));
     // The next page is being read when this scan is given up.
