@@ -148,8 +148,11 @@ export class StoreWriter {
     });
     this.#written = header.height;
     await blockHistory.append(blocks.map(({ block }) => block.header));
-    past.advance(header.height).catch(this.#failed);
-    retention.advance(header).catch(this.#failed);
+    // In this order, or the index of the past could be written after its blocks were deleted.
+    past
+      .advance(header.height)
+      .then(() => retention.advance(header))
+      .catch(this.#failed);
     // The next blocks do not wait for a checkpoint, which may have to wait for a compaction.
     this.checkpointIfDue().catch(this.#failed);
   }

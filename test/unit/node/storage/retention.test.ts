@@ -46,7 +46,10 @@ const runsOf = (level: Parameters<typeof openRuns>[0]) => openRuns(level, { fail
 
 /** Counts the entries of each bucket in a closed database. */
 async function countsOf(directory: string): Promise<Record<string, number>> {
-  const level = new Level<Uint8Array, Uint8Array>(join(directory, 'level'), { keyEncoding: 'view' });
+  const level = new Level<Uint8Array, Uint8Array>(join(directory, 'level'), {
+    keyEncoding: 'view',
+    compression: false,
+  });
   const counts: Record<string, number> = {};
   for (const [name, bucket] of Object.entries({ ...BUCKET, event: eventIndex.bucket }))
     counts[name] = (await level.keys({ gte: Uint8Array.of(bucket), lt: Uint8Array.of(bucket + 1) }).all()).length;
@@ -159,7 +162,10 @@ it('deletes blocks without receipts, as after a snapshot, and blocks that a powe
 
 it('deletes a block that is damaged', async () => {
   const directory = await stored(chain);
-  const database = new Level<Uint8Array, Uint8Array>(join(directory, 'level'), { keyEncoding: 'view' });
+  const database = new Level<Uint8Array, Uint8Array>(join(directory, 'level'), {
+    keyEncoding: 'view',
+    compression: false,
+  });
   await database.put(heightKey(BUCKET.body, 7), Uint8Array.of(1, 2, 3, 4, 5), { valueEncoding: 'view' });
   await database.close();
   const left = COUNT - (await clear(directory, chain, SHORT));
