@@ -22,10 +22,10 @@ const CORES = os.availableParallelism ? os.availableParallelism() : 1;
  * is collected, and the young generation is only large enough that most of what a block needs is garbage when it is
  * collected.
  *
- * Semi-spaces of 64 MB gain little, and take some 60 MB more.
+ * Semi-spaces of 64 MB take some 50 MB more than those of 32 MB, and a twentieth less time for a transfer.
  */
 const NODE_FLAGS = [
-  '--max-semi-space-size=32',
+  '--max-semi-space-size=64',
   // Percent. V8 starts concurrent marking once the heap can grow by less than the size of the young generation; if it
   // started later, the program would pause until marking is complete. With a lower value the heap could never grow by
   // more than that, and marking would never stop. `node start` sets a slightly lower, random value. It cannot be chosen
@@ -34,8 +34,8 @@ const NODE_FLAGS = [
   // V8 would otherwise create receipts in the old generation, because they live as long as their block is undecided.
   '--no-allocation-site-pretenuring',
   // Much code runs only once for each block. By default a quiet node would optimise it only after hours.
+  // The highest tier keeps its default, because compiling such code for it takes longer than it saves.
   '--invocation-count-for-maglev=100',
-  '--invocation-count-for-turbofan=500',
   // Give the garbage collector and the compiler half of the cores, and leave the rest for work that clients and other
   // nodes wait for.
   `--v8-pool-size=${Math.max(1, Math.min(V8_THREADS_MAX, Math.floor(CORES / 2)))}`,

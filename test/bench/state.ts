@@ -12,7 +12,7 @@ export interface StateOptions {
 const KEYS_MIN = 10_000;
 const UPDATES = 1_000;
 /** The options of the garbage collector with which cli/quorate.js starts a node. */
-const NODE_FLAGS = ['--max-semi-space-size=32', '--heap-growing-percent=110'];
+const NODE_FLAGS = ['--max-semi-space-size=64', '--heap-growing-percent=110'];
 /** While a tree is built, it needs several times the memory of the finished tree. */
 const HEAP_BYTES_PER_KEY = 1_000;
 const HEAP_MB_MIN = 1_024;
