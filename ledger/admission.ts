@@ -9,7 +9,7 @@ import { type DedupWindow, isRecorded } from './dedup-window.ts';
 import type { LedgerModule } from './module/module.ts';
 import type { Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
 import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
-import { cachedSenderState, type SenderCache, type SenderState } from './sender-cache.ts';
+import { type SenderCache, type SenderState, senderStateOf } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
 import { hasThresholdKeys } from './system/members/account.ts';
 import type { Address } from './types/address.ts';
@@ -155,7 +155,7 @@ export function checkAgainstState(
   if (early !== null) return refusal('UNKNOWN_OPERATION', early);
   if (validUntil < time) return refusal('EXPIRED', validUntil);
   if (validUntil > time + rules.limits.offlineWindowMs) return refusal('BEYOND_WINDOW', validUntil);
-  const senderState = cachedSenderState(context.senders, context.state, address);
+  const senderState = senderStateOf(context.senders, context.state, transaction);
   if (wasRecordedBy(rules, context, senderState, id)) return refusal('DUPLICATE', id);
   if (senderState === null) return refusal('UNKNOWN_SENDER', address);
   const { account, sender, submitKey } = senderState;
@@ -254,7 +254,7 @@ export const wasRecorded = (rules: Rules, { state, dedupWindow, time }: Admissio
  * for senders of offline transactions.
  */
 export function isDuplicate(rules: Rules, context: AdmissionContext, transaction: IdentifiedTransaction): boolean {
-  const senderState = cachedSenderState(context.senders, context.state, summaryOf(transaction).sender);
+  const senderState = senderStateOf(context.senders, context.state, transaction);
   return wasRecordedBy(rules, context, senderState, transaction.id);
 }
 

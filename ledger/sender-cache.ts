@@ -1,7 +1,8 @@
 /**
  * Cache of the sender records that admission needs. Each transaction needs its sender's record several times, and
  * records rarely change. The cache is passed on from block to block, on all branches, until a block changes a member or
- * a node. Accounts that a block has changed are left out of it.
+ * a node. Accounts that a block has changed are left out of it. A transaction carries its record from one
+ * step to the next, which saves finding it again among many.
  */
 
 import type { Sender } from './module/operation.ts';
@@ -13,6 +14,7 @@ import { NODE_PREFIX, nodes } from './system/members/network-node.ts';
 import type { Address } from './types/address.ts';
 import type { MemberId, PublicKey } from './types/ids.ts';
 import { BoundedMap } from './types/support/bounded-map.ts';
+import { EncodedTransaction, type Transaction } from './types/transaction.ts';
 
 export interface SenderState {
   readonly account: Account;
@@ -27,10 +29,14 @@ export interface SenderState {
    * their transactions then touches this object alone, instead of six that the processor has to fetch from memory.
    */
   readonly submitKey: PublicKey | null;
+  /** The `epoch` of the cache in which it was found last; 0 if it was never in one. */
+  epoch: number;
 }
 
 /** Valid for the state that it was created for, and for those to which {@link senderCacheAfter} has passed it on. */
 export interface SenderCache {
+  /** No other cache has this number, and it changes whenever a record may have become outdated. */
+  epoch: number;
   /** By address; null if there is no such account. */
   readonly records: Map<Address, SenderState | null>;
   /**
@@ -54,7 +60,10 @@ const RECORDS_MAX = 65_536;
 /** The bound of `nodeOwners`, and of `offlineSenders` and `changedAccounts` together. */
 const ENTRIES_MAX = 20_000;
 
+let lastEpoch = 0;
+
 export const createSenderCache = (): SenderCache => ({
+  epoch: ++lastEpoch,
   records: new BoundedMap(RECORDS_MAX),
   offlineSenders: new Set(),
   changedAccounts: new Set(),
@@ -63,18 +72,30 @@ export const createSenderCache = (): SenderCache => ({
 });
 
 export function cachedSenderState(cache: SenderCache, state: StateReader, address: Address): SenderState | null {
-  const { records } = cache;
-  const cached = records.get(address);
-  if (cached !== undefined) return cached;
-  const senderState = readSenderState(cache, state, address);
-  if (cache.changedAccounts.has(address)) cache.uncachedReads++;
-  else records.set(address, senderState);
+  const cached = cache.records.get(address);
+  const senderState = cached === undefined ? readSenderState(cache, state, address) : cached;
+  if (cached === undefined && cache.changedAccounts.has(address)) {
+    cache.uncachedReads++;
+    return senderState;
+  }
+  if (cached === undefined) cache.records.set(address, senderState);
+  if (senderState !== null) senderState.epoch = cache.epoch;
   return senderState;
 }
 
-/** Returns the member that the account belongs to; null if there is no such account. */
-export const memberOf = (cache: SenderCache, state: StateReader, address: Address): MemberId | null =>
-  cachedSenderState(cache, state, address)?.sender.member ?? null;
+/** Same as {@link cachedSenderState} for the sender of a transaction. */
+export function senderStateOf(cache: SenderCache, state: StateReader, transaction: Transaction): SenderState | null {
+  if (!(transaction instanceof EncodedTransaction)) return cachedSenderState(cache, state, transaction.body.sender);
+  const carried = transaction.senderRecord as SenderState | null;
+  if (carried !== null && carried.epoch === cache.epoch) return carried;
+  const found = cachedSenderState(cache, state, transaction.summary.sender);
+  transaction.senderRecord = found;
+  return found;
+}
+
+/** Returns the member that the sender belongs to; null if there is no such account. */
+export const memberOf = (cache: SenderCache, state: StateReader, transaction: Transaction): MemberId | null =>
+  senderStateOf(cache, state, transaction)?.sender.member ?? null;
 
 /**
  * Returns the member that owns a node, which may own many. Nodes that are not registered count as their own owner.
@@ -95,7 +116,7 @@ function readSenderState({ offlineSenders }: SenderCache, state: StateReader, ad
   const sender = senderOf(state, address, account);
   const submitKey = account.keys.length === 1 && sender.roles.includes('submit') ? account.keys[0]! : null;
   const mayHaveOfflineIds = offlineSenders.has(address) || hasOfflineList(state, address);
-  return { account, sender, mayHaveOfflineIds, submitKey };
+  return { account, sender, mayHaveOfflineIds, submitKey, epoch: 0 };
 }
 
 /** Returns whether a write under `key` changes an account or a member. */
@@ -105,22 +126,27 @@ export const changesSenderRecord = (key: string): boolean =>
 /** Once reads of changed accounts have cost as much as filling a new cache would, that is cheaper: it can hold them. */
 const isWornOut = ({ records, uncachedReads }: SenderCache): boolean => uncachedReads > records.size;
 
+function forget(cache: SenderCache, address: Address): void {
+  cache.records.delete(address);
+  cache.epoch = ++lastEpoch;
+}
+
 /**
  * Returns the cache for the state after writes under `keys`: the same one, or an empty one if a member or a node has
  * changed or the cache is worn out or full. `cache` stays valid for the states that have it.
  */
 export function senderCacheAfter(cache: SenderCache, keys: Iterable<string>): SenderCache {
-  const { records, offlineSenders, changedAccounts } = cache;
+  const { offlineSenders, changedAccounts } = cache;
   if (isWornOut(cache) || offlineSenders.size + changedAccounts.size >= ENTRIES_MAX) return createSenderCache();
   for (const key of keys) {
     const offlineSender = senderOfOfflineList(key);
     if (offlineSender !== null && !offlineSenders.has(offlineSender)) {
       offlineSenders.add(offlineSender);
-      records.delete(offlineSender);
+      forget(cache, offlineSender);
     } else if (key.startsWith(ACCOUNT_PREFIX)) {
       const address = key.slice(ACCOUNT_PREFIX.length) as Address;
       changedAccounts.add(address);
-      records.delete(address);
+      forget(cache, address);
     } else if (key.startsWith(MEMBER_PREFIX) || key.startsWith(NODE_PREFIX)) return createSenderCache();
   }
   return cache;

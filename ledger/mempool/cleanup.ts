@@ -68,7 +68,7 @@ function reviewHeld(
   const kept: Waiting[] = [];
   for (const waiting of toReview) if (!dropIfUnrecordable(waiting) && kept.push(waiting) === HELD_REVIEWS_MAX) break;
   for (const waiting of kept) {
-    queues.queueOf(context, summaryOf(waiting.transaction).sender);
+    queues.queueOf(context, waiting.transaction);
     toReview.delete(waiting);
     toReview.add(waiting);
   }

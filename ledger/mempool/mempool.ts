@@ -166,9 +166,8 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     isVerified: boolean,
     checkedIn: AdmissionContext | undefined,
   ): Result<null, PoolRefusal> {
-    const summary = summaryOf(transaction);
     const isHeld = mustHold(context, transaction);
-    const queue = queueOf(context, summary.sender);
+    const queue = queueOf(context, transaction);
     const refusal =
       capacityRefusalOf(queue, transaction, isHeld) ??
       (checkedIn === undefined ? errorOf(checkForm(rules, transaction)) : null) ??
@@ -201,7 +200,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     },
     isFull: bytes => isOver(total, bytes, false, limits.transactionsMax, limits.bytesMax),
     capacityRefusal(context, transaction) {
-      const queue = queueOf(context, summaryOf(transaction).sender);
+      const queue = queueOf(context, transaction);
       const refusal = capacityRefusalOf(queue, transaction, mustHold(context, transaction));
       return refusal === null || all.has(transaction.id) ? null : refusal;
     },

@@ -10,7 +10,7 @@ import { memberOf } from '../sender-cache.ts';
 import type { Address } from '../types/address.ts';
 import type { MemberId, Millis } from '../types/ids.ts';
 import { append, type Link, type Linked, type LinkedList, moveToEnd, remove } from '../types/support/linked-list.ts';
-import type { IdentifiedTransaction } from '../types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../types/transaction.ts';
 import { addLoad, addWholeLoad, type Load, NO_LOAD } from './limits.ts';
 
 export interface Waiting extends Linked<Waiting> {
@@ -49,7 +49,7 @@ export interface Queues {
    * Returns the sender's queue, or a new one. A new queue is registered when its first transaction is counted. The
    * queue of an account that has moved to another member follows it.
    */
-  queueOf(context: AdmissionContext, sender: Address): Queue;
+  queueOf(context: AdmissionContext, transaction: IdentifiedTransaction): Queue;
   /** Counts a transaction that is added to a queue. */
   countIn(queue: Queue, sender: Address, size: number, cost: number): void;
   /** Counts a transaction that is removed. */
@@ -70,9 +70,9 @@ export function createQueues(): Queues {
   const memberQueueOf = (member: MemberId | null): MemberQueue =>
     byMember.get(member) ?? { ...NO_LOAD, member, first: null, last: null, previous: null, next: null };
 
-  function queueOf(context: AdmissionContext, sender: Address): Queue {
-    const member = memberOf(context.senders, context.state, sender);
-    const known = bySender.get(sender);
+  function queueOf(context: AdmissionContext, transaction: IdentifiedTransaction): Queue {
+    const member = memberOf(context.senders, context.state, transaction);
+    const known = bySender.get(summaryOf(transaction).sender);
     if (known !== undefined) {
       if (known.owner.member === member) return known;
       leaveMember(known);

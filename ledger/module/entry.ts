@@ -1,6 +1,5 @@
 /** Typed access to the state: a family of keys whose values have one codec. */
 import { Overlay, type StateReader } from '../state/overlay.ts';
-import { cachedPaths } from '../state/path-cache.ts';
 import { type Codec, decodeTrusted, encode } from '../types/codec.ts';
 import type { ModuleState } from './operation.ts';
 
@@ -15,26 +14,19 @@ export interface StateEntry<T, K extends readonly unknown[]> extends Entry<T, K>
   readonly codec: Codec<T>;
 }
 
-/** These only change the speed. Most entries need neither. */
 export interface EntryOptions {
   /**
-   * For entries under one or two keys that transactions use again and again. For other keys, caching a path takes
-   * longer than creating it.
-   */
-  readonly cachesPaths?: true;
-  /**
-   * For entries that many transactions of a block write. Their values must be short, and the codec must not refuse any:
-   * see {@link Overlay.writeLazily}.
+   * Only changes the speed, for entries that many transactions of a block write. Their values must be short, and the
+   * codec must not refuse any: see {@link Overlay.writeLazily}.
    */
   readonly writesLazily?: true;
 }
 
 export function entry<T, K extends readonly unknown[]>(
   codec: Codec<T>,
-  makePath: (...key: K) => string,
-  { cachesPaths, writesLazily }: EntryOptions = {},
+  path: (...key: K) => string,
+  { writesLazily }: EntryOptions = {},
 ): StateEntry<T, K> {
-  const path = cachesPaths && (makePath.length === 1 || makePath.length === 2) ? cachedPaths(makePath) : makePath;
   return {
     codec,
     path,

@@ -163,6 +163,16 @@ export abstract class EncodedTransaction implements Transaction {
   /** How many of the bytes are the body. */
   abstract readonly bodyLength: number;
   abstract get summary(): TransactionSummary;
+  #senderRecord: unknown = null;
+
+  /** What `sender-cache.ts` has found for the sender last. */
+  get senderRecord(): unknown {
+    return this.#senderRecord;
+  }
+
+  set senderRecord(record: unknown) {
+    this.#senderRecord = record;
+  }
 }
 
 /** Keeps the decoded `body` and `signatures`, unlike `PackedTransaction`. */

@@ -5,7 +5,7 @@
  */
 import { type SelectionResult, workOfSelected } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
-import { cachedSenderState, memberOf } from '../../ledger/sender-cache.ts';
+import { cachedSenderState, senderStateOf } from '../../ledger/sender-cache.ts';
 import type { Work } from '../../ledger/state/meter.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import type { MemberId, Millis } from '../../ledger/types/ids.ts';
@@ -38,7 +38,8 @@ export function createTimeShare(chain: Pick<Chain, 'head'>, share: () => number)
     },
     burst: ADVANCE_MS,
   });
-  const memberOfSender = (sender: Address): MemberId | null => memberOf(chain.head.senders, chain.head.tree, sender);
+  const memberOfSender = (sender: Address): MemberId | null =>
+    cachedSenderState(chain.head.senders, chain.head.tree, sender)?.sender.member ?? null;
 
   return {
     pauseMs: sender => (limiter.size === 0 ? 0 : limiter.debtMs(memberOfSender(sender))),
@@ -147,7 +148,7 @@ export class MemberTime implements SelectionRule {
     if (!mustWait || this.#lateBlocks.isRepeated(transaction)) return this.#slow;
     if (summary.operationCount > 1 || this.#urgent.pauseMs(sender) > 0) return null;
     const { senders, tree } = this.#chain.head;
-    const known = cachedSenderState(senders, tree, sender);
+    const known = senderStateOf(senders, tree, transaction);
     return known !== null && isUrgent(known.sender, summary) ? this.#urgent : null;
   }
 }

@@ -32,7 +32,6 @@ export const MEMBER_PREFIX = 'members/member/';
 export const members = entry(
   struct<Member>({ name, roles: roleSet, administrators: uint(), nodes: uint(), validatorNodes: uint() }),
   (id: MemberId) => MEMBER_PREFIX + id,
-  { cachesPaths: true },
 );
 
 /** How many accounts can currently administer the network. */

@@ -28,7 +28,6 @@ export const NODE_PREFIX = 'members/node/';
 export const nodes = entry(
   struct<NetworkNode>({ name, member: memberId, role: nodeRole }),
   (key: PublicKey) => NODE_PREFIX + key,
-  { cachesPaths: true },
 );
 
 /** Writes or deletes a node and updates the counts of its member, which must exist. Returns the updated member. */

@@ -36,7 +36,6 @@ interface Delegation {
 export const prefixTrie = entry(
   struct<Branch>({ owner: option(memberId), longer: uint() }),
   (digits: string) => `members/prefix/${digits}`,
-  { cachesPaths: true },
 );
 
 /** Index of a member's prefixes, for listing them. */

@@ -85,7 +85,6 @@ export const tokens = entry<Token, [token: string]>(
     }),
   },
   token => `tokens/token/${token}`,
-  { cachesPaths: true },
 );
 
 /** What one address holds of one token. */
@@ -133,7 +132,6 @@ const holding: Codec<Holding> = {
  * is bounded.
  */
 export const holdings = entry(holding, (token: string, address: Address) => `tokens/balance/${token}/${address}`, {
-  cachesPaths: true,
   writesLazily: true,
 });
 

@@ -13,11 +13,10 @@ import type { EvmAccount, Hex } from './port.ts';
 export const evmAccounts = entry(
   struct<EvmAccount>({ nonce: bigUint(8), balance: bigUint(32), codeHash: option(evmHash) }),
   (at: Hex) => `evm/account/${at}`,
-  { cachesPaths: true },
 );
 export const codes = entry(bytes(CODE_BYTES_LIMIT), (hash: Hex) => `evm/code/${hash}`);
 export const slots = entry(bigUint(32), (at: Hex, slot: Hex) => `evm/slot/${at}/${slot}`);
-export const senders = entry(struct({ mayDeploy: bool }), (at: Hex) => `evm/sender/${at}`, { cachesPaths: true });
+export const senders = entry(struct({ mayDeploy: bool }), (at: Hex) => `evm/sender/${at}`);
 /** The two directions for a token that has replaced an ERC-20 contract at genesis, and answers at its address. */
 export const tokenAddresses = entry(evmAddress, (token: string) => `evm/tokenAddress/${token}`);
 export const tokensByAddress = entry(tokenId, (at: Hex) => `evm/tokenAt/${at}`);
