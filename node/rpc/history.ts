@@ -9,7 +9,7 @@ import { createPageLimiter } from '../json.ts';
 import type { Requester } from '../scheduling/scheduler.ts';
 import { prunedState } from '../state/past-versions.ts';
 import type { TransactionPosition } from '../storage/block-store.ts';
-import type { HistoryId } from '../storage/indexes/transaction-entries.ts';
+import type { HistoryId } from '../storage/indexes/transaction-names.ts';
 import type { CallContext } from './method.ts';
 import { encodeCursor, numericCursor, type Page, pageObject, pageParams } from './pagination.ts';
 import type { ChainReader, RecordedTransaction, StateReader, StateVersion } from './ports.ts';

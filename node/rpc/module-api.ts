@@ -9,7 +9,7 @@ import type { StateIndex } from '../state/ordered/state-index.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
 import type { StoredIndexes } from '../storage/indexes/module-indexes.ts';
 import { nonEmptyIndex } from '../storage/indexes/non-empty-blocks.ts';
-import type { HistoryIndex } from '../storage/indexes/transaction-entries.ts';
+import type { HistoryIndex } from '../storage/indexes/transaction-names.ts';
 import type { PastIndex } from '../storage/past/past-state.ts';
 import type { Lag } from './lag.ts';
 import type { CallContext, Method } from './method.ts';

@@ -57,11 +57,8 @@ export const TAG_SECRET_BYTES = 16;
 /** What the tags in runs are hashed with. */
 export const TAG_SECRET: Meta<Bytes> = { name: 'tags', codec: fixed(TAG_SECRET_BYTES) };
 
-/** The first block whose replaced values are kept, and the block up to which their index is built. */
-export const PAST: Meta<{ readonly from: Height; readonly indexed: Height }> = {
-  name: 'past',
-  codec: struct({ from: height, indexed: height }),
-};
+/** The first block whose replaced values are kept. */
+export const PAST: Meta<{ readonly from: Height }> = { name: 'replaced', codec: OLDEST_KEPT.codec };
 
 /** The height from which on the index of a module is complete. Its name must be none of the others in this file. */
 export const indexStart = (name: string): Meta<{ readonly from: Height }> => ({ name, codec: OLDEST_KEPT.codec });

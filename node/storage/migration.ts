@@ -6,11 +6,11 @@ import { struct } from '../../ledger/types/codec.ts';
 import { type Height, height } from '../../ledger/types/ids.ts';
 import { storeDamaged } from '../home/disk-faults.ts';
 import type { BlockStore } from './block-store.ts';
-import type { IndexedBlock } from './indexes/transaction-entries.ts';
-import type { TransactionIndex } from './indexes/transaction-index.ts';
+import { type HistoryIndex, transactionNames } from './indexes/transaction-names.ts';
 import { FORMER_BUCKETS } from './level/database-keys.ts';
 import type { Level } from './level/level.ts';
 import { deleteMeta, FINAL, FORMAT, FORMAT_VERSION, HISTORY, putMeta, readMeta } from './metadata.ts';
+import type { BlockNames, NameIndex } from './runs/name-index.ts';
 
 /** Where the history began in format 4. */
 const SPANS = { name: 'spans', codec: struct({ from: height, open: height }) };
@@ -29,7 +29,8 @@ export type Progress = (step: string, done: number, total?: number) => void;
 interface Migration {
   readonly level: Level;
   readonly blocks: BlockStore;
-  readonly index: TransactionIndex;
+  readonly index: NameIndex;
+  readonly histories: readonly HistoryIndex[];
   /** The lowest height whose block is kept with its receipts. */
   readonly oldest: Height;
   readonly progress?: Progress | undefined;
@@ -40,7 +41,7 @@ export async function migrate(migration: Migration): Promise<void> {
   const format = readMeta(level, FORMAT)!;
   if (format.version < FORMAT_VERSION) {
     const spans = readMeta(level, SPANS);
-    await indexBlocks(migration, spans !== null);
+    await indexBlocks(migration, spans && migration.histories);
     await level.write(batch => {
       if (spans !== null) putMeta(batch, HISTORY, { from: spans.from });
       deleteMeta(batch, SPANS);
@@ -51,20 +52,23 @@ export async function migrate(migration: Migration): Promise<void> {
   await deleteFormerIndexes(migration);
 }
 
-async function indexBlocks({ level, blocks, index, oldest, progress }: Migration, hasHistory: boolean): Promise<void> {
+async function indexBlocks(
+  { level, blocks, index, oldest, progress }: Migration,
+  histories: readonly HistoryIndex[] | null,
+): Promise<void> {
   const end = (readMeta(level, FINAL)?.height ?? -1) + 1;
-  let batch: IndexedBlock[] = [];
+  let batch: BlockNames[] = [];
   let bytes = 0;
   for (let at = Math.max(oldest, index.next); at < end; at++) {
     const block = blocks.block(at);
     const receipts = blocks.receipts(at);
     if (block === null || receipts?.length !== block.transactions.length)
       throw storeDamaged(level.path, `the block at height ${at} is incomplete`);
-    batch.push({ block, receipts });
+    batch.push({ height: at, names: transactionNames(index.secret, histories, { block, receipts }) });
     bytes += blocks.storedBytes(at);
     if (batch.length < BATCH_BLOCKS && bytes < BATCH_BYTES && at + 1 < end) continue;
     // Synced, because nothing would show that a power failure has lost a run from the middle.
-    await index.write(level, batch, hasHistory, () => {}, true);
+    await index.write(batch, () => {}, true);
     await index.runs.settled();
     progress?.('migration', at + 1 - oldest, end - oldest);
     batch = [];

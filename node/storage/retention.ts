@@ -14,7 +14,6 @@ import type { StoredIndexes } from './indexes/module-indexes.ts';
 import { BUCKET, type Bucket, heightKey, heightOf } from './level/database-keys.ts';
 import type { Level } from './level/level.ts';
 import { OLDEST_KEPT, putMeta, readMeta, SNAPSHOT_BASE } from './metadata.ts';
-import { prunePast } from './past/span-index.ts';
 import type { RunSet } from './runs/run-set.ts';
 
 export interface RetentionOptions {
@@ -186,7 +185,8 @@ export class Retention {
       // A damaged block is deleted like any other. Its index entries stay, and are ignored as those of all deleted blocks.
       do pruned.push(await this.#read(this.#deletedBelow + pruned.length).catch(ignoreDamage));
       while (this.#deletedBelow + pruned.length < this.#oldest && performance.now() - began < SLICE_MS);
-      await prunePast(this.#level, this.#deletedBelow, this.#deletedBelow + pruned.length);
+      const pastKey = (above: number) => heightKey(BUCKET.past, this.#deletedBelow + above);
+      await this.#level.clear(pastKey(0), pastKey(pruned.length)).catch(ignoreDamage);
       await this.#level.write(batch => {
         for (const [i, each] of pruned.entries()) {
           pruneBlock(batch, this.#deletedBelow + i);

@@ -7,19 +7,19 @@ import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { UnusedKey } from '../home/unused-key.ts';
-import { completeInSlices } from '../scheduling/scheduler.ts';
 import { putBlock } from './block-store.ts';
 import { type GrowingBlockHistory, putFrontier } from './indexes/block-history.ts';
-import { type BlockEntries, type BlockIndex, computeEntries, putEntries } from './indexes/block-index.ts';
-import type { TransactionIndex } from './indexes/transaction-index.ts';
+import { type BlockEntries, computeEntries, putEntries } from './indexes/block-index.ts';
+import type { StoredIndexes } from './indexes/module-indexes.ts';
+import { transactionNames } from './indexes/transaction-names.ts';
 import type { Level } from './level/level.ts';
 import type { BlockRef } from './log/recovery.ts';
 import type { LogState } from './log/state.ts';
 import type { WriteAheadLog } from './log/write-ahead-log.ts';
 import { CAUGHT_UP, CHECKPOINT, FINAL, putMeta, readMeta } from './metadata.ts';
-import type { EncodedPage } from './past/pages.ts';
 import type { PastState } from './past/past-state.ts';
 import type { Retention } from './retention.ts';
+import type { NameIndex } from './runs/name-index.ts';
 import { putState } from './state-store.ts';
 import { createWriteBehind, type UnwrittenBlock, type WriteBehind } from './write-behind.ts';
 
@@ -34,7 +34,7 @@ export interface WriterParts {
   readonly log: WriteAheadLog;
   readonly logState: LogState;
   readonly unused: UnusedKey;
-  readonly transactions: TransactionIndex;
+  readonly names: NameIndex;
   /** The height from which on the history of accounts is kept; null if it is off. */
   readonly historyStart: Height | null;
   readonly blockHistory: GrowingBlockHistory;
@@ -48,16 +48,16 @@ export class StoreWriter {
   committed: BlockRef | null;
   hasCaughtUp: boolean;
   readonly #parts: WriterParts;
-  readonly #indexes: readonly BlockIndex[];
+  readonly #indexes: StoredIndexes;
   readonly #failed: (error: Error) => void;
   /** The height of the last block in the database; -1 if it has none. */
   #written: Height;
   #checkpointing: Promise<void> | null = null;
 
-  constructor(parts: WriterParts, indexes: readonly BlockIndex[], failed: (error: Error) => void) {
+  constructor(parts: WriterParts, indexes: StoredIndexes, failed: (error: Error) => void) {
     const stored = readMeta(parts.level, FINAL);
     this.writeBehind = createWriteBehind({ log: parts.log, write: blocks => this.#write(blocks), failed });
-    parts.past.unwritten = height => this.writeBehind.at(height);
+    parts.past.unwritten = () => this.writeBehind.queue;
     this.committed = stored && { height: stored.height, id: stored.id };
     this.hasCaughtUp = readMeta(parts.level, CAUGHT_UP) !== null;
     this.#parts = parts;
@@ -118,11 +118,10 @@ export class StoreWriter {
   }
 
   async close(): Promise<void> {
-    const { level, log, retention, past, transactions } = this.#parts;
+    const { level, log, retention, names } = this.#parts;
     try {
       await retention.stop();
-      await past.stop();
-      await transactions.runs.stop();
+      await names.runs.stop();
       await this.flush();
       await this.#checkpoint();
     } finally {
@@ -132,27 +131,28 @@ export class StoreWriter {
 
   /** Writes consecutive blocks to the database in one batch, with their index entries and their changes of the state. */
   async #write(blocks: readonly UnwrittenBlock[]): Promise<void> {
-    const { level, log, transactions, historyStart, blockHistory, retention, past } = this.#parts;
+    const { log, names, historyStart, blockHistory, retention, past } = this.#parts;
     const { id, header } = blocks.at(-1)!.block;
     const indexed: BlockEntries[] = [];
-    for (const { block, receipts } of blocks) indexed.push(...(await computeEntries(this.#indexes, block, receipts)));
-    const pastPages: EncodedPage[][] = [];
-    for (const block of blocks) pastPages.push(await completeInSlices(past.pagesOf(block)));
+    for (const { block, receipts } of blocks)
+      indexed.push(...(await computeEntries(this.#indexes.blocks, block, receipts)));
+    const records = blocks.map(block => past.recordsOf(block));
+    const histories = historyStart === null ? null : this.#indexes.histories;
+    const named = blocks.map((each, i) => ({
+      height: each.block.header.height,
+      names: [...transactionNames(names.secret, histories, each), records[i]!.names],
+    }));
     const diffs = blocks.map(({ block, changes, undo }) => ({ height: block.header.height, changes, undo }));
-    await transactions.write(level, blocks, historyStart !== null, batch => {
+    await names.write(named, batch => {
       for (const each of blocks) putBlock(batch, each);
       for (const entries of indexed) putEntries(batch, entries);
-      for (const [key, value] of pastPages.flat()) batch.put(key, value);
+      for (const [key, value] of records.flatMap(({ pages }) => pages)) batch.put(key, value);
       putState(batch, diffs);
       putMeta(batch, FINAL, { height: header.height, id, logged: log.durable });
     });
     this.#written = header.height;
     await blockHistory.append(blocks.map(({ block }) => block.header));
-    // In this order, or the index of the past could be written after its blocks were deleted.
-    past
-      .advance(header.height)
-      .then(() => retention.advance(header))
-      .catch(this.#failed);
+    retention.advance(header).catch(this.#failed);
     // The next blocks do not wait for a checkpoint, which may have to wait for a compaction.
     this.checkpointIfDue().catch(this.#failed);
   }

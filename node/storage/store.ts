@@ -29,8 +29,7 @@ import { type BlockIndex, type BlockIndexReader, createCursor, startIndex } from
 import { compareIndexes, type IndexComparison } from './indexes/index-comparison.ts';
 import { assertDistinctBuckets, type StoredIndexes } from './indexes/module-indexes.ts';
 import { type FindNonEmpty, nonEmptyFinder } from './indexes/non-empty-blocks.ts';
-import type { TransactionIndex } from './indexes/transaction-index.ts';
-import { openTransactionIndex } from './indexes/transaction-index.ts';
+import { idTag } from './indexes/transaction-names.ts';
 import type { LazyList } from './lazy-list.ts';
 import { BUCKET } from './level/database-keys.ts';
 import { type Level, openLevel } from './level/level.ts';
@@ -49,6 +48,7 @@ import { migrate, type Progress } from './migration.ts';
 import { openPastState, type PastState } from './past/past-state.ts';
 import { type RecentBlocks, recentBlocks, recentValues } from './recent-blocks.ts';
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
+import { type NameIndex, openNameIndex } from './runs/name-index.ts';
 import { installSnapshot } from './snapshot-stage.ts';
 import { type ListState, stateLister } from './state-lister.ts';
 import { openStateStore, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
@@ -149,7 +149,7 @@ export interface Store extends BlockReaders, Pick<WriteBehind, 'totalStallMs'> {
   close(): Promise<void>;
 }
 
-export type PastReader = Pick<PastState, 'oldest' | 'isKept' | 'firstChange' | 'input' | 'matches' | 'indexed'>;
+export type PastReader = Pick<PastState, 'oldest' | 'isKept' | 'firstChange' | 'input' | 'matches'>;
 
 export interface StateView {
   readonly final: BlockRef;
@@ -243,32 +243,39 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     segmentBytesMax,
     createFile,
   });
-  let transactions: TransactionIndex | undefined;
+  let names: NameIndex | undefined;
   try {
     if (level.isNew) await setUpDatabase(level, genesisId);
     await putStateSentinel(level);
     const indexStarts = new Map<BlockIndex, Height>();
     for (const index of indexes.blocks) indexStarts.set(index, await startIndex(level, index));
-    transactions = await openTransactionIndex(level, indexes.histories, options);
+    names = await openNameIndex(level, options);
     retention = await createRetention(
       level,
       blocks,
       indexes,
-      transactions.runs,
+      names.runs,
       options.retention ?? { keptMs: Number.POSITIVE_INFINITY },
     );
-    await migrate({ level, blocks, index: transactions, oldest: oldest(), progress: options.progress });
+    await migrate({
+      level,
+      blocks,
+      index: names,
+      histories: indexes.histories,
+      oldest: oldest(),
+      progress: options.progress,
+    });
     const historyStart = await startHistory(level, options.accountHistory);
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();
     const blockHistory = openBlockHistory(level, blocks, options.damaged);
-    const past = await openPastState(level, indexes.past, oldest);
+    const past = await openPastState(level, names, indexes.past, oldest);
     const writerParts: WriterParts = {
       level,
       log,
       logState,
       unused,
-      transactions,
+      names,
       historyStart,
       blockHistory,
       retention,
@@ -276,7 +283,7 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     };
     return await startStore({ ...writerParts, oldest, blocks, indexStarts, recovered }, options);
   } catch (error) {
-    await transactions?.runs.stop();
+    await names?.runs.stop();
     await log.close().catch(() => {});
     throw error;
   }
@@ -291,26 +298,17 @@ interface Parts extends WriterParts {
 
 /** Puts the store together: the writer changes the log and the database, and everything else only reads them. */
 async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Promise<Store> {
-  const {
-    level,
-    oldest,
-    blocks,
-    transactions,
-    historyStart,
-    blockHistory,
-    indexStarts,
-    log,
-    recovered,
-    logState,
-    unused,
-  } = parts;
+  const { level, oldest, blocks, names, historyStart, blockHistory, indexStarts, log, recovered, logState, unused } =
+    parts;
   const indexedFrom = (index: BlockIndex): Height => Math.max(indexStarts.get(index)!, oldest());
   const state = openStateStore(level);
   const recent = recentBlocks(blocks.block);
-  const writer = new StoreWriter(parts, indexes.blocks, failed);
+  const writer = new StoreWriter(parts, indexes, failed);
   const { writeBehind } = writer;
   const history =
-    historyStart === null ? null : accountHistory(transactions, writeBehind, () => Math.max(historyStart, oldest()));
+    historyStart === null
+      ? null
+      : accountHistory(names, indexes.histories, writeBehind, () => Math.max(historyStart, oldest()));
   await writer.checkpointIfDue();
   return {
     recovered: {
@@ -372,13 +370,13 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
     },
     undo: height => writeBehind.at(height)?.undo ?? state.undo(height),
     past: parts.past,
-    compareIndexes: () => compareIndexes(level, indexes, transactions, history?.from ?? null, indexedFrom),
+    compareIndexes: () => compareIndexes(level, indexes, names, history?.from ?? null, indexedFrom),
   };
 }
 
 /** Returns the functions that read final blocks: from the queue of unwritten blocks, else from the database. */
 function blockReaders(
-  { blocks, retention, transactions }: Parts,
+  { blocks, retention, names }: Parts,
   writeBehind: WriteBehind,
   recent: RecentBlocks,
 ): BlockReaders {
@@ -429,8 +427,10 @@ function blockReaders(
       unlessPruned(blocks.receiptIds),
     ),
     transactionPosition(id) {
-      const idAt = ({ height, index }: TransactionPosition) => lazyReceipts(height)?.at(index)?.transaction ?? null;
-      return writeBehind.transactionPosition(id) ?? transactions.find(id, retention.oldest, idAt);
+      // Different ids can have the same tag.
+      const hasId = ({ height, index }: TransactionPosition) => lazyReceipts(height)?.at(index)?.transaction === id;
+      const stored = () => names.before(idTag(names.secret, id), { height: names.next, index: 0 }, retention.oldest);
+      return writeBehind.transactionPosition(id) ?? stored().find(hasId) ?? null;
     },
     async headers(from, limit) {
       await writeBehind.flush();

@@ -6,6 +6,8 @@ import type { Height } from '../../../ledger/types/ids.ts';
 import type { TransactionPosition } from '../block-store.ts';
 import type { Level } from '../level/level.ts';
 import { deleteMeta, FINAL, HISTORY, putMeta, readMeta } from '../metadata.ts';
+import type { NameIndex } from '../runs/name-index.ts';
+import { numberOf } from '../runs/names.ts';
 import type { WriteBehind } from '../write-behind.ts';
 import {
   forEachConcern,
@@ -13,9 +15,7 @@ import {
   type HistoryIndex,
   historyTag,
   type IndexedBlock,
-  numberOf,
-} from './transaction-entries.ts';
-import type { TransactionIndex } from './transaction-index.ts';
+} from './transaction-names.ts';
 
 export interface AccountHistory {
   /** Blocks below this height are not covered: the index was off, or they were deleted. */
@@ -48,16 +48,17 @@ function indexesIn(histories: readonly HistoryIndex[], queued: IndexedBlock, id:
 }
 
 export function accountHistory(
-  index: TransactionIndex,
+  index: NameIndex,
+  histories: readonly HistoryIndex[],
   writeBehind: Pick<WriteBehind, 'searchable'>,
   from: () => Height,
 ): AccountHistory {
   /** Yields the newest first. What is both queued and written comes twice. */
   function* candidates(id: HistoryId, after: TransactionPosition, queued: readonly IndexedBlock[]) {
     for (const each of queued.toReversed())
-      for (const at of indexesIn(index.histories, each, id).toReversed())
+      for (const at of indexesIn(histories, each, id).toReversed())
         yield { height: each.block.header.height, index: at };
-    yield* index.positions(historyTag(index.secret, id), after, from());
+    yield* index.before(historyTag(index.secret, id), after, from());
   }
 
   return {

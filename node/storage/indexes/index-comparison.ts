@@ -12,10 +12,10 @@ import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import { putHeight } from '../block-store.ts';
 import { BUCKET, type Bucket, heightInKey, heightKey } from '../level/database-keys.ts';
 import type { Level, LevelBatch } from '../level/level.ts';
+import type { NameIndex } from '../runs/name-index.ts';
 import { type BlockIndex, putEntries } from './block-index.ts';
 import type { StoredIndexes } from './module-indexes.ts';
 import { compareRuns } from './run-comparison.ts';
-import type { TransactionIndex } from './transaction-index.ts';
 
 export interface IndexComparison {
   /** Whether exactly these receipts are stored for the block at `height`. */
@@ -41,8 +41,8 @@ interface Index {
 /** `historyFrom` and `fromOf` give the heights from which on these indexes exist; null if the history is off. */
 export function compareIndexes(
   level: Level,
-  { blocks }: StoredIndexes,
-  transactions: TransactionIndex,
+  { blocks, histories }: StoredIndexes,
+  names: NameIndex,
   historyFrom: Height | null,
   fromOf: (index: BlockIndex) => Height,
 ): IndexComparison {
@@ -61,7 +61,7 @@ export function compareIndexes(
       }),
     ),
   ];
-  const runs = compareRuns(level, transactions, historyFrom);
+  const runs = compareRuns(level, names, histories, historyFrom);
   const counts = new Map(indexes.map(index => [index, 0]));
 
   const has = (key: Bytes, value: Bytes): boolean => equalOptionalBytes(level.get(key), value);

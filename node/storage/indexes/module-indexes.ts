@@ -2,7 +2,7 @@ import { assert } from '../../../ledger/types/assert.ts';
 import { BUCKET, FORMER_BUCKETS } from '../level/database-keys.ts';
 import type { PastIndex } from '../past/past-state.ts';
 import type { BlockIndex } from './block-index.ts';
-import type { HistoryIndex } from './transaction-entries.ts';
+import type { HistoryIndex } from './transaction-names.ts';
 
 /** What the store derives from blocks for modules. Whoever commits blocks to a directory must pass the same ones. */
 export interface StoredIndexes {

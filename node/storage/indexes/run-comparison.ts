@@ -3,20 +3,22 @@ import type { Height } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { completeInSlices } from '../../scheduling/scheduler.ts';
 import type { Level } from '../level/level.ts';
-import { checkAt, ENTRY_BYTES, orderAt, PAGE_ENTRIES, positionAt, readPage } from '../runs/run.ts';
+import type { NameIndex } from '../runs/name-index.ts';
+import { KIND, kindOf, positionOf } from '../runs/names.ts';
+import { checkAt, ENTRY_BYTES, PAGE_ENTRIES, positionAt, readPage } from '../runs/run.ts';
 import type { IndexComparison } from './index-comparison.ts';
-import { entriesOf, kindOf, OF_HISTORY, OF_ID, positionOf } from './transaction-entries.ts';
-import type { TransactionIndex } from './transaction-index.ts';
+import { type HistoryIndex, transactionNames } from './transaction-names.ts';
 
-const NAMES: Readonly<Record<number, string>> = {
-  [OF_ID]: 'the index of transactions',
-  [OF_HISTORY]: 'the history of accounts',
-};
+const TITLES: ReadonlyMap<number, string> = new Map([
+  [KIND.id, 'the index of transactions'],
+  [KIND.history, 'the history of accounts'],
+]);
 
 /** `historyFrom` is null if the history is off. */
 export function compareRuns(
   level: Level,
-  index: TransactionIndex,
+  index: NameIndex,
+  histories: readonly HistoryIndex[],
   historyFrom: Height | null,
 ): Pick<IndexComparison, 'compare' | 'findSurplus'> {
   const hasHistory = (height: Height): boolean => historyFrom !== null && height >= historyFrom;
@@ -30,7 +32,8 @@ export function compareRuns(
         for (let at = 0; at < page.byteLength; at += ENTRY_BYTES) {
           const kind = kindOf(checkAt(page, at));
           // Others are left from before the history was turned off.
-          if (kind === OF_ID || hasHistory(positionOf(positionAt(page, at)).height)) balances[kind]!--;
+          if (kind === KIND.id || (kind === KIND.history && hasHistory(positionOf(positionAt(page, at)).height)))
+            balances[kind]!--;
         }
         yield;
       }
@@ -39,22 +42,18 @@ export function compareRuns(
   return {
     compare(block, receipts) {
       const { height } = block.header;
-      const entries = entriesOf(index.secret, hasHistory(height) ? index.histories : null, [{ block, receipts }]);
-      const run = index.runs.runs.find(({ first, last }) => first <= height && height <= last);
-      const differing = new Set<string>();
-      for (let at = 0; at < entries.byteLength; at += ENTRY_BYTES) {
-        const tag = { order: orderAt(entries, at), check: checkAt(entries, at) };
-        const position = positionAt(entries, at);
-        balances[kindOf(tag.check)]!++;
-        const found = run && index.runs.positions(run, tag, position + 1).next().value;
-        if (found !== position) differing.add(NAMES[kindOf(tag.check)]!);
+      const differing: string[] = [];
+      for (const names of transactionNames(index.secret, hasHistory(height) ? histories : null, { block, receipts })) {
+        const { count, isComplete } = index.check(height, names);
+        balances[names.kind]! += count;
+        if (!isComplete) differing.push(TITLES.get(names.kind)!);
       }
-      return [...differing].sort();
+      return differing;
     },
     async findSurplus() {
       await index.runs.settled();
       await completeInSlices(countStored());
-      return [OF_ID, OF_HISTORY].filter(kind => balances[kind]! < 0).map(kind => NAMES[kind]!);
+      return [...TITLES].filter(([kind]) => balances[kind]! < 0).map(([, title]) => title);
     },
   };
 }

@@ -30,9 +30,9 @@ export const BUCKET = {
   chunk: 9,
   /** position, and level unless it is the lowest → a node of the history tree: block-history.ts */
   historyNode: 12,
-  /** height, level, page → values that a block replaced, or where in a span keys have changed: past/pages.ts */
+  /** height, page → values that the block replaced: past/pages.ts */
   past: 17,
-  /** last and first height → the size of a run of the indexes of transactions and accounts: runs/run-set.ts */
+  /** last and first height → the size of a run of the index of names: runs/run-set.ts */
   run: 18,
   /** the same, and a number → a page of its entries: runs/run.ts */
   runPage: 19,

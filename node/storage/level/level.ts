@@ -157,6 +157,8 @@ function prefixEnd(prefix: Bytes): Bytes {
   return end.subarray(0, last + 1);
 }
 
+const sameKey = (key: Bytes): Bytes => key;
+
 const allocateSealed = scratchAllocator();
 
 /**
@@ -395,12 +397,14 @@ export class Level {
     return this.#database.approximateSize(from, until).catch(error => this.#fail(error));
   }
 
-  /** Deletes a range of keys, in several batches. */
-  clear(from: Bytes, until: Bytes): Promise<void> {
-    return this.#writeInTurn(async () => {
-      this.#guard.checkRange(from, until);
-      await this.#database.clear({ gte: from, lt: until });
-    });
+  /** Deletes a range of keys, in several batches. The library's own method would keep a snapshot open meanwhile. */
+  async clear(from: Bytes, until: Bytes): Promise<void> {
+    const range = { gte: from, lt: until, values: false, ...SCAN_OPTIONS };
+    const iterator = withSnapshot(this.#database, snapshot => this.#database.iterator({ ...range, snapshot }));
+    for await (const keys of this.#pages(iterator, from, until, sameKey, sameKey))
+      await this.write(batch => {
+        for (const key of keys) batch.delete(key);
+      });
   }
 
   /** Frees the space of deleted entries in a range of keys. Other merges of tables wait meanwhile: keep it short. */
@@ -428,7 +432,7 @@ export class Level {
    */
   async *scan(prefix: Bytes): AsyncGenerator<Entry[]> {
     const convert = (key: Bytes, sealed: Bytes): Entry => [key, unseal(this.path, key, sealed)];
-    yield* this.#pages(this.#iterate(prefix, null, SCAN_OPTIONS), prefix, key => key, convert);
+    yield* this.#pages(this.#iterate(prefix, null, SCAN_OPTIONS), prefix, prefixEnd(prefix), sameKey, convert);
   }
 
   /** Same as {@link scan} for a bucket whose keys are text, and faster. Yields the keys without their bucket. */
@@ -455,7 +459,7 @@ export class Level {
       const bytesOf = (key: string): Bytes => textKey(bucket, key.slice(1));
       return {
         inspected,
-        pages: this.#pages(iterator, Uint8Array.of(bucket), bytesOf, convert),
+        pages: this.#pages(iterator, Uint8Array.of(bucket), Uint8Array.of(bucket + 1), bytesOf, convert),
         close: () => iterator.close(),
       };
     });
@@ -525,18 +529,19 @@ export class Level {
   }
 
   /**
-   * Yields the pages of an iterator over the keys that begin with `prefix`. LevelDB reads each page while the caller
+   * Yields the pages of an iterator over the keys from `from` to below `until`. LevelDB reads each page while the caller
    * processes the one before.
    */
   async *#pages<K, T>(
     iterator: PageIterator<K>,
-    prefix: Bytes,
+    from: Bytes,
+    until: Bytes,
     bytesOf: (key: K) => Bytes,
     convert: (key: K, sealed: Bytes) => T,
   ): AsyncGenerator<T[]> {
     try {
-      let checkedUpTo = prefix;
-      this.#guard.checkRange(prefix, prefix);
+      let checkedUpTo = from;
+      this.#guard.checkRange(from, from);
       for (let entries = await iterator.nextv(PAGE_ENTRIES_MAX); entries.length > 0; ) {
         const next = iterator.nextv(PAGE_ENTRIES_MAX);
         // The caller may never ask for it.
@@ -548,7 +553,7 @@ export class Level {
         yield page;
         entries = await next;
       }
-      this.#guard.checkRange(checkedUpTo, prefixEnd(prefix));
+      this.#guard.checkRange(checkedUpTo, until);
     } catch (error) {
       throw levelReadFault(this.path, error);
     } finally {

@@ -2,6 +2,7 @@
  * The runs of a database, which cover its blocks without overlap. Each batch of blocks brings one, and they are merged
  * in the background. Whatever takes several writes is marked as incomplete meanwhile, and is deleted after a crash.
  */
+
 import { LRUCache } from 'lru-cache';
 import { bool, decode, encode, struct, uint } from '../../../ledger/types/codec.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
@@ -11,6 +12,7 @@ import { completeInSlices } from '../../scheduling/scheduler.ts';
 import { BUCKET } from '../level/database-keys.ts';
 import type { Level, LevelBatch } from '../level/level.ts';
 import { dueMerges, mergeRuns } from './merge.ts';
+import type { Direction } from './run.ts';
 import { heightsOf, pageCount, pageKey, positionsIn, type Run, RunWriter, readPage, runKey, type Tag } from './run.ts';
 
 /** Pages that are written, or deleted, in one batch: 2 MB. */
@@ -99,8 +101,8 @@ export class RunSet {
   }
 
   /** As `positionsIn`. Use the result at once: a merge deletes the pages. */
-  positions(run: Run, tag: Tag, below: number): Generator<number> {
-    return positionsIn(run, tag, below, number => {
+  positions(run: Run, tag: Tag, bound: number, direction: Direction): Generator<number> {
+    return positionsIn(run, tag, bound, direction, number => {
       const name = `${run.first} ${run.last} ${number}`;
       const page = this.#cache.get(name) ?? this.#read(run, number);
       this.#cache.set(name, page);

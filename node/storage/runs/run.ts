@@ -78,22 +78,45 @@ export function readPage(database: Level, run: Run, page: number): DataView {
   return dataViewOf(bytes);
 }
 
-/** Yields the positions below `below` that have a tag, the highest first. */
-export function* positionsIn(run: Run, tag: Tag, below: number, read: (page: number) => DataView): Generator<number> {
+export const UP = 1;
+export const DOWN = -1;
+export type Direction = typeof UP | typeof DOWN;
+
+type ReadPage = (page: number) => DataView;
+
+/** Returns how many entries come before the place of an order and a position. */
+function countBefore(run: Run, order: number, position: number, read: ReadPage): number {
   const isBefore = (page: DataView, at: number): boolean =>
-    orderAt(page, at) === tag.order ? positionAt(page, at) < below : orderAt(page, at) < tag.order;
-  // The last entry of each level that comes before the wanted place names the page of the next lower one.
-  let index = 0;
+    orderAt(page, at) === order ? positionAt(page, at) < position : orderAt(page, at) < order;
+  // The last entry of each level that comes before the place names the page of the next lower one.
+  let last = 0;
   for (const start of levelStarts(run).slice(0, -1).reverse()) {
-    const page = read(start + index);
-    index = index * PAGE_ENTRIES + lowerBound(page.byteLength / ENTRY_BYTES, i => isBefore(page, ENTRY_BYTES * i)) - 1;
-    if (index < 0) return;
+    const page = read(start + last);
+    last = last * PAGE_ENTRIES + lowerBound(page.byteLength / ENTRY_BYTES, i => isBefore(page, ENTRY_BYTES * i)) - 1;
+    if (last < 0) break;
   }
-  while (index >= 0) {
+  return last + 1;
+}
+
+/** Yields the positions of a tag: upwards from `bound` on, or downwards from below it. */
+export function* positionsIn(
+  run: Run,
+  tag: Tag,
+  bound: number,
+  direction: Direction,
+  read: ReadPage,
+): Generator<number> {
+  let index = countBefore(run, tag.order, bound, read) - (direction === DOWN ? 1 : 0);
+  while (index >= 0 && index < run.count) {
     const page = read(Math.floor(index / PAGE_ENTRIES));
-    for (let at = ENTRY_BYTES * (index % PAGE_ENTRIES); at >= 0; at -= ENTRY_BYTES, index--) {
+    for (
+      let at = ENTRY_BYTES * (index % PAGE_ENTRIES);
+      at >= 0 && at < page.byteLength;
+      at += ENTRY_BYTES * direction
+    ) {
       if (orderAt(page, at) !== tag.order) return;
       if (checkAt(page, at) === tag.check) yield positionAt(page, at);
+      index += direction;
     }
   }
 }

@@ -2,10 +2,17 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkAgainstState, createAdmissionContext } from '../../../ledger/admission.ts';
 import type { BlockState } from '../../../ledger/block-state.ts';
+import { packTransactions } from '../../../ledger/crypto/ids.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
 import type { Role } from '../../../ledger/module/operation.ts';
 import { ROLES } from '../../../ledger/module/operation.ts';
-import { cachedSenderState, createSenderCache, memberOfNode, senderCacheAfter } from '../../../ledger/sender-cache.ts';
+import {
+  cachedSenderState,
+  createSenderCache,
+  memberOfNode,
+  senderCacheAfter,
+  senderStateOf,
+} from '../../../ledger/sender-cache.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { accounts } from '../../../ledger/system/members/account.ts';
 import { addAccount } from '../../../ledger/system/members/add-account.ts';
@@ -15,10 +22,11 @@ import { updateAccount } from '../../../ledger/system/members/update-account.ts'
 import { updateMember } from '../../../ledger/system/members/update-member.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
-import { ok } from '../../../ledger/types/errors.ts';
+import { ok, unwrap } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
+import { encodeTransaction } from '../../../ledger/types/transaction.ts';
 import { type SubmitterPorts, submitter } from '../../../node/rpc/adapters.ts';
 import { testScheduler } from '../../support/scheduler.ts';
 import {
@@ -206,6 +214,22 @@ describe('the sender cache', () => {
     expect(() => applyTransactions(net.rules, start, [leaving, sent])).toThrow('NOT_AUTHORISED');
     const { state } = applyTransactions(net.rules, start, [leaving]);
     expect([state, start].map(each => refusalAt(state.header.time + 1, each, sent))).toEqual(['NOT_AUTHORISED', null]);
+  });
+
+  it('gives a transaction the record that it carries, until an account changes or the cache is another', () => {
+    const start = withBusyCache(net.start);
+    const [sent] = unwrap(packTransactions([encodeTransaction(transaction(clerk, [pay()]))]));
+    const verdictAfter = (block: IdentifiedTransaction[]) => {
+      expect(refusalAt(GENESIS_TIME + 100, start, sent)).toBeNull();
+      const { state } = applyTransactions(net.rules, start, block);
+      return refusalAt(GENESIS_TIME + 100, state, sent);
+    };
+    const carried = senderStateOf(start.senders, start.tree, sent);
+    start.senders.records.delete(clerk.address);
+    expect(senderStateOf(start.senders, { get: () => expect.unreachable() }, sent)).toBe(carried);
+    expect(verdictAfter([transaction(alice, [setMemberRoles([])])])).toBe('NOT_AUTHORISED');
+    expect(verdictAfter([transaction(clerk, [rotate()])])).toBe('WRONG_KEYS');
+    expect(verdictAfter([])).toBeNull();
   });
 
   it('holds a changed account again once that was read more often than there are records', () => {

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { BUCKET, FORMER_BUCKETS, heightKey, idKey, textKey } from '../../../../node/storage/level/database-keys.ts';
 import { type Level, openLevel } from '../../../../node/storage/level/level.ts';
-import { deleteMeta, FORMAT, HISTORY, putMeta, readMeta, TAG_SECRET } from '../../../../node/storage/metadata.ts';
+import { deleteMeta, FORMAT, HISTORY, PAST, putMeta, readMeta, TAG_SECRET } from '../../../../node/storage/metadata.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { GENESIS, makeChain } from './chain.ts';
 import { copyBeforeEachWrite, open, stateOf } from './fixtures.ts';
@@ -27,7 +27,7 @@ async function storedInFormat4(historyFrom: number | null): Promise<string> {
     await level.clear(Uint8Array.of(BUCKET.run), Uint8Array.of(BUCKET.runPage + 1));
     await level.write(batch => {
       putMeta(batch, FORMAT, { version: 4, genesisId: GENESIS });
-      for (const meta of [HISTORY, TAG_SECRET]) deleteMeta(batch, meta);
+      for (const meta of [HISTORY, PAST, TAG_SECRET]) deleteMeta(batch, meta);
       if (historyFrom !== null) batch.put(textKey(BUCKET.meta, 'spans'), Uint8Array.of(historyFrom, historyFrom));
       for (const { id } of blocks.flatMap(block => block.transactions))
         for (const bucket of FORMER_BUCKETS) batch.put(idKey(bucket, id), utf8('former'));

@@ -2,9 +2,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { NO_INDEXES } from '../../../../node/storage/indexes/module-indexes.ts';
-import { BUCKET } from '../../../../node/storage/level/database-keys.ts';
+import { BUCKET, heightOf } from '../../../../node/storage/level/database-keys.ts';
 import { openLevel } from '../../../../node/storage/level/level.ts';
-import { pageKey, readPage } from '../../../../node/storage/past/pages.ts';
+import { deleteMeta, PAST } from '../../../../node/storage/metadata.ts';
+import { pageKey } from '../../../../node/storage/past/pages.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { finalize, GENESIS, makeBlock } from './chain.ts';
@@ -57,17 +58,15 @@ async function withLevel(directory, use) {
   }
 }
 
-/** The index is built behind the blocks, and a stop interrupts that. */
 async function filled(options = {}) {
   const directory = temporaryDirectory();
   const store = await open(directory, { indexes, ...options });
   await commit(store, 0, COUNT);
   await store.flush();
-  await store.past.indexed();
   return { directory, store };
 }
 
-it('finds the next change of a key in blocks that are unwritten, written and indexed, also after a restart', async () => {
+it('finds the next change of a key in blocks that are unwritten, written and merged, also after a restart', async () => {
   const directory = temporaryDirectory();
   for (const [from, until] of [
     [0, 30],
@@ -81,32 +80,22 @@ it('finds the next change of a key in blocks that are unwritten, written and ind
   }
 });
 
-it('is as right without a part of its index, but not without the values', async () => {
+it('reports missing values', async () => {
   const { directory, store } = await filled();
   expectRight(store, COUNT - 1);
   expect(store.past.firstChange('other/1', 0, 5)).toBeNull();
   await store.close();
-  await withLevel(directory, async level => {
-    expect(readPage(level, { level: 2, last: 255 }, 0).bits).toBeGreaterThan(1);
-    await level.write(batch => {
-      batch.delete(pageKey({ level: 2, last: 255 }, 1));
-      batch.delete(pageKey({ level: 1, last: 303 }, 0));
-    });
-  });
-  const reopened = await open(directory, { indexes });
-  expectRight(reopened, COUNT - 1);
-  await reopened.close();
-  await withLevel(directory, level => level.write(batch => batch.delete(pageKey({ level: 0, last: 50 }, 0))));
+  await withLevel(directory, level => level.write(batch => batch.delete(pageKey(50, 0))));
   const damaged = await open(directory, { indexes });
   expect(() => damaged.past.firstChange('kept/50', 10, 60)).toThrow('the state before block 50 is missing');
   expect([49, 50].map(height => damaged.past.matches(finals[height]))).toEqual([true, false]);
   await damaged.close();
 });
 
-it('begins anew after blocks that a release without it has written', async () => {
+it('begins after the blocks that a release without it has written', async () => {
   const { directory, store } = await filled();
   await store.close();
-  await withLevel(directory, level => level.write(batch => batch.delete(pageKey({ level: 0, last: COUNT - 1 }, 0))));
+  await withLevel(directory, level => level.write(batch => deleteMeta(batch, PAST)));
   const reopened = await open(directory, { indexes });
   expect(reopened.past.oldest).toBe(COUNT - 1);
   await reopened.close();
@@ -119,7 +108,9 @@ it('goes with the blocks that retention deletes', async () => {
   expectRight(store, COUNT - 1);
   await store.close();
   await withLevel(directory, async level => {
-    const firstOf = async bucket => (await level.firstKey(Uint8Array.of(bucket))).subarray(1, 9);
-    expect(await firstOf(BUCKET.past)).toEqual(await firstOf(BUCKET.body));
+    const firstOf = async bucket => heightOf(await level.firstKey(Uint8Array.of(bucket)));
+    // The stop can fall between the two deletions.
+    expect(await firstOf(BUCKET.past)).toBeGreaterThanOrEqual(await firstOf(BUCKET.body));
+    expect(await firstOf(BUCKET.past)).toBeGreaterThan(300);
   });
 });

@@ -98,11 +98,17 @@ it('deletes everything of old blocks except headers and certificates', async () 
     body: left,
     receipts: left,
   });
-  const level = await openLevel(join(directory, 'level'));
-  const { runs } = await runsOf(level);
-  await level.close();
-  expect(runs[0]!.first).toBeGreaterThan(0);
-  expect(runs.filter(run => run.last < oldest)).toEqual([]);
+});
+
+it('deletes the runs of old blocks', async () => {
+  const directory = temporaryDirectory();
+  const store = await open(directory, { accountHistory: true });
+  for (let from = 0; from < 60; from += 10) await commit(store, chain, from, from + 10);
+  await store.close();
+  expect(
+    await clear(directory, { blocks: chain.blocks.slice(0, 60) }, { keptMs: 0, keptBlocks: 25, stepBlocks: 1 }),
+  ).toBe(35);
+  expect(await countsOf(directory)).toMatchObject({ run: 3, runPage: 3 });
 });
 
 it('frees the space of small blocks, also of those that were deleted before the start', async () => {

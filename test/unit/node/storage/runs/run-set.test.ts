@@ -4,6 +4,8 @@ import { BUCKET } from '../../../../../node/storage/level/database-keys.ts';
 import { type Level, openLevel } from '../../../../../node/storage/level/level.ts';
 import { dueMerges, FANOUT } from '../../../../../node/storage/runs/merge.ts';
 import {
+  type Direction,
+  DOWN,
   ENTRY_BYTES,
   PAGE_ENTRIES,
   pageCount,
@@ -11,6 +13,7 @@ import {
   type Run,
   RunWriter,
   setEntry,
+  UP,
 } from '../../../../../node/storage/runs/run.ts';
 import { BATCH_PAGES, openRuns, putRun, type RunSet } from '../../../../../node/storage/runs/run-set.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
@@ -52,8 +55,10 @@ async function put(level: Level, height: number, count: number, tags: number): P
 function expectFound(runs: RunSet, counts: readonly number[], tags: number, like: number, below: number): void {
   const tag = tagAt(like, tags);
   const isLike = (position: number) => (position * position) % tags === (like * like) % tags;
-  const expected = counts.flatMap((count, height) => positionsOf(height, count).filter(at => at < below && isLike(at)));
-  expect(runs.runs.toReversed().flatMap(run => [...runs.positions(run, tag, below)])).toEqual(expected.reverse());
+  const expected = counts.flatMap((count, height) => positionsOf(height, count).filter(isLike));
+  const found = (direction: Direction) => runs.runs.map(run => [...runs.positions(run, tag, below, direction)]);
+  expect(found(DOWN).reverse().flat()).toEqual(expected.filter(at => at < below).reverse());
+  expect(found(UP).flat()).toEqual(expected.filter(at => at >= below));
 }
 
 async function expectNoGarbage(level: Level, { runs }: RunSet): Promise<void> {
@@ -149,7 +154,7 @@ it('reports a missing page to readers, and goes on merging the runs after it', a
   await runs.settled();
   expect(damaged.mock.calls).toMatchObject([[{ code: 'STORE_DAMAGED' }]]);
   expect(runs.runs).toHaveLength(FANOUT + 1);
-  expect(() => runs.positions(first, tagAt(0, 3), 5).next()).toThrow('has a gap');
+  expect(() => runs.positions(first, tagAt(0, 3), 5, DOWN).next()).toThrow('has a gap');
   await runs.removeBelow(FANOUT + 1);
   expect(runs.runs).toMatchObject([{ first: FANOUT }]);
   await expectNoGarbage(level, runs);
