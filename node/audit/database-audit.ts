@@ -8,7 +8,7 @@ import { treeSize } from '../../ledger/state/tree.ts';
 import { equalOptionalBytes } from '../../ledger/types/bytes.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { UNDO_BLOCKS } from '../storage/level/level.ts';
-import type { StateValues } from '../storage/state-store.ts';
+import type { StateValues } from '../storage/state-values.ts';
 import type { Store } from '../storage/store.ts';
 import type { Report } from './finding.ts';
 

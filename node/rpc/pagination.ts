@@ -9,7 +9,7 @@ import type { Height } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { createPageLimiter } from '../json.ts';
 import type { Waiter } from '../scheduling/scheduler.ts';
-import type { StateEntry } from '../storage/state-store.ts';
+import type { StateEntry } from '../storage/state-values.ts';
 import type { CallContext } from './method.ts';
 import type { StateReader, StateVersion } from './ports.ts';
 import { annotated, integer, nullable, showing, text } from './schemas.ts';

@@ -30,7 +30,7 @@ import type { AccountHistory } from '../storage/indexes/account-history.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
 import type { FindNonEmpty } from '../storage/indexes/non-empty-blocks.ts';
 import type { LazyList } from '../storage/lazy-list.ts';
-import type { StateEntry } from '../storage/state-store.ts';
+import type { StateEntry } from '../storage/state-values.ts';
 
 export type { LazyList, OrderedReader, StateEntry };
 

@@ -23,14 +23,14 @@ import { type CheckResult, checkClaims, recoveryClaim } from './claims.ts';
 import { Suspects } from './suspects.ts';
 import type { VerificationPool } from './verification-pool.ts';
 
-/** Signatures verified before the event loop runs again while many wait: some 1.7 ms. */
+/** Signatures verified before the event loop runs again while many wait: 2 to 4 ms. */
 export const VERIFY_SLICE = 32;
-/** The same while few wait: 0.4 ms. More slices cost more, but a vote that arrives meanwhile is verified sooner. */
+/** The same while few wait: about 1 ms. More slices cost more, but a vote that arrives meanwhile is verified sooner. */
 export const VERIFY_SLICE_SHORT = 8;
 /** The number of waiting signatures above which slices are long. */
 export const VERIFY_BACKLOG = VERIFY_SLICE;
 /** What a signature takes of a slice if it can join a batch, instead of its cost. */
-export const BATCHED_COST = 1 / 4;
+export const BATCHED_COST = 1 / 8;
 /**
  * Share of a slice for every priority class. The most urgent takes the rest; without it, endless votes stop all other
  * work.

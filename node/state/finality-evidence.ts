@@ -16,7 +16,7 @@ import type { Hash, Height } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
 import { fault } from '../errors.ts';
 import type { Scheduler, Waiter } from '../scheduling/scheduler.ts';
-import type { StateEntry } from '../storage/state-store.ts';
+import type { StateEntry } from '../storage/state-values.ts';
 import type { Store } from '../storage/store.ts';
 import type { StateVersions } from './state-versions.ts';
 

@@ -7,7 +7,7 @@ import type { SwapPointer } from '../../ledger/state/pager.ts';
 import { addPart, type Tree } from '../../ledger/state/tree.ts';
 import { Trie } from '../../ledger/state/trie.ts';
 import { Version } from '../../ledger/state/version.ts';
-import type { StateEntry } from '../storage/state-store.ts';
+import type { StateEntry } from '../storage/state-values.ts';
 import type { StateCache } from './state-cache.ts';
 
 /** Entries up to this share of the cache are added in one piece. Clients can choose keys that are all in one part. */

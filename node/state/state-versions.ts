@@ -12,7 +12,7 @@ import type { Height } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import type { Requester, Scheduler } from '../scheduling/scheduler.ts';
 import { UNDO_BLOCKS } from '../storage/level/level.ts';
-import type { StateValues } from '../storage/state-store.ts';
+import type { StateValues } from '../storage/state-values.ts';
 import type { Store } from '../storage/store.ts';
 
 /** Rebuilt states that are cached for further reads. */

@@ -29,7 +29,6 @@ import {
   setUpDatabase,
 } from './metadata.ts';
 import { scratchAllocator } from './scratch.ts';
-import { stateEntries } from './state-store.ts';
 
 export interface SnapshotStage {
   /**
@@ -207,7 +206,7 @@ async function openStage(dataDirectory: string, genesisId: Hash): Promise<Snapsh
  */
 async function deleteStaleEntries(level: Level, chunks: readonly Chunk[], stored: ReadonlySet<string>): Promise<void> {
   const chunksOf = chunkFinder(chunks);
-  for await (const page of stateEntries(level)) {
+  for await (const page of level.scanTexts(BUCKET.state)) {
     const indexes = chunksOf(page);
     const stale = page.filter((_, i) => {
       const chunk = chunks[indexes[i]!];

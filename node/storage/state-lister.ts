@@ -6,7 +6,8 @@ import { type Bytes, compareText } from '../../ledger/types/bytes.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { PageTooLarge } from './level/checked-page.ts';
 import { PAGE_ENTRIES_MAX } from './level/level.ts';
-import type { StateEntry, StateStore, StateValues } from './state-store.ts';
+import type { StateStore } from './state-store.ts';
+import type { StateEntry, StateValues } from './state-values.ts';
 import type { UnwrittenBlock, WriteBehind } from './write-behind.ts';
 
 /** Changes that one list looks through. Blocks with more are about to be written anyway. */

@@ -1,41 +1,15 @@
 /** Stores the final state by key, and the values that the last final blocks replaced in it. */
-import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
+
 import { type Bytes, EMPTY, fromUtf8 } from '../../ledger/types/bytes.ts';
-import { bytes, type Codec, decode, encode, option, text } from '../../ledger/types/codec.ts';
+import { decode, encode } from '../../ledger/types/codec.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { storeDamaged } from '../home/disk-faults.ts';
 import { BUCKET, heightKey, textKey } from './level/database-keys.ts';
 import { type Level, type LevelBatch, UNDO_BLOCKS } from './level/level.ts';
-import { scratchAllocator } from './scratch.ts';
-
-const VALUE_BYTES_MAX = 16 * 1024 * 1024;
-/** Changed keys of one block. A limit for the decoder, above what a block of 8 MB can change. */
-const CHANGES_MAX = 4_000_000;
-
-/** State keys with their new or previous values. null means that the key does not exist. */
-export type StateValues = ReadonlyMap<string, Bytes | null>;
-export type StateEntry = readonly [key: string, value: Bytes];
-
-const name = text(STATE_KEY_BYTES_MAX);
-const previousValue = option(bytes(VALUE_BYTES_MAX));
-
-/** Encoded as a list of (key, optional value), without allocating an object for each. */
-const undo: Codec<StateValues> = {
-  write(writer, values) {
-    writer.varint(values.size);
-    for (const [key, value] of values) {
-      name.write(writer, key);
-      previousValue.write(writer, value);
-    }
-  },
-  read(reader) {
-    const count = reader.varint();
-    if (count > CHANGES_MAX || count > reader.remaining) reader.fail('more changes than there can be');
-    const values = new Map<string, Bytes | null>();
-    for (let i = 0; i < count; i++) values.set(name.read(reader), previousValue.read(reader));
-    return values;
-  },
-};
+import type { BlockRef } from './log/recovery.ts';
+import { FINAL, readMeta } from './metadata.ts';
+import type { StateJournal } from './state-journal.ts';
+import { type StateEntry, type StateValues, stateValues } from './state-values.ts';
 
 /** The changes that a block made to the state, and the values that they replaced. */
 export interface StateDiff {
@@ -44,20 +18,14 @@ export interface StateDiff {
   readonly undo: StateValues;
 }
 
-const allocateKey = scratchAllocator();
-
 /** Writes the state changes of consecutive blocks. A key that several blocks changed is written once. */
-export function putState(batch: LevelBatch, diffs: readonly StateDiff[]): void {
+export function putState(batch: LevelBatch, journal: StateJournal, diffs: readonly StateDiff[]): void {
   const last = diffs.at(-1)!.height;
   for (const { height, undo: replaced } of diffs) {
-    if (height > last - UNDO_BLOCKS) batch.put(heightKey(BUCKET.undo, height), encode(undo, replaced));
+    if (height > last - UNDO_BLOCKS) batch.put(heightKey(BUCKET.undo, height), encode(stateValues, replaced));
     if (height >= UNDO_BLOCKS) batch.delete(heightKey(BUCKET.undo, height - UNDO_BLOCKS));
   }
-  for (const [key, value] of lastValues(diffs)) {
-    const at = textKey(BUCKET.state, key, allocateKey);
-    if (value === null) batch.delete(at);
-    else batch.put(at, value);
-  }
+  journal.put(batch, last, joined(diffs.map(diff => diff.changes)), joined(diffs.map(diff => diff.undo).reverse()));
 }
 
 /** Sorts between the state and the undo records. */
@@ -71,11 +39,19 @@ export async function putStateSentinel(level: Level): Promise<void> {
   if (level.get(SENTINEL) === null) await level.write(batch => batch.put(SENTINEL, EMPTY));
 }
 
-function lastValues(diffs: readonly StateDiff[]): StateValues {
-  if (diffs.length === 1) return diffs[0]!.changes;
+/** Later values replace earlier ones. */
+function joined(all: readonly StateValues[]): StateValues {
+  if (all.length === 1) return all[0]!;
   const last = new Map<string, Bytes | null>();
-  for (const { changes } of diffs) for (const [key, value] of changes) last.set(key, value);
+  for (const values of all) for (const [key, value] of values) last.set(key, value);
   return last;
+}
+
+export interface StateView {
+  readonly final: BlockRef;
+  /** Yields every entry, in pages and in order of key. Can be read once. */
+  entries(): AsyncIterable<readonly StateEntry[]>;
+  close(): Promise<void>;
 }
 
 export interface StateStore {
@@ -85,8 +61,8 @@ export interface StateStore {
    * Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key bytes.
    */
   list(prefix: string, after: string | null, limit: number, bytesMax?: number): Promise<StateEntry[]>;
-  /** Yields the whole state as it is when the iteration begins, in order of key bytes and in pages. */
-  entries(): AsyncGenerator<readonly StateEntry[]>;
+  /** Returns the whole state as it is now; null if no block has been written yet. */
+  view(): StateView | null;
 }
 
 function keyOf({ path }: { readonly path: string }, key: Bytes): string {
@@ -95,23 +71,37 @@ function keyOf({ path }: { readonly path: string }, key: Bytes): string {
   return name;
 }
 
-/** Yields the whole state of a database, in order of key bytes and in pages. */
-export const stateEntries = (level: Level): AsyncGenerator<readonly StateEntry[]> => level.scanTexts(BUCKET.state);
-
-export function openStateStore(level: Level): StateStore {
+export function openStateStore(level: Level, journal: StateJournal): StateStore {
   return {
     undo(at) {
       const stored = level.get(heightKey(BUCKET.undo, at));
       if (stored === null) return null;
-      const result = decode(undo, stored);
+      const result = decode(stateValues, stored);
       if (!result.ok) throw storeDamaged(level.path, `the undo record at height ${at} does not decode`);
       return result.value;
     },
     async list(prefix, after, limit, bytesMax) {
       const last = after === null || after < prefix ? null : textKey(BUCKET.state, after);
-      const page = await level.page(textKey(BUCKET.state, prefix), last, limit, bytesMax);
-      return page.map(([key, value]) => [keyOf(level, key), value] as const);
+      let upToDate = journal.readerAt(-1);
+      const page = await level.page(textKey(BUCKET.state, prefix), last, limit, bytesMax, view => {
+        upToDate = journal.readerAt(readMeta(view, FINAL)?.height ?? -1);
+      });
+      return page.map(([key, value]) => {
+        const name = keyOf(level, key);
+        return [name, upToDate(name, value)] as const;
+      });
     },
-    entries: () => stateEntries(level),
+    view() {
+      const { inspected: final, pages, close } = level.view(BUCKET.state, view => readMeta(view, FINAL));
+      if (final === null) {
+        void close();
+        return null;
+      }
+      const upToDate = journal.readerAt(final.height);
+      async function* entries(): AsyncGenerator<readonly StateEntry[]> {
+        for await (const page of pages) yield page.map(([key, value]) => [key, upToDate(key, value)] as const);
+      }
+      return { final, entries, close };
+    },
   };
 }

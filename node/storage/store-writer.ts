@@ -20,6 +20,7 @@ import { CAUGHT_UP, CHECKPOINT, FINAL, putMeta, readMeta } from './metadata.ts';
 import type { PastState } from './past/past-state.ts';
 import type { Retention } from './retention.ts';
 import type { NameIndex } from './runs/name-index.ts';
+import type { StateJournal } from './state-journal.ts';
 import { putState } from './state-store.ts';
 import { createWriteBehind, type UnwrittenBlock, type WriteBehind } from './write-behind.ts';
 
@@ -40,6 +41,7 @@ export interface WriterParts {
   readonly blockHistory: GrowingBlockHistory;
   readonly retention: Retention;
   readonly past: PastState;
+  readonly journal: StateJournal;
 }
 
 export class StoreWriter {
@@ -131,7 +133,7 @@ export class StoreWriter {
 
   /** Writes consecutive blocks to the database in one batch, with their index entries and their changes of the state. */
   async #write(blocks: readonly UnwrittenBlock[]): Promise<void> {
-    const { log, names, historyStart, blockHistory, retention, past } = this.#parts;
+    const { log, journal, names, historyStart, blockHistory, retention, past } = this.#parts;
     const { id, header } = blocks.at(-1)!.block;
     const indexed: BlockEntries[] = [];
     for (const { block, receipts } of blocks)
@@ -147,7 +149,7 @@ export class StoreWriter {
       for (const each of blocks) putBlock(batch, each);
       for (const entries of indexed) putEntries(batch, entries);
       for (const [key, value] of records.flatMap(({ pages }) => pages)) batch.put(key, value);
-      putState(batch, diffs);
+      putState(batch, journal, diffs);
       putMeta(batch, FINAL, { height: header.height, id, logged: log.durable });
     });
     this.#written = header.height;

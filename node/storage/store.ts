@@ -31,7 +31,6 @@ import { assertDistinctBuckets, type StoredIndexes } from './indexes/module-inde
 import { type FindNonEmpty, nonEmptyFinder } from './indexes/non-empty-blocks.ts';
 import { idTag } from './indexes/transaction-names.ts';
 import type { LazyList } from './lazy-list.ts';
-import { BUCKET } from './level/database-keys.ts';
 import { type Level, openLevel } from './level/level.ts';
 import type { OpenLogFile } from './log/file.ts';
 import {
@@ -50,8 +49,11 @@ import { type RecentBlocks, recentBlocks, recentValues } from './recent-blocks.t
 import { createRetention, type Retention, type RetentionOptions } from './retention.ts';
 import { type NameIndex, openNameIndex } from './runs/name-index.ts';
 import { installSnapshot } from './snapshot-stage.ts';
+import { type JournalLimits, openStateJournal } from './state-journal.ts';
 import { type ListState, stateLister } from './state-lister.ts';
-import { openStateStore, putStateSentinel, type StateEntry, type StateValues } from './state-store.ts';
+import type { StateView } from './state-store.ts';
+import { openStateStore, putStateSentinel } from './state-store.ts';
+import type { StateEntry, StateValues } from './state-values.ts';
 import { type CommittedBlock, StoreWriter, type WriterParts } from './store-writer.ts';
 import type { UnwrittenBlock, WriteBehind } from './write-behind.ts';
 
@@ -151,13 +153,6 @@ export interface Store extends BlockReaders, Pick<WriteBehind, 'totalStallMs'> {
 
 export type PastReader = Pick<PastState, 'oldest' | 'isKept' | 'firstChange' | 'input' | 'matches'>;
 
-export interface StateView {
-  readonly final: BlockRef;
-  /** Yields every entry, in pages and in order of key. Can be read once. */
-  entries(): AsyncIterable<readonly StateEntry[]>;
-  close(): Promise<void>;
-}
-
 export interface StoreOptions {
   readonly genesisId: Hash;
   readonly indexes: StoredIndexes;
@@ -178,6 +173,7 @@ export interface StoreOptions {
    */
   readonly votedMarker?: string | null;
   readonly segmentBytesMax?: number;
+  readonly journalLimits?: JournalLimits;
   readonly createLogFile?: OpenLogFile;
 }
 
@@ -270,7 +266,9 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     if (recovered.records.size > 0) await unused.markUsed();
     const blockHistory = openBlockHistory(level, blocks, options.damaged);
     const past = await openPastState(level, names, indexes.past, oldest);
+    const journal = await openStateJournal(level, options.journalLimits);
     const writerParts: WriterParts = {
+      journal,
       level,
       log,
       logState,
@@ -301,7 +299,7 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
   const { level, oldest, blocks, names, historyStart, blockHistory, indexStarts, log, recovered, logState, unused } =
     parts;
   const indexedFrom = (index: BlockIndex): Height => Math.max(indexStarts.get(index)!, oldest());
-  const state = openStateStore(level);
+  const state = openStateStore(level, parts.journal);
   const recent = recentBlocks(blocks.block);
   const writer = new StoreWriter(parts, indexes, failed);
   const { writeBehind } = writer;
@@ -360,14 +358,11 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
       unwritten: () => writeBehind.queue.map(({ block }) => block.header),
     }),
     blockHistory,
-    stateEntries: state.entries,
-    listState: stateLister(state, writeBehind),
-    stateView() {
-      const { inspected: final, pages, close } = level.view(BUCKET.state, view => readMeta(view, FINAL));
-      if (final !== null) return { final, entries: () => pages, close };
-      void close();
-      return null;
+    async *stateEntries() {
+      yield* state.view()?.entries() ?? [];
     },
+    listState: stateLister(state, writeBehind),
+    stateView: state.view,
     undo: height => writeBehind.at(height)?.undo ?? state.undo(height),
     past: parts.past,
     compareIndexes: () => compareIndexes(level, indexes, names, history?.from ?? null, indexedFrom),

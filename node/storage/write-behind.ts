@@ -13,7 +13,7 @@ import { assert } from '../../ledger/types/assert.ts';
 import type { BlockId, Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import type { StoredBlock, TransactionPosition } from './block-store.ts';
 import type { WriteAheadLog } from './log/write-ahead-log.ts';
-import type { StateValues } from './state-store.ts';
+import type { StateValues } from './state-values.ts';
 
 /**
  * Limits of the queue, above which commits have to wait. Queued blocks are served from memory, where they take ten to

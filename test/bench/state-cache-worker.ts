@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { treeRoot, update } from '../../ledger/state/tree.ts';
 import { openStateCache } from '../../node/state/state-cache.ts';
 import { loadTree } from '../../node/state/state-loading.ts';
-import type { StateEntry } from '../../node/storage/state-store.ts';
+import type { StateEntry } from '../../node/storage/state-values.ts';
 import { balances, changedBalances } from './balances.ts';
 import { createBenchDirectory } from './cleanup.ts';
 import { mean } from './statistics.ts';

@@ -5,7 +5,7 @@
 import type { Chain } from '../../../ledger/chain.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { ListState } from '../../storage/state-lister.ts';
-import type { StateEntry } from '../../storage/state-store.ts';
+import type { StateEntry } from '../../storage/state-values.ts';
 import type { KeyPages } from './key-pages.ts';
 import { type OrderedKeys, orderedKeys } from './ordered-keys.ts';
 

@@ -36,6 +36,8 @@ export const BUCKET = {
   run: 18,
   /** the same, and a number → a page of its entries: runs/run.ts */
   runPage: 19,
+  /** slot → values that are newer than those in `state`: state-journal.ts */
+  journal: 20,
 } as const;
 /** Format 4 had an entry for each transaction and account in these. */
 export const FORMER_BUCKETS: readonly Bucket[] = [6, 13];

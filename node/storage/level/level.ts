@@ -86,6 +86,8 @@ export interface LevelBatch {
 
 type Entry<K = Bytes> = readonly [key: K, value: Bytes];
 
+type Inspect<T> = (level: Pick<Level, 'path' | 'get'>) => T;
+
 interface LevelView<T> {
   readonly inspected: T;
   readonly pages: AsyncGenerator<Entry<string>[]>;
@@ -414,10 +416,16 @@ export class Level {
 
   /**
    * Returns up to `limit` entries whose keys begin with `prefix` and come after the key `after`, in order of key.
-   * Throws {@link PageTooLarge} as soon as their values exceed `bytesMax`.
+   * Throws {@link PageTooLarge} as soon as their values exceed `bytesMax`. For `inspect` see {@link view}.
    */
-  async page(prefix: Bytes, after: Bytes | null, limit: number, bytesMax?: number): Promise<Entry[]> {
-    const entries = await this.#sealedPage(prefix, after, limit, bytesMax);
+  async page(
+    prefix: Bytes,
+    after: Bytes | null,
+    limit: number,
+    bytesMax?: number,
+    inspect?: Inspect<void>,
+  ): Promise<Entry[]> {
+    const entries = await this.#sealedPage(prefix, after, limit, bytesMax, inspect);
     return entries.map(([key, sealed]) => [key, unseal(this.path, key, sealed)]);
   }
 
@@ -444,13 +452,9 @@ export class Level {
    * Returns a bucket whose keys are text as it is now, and what `inspect` reads from the database at the same moment.
    * `inspect` must be short and synchronous. Old data stays on the disk until the view is closed.
    */
-  view<T>(bucket: Bucket, inspect: (level: Pick<Level, 'path' | 'get'>) => T): LevelView<T> {
+  view<T>(bucket: Bucket, inspect: Inspect<T>): LevelView<T> {
     return withSnapshot(this.#database, (snapshot, isOpen) => {
-      const get = (key: Bytes): Bytes | null => {
-        assert(isOpen(), 'a snapshot is read after its release');
-        return this.#read(key, { snapshot });
-      };
-      const inspected = inspect({ path: this.path, get });
+      const inspected = inspect(this.#readerOf(snapshot, isOpen));
       const range = { gte: String.fromCharCode(bucket), lt: String.fromCharCode(bucket + 1), keyEncoding: 'utf8' };
       const iterator = this.#database.iterator<string, Bytes>({ ...range, ...SCAN_OPTIONS, snapshot });
       // A key that is not UTF-8 is decoded to another one, and does not match its checksum.
@@ -561,18 +565,40 @@ export class Level {
     }
   }
 
-  #iterate(prefix: Bytes, after: Bytes | null, options: { limit: number } | typeof SCAN_OPTIONS) {
-    const range = { ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix) };
-    return withSnapshot(this.#database, snapshot => this.#database.iterator({ ...range, ...options, snapshot }));
+  #readerOf(snapshot: ReadOptions['snapshot'], isOpen: () => boolean): Pick<Level, 'path' | 'get'> {
+    const get = (key: Bytes): Bytes | null => {
+      assert(isOpen(), 'a snapshot is read after its release');
+      return this.#read(key, { snapshot });
+    };
+    return { path: this.path, get };
   }
 
-  async #sealedPage(prefix: Bytes, after: Bytes | null, wanted: number, bytesMax?: number): Promise<Entry[]> {
+  #iterate(
+    prefix: Bytes,
+    after: Bytes | null,
+    options: { limit: number } | typeof SCAN_OPTIONS,
+    inspect?: Inspect<void>,
+  ) {
+    const range = { ...(after ? { gt: after } : { gte: prefix }), lt: prefixEnd(prefix) };
+    return withSnapshot(this.#database, (snapshot, isOpen) => {
+      inspect?.(this.#readerOf(snapshot, isOpen));
+      return this.#database.iterator({ ...range, ...options, snapshot });
+    });
+  }
+
+  async #sealedPage(
+    prefix: Bytes,
+    after: Bytes | null,
+    wanted: number,
+    bytesMax?: number,
+    inspect?: Inspect<void>,
+  ): Promise<Entry[]> {
     const limit = Math.min(wanted, PAGE_ENTRIES_MAX);
     const from = after ?? prefix;
     try {
       // Where the page ends is known only afterwards. LevelDB can abort the process if it seeks in a damaged block.
       this.#guard.checkRange(from, from);
-      const iterator = this.#iterate(prefix, after, { limit });
+      const iterator = this.#iterate(prefix, after, { limit }, inspect);
       const entries = await readCheckedPage(iterator, this.#readers, prefix[0]!, bytesMax);
       this.#guard.checkRange(from, entries.length < limit ? prefixEnd(prefix) : (entries.at(-1)?.[0] ?? from));
       return entries;

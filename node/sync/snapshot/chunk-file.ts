@@ -10,7 +10,7 @@ import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { MIB, SNAPSHOT_FRAME_BYTES } from '../../limits.ts';
 import type { Scheduler } from '../../scheduling/scheduler.ts';
-import type { StateEntry } from '../../storage/state-store.ts';
+import type { StateEntry } from '../../storage/state-values.ts';
 import { chunkEntries } from '../messages.ts';
 
 /** The size of the buffer. Must hold the largest entry. Sorting takes twice as much memory. */

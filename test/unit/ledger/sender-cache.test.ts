@@ -108,6 +108,8 @@ function withBusyCache(state: BlockState): BlockState {
 const cachedStates = ({ senders, tree }: BlockState) =>
   SENDERS.map(({ address }) => cachedSenderState(senders, tree, address));
 
+const contentsOf = (state: BlockState) => cachedStates(state).map(record => record && { ...record, epoch: 0 });
+
 const offline = (sender: TestAccount) => transaction(sender, [pay()], { validUntil: GENESIS_TIME + DAY });
 
 function refusalAt(time: Millis, state: BlockState, sent: IdentifiedTransaction): string | null {
@@ -129,7 +131,7 @@ describe('the sender cache', () => {
             if (block.length > 0) state = applyTransactions(net.rules, state, block, state.header.time + 100).state;
             block = [];
           }
-          expect(cachedStates(state)).toEqual(cachedStates(withEmptyCache(state)));
+          expect(contentsOf(state)).toEqual(contentsOf(withEmptyCache(state)));
           const time = state.header.time + 100;
           const next = signed(each);
           const known = runToCompletion(executeBlock(net.rules, state, { time, transactions: [...block, next] }));

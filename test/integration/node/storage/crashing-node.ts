@@ -2,10 +2,12 @@
  * Uses a store as a node does, until it is killed: persists and commits a chain, and prints each acknowledgement after
  * the promise behind it is durable. Arguments: the directory, and the number of blocks in the whole chain.
  */
+
 import { writeSync } from 'node:fs';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { MODULE_APIS } from '../../../../modules/api.ts';
 import { indexesOf } from '../../../../node/rpc/module-api.ts';
+import { JOURNAL_LIMITS } from '../../../../node/storage/state-journal.ts';
 import { openStore } from '../../../../node/storage/store.ts';
 import { GENESIS, makeChain } from '../../../unit/node/storage/chain.ts';
 
@@ -19,6 +21,7 @@ const store = await openStore(directory!, {
   },
   accountHistory: true,
   segmentBytesMax: 100_000,
+  journalLimits: { ...JOURNAL_LIMITS, batches: 2 },
 });
 for (const { block } of store.recovered.replay) await store.commit(finals[block.header.height]!);
 writeSync(1, `open ${store.recovered.final?.height ?? -1} ${store.final?.height ?? -1}\n`);

@@ -9,7 +9,7 @@ import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT, type Certificate } from '../../../../ledger/types/certificate.ts';
 import type { BlockId, ChainId, Hash, PublicKey } from '../../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
-import type { StateValues } from '../../../../node/storage/state-store.ts';
+import type { StateValues } from '../../../../node/storage/state-values.ts';
 import type { CommittedBlock } from '../../../../node/storage/store.ts';
 
 export const GENESIS = '9a'.repeat(32) as Hash;

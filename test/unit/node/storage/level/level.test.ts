@@ -14,8 +14,10 @@ import {
   UNDO_BLOCKS,
 } from '../../../../../node/storage/level/level.ts';
 import { scratchAllocator } from '../../../../../node/storage/scratch.ts';
-import { openStateStore, putState, type StateValues } from '../../../../../node/storage/state-store.ts';
+import { openStateJournal } from '../../../../../node/storage/state-journal.ts';
+import { openStateStore, putState } from '../../../../../node/storage/state-store.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
+import { finalize, GENESIS, makeBlock } from '../chain.ts';
 import { interceptCompactions } from '../fixtures.ts';
 
 /** Values shorter and longer than the reusable buffer. */
@@ -133,30 +135,27 @@ describe('the state changes of blocks that are written together', () => {
     const level = await openLevel(temporaryDirectory());
     const undo = new Map([['a', new Uint8Array(BLOB_BYTES_MIN)]]);
     const effects = Array.from({ length: UNDO_BLOCKS + 2 }, (_, height) => ({ height, changes: new Map(), undo }));
-    await level.write(batch => putState(batch, effects));
-    const state = openStateStore(level);
+    const journal = await openStateJournal(level);
+    await level.write(batch => putState(batch, journal, effects));
+    const state = openStateStore(level, journal);
     expect([0, 1, 2, UNDO_BLOCKS + 1].map(height => state.undo(height) !== null)).toEqual([false, false, true, true]);
     await level.close();
   });
 
   it('result in the same state as one by one, with an undo record for each block', async () => {
     const changes = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'dé'), fc.option(value)), { maxLength: 6 });
-    const shape = fc.array(fc.tuple(changes, changes), { minLength: 1, maxLength: 6 });
+    const shape = fc.array(changes, { minLength: 1, maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(shape, async blocks => {
         const level = await openLevel(temporaryDirectory());
-        const effects = blocks.map(([after, before], height) => ({
-          height,
-          changes: new Map(after),
-          undo: new Map(before),
-        }));
         const expected = new Map<string, Bytes>();
-        const apply = (values: StateValues) => {
-          for (const [key, bytes] of values) bytes === null ? expected.delete(key) : expected.set(key, bytes);
-        };
-        for (const each of effects) apply(each.changes);
-        await level.write(batch => putState(batch, effects));
-        const state = openStateStore(level);
+        const effects = blocks.map((after, height) => ({
+          height,
+          ...finalize(makeBlock(height, GENESIS), expected, new Map(after)),
+        }));
+        const journal = await openStateJournal(level);
+        await level.write(batch => putState(batch, journal, effects));
+        const state = openStateStore(level, journal);
         expect(new Map(await state.list('', null, 100))).toEqual(expected);
         for (const { height, undo } of effects) expect(state.undo(height)).toEqual(undo);
         expect(state.undo(effects.length)).toBeNull();

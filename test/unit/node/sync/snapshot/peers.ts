@@ -14,10 +14,10 @@ import type { Height, MemberId, PublicKey } from '../../../../../ledger/types/id
 import { runToCompletion } from '../../../../../ledger/types/support/coroutine.ts';
 import type { RequestFailure } from '../../../../../node/network/requests.ts';
 import { openBlockStore } from '../../../../../node/storage/block-store.ts';
+import { BUCKET } from '../../../../../node/storage/level/database-keys.ts';
 import { openLevel } from '../../../../../node/storage/level/level.ts';
 import { FINAL, readMeta, SNAPSHOT_BASE } from '../../../../../node/storage/metadata.ts';
 import { installSnapshot, type SnapshotStage, withStage } from '../../../../../node/storage/snapshot-stage.ts';
-import { stateEntries } from '../../../../../node/storage/state-store.ts';
 import { chunkEntries, type SyncQuestion, syncQuestion } from '../../../../../node/sync/messages.ts';
 import { answerSync, type SnapshotSource } from '../../../../../node/sync/server.ts';
 import { fetchSnapshot, type SnapshotFetchPorts } from '../../../../../node/sync/snapshot/fetch.ts';
@@ -147,7 +147,7 @@ export async function expectInstalled(directory: string, height: Height): Promis
   expect(readMeta(level, FINAL)).toEqual({ height, id: blockId(header), logged: 0 });
   expect(readMeta(level, SNAPSHOT_BASE)).toEqual({ height, id: blockId(header) });
   const entries: (readonly [string, Bytes])[] = [];
-  for await (const page of stateEntries(level)) entries.push(...page);
+  for await (const page of level.scanTexts(BUCKET.state)) entries.push(...page);
   expect(treeRoot(treeFrom(entries))).toBe(header.stateRoot);
   const blocks = openBlockStore(level, () => height + 1);
   for (let at = 1; at <= height; at++) expect(blocks.header(at)!.header).toEqual(chain.block(at).header);
