@@ -7,42 +7,30 @@ import { assert } from '../ledger/types/assert.ts';
 import { didYouMean } from '../ledger/types/support/edit-distance.ts';
 import { MODULE_CLIS } from '../modules/cli.ts';
 import { VERSION } from '../node/version.ts';
-import { registerAuth } from './auth/commands.ts';
 import { addCredentialOptions } from './auth/credentials.ts';
-import { registerBench } from './commands/bench.ts';
-import { registerBlock } from './commands/block.ts';
-import { registerCompletion } from './commands/completion.ts';
-import { registerDemo } from './commands/demo.ts';
-import { registerDoctor } from './commands/doctor.ts';
-import { registerNetwork } from './commands/network.ts';
-import { registerNode } from './commands/node.ts';
-import { registerSigner } from './commands/signer.ts';
-import { registerSimulate } from './commands/simulate.ts';
-import { registerTx } from './commands/tx.ts';
-import { registerVerify } from './commands/verify.ts';
 import { HOME_DEFAULT, RPC_URL_DEFAULT } from './context.ts';
 import { answerLost, exitCodeOf, faultLine, faultOf, usageError } from './fault.ts';
 import { seenHeightFiles, seenHeightsDirectory } from './ledger/seen-heights.ts';
 import type { CommandPlace } from './module-cli.ts';
 import { HELP } from './output/help.ts';
 import { outputTo } from './output/output.ts';
-import { registerWallet } from './wallet/commands/wallet.ts';
 
 /** In the order of the help text. */
-const COMMANDS: readonly ((program: Command) => void)[] = [
-  registerNetwork,
-  registerNode,
-  registerAuth,
-  registerSigner,
-  registerDoctor,
-  registerWallet,
-  registerTx,
-  registerVerify,
-  registerBlock,
-  registerDemo,
-  registerBench,
-  registerSimulate,
-  registerCompletion,
+const COMMANDS: readonly CommandPlace[] = [
+  { word: 'network', load: async () => (await import('./commands/network.ts')).registerNetwork },
+  { word: 'node', load: async () => (await import('./commands/node.ts')).registerNode },
+  { word: 'auth', load: async () => (await import('./auth/commands.ts')).registerAuth },
+  { word: 'signer', load: async () => (await import('./commands/signer.ts')).registerSigner },
+  { word: 'doctor', load: async () => (await import('./commands/doctor.ts')).registerDoctor },
+  { word: 'wallet', load: async () => (await import('./wallet/commands/wallet.ts')).registerWallet },
+  { word: 'tx', load: async () => (await import('./commands/tx.ts')).registerTx },
+  { word: 'verify', load: async () => (await import('./commands/verify.ts')).registerVerify },
+  { word: 'block', load: async () => (await import('./commands/block.ts')).registerBlock },
+  { word: 'demo', load: async () => (await import('./commands/demo.ts')).registerDemo },
+  { word: 'bench', load: async () => (await import('./commands/bench.ts')).registerBench },
+  { word: 'simulate', load: async () => (await import('./commands/simulate.ts')).registerSimulate },
+  { word: 'completion', load: async () => (await import('./commands/completion.ts')).registerCompletion },
+  ...MODULE_CLIS.flatMap(({ commands }) => commands),
 ];
 
 const seenHeights = seenHeightFiles(seenHeightsDirectory);
@@ -67,7 +55,8 @@ export async function main(args: readonly string[]): Promise<void> {
     process.exit(exitCodeOf(fault));
   });
   try {
-    await createProgram().setOptionValue('output', output).parseAsync(withHelpOption(args), { from: 'user' });
+    const program = await createProgram(firstWordOf(args));
+    await program.setOptionValue('output', output).parseAsync(withHelpOption(program, args), { from: 'user' });
   } catch (error) {
     // Commander throws after it has printed help or the version, too.
     if (error instanceof CommanderError && error.exitCode === 0) return;
@@ -82,11 +71,11 @@ export async function main(args: readonly string[]): Promise<void> {
  * Rewrites `help` before or between the words of a command as `--help` behind them. Commander's own help command only
  * finds commands of one word.
  */
-function withHelpOption(args: readonly string[]): readonly string[] {
+function withHelpOption(program: Command, args: readonly string[]): readonly string[] {
   const helpIndex = args.slice(0, endOfOptions(args)).indexOf('help');
   if (helpIndex < 0) return args;
   const words = (some: readonly string[]) => some.filter(word => !word.startsWith('-'));
-  const group = words(args.slice(0, helpIndex)).reduce<Command | undefined>(subcommand, createProgram());
+  const group = words(args.slice(0, helpIndex)).reduce<Command | undefined>(subcommand, program);
   // This `help` is an argument, for example the name of a wallet.
   if (group === undefined || group.commands.length === 0) return args;
   let target = group;
@@ -109,8 +98,23 @@ function endOfOptions(args: readonly string[]): number {
   return end < 0 ? args.length : end;
 }
 
-/** Every command with its options and help. */
-export function createProgram(): Command {
+/** Returns the first word of the command; undefined if the command line needs all commands, or has none of them. */
+function firstWordOf(args: readonly string[]): string | undefined {
+  const [word] = createRoot().parseOptions([...args]).operands;
+  return word !== 'completion' && COMMANDS.some(place => place.word === word) ? word : undefined;
+}
+
+/** Returns the commands that begin with `word`, or else all, with their options and help. */
+export async function createProgram(word?: string): Promise<Command> {
+  const program = createRoot();
+  const places = COMMANDS.filter(place => word === undefined || place.word === word);
+  const registers = await Promise.all(places.map(place => place.load()));
+  for (const [i, { after }] of places.entries()) insertCommands(program, after?.split(' ') ?? [], registers[i]!);
+  configureGroup(program);
+  return program;
+}
+
+function createRoot(): Command {
   const program = new Command('quorate')
     .description('A permissioned ledger: run nodes, send transactions, verify proofs.')
     .version(VERSION, '--version', 'show the version')
@@ -134,19 +138,17 @@ export function createProgram(): Command {
     .exitOverride()
     .setOptionValue('modules', MODULE_CLIS);
   addCredentialOptions(program);
-  for (const register of COMMANDS) register(program);
-  for (const { commands } of MODULE_CLIS) for (const place of commands) insertCommands(program, place);
-  configureGroup(program);
   return program;
 }
 
-function insertCommands(program: Command, { after, register }: CommandPlace): void {
-  const previous = after.split(' ').reduce<Command | undefined>(subcommand, program);
-  assert(previous?.parent != null, `there is no command ${after}`);
+function insertCommands(program: Command, after: readonly string[], register: (group: Command) => void): void {
+  const group = after.slice(0, -1).reduce<Command | undefined>(subcommand, program);
+  assert(group !== undefined, `there is no command ${after.join(' ')}`);
   // Commander lists commands in the order of this array, and can only append to it.
-  const siblings = previous.parent.commands as Command[];
-  const later = siblings.splice(siblings.indexOf(previous) + 1);
-  register(previous.parent);
+  const siblings = group.commands as Command[];
+  const previous = siblings.findIndex(command => command.name() === after.at(-1));
+  const later = previous < 0 ? [] : siblings.splice(previous + 1);
+  register(group);
   siblings.push(...later);
 }
 

@@ -72,9 +72,11 @@ export interface ModuleCli {
 export type AmendGenesis = (path: string) => Promise<Fields>;
 
 export interface CommandPlace {
+  /** The first word of the commands. They are loaded only for a command line that needs them. */
+  readonly word: string;
   /** The command that these follow in --help, such as `wallet proof`. They are added to its group. */
-  readonly after: string;
-  register(group: Command): void;
+  readonly after?: string;
+  load(): Promise<(group: Command) => void>;
 }
 
 interface Extension<Run> {

@@ -24,18 +24,36 @@ export function replaceDirectory(target: string, draft: string): void {
   rmSync(former, { recursive: true, force: true });
 }
 
+/** Our own modules are imported for what they export. This lets a command leave out the rest of a module's door. */
+const hasSideEffects = (id: string): boolean => id.includes('node_modules') || id.endsWith('warm-up.ts');
+
+/** Returns the modules that it has bundled. */
+async function bundleEntry(entry: string, dir: string): Promise<string[]> {
+  const build = await rolldown({
+    cwd: ROOT,
+    platform: 'node',
+    input: join(ROOT, entry),
+    external: NATIVE_LIBRARIES,
+    treeshake: { moduleSideEffects: hasSideEffects },
+  });
+  // What every start needs goes into one file, as each further one takes half a millisecond.
+  const codeSplitting = { groups: [{ name: 'start', tags: ['$initial' as const] }] };
+  const { output } = await build.write({
+    dir,
+    format: 'esm',
+    codeSplitting,
+    comments: { annotation: false, jsdoc: false },
+  });
+  return output.flatMap(file => (file.type === 'chunk' ? file.moduleIds : []));
+}
+
 /** Builds the bundle and replaces `target` with it. Returns the folders of the libraries in it. */
 export async function bundle(target: string): Promise<string[]> {
   const draft = `${target}.${process.pid}`;
   const began = new Date();
   try {
-    const build = await rolldown({
-      cwd: ROOT,
-      platform: 'node',
-      input: ENTRIES.map(entry => join(ROOT, entry)),
-      external: NATIVE_LIBRARIES,
-    });
-    const { output } = await build.write({ dir: draft, format: 'esm' });
+    const bundled: string[] = [];
+    for (const entry of ENTRIES) bundled.push(...(await bundleEntry(entry, draft)));
     const machine = await bundleMachine();
     writeFileSync(join(draft, 'evm.js'), machine.code);
     const explorer = await bundleScripts();
@@ -43,11 +61,7 @@ export async function bundle(target: string): Promise<string[]> {
     // Date the bundle to the start of the build, so that a source saved during the build counts as newer.
     utimesSync(join(draft, 'main.js'), began, began);
     replaceDirectory(target, draft);
-    return librariesOf([
-      ...output.flatMap(file => (file.type === 'chunk' ? file.moduleIds : [])),
-      ...machine.moduleIds,
-      ...explorer.moduleIds,
-    ]);
+    return librariesOf([...bundled, ...machine.moduleIds, ...explorer.moduleIds]);
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }

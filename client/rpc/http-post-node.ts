@@ -3,7 +3,7 @@
  * (docs/decisions/client.md). `http-post.ts` is the portable version; both pass the same tests.
  */
 
-import http, { type IncomingMessage, type RequestOptions } from 'node:http';
+import type { IncomingMessage, RequestOptions } from 'node:http';
 import { setImmediate } from 'node:timers/promises';
 import {
   FINAL_HEIGHT_HEADER,
@@ -15,6 +15,10 @@ import {
   type Reply,
   TOO_LARGE,
 } from './http-post.ts';
+
+/** An `import` would evaluate all its exports, and so load Node's WebSocket client, which takes as long as Node's start. */
+const http = process.getBuiltinModule('node:http');
+
 import type { NodeUrl } from './node-url.ts';
 import { credentialsOf } from './node-url.ts';
 import { tryParseJson } from './untrusted-json.ts';

@@ -26,4 +26,7 @@ function register(program: Command): void {
     });
 }
 
-export const exportCli: ModuleCli = { name: 'export', commands: [{ after: 'block', register }] };
+export const exportCli: ModuleCli = {
+  name: 'export',
+  commands: [{ word: 'export', after: 'block', load: async () => register }],
+};

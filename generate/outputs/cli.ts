@@ -5,8 +5,9 @@ import { code, page, table } from '../markdown.ts';
 
 const SOURCE = 'the definitions of the commands';
 
+const program = await createProgram();
+
 export function files(): GeneratedFiles {
-  const program = createProgram();
   const pages = program.commands.map(command => [
     `docs/reference/cli/${command.name()}.md`,
     page(`quorate ${command.name()}`, SOURCE, [

@@ -11,7 +11,7 @@ import { verifyEd25519, verifyInBatches } from './ed25519.ts';
 import { canJoinBatch, KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
 import * as portable from './portable.ts';
 import { sha256Simd } from './simd/sha256.ts';
-import { type Sodium, sodium, view } from './sodium.ts';
+import { loadSodium, type Sodium, view } from './sodium.ts';
 
 /** A key of the environment data, which a thread inherits from the one that starts it. */
 const WASM_OFF = 'quorate.wasmOff';
@@ -107,6 +107,7 @@ export const verify = (key: PublicKey, message: Bytes, signature: Bytes): boolea
   verifyAlone({ key, message, signature });
 
 export function verifyEach(claims: readonly SignatureClaim[]): boolean[] {
+  const sodium = loadSodium().loaded;
   if (sodium === null || !usesWasm()) return claims.map(verifyAlone);
   const inBatches = verifyInBatches(sodium, claims.filter(canJoinBatch)).values();
   return claims.map(claim => (canJoinBatch(claim) ? inBatches.next().value! : verifyAlone(claim)));
@@ -114,6 +115,7 @@ export function verifyEach(claims: readonly SignatureClaim[]): boolean[] {
 
 function verifyAlone(claim: SignatureClaim): boolean {
   if (!claim.key.startsWith(KEY_TYPE_BYTES.ed25519)) return verifyEcdsa(claim);
+  const sodium = loadSodium().loaded;
   return sodium === null ? portable.verifyEach([claim])[0]! : verifyEd25519(sodium, claim);
 }
 
@@ -200,6 +202,7 @@ function pairOf(sodium: Sodium, key: SecretKey): KeyPair {
  * with ed25519.
  */
 export function sign(key: SecretKey, message: Bytes): Bytes {
+  const sodium = loadSodium().loaded;
   if (key.type !== 'ed25519' || sodium === null) return portable.sign(key, message);
   const signature = new Uint8Array(SIGNATURE_BYTES);
   sodium.crypto_sign_detached(view(signature), view(message), pairOf(sodium, key).secretKey);
@@ -207,6 +210,7 @@ export function sign(key: SecretKey, message: Bytes): Bytes {
 }
 
 export function publicKeyOf(key: SecretKey): PublicKey {
+  const sodium = loadSodium().loaded;
   if (key.type !== 'ed25519' || sodium === null) return portable.publicKeyOf(key);
   return `${KEY_TYPE_BYTES.ed25519}${toHex(pairOf(sodium, key).publicKey)}` as PublicKey;
 }

@@ -15,13 +15,13 @@ function load(): { readonly loaded: Sodium | null; readonly failure: string | nu
   }
 }
 
-const { loaded, failure } = load();
+let result: ReturnType<typeof load> | undefined;
 
-/** Null if it does not load on this system. */
-export const sodium: Sodium | null = loaded;
-
-/** Why {@link sodium} is null. */
-export const sodiumFailure: string | null = failure;
+/** Loads it with the first call, because many commands need none. `loaded` is null if that fails, and `failure` says why. */
+export function loadSodium(): ReturnType<typeof load> {
+  result ??= load();
+  return result;
+}
 
 /** Casts bytes to the type that the binding declares. It accepts any view, so a copy would only cost time. */
 export const view = (bytes: Uint8Array): Buffer => bytes as Buffer;

@@ -8,7 +8,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node
 import { rm } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
-import { sodiumFailure } from '../../ledger/crypto/sodium.ts';
+import { loadSodium } from '../../ledger/crypto/sodium.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../ledger/types/ids.ts';
 import { diskFault } from '../home/disk-faults.ts';
@@ -131,11 +131,12 @@ export function tlsFault({ network }: Config): Fault | null {
 }
 
 export function sodiumFault(): Fault | null {
-  if (sodiumFailure === null) return null;
+  const { failure } = loadSodium();
+  if (failure === null) return null;
   return {
     code: 'PORTABLE_CRYPTO',
     message:
-      `libsodium does not load (${sodiumFailure}), so this node signs, verifies and encrypts in JavaScript: ` +
+      `libsodium does not load (${failure}), so this node signs, verifies and encrypts in JavaScript: ` +
       'verifying a signature takes some 20 times as long, which limits the transactions a second',
     hint: 'for full speed, run it on Linux with glibc 2.33 or newer, or in the image of docker/Dockerfile',
   };

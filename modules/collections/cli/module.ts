@@ -1,27 +1,15 @@
-import type { Command } from 'commander';
 import { type ModuleCli, matching, type ProvableEntry } from '../../../cli/module.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { isHash } from '../../../ledger/types/ids.ts';
 import { parseProofFile } from '../client/proof.ts';
 import { anchors } from '../rules/collection.ts';
-import { registerConfirm } from './confirm.ts';
-import { registerDoc } from './doc.ts';
-import { registerMembers } from './members.ts';
-import { registerProof, verifyVersion } from './proof.ts';
-import { registerReads } from './read.ts';
-import { registerWrites } from './write.ts';
-
-function registerCollection(program: Command): void {
-  const group = program.command('collection').description('keep private data on the nodes of some members only');
-  for (const register of [registerMembers, registerConfirm, registerWrites, registerReads, registerProof])
-    register(group);
-}
+import { verifyVersion } from './proof.ts';
 
 export const collectionsCli: ModuleCli = {
   name: 'collections',
   commands: [
-    { after: 'kv', register: registerCollection },
-    { after: 'collection', register: registerDoc },
+    { word: 'collection', after: 'kv', load: async () => (await import('./commands.ts')).registerCollection },
+    { word: 'doc', after: 'collection', load: async () => (await import('./doc.ts')).registerDoc },
   ],
   hints: {
     UNKNOWN_COLLECTION: 'see quorate collection list',

@@ -1,17 +1,10 @@
-import type { Command } from 'commander';
 import type { ModuleCli } from '../../../cli/module.ts';
-import { registerAgent } from './agent.ts';
-import { PROVABLE, registerRecords } from './records.ts';
+import { PROVABLE } from './records.ts';
 import { commitOption, simulateCommit } from './simulate.ts';
-
-function register(program: Command): void {
-  const group = program.command('commit').description("change several members' databases and the ledger, or nothing");
-  for (const add of [registerAgent, registerRecords]) add(group);
-}
 
 export const commitCli: ModuleCli = {
   name: 'commit',
-  commands: [{ after: 'deal', register }],
+  commands: [{ word: 'commit', after: 'deal', load: async () => (await import('./commands.ts')).registerCommit }],
   hints: {
     UNKNOWN_COMMIT: 'see quorate commit list',
     ALREADY_DECIDED: 'quorate commit show has the outcome',

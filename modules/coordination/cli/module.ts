@@ -1,19 +1,11 @@
-import type { Command } from 'commander';
 import type { ModuleCli } from '../../../cli/module.ts';
-import { registerLocks } from './locks.ts';
-import { registerNamespaces } from './namespaces.ts';
-import { PROVABLE, registerProof, verifyReleases } from './proof.ts';
-
-function register(program: Command): void {
-  const group = program
-    .command('coordination')
-    .description('inspect and prove what clients of etcd and ZooKeeper share');
-  for (const add of [registerNamespaces, registerLocks, registerProof]) add(group);
-}
+import { PROVABLE, verifyReleases } from './proof.ts';
 
 export const coordinationCli: ModuleCli = {
   name: 'coordination',
-  commands: [{ after: 'kv', register }],
+  commands: [
+    { word: 'coordination', after: 'kv', load: async () => (await import('./commands.ts')).registerCoordination },
+  ],
   hints: {
     UNKNOWN_NAMESPACE: 'see quorate coordination list',
     NAMESPACE_EXISTS: 'choose another name',

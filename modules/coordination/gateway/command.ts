@@ -80,4 +80,7 @@ function register(program: Command): void {
   }
 }
 
-export const gatewayCli: ModuleCli = { name: 'gateway', commands: [{ after: 'coordination', register }] };
+export const gatewayCli: ModuleCli = {
+  name: 'gateway',
+  commands: [{ word: 'gateway', after: 'coordination', load: async () => register }],
+};

@@ -21,7 +21,6 @@ import { endedDeals, escrows, PAYMENTS_MAX } from '../rules/deal.ts';
 import { type RemoteLedger, remoteLedgerFrom } from '../rules/remote-ledgers.ts';
 import { setAside } from '../rules/set-aside.ts';
 import { trust } from '../rules/trust.ts';
-import { registerDeal } from './deal.ts';
 import { othersOption } from './ledgers.ts';
 
 /** Fields that only programs read. They can be thousands of bytes long, so only their length is shown. */
@@ -31,7 +30,7 @@ const isPaymentNumber = (part: string): boolean => /^\d$/.test(part) && Number(p
 
 export const dealsCli: ModuleCli = {
   name: 'deals',
-  commands: [{ after: 'token', register: registerDeal }],
+  commands: [{ word: 'deal', after: 'token', load: async () => (await import('./deal.ts')).registerDeal }],
   hints: {
     DEAL_OVER: 'it has expired, or was settled: see quorate deal show, and ask for a new offer',
     DEAL_TOO_LONG: 'let it expire within 30 days',

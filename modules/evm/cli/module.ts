@@ -1,8 +1,6 @@
 import type { ModuleCli } from '../../../cli/module.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hex } from '../rules/port.ts';
-import { registerContract } from './contract.ts';
-import { registerEvm } from './evm.ts';
 import { importAtCreation } from './import/command.ts';
 import { provableSlot, verifyRun } from './proof.ts';
 import { recordedIdOf } from './recorded-id.ts';
@@ -10,8 +8,8 @@ import { recordedIdOf } from './recorded-id.ts';
 export const evmCli: ModuleCli = {
   name: 'evm',
   commands: [
-    { after: 'token', register: registerContract },
-    { after: 'contract', register: registerEvm },
+    { word: 'contract', after: 'token', load: async () => (await import('./contract.ts')).registerContract },
+    { word: 'evm', after: 'contract', load: async () => (await import('./evm.ts')).registerEvm },
   ],
   hints: {
     ADDRESS_TAKEN: 'that member must first run quorate evm revoke',

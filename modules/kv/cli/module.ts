@@ -11,12 +11,11 @@ import { parseIdempotencyKey } from '../rules/idempotency.ts';
 import { isKey, isLive, keyValues } from '../rules/key-value.ts';
 import { put } from '../rules/put.ts';
 import { findExpired, keysOf, withKeys } from './earlier-names.ts';
-import { registerKv } from './kv.ts';
 import { parseOnceName } from './values.ts';
 
 export const kvCli: ModuleCli = {
   name: 'kv',
-  commands: [{ after: 'token', register: registerKv }],
+  commands: [{ word: 'kv', after: 'token', load: async () => (await import('./kv.ts')).registerKv }],
   hints: {
     UNKNOWN_KEY: 'see quorate kv list',
     CONDITION_FAILED: 'it has changed meanwhile: see quorate kv get, and decide again',

@@ -4,14 +4,12 @@ import { accounts } from '../../../ledger/system/members/account.ts';
 import { members } from '../../../ledger/system/members/member.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { isMemberId } from '../../../ledger/types/ids.ts';
-import { registerWalletConsent } from './consent.ts';
-import { registerMembers } from './members.ts';
 
 export const membersCli: ModuleCli = {
   name: 'members',
   commands: [
-    { after: 'wallet verify', register: registerWalletConsent },
-    { after: 'validators', register: registerMembers },
+    { word: 'wallet', after: 'wallet verify', load: async () => (await import('./consent.ts')).registerWalletConsent },
+    { word: 'members', after: 'validators', load: async () => (await import('./members.ts')).registerMembers },
   ],
   hints: {
     UNKNOWN_MEMBER: 'see quorate members list',

@@ -1,13 +1,11 @@
 import type { ModuleCli } from '../../../cli/module.ts';
 import { explain } from './explain.ts';
-import { registerPublish } from './publish.ts';
-import { registerVerify } from './verify.ts';
 
 export const sourcesCli: ModuleCli = {
   name: 'sources',
   commands: [
-    { after: 'contract send', register: registerPublish },
-    { after: 'contract publish', register: registerVerify },
+    { word: 'contract', after: 'contract send', load: async () => (await import('./publish.ts')).registerPublish },
+    { word: 'contract', after: 'contract publish', load: async () => (await import('./verify.ts')).registerVerify },
   ],
   hints: {
     MAY_NOT_VOUCH:

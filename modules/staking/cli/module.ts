@@ -1,9 +1,8 @@
 import type { ModuleCli } from '../../../cli/module.ts';
-import { registerStaking } from './staking.ts';
 
 export const stakingCli: ModuleCli = {
   name: 'staking',
-  commands: [{ after: 'members', register: registerStaking }],
+  commands: [{ word: 'staking', after: 'members', load: async () => (await import('./staking.ts')).registerStaking }],
   eventText({ kind, attributes: { amount, validator } }, sign) {
     const texts: Readonly<Record<string, string>> =
       sign === 0

@@ -16,7 +16,6 @@ import { parseEventHash } from '../rules/epcis/event-hash.ts';
 import { tryParse } from '../rules/epcis/parse-error.ts';
 import { items, lots } from '../rules/items/item.ts';
 import { uriOfSegment } from '../rules/state-keys.ts';
-import { registerSupply } from './commands/supply.ts';
 
 /** Accepts only the canonical form of an id, which is the one that events are recorded under. */
 const epcOfLevel =
@@ -29,7 +28,9 @@ const epcOfLevel =
 
 export const supplyCli: ModuleCli = {
   name: 'supply',
-  commands: [{ after: 'staking', register: registerSupply }],
+  commands: [
+    { word: 'supply', after: 'staking', load: async () => (await import('./commands/supply.ts')).registerSupply },
+  ],
   hints: SUPPLY_HINTS,
   showField: (kind, name, text) => (isCapture({ kind }) && name === 'event' ? (parsedEvent(text) ?? text) : null),
   provable: [

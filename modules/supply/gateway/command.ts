@@ -38,7 +38,7 @@ interface GatewayOptions extends PassphraseOptions {
 
 export const epcisGatewayCli: ModuleCli = {
   name: 'epcis',
-  commands: [{ after: 'supply retract', register: registerGateway }],
+  commands: [{ word: 'supply', after: 'supply retract', load: async () => registerGateway }],
 };
 
 function registerGateway(supply: Command): void {

@@ -2,8 +2,6 @@ import { type ModuleCli, matching } from '../../../cli/module.ts';
 import type { ReceiptEvent } from '../../../client/api.ts';
 import { holdings, isTokenId, tokens } from '../../../ledger/system/tokens/token.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
-import { registerWalletSend } from './send.ts';
-import { registerToken } from './token.ts';
 
 /** Operations that only an admin of the token may do; no role permits them. */
 const ADMIN_OPERATIONS: readonly string[] = ['setAdmins', 'setMembers', 'mint', 'forceTransfer', 'freeze', 'unfreeze'];
@@ -12,8 +10,8 @@ const ADMIN_HINT = 'only an admin of the token may: see quorate token show';
 export const tokensCli: ModuleCli = {
   name: 'tokens',
   commands: [
-    { after: 'wallet proof', register: registerWalletSend },
-    { after: 'wallet', register: registerToken },
+    { word: 'wallet', after: 'wallet proof', load: async () => (await import('./send.ts')).registerWalletSend },
+    { word: 'token', after: 'wallet', load: async () => (await import('./token.ts')).registerToken },
   ],
   hints: {
     INSUFFICIENT_BALANCE: 'send no more than the balance',

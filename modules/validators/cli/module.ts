@@ -6,11 +6,12 @@ import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts
 import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
-import { registerValidators } from './validators.ts';
 
 export const validatorsCli: ModuleCli = {
   name: 'validators',
-  commands: [{ after: 'block', register: registerValidators }],
+  commands: [
+    { word: 'validators', after: 'block', load: async () => (await import('./validators.ts')).registerValidators },
+  ],
   hints: {
     UNKNOWN_PROPOSAL:
       'if quorate validators list shows the change, or quorate node status the new rulesVersion, ' +

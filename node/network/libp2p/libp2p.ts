@@ -24,7 +24,7 @@ import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { publicKeyOf, sha256 } from '#crypto';
 import { KEY_TYPE_BYTES, type SecretKey } from '../../../ledger/crypto/port.ts';
-import { sodium } from '../../../ledger/crypto/sodium.ts';
+import { loadSodium } from '../../../ledger/crypto/sodium.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
@@ -67,7 +67,7 @@ export interface Libp2pInit {
 type Services = { identify: unknown; gossip: GossipSub };
 
 /** SHA-256 and HKDF, which only handshakes need, are the library's in JavaScript. Without libsodium, everything is. */
-const noiseEncrypter = noise({ crypto: { ...pureJsCrypto, ...(sodium && sodiumNoiseCrypto) } });
+const noiseEncrypter = noise({ crypto: { ...pureJsCrypto, ...(loadSodium().loaded && sodiumNoiseCrypto) } });
 
 /** Loads TLS, only for nodes that use it: its libraries take time and memory. */
 async function loadTls() {

@@ -2,7 +2,7 @@
  * X25519 (RFC 7748) and ChaCha20-Poly1305 (RFC 8439) for Noise, on libsodium. The Noise library's own functions create
  * a cipher of Node for each long record, which takes far longer than encrypting it (docs/decisions/dependencies.md).
  */
-import { sodium as library } from '../../../ledger/crypto/sodium.ts';
+import { loadSodium } from '../../../ledger/crypto/sodium.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Data } from './byte-list.ts';
 
@@ -12,7 +12,7 @@ const TAG_BYTES = 16;
 /**
  * The type definitions lack the cipher, and ask for Buffers. The first argument is the output; invalid input throws.
  */
-const sodium = library as unknown as Record<
+const sodium = loadSodium().loaded as unknown as Record<
   'randombytes_buf' | `crypto_scalarmult${'' | '_base'}` | `crypto_aead_chacha20poly1305_ietf_${'encrypt' | 'decrypt'}`,
   (...parameters: readonly (Bytes | null)[]) => void
 >;

@@ -13,6 +13,8 @@ import { PROGRAM, runCli, spawnCli } from '../../unit/cli/run.ts';
 const home = temporaryDirectory();
 const ID = 'ab'.repeat(32);
 
+const program = await createProgram();
+
 describe('a wrong command line ends with exit code 2, one line on stderr and nothing on stdout', () => {
   const cases: readonly [string, readonly string[], RegExp][] = [
     ['no command', [], /needs a command; one of network, /],
@@ -80,7 +82,7 @@ describe('help', () => {
     command.commands.length === 0
       ? [{ name: path.join(' '), command }]
       : command.commands.flatMap(each => leaves(each, [...path, each.name()]));
-  const commands = leaves(createProgram());
+  const commands = leaves(program);
 
   function helpOf(command: Command): string {
     const parts: string[] = [];
@@ -88,10 +90,16 @@ describe('help', () => {
     return parts.join('');
   }
 
+  it('is the same if only the commands of one word are loaded', async () => {
+    const helpsOf = (command: Command): string[] => [helpOf(command), ...command.commands.flatMap(helpsOf)];
+    for (const command of program.commands)
+      expect((await createProgram(command.name())).commands.map(helpsOf)).toEqual([helpsOf(command)]);
+  });
+
   it('of every command and group is text for people, without source code or values that were left out', () => {
     const all = (command: Command): Command[] => [command, ...command.commands.flatMap(all)];
     const code = /=>|\$\{|\bfunction\s*\w*\(|\[object \w+\]|\[native code\]|\bundefined\b|\bNaN\b/;
-    const lines = all(createProgram()).flatMap(command => helpOf(command).split('\n'));
+    const lines = all(program).flatMap(command => helpOf(command).split('\n'));
     expect(lines.filter(line => code.test(line))).toEqual([]);
   });
 
