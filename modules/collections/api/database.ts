@@ -10,7 +10,7 @@ import type { Entries } from '../replication/replica.ts';
 const FORMAT = 1;
 const FORMAT_KEY = utf8('mformat');
 /** So many waiting changes share a sync. */
-const GROUP_MAX = 16;
+const GROUP_MAX = 64;
 
 /** The effects of `replication/replica.ts` of these names. */
 export interface Database extends StateReader {

@@ -1,7 +1,10 @@
 /** Runs replication in a node: performs its effects, answers peers, and keeps gossiping and erasing. */
+
 import { randomInt } from 'node:crypto';
+import { CONFIRMATIONS_KEPT } from '../../../ledger/rules-version.ts';
 import { accounts, formerKeys } from '../../../ledger/system/members/account.ts';
 import { nodes } from '../../../ledger/system/members/network-node.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
@@ -15,6 +18,7 @@ import { question } from '../replication/messages.ts';
 import { type Effect, peersOf, type Replica, type Task } from '../replication/replica.ts';
 import { collections, memberships } from '../rules/collection.ts';
 import { type Changes, createChanges } from './changes.ts';
+import { withGroups } from './grouping.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { Readers } from './readers.ts';
 import { createAsker } from './requests.ts';
@@ -42,7 +46,7 @@ export function startHost(ports: ServicePorts): Host {
   const { chain, state, scheduler, nodeKey, recordError } = ports;
   const stopping = new AbortController();
   const { signal } = stopping;
-  const ask = createAsker(ports, signal);
+  const ask = withGroups(createAsker(ports, signal), () => rulesVersionOf(state.newest()) >= CONFIRMATIONS_KEPT);
   const changes = createChanges();
   const memberOfNode = (key = nodeKey) => nodes.get(state.newest(), key)?.member ?? null;
   const running = new Set<Promise<unknown>>();

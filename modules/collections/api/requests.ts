@@ -1,25 +1,26 @@
 /** Performs the effect `ask`. */
+
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
 import { createPermits, type ServicePorts, sleep, TokenBucket } from '../../../node/module.ts';
 import { question } from '../replication/messages.ts';
-import type { Effect } from '../replication/replica.ts';
 import { BYTES_PER_MS_MIN, VALUE_BYTES_MAX } from '../rules/version.ts';
+import type { Asker } from './grouping.ts';
 
 /** A request ends if no large frame comes for this long, and longer by what the peer has to fetch at the slowest rate. */
 const IDLE_MS = 5_000;
 const ANSWER_BYTES_MAX = VALUE_BYTES_MAX + 2 * 1024 * 1024;
 const FRAMES_MAX = 512;
 
-export function createAsker({ request, config }: ServicePorts, stopped: AbortSignal) {
+export function createAsker({ request, config }: ServicePorts, stopped: AbortSignal): Asker {
   const perSecond = (config.collections.repairMegabits * 1e6) / 8;
   const repairs = new TokenBucket({ perSecond, burst: perSecond });
   // A peer answers an offer by fetching, so the two must not wait for each other. Both leave requests for blocks.
   const offers = createPermits({ total: 16, perCaller: 2 });
   const others = createPermits({ total: 8, perCaller: 2 });
 
-  return async (effect: Extract<Effect, { type: 'ask' }>): Promise<readonly Bytes[]> => {
+  return async effect => {
     const { peer, bytes = 0, isRepair } = effect;
     while (isRepair && repairs.left() < 0 && !stopped.aborted) await sleep(repairs.msUntil(0), stopped);
     const ended = new AbortController();

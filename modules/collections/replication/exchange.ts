@@ -102,6 +102,11 @@ export function* answer(replica: Replica, from: Peer['key'], question: Question)
   switch (question.type) {
     case 'current':
       return [encode(idList, yield* currentIds(replica, collection, question.key))];
+    case 'currents': {
+      const frames: Bytes[] = [];
+      for (const key of question.keys) frames.push(encode(idList, yield* currentIds(replica, collection, key)));
+      return frames;
+    }
     case 'fetch':
       return framesOf(replica, collection, question.ids);
     case 'nodes':

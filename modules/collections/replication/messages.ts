@@ -20,6 +20,7 @@ import { DEPTH, LEAF_BYTES_MAX } from './hash-tree.ts';
 export const IDS_MAX = 100;
 export const PATHS_MAX = 64;
 export const KEPT_MAX = 16;
+export const KEYS_MAX = 16;
 
 export const ids = list(hash, IDS_MAX);
 
@@ -43,6 +44,8 @@ export const question = union({
   ],
   /** Of a former member. Answered with the {@link ids} of those that the peer holds durably, or knows to be purged. */
   kept: [5, struct({ collection, versions: list(struct({ id: hash, key: keyText, time }), KEPT_MAX) })],
+  /** Answered with a frame for each key, as `current` is. Asked only from version 7 of the rules on. */
+  currents: [6, struct({ collection, keys: list(keyText, KEYS_MAX) })],
 });
 export type Question = TypeOf<typeof question>;
 

@@ -45,6 +45,28 @@ function createKeptWalks() {
   };
 }
 
+/** Things in the pages that a pager keeps, at some 500 bytes each. */
+const THINGS_ANSWERED_MAX = 20_000;
+
+/** Keeps pages until the records change. Everyone whom a recall concerns asks for the same ones, within minutes. */
+function createKeptPages(reader: Reader) {
+  const pages = new LRUCache<string, Page<unknown>>({
+    maxSize: THINGS_ANSWERED_MAX,
+    sizeCalculation: ({ items }) => items.length + 1,
+  });
+  let keptFor = reader.revision;
+  return async <U>(name: string, find: () => Promise<Result<Page<U>, Fault>>): Promise<Result<Page<U>, Fault>> => {
+    const { revision } = reader;
+    if (revision !== keptFor) pages.clear();
+    keptFor = revision;
+    const kept = pages.get(name) as Page<U> | undefined;
+    if (kept !== undefined) return ok(kept);
+    const found = await find();
+    if (found.ok && revision !== undefined && reader.revision === revision) pages.set(name, found.value);
+    return found;
+  };
+}
+
 /**
  * Part of a cursor. Readers of the same recall take turns, so they are at the same position, and each needs its walk.
  */
@@ -112,6 +134,8 @@ export function createWalkPager<T, U>(
   present: (step: T) => U,
   pageMsMax = PAGE_MS_MAX,
 ) {
+  const keptPages = createKeptPages(reader);
+
   async function continueWalk(
     id: Start,
     { limit, cursor }: PageRequest,
@@ -143,7 +167,8 @@ export function createWalkPager<T, U>(
     if (!id.ok) return id;
     const limited = context.charge(WALK_COST - 1);
     if (limited) return err(limited);
-    return runInTurn(work, context, () => continueWalk(id.value, request, context));
+    const name = `${request.limit} ${request.cursor} ${id.value.uri}`;
+    return runInTurn(work, context, () => keptPages(name, () => continueWalk(id.value, request, context)));
   };
 }
 

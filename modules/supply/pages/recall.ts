@@ -133,9 +133,7 @@ async function overviewOf(
   let things = 0;
   let unconfirmed = 0;
   let cursor: string | null = null;
-  // The sum needs a walk of its own. A node continues that of `first` only once: for the link to the next page.
-  const again = first.next === null ? null : await call('supply_recall', { ...subject, limit: STEPS });
-  let steps: Result<Steps, Fault> = again?.ok ? again : ok(first);
+  let steps: Result<Steps, Fault> = ok(first);
   for (let pages = 1; steps.ok; pages++) {
     const { items, next }: Steps = steps.value;
     sum.add(items);

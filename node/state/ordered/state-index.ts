@@ -17,6 +17,8 @@ export interface OrderedRow {
 
 /** Reads the newest final state, which does not change while the event loop runs one task. */
 export interface OrderedReader {
+  /** Changes with every block that may have changed something that was read here. */
+  readonly revision: number;
   get(key: string): Bytes | null;
   /** Up to `limit` (at least 1) rows whose key begins with `prefix`, in order, starting after the key `after`. */
   list(prefix: string, after: string | null, limit: number): readonly OrderedRow[];
@@ -81,8 +83,19 @@ export async function openStateIndex(
     }));
   }
 
+  /** The other modules whose keys were read. */
+  const otherPrefixes: string[] = [];
+  const isOther = (key: string): boolean => otherPrefixes.some(prefix => key.startsWith(prefix));
+  let revision = 0;
+
   const reader: OrderedReader = {
-    get: key => chain.final.tree.get(key),
+    get revision() {
+      return revision;
+    },
+    get(key) {
+      if (!key.startsWith(index.prefix) && !isOther(key)) otherPrefixes.push(key.slice(0, key.indexOf('/') + 1));
+      return chain.final.tree.get(key);
+    },
     list: (prefix, after, limit) => rowsOf(keys.list(prefix, after, limit)),
     listBack: (prefix, before, limit) => rowsOf(keys.listBack(prefix, before, limit)),
   };
@@ -107,6 +120,7 @@ export async function openStateIndex(
           else keys.add(listed);
       }
       if (own.length > 0) derived?.apply(own);
+      if (own.length > 0 || (otherPrefixes.length > 0 && changes.keys().some(isOther))) revision++;
     },
   };
 }

@@ -13,6 +13,8 @@ export interface Row {
  * entries under the keys that `listedKeys` returns, and the keys of `timelines.ts`.
  */
 export interface Reader extends StateReader {
+  /** While it is the same, so are all answers. Without one, nothing is known about that. */
+  readonly revision?: number;
   /** Up to `limit` entries whose key begins with `prefix`, in key order, starting after the key `after`. */
   list(prefix: string, after: string | null, limit: number): readonly Row[];
   /** The same in reverse order, starting before the key `before`. */

@@ -120,3 +120,23 @@ test('readers that take turns each continue their own walk', async () => {
     cursors.set(reader, Buffer.from(next!, 'base64url').toString());
   }
 });
+
+test('a page is found once while the records stay as they are', async () => {
+  const reader = { revision: 0 };
+  let begun = 0;
+  let changesMeanwhile = false;
+  const begin = () => ({
+    *page() {
+      yield;
+      if (changesMeanwhile) reader.revision++;
+      return { items: [++begun], next: null, checksumBefore: 0, checksumAfter: 0 };
+    },
+  });
+  const pages = createWalkPager(createWalkPorts(reader as Reader, parseId as never), WALKS.wide, begin, step => step);
+  const read = async (serial = 1, limit = 50) =>
+    unwrap(await pages({ epc: SERIAL(serial), limit }, unlimited)).items[0];
+  expect([await read(), await read(), await read(2), await read(1, 5)]).toEqual([1, 1, 2, 3]);
+  reader.revision++;
+  changesMeanwhile = true;
+  expect([await read(), await read()]).toEqual([4, 5]);
+});

@@ -35,6 +35,14 @@ test('queries see the newest final state, at the start and after each block', as
     ['supply/class/9999', 'new'],
   ]);
   expect(index.reader.get('supply/class/2498')).toBeNull();
+
+  const revisionAfter = (key: string) => {
+    index.apply(new Map([[key, null]]));
+    return index.reader.revision;
+  };
+  expect(['tokens/a', 'members/a', 'supply/event/a'].map(revisionAfter)).toEqual([1, 1, 2]);
+  index.reader.get('members/b');
+  expect(['tokens/a', 'members/a'].map(revisionAfter)).toEqual([2, 3]);
 });
 
 test('entries that queries never list are not in the lists, and are skipped at the start', async () => {

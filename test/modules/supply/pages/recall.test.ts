@@ -51,17 +51,17 @@ test('the summary does not grow with the number of lots and holders, and says wh
   for (const what of ['lots', 'contacts']) expect(larger).toContain(`only 1000 of 4001 ${what}`);
 });
 
-test('the summary leaves the walk of the first page to the link to the next one', async () => {
-  let walks = 0;
-  const continued: string[] = [];
+test('the page searches once, for its list and its summary', async () => {
+  const cursors: unknown[] = [];
   const counting: RpcCall = async (method, params) => {
     if (method !== 'supply_recall') return call(method, params);
     const { cursor } = params as { cursor?: string };
-    if (cursor) continued.push(cursor);
-    return ok({ items: [START], next: cursor ? null : `walk${++walks}` }) as never;
+    cursors.push(cursor);
+    return ok({ items: [START], next: cursor ? null : 'MQ' }) as never;
   };
-  expect((unwrap(await recall(counting, { id: SERIAL(9) })) as HtmlPage).body.markup).toContain('cursor=walk1');
-  expect(continued).toEqual(['walk2']);
+  const { markup } = (unwrap(await recall(counting, { id: SERIAL(9) })) as HtmlPage).body;
+  expect(cursors).toEqual([undefined, 'MQ']);
+  expect(markup).toContain('cursor=MQ');
 });
 
 test.each([recall, trace])('a list that has changed links to its first page', async handler => {
