@@ -175,6 +175,8 @@ describe('imports', () => {
     const code = sources.map(path => withoutComments(read(path)));
     const lists = code.flatMap(text => [...text.matchAll(IMPORTED_NAMES)].map(match => match[1] ?? match[2]!));
     const named = new Set(lists.flatMap(list => list.match(/\w+/g) ?? []));
+    for (const name of code.flatMap(text => text.match(/(?<=\(await import\('[^']+'\)\)\.)\w+/g) ?? []))
+      named.add(name);
     // What a release exported stays exported.
     for (const name of read('test/compat/surface-30d0705c.txt').match(/(?<=^quorate.*: .*)\w+/gm)!) named.add(name);
     // These are imported as a whole, or dynamically.

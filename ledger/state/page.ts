@@ -24,12 +24,12 @@ const BOUNDS_AT = BITMAP_AT + 4;
 export const RECORDS_AT = BOUNDS_AT + 4 * (CHILDREN + 1);
 
 export const LONG_VALUE_BYTES = 512;
-export const REFERENCE_BYTES = 12;
+const REFERENCE_BYTES = 12;
 
 /** The bytes that the record of a value takes in a page. */
 export const spaceFor = (length: number): number => HEAD_BYTES + (length < LONG_VALUE_BYTES ? length : REFERENCE_BYTES);
 
-export const nextRecord = (page: DataView, at: number): number => at + spaceFor(lengthAt(page, at));
+const nextRecord = (page: DataView, at: number): number => at + spaceFor(lengthAt(page, at));
 
 /** Where the leaf in `slot` begins, and the one before ends. */
 export const leafStart = (page: DataView, slot: number): number => page.getUint32(BOUNDS_AT + 4 * slot, true);

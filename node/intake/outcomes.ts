@@ -143,7 +143,7 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
   }
 
   function outcomeOf(id: TransactionId, taken: IdentifiedTransaction | null): Admission {
-    // Ask the pool first: misses trigger compactions in LevelDB.
+    // Ask the pool first: a miss in the store reads every run.
     if (pool.has(id)) return pendingOutcome(id, taken);
     const final = ports.finalReceipt(id);
     if (final !== null) return { type: 'final', final };

@@ -213,7 +213,7 @@ export class Pipeline {
     let previous: IdentifiedTransaction | null = null;
     for (const candidate of candidates) {
       const { transaction } = candidate;
-      // A chain names transactions that are not in the pool yet. Do not look those up: misses trigger compactions.
+      // A chain names transactions that are not in the pool yet. Do not look those up: a miss reads every run.
       const isInChain: boolean = summaryOf(transaction).after === previous?.id;
       const fault = isInChain ? null : this.#ports.forgottenDependency(transaction);
       if (fault === null) previous = transaction;

@@ -1,13 +1,15 @@
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
-import { stopNode } from '../../cli/network/process.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { loadConfig } from '../../node/home/config.ts';
 import { objectEvent, signEvents } from '../bench/captures.ts';
+import { signTransfers } from '../bench/load.ts';
 import { TOKEN } from '../support/funded-network.ts';
 import { LONG } from '../support/long.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';
 import { expectApplied, startLoad } from './load.ts';
@@ -97,4 +99,28 @@ it('a node finds the events of all items although their keys exceed its memory, 
   expect(await stopNode(node.home)).toBe('stopped');
   await start(node);
   await expectFound();
+});
+
+it('a node holds on to no old version of the state, which would keep all later changes in memory', async context => {
+  const directory = temporaryDirectory();
+  vi.stubEnv('NODE_OPTIONS', `--heapsnapshot-signal=SIGUSR2 --diagnostic-dir=${directory}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const network = await createTestNetwork(context, { validators: 1, senders: 2 });
+  await startAll(network);
+  const node = network.nodes[0]!;
+  const key = `tokens/balance/${TOKEN}/${network.senders[0]!.address}`;
+  for (const signed of signTransfers(network.genesis.chainId, network.senders, 60)) {
+    const { height } = unwrap(await submitUntilFinal(node.rpc, signed));
+    await callNode(node, 'state_getProof', { key, height });
+  }
+  process.kill(runningPid(node.home)!, 'SIGUSR2');
+  await eventually('the snapshot has begun', () => readdirSync(directory).length > 0);
+  // The node answers nothing while it writes the file.
+  await eventually('the snapshot is complete', async () => (await node.rpc.call('node_getInfo', {})).ok);
+  const { snapshot, nodes, strings } = JSON.parse(readFileSync(join(directory, readdirSync(directory)[0]!), 'utf8'));
+  const [object, name] = [snapshot.meta.node_types[0].indexOf('object'), strings.indexOf('Version')];
+  const { length: fields } = snapshot.meta.node_fields;
+  const versions = nodes.filter((type, at) => at % fields === 0 && type === object && nodes[at + 1] === name);
+  expect(versions.length).toBeGreaterThan(0);
+  expect(versions.length).toBeLessThan(20);
 });

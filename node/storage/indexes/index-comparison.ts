@@ -15,18 +15,12 @@ import type { Level, LevelBatch } from '../level/level.ts';
 import type { NameIndex } from '../runs/name-index.ts';
 import { type BlockIndex, putEntries } from './block-index.ts';
 import type { StoredIndexes } from './module-indexes.ts';
+import type { EntryComparison } from './run-comparison.ts';
 import { compareRuns } from './run-comparison.ts';
 
-export interface IndexComparison {
+export interface IndexComparison extends EntryComparison {
   /** Whether exactly these receipts are stored for the block at `height`. */
   hasReceipts(height: Height, receipts: readonly Receipt[]): boolean;
-  /**
-   * Compares the entries that were written with a block. Must be called for each block, in order. Returns the names of
-   * the indexes in which one is missing or different.
-   */
-  compare(block: IdentifiedBlock, receipts: readonly Receipt[]): string[];
-  /** Returns the names of the indexes that have further entries. Call it after all blocks were compared. */
-  findSurplus(): Promise<string[]>;
 }
 
 interface Index {

@@ -1,13 +1,25 @@
 /** The part of `index-comparison.ts` for the runs. No block may be committed meanwhile. */
+
+import type { IdentifiedBlock } from '../../../ledger/types/block.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
+import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { completeInSlices } from '../../scheduling/scheduler.ts';
 import type { Level } from '../level/level.ts';
 import type { NameIndex } from '../runs/name-index.ts';
 import { KIND, kindOf, positionOf } from '../runs/names.ts';
 import { checkAt, ENTRY_BYTES, PAGE_ENTRIES, positionAt, readPage } from '../runs/run.ts';
-import type { IndexComparison } from './index-comparison.ts';
 import { type HistoryIndex, transactionNames } from './transaction-names.ts';
+
+export interface EntryComparison {
+  /**
+   * Compares the entries that were written with a block. Must be called for each block, in order. Returns the names of
+   * the indexes in which one is missing or different.
+   */
+  compare(block: IdentifiedBlock, receipts: readonly Receipt[]): string[];
+  /** Returns the names of the indexes that have further entries. Call it after all blocks were compared. */
+  findSurplus(): Promise<string[]>;
+}
 
 const TITLES: ReadonlyMap<number, string> = new Map([
   [KIND.id, 'the index of transactions'],
@@ -20,7 +32,7 @@ export function compareRuns(
   index: NameIndex,
   histories: readonly HistoryIndex[],
   historyFrom: Height | null,
-): Pick<IndexComparison, 'compare' | 'findSurplus'> {
+): EntryComparison {
   const hasHistory = (height: Height): boolean => historyFrom !== null && height >= historyFrom;
   /** By kind: how many more entries the blocks have than the runs that were counted. */
   const balances = [0, 0];
