@@ -1,6 +1,6 @@
 /**
  * The ledger along the tree of blocks: the final block, and every executed block above it with its own state. Switching
- * branches means using another state. States share their common parts, so nothing has to be undone. Blocks that become
+ * branches means using another state. States share one tree (`state/version.ts`). Blocks that become
  * final are handed to storage with their receipts, their changes, and the data to undo these.
  */
 import type { Rules } from './admission.ts';

@@ -66,6 +66,8 @@ export const STATEMENTS_KEPT = 6;
 export const GENESIS_RULES_KEPT = 7;
 /** The state says which accounts and nodes a member has not confirmed as its own. */
 export const CONFIRMATIONS_KEPT = 7;
+/** Every node that follows the ledger can be asked about several keys of a collection at once. */
+export const KEYS_ASKED_TOGETHER = 7;
 /** A namespace of `coordination` cannot claim to be closed to some readers. */
 export const READERS_REFUSED = 7;
 /** The system nodes of a ZooKeeper tree take no sequence numbers, as in ZooKeeper. */

@@ -181,11 +181,17 @@ async function verify(_options: unknown, command: Command): Promise<void> {
   const { home, output } = contextOf(command);
   checkNotRunning(home);
   const { verifyStore } = await import('../../node/audit/store-verification.ts');
-  let showProgress: ReturnType<Output['progress']> | null = null;
-  const verification = await verifyStore(home, (height, total) => {
-    showProgress ??= output.progress('Checking blocks', total);
-    showProgress(height);
-  });
+  const bars = new Map<string, ReturnType<Output['progress']>>();
+  function show(title: string, done: number, total = done): void {
+    if (!bars.has(title)) bars.set(title, output.progress(title, total));
+    bars.get(title)!(done);
+  }
+  const verification = await verifyStore(
+    home,
+    (height, total) => show('Checking blocks', height, total),
+    (step, done, total) =>
+      show(step === 'migration' ? 'Migrating the database' : 'Deleting its former indexes', done, total),
+  );
   const { findings, complete, ...checked } = verification;
   const lines = findings.map(({ code, height, message }) => printable(`height ${height}: ${code}: ${message}`));
   if (lines.length === 0) lines.push('Everything is in order.');

@@ -58,7 +58,7 @@ function joined(parts: readonly Bytes[]): Bytes | null {
   return scratchView(length);
 }
 
-/** Up to this length, a loop is faster than a call of Node's own functions. */
+/** V8 keeps arrays up to this length in its heap. */
 const SHORT_BYTES_MAX = 64;
 
 export function binaryStrings(bytes: Bytes, spans: Spans): string[] {
@@ -68,18 +68,8 @@ export function binaryStrings(bytes: Bytes, spans: Spans): string[] {
   return texts;
 }
 
-export function fromBinaryString(text: string, at: number, count: number): Bytes {
-  const bytes = new Uint8Array(count);
-  if (count > SHORT_BYTES_MAX) Buffer.from(bytes.buffer).write(text.slice(at, at + count), 'latin1');
-  else for (let i = 0; i < count; i++) bytes[i] = text.charCodeAt(at + i);
-  return bytes;
-}
-
-export function sha256Binary(data: string | Bytes, length: number = data.length): string {
-  if (typeof data !== 'string') return hash('sha256', data, 'binary');
-  if (length > scratch.length) return hash('sha256', Buffer.from(data.slice(0, length), 'latin1'), 'binary');
-  return hash('sha256', scratchView(scratch.write(data, 0, length, 'latin1')), 'binary');
-}
+export const sha256Binary = (data: string | Bytes): string =>
+  hash('sha256', typeof data === 'string' ? Buffer.from(data, 'latin1') : data, 'binary');
 
 export function sha256Each(prefix: Bytes, bytes: Bytes, spans: Spans): Bytes {
   if (usesWasm()) return sha256Simd(prefix, bytes, spans, sha256);

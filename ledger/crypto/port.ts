@@ -48,19 +48,10 @@ export interface Crypto {
   sha256(...parts: readonly Bytes[]): Bytes;
   /** SHA-256 of the concatenated parts, as 64 lower-case hex digits. */
   sha256Hex(...parts: readonly Bytes[]): Hash;
-  /**
-   * Returns each of the parts of `bytes` as a binary string of its own: one character for each byte. For tables of very
-   * many values: a short string needs a fifth of the memory of a byte array, and strings are concatenated without
-   * copying.
-   */
+  /** Returns each of the parts of `bytes` as a binary string of its own: one character for each byte. */
   binaryStrings(bytes: Bytes, spans: Spans): string[];
-  /** Returns the bytes of `count` characters of a binary string, from `at` on. */
-  fromBinaryString(text: string, at: number, count: number): Bytes;
-  /**
-   * SHA-256 as a binary string of 32 characters. The data is a byte array, or a binary string of which the first
-   * `length` characters are hashed.
-   */
-  sha256Binary(data: string | Bytes, length?: number): string;
+  /** SHA-256 of a byte array or a binary string, as a binary string of 32 characters. */
+  sha256Binary(data: string | Bytes): string;
   /**
    * SHA-256 of `prefix` followed by each of the messages in `bytes`. Returns the concatenated digests. For Merkle
    * trees and changes of the state: hashing many short messages this way takes a fraction of the time.

@@ -2,12 +2,13 @@
  * The {@link Crypto} port in plain TypeScript on noble. Browsers use it, and the tests use it as the reference for
  * `native.ts`.
  */
+
 import type { ECDSA } from '@noble/curves/abstract/weierstrass.js';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { p256 } from '@noble/curves/nist.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { sha256 as nobleSha256, sha512 } from '@noble/hashes/sha2.js';
-import { type Bytes, concatBytes, fromHex, toHex, utf8 } from '../types/bytes.ts';
+import { type Bytes, concatBytes, fromBinaryString, fromHex, toHex, utf8 } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
 import { SIGNATURE_BYTES } from '../types/transaction.ts';
 import { KEY_TYPE_BYTES, type SecretKey, type SignatureClaim, type Spans } from './port.ts';
@@ -29,12 +30,8 @@ function toBinaryString(bytes: Bytes): string {
 export const binaryStrings = (bytes: Bytes, spans: Spans): string[] =>
   Array.from({ length: spans.length / 2 }, (_, i) => toBinaryString(bytes.subarray(spans[2 * i], spans[2 * i + 1])));
 
-export function fromBinaryString(text: string, at: number, count: number): Bytes {
-  return Uint8Array.from({ length: count }, (_, i) => text.charCodeAt(at + i));
-}
-
-export function sha256Binary(data: string | Bytes, length: number = data.length): string {
-  return toBinaryString(nobleSha256(typeof data === 'string' ? fromBinaryString(data, 0, length) : data));
+export function sha256Binary(data: string | Bytes): string {
+  return toBinaryString(nobleSha256(typeof data === 'string' ? fromBinaryString(data) : data));
 }
 
 export function sha256Each(prefix: Bytes, bytes: Bytes, spans: Spans): Bytes {

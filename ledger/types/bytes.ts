@@ -206,3 +206,10 @@ export function fromUtf8(bytes: Bytes): string | null {
     return null;
   }
 }
+
+/** Returns the bytes of the first `count` characters of a binary string. */
+export function fromBinaryString(text: string, count: number = text.length): Bytes {
+  const bytes = new Uint8Array(count);
+  for (let i = 0; i < count; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
+}

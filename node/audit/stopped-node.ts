@@ -9,15 +9,17 @@ import { stateCacheMb } from '../home/resources.ts';
 import { MIB } from '../limits.ts';
 import { indexesOf, loadModules } from '../rpc/module-api.ts';
 import { openStateCache, type StateCache } from '../state/state-cache.ts';
+import type { Progress } from '../storage/migration.ts';
 import { openStore, type Store } from '../storage/store.ts';
 
 /**
  * Opens the store and the state cache for `use`, and closes them in any case. Rejects with the faults of
- * {@link openStore}, and if writing fails meanwhile.
+ * {@link openStore}, and if writing fails meanwhile. `progress` reports a migration.
  */
 export async function withStore<T>(
   { config, genesis, dataDirectory }: Pick<Home, 'config' | 'genesis' | 'dataDirectory'>,
   use: (store: Store, cache: StateCache, modules: readonly LedgerModule[]) => Promise<T>,
+  progress: Progress = () => {},
 ): Promise<T> {
   await loadModules(MODULE_APIS);
   const { promise: failure, reject } = Promise.withResolvers<never>();
@@ -26,6 +28,7 @@ export async function withStore<T>(
     genesisId: genesisId(genesis),
     indexes: indexesOf(MODULE_APIS),
     failed: reject,
+    progress,
   });
   try {
     const cache = await openStateCache(dataDirectory, stateCacheMb(config) * MIB, reject);

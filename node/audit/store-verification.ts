@@ -15,6 +15,7 @@ import { checkDirectoryOwner } from '../home/owner.ts';
 import { startVerificationPool, type VerificationPool } from '../signatures/verification-pool.ts';
 import { applySuccessions, resumeChain } from '../state/resume.ts';
 import { hasDatabase } from '../storage/level/level.ts';
+import type { Progress } from '../storage/migration.ts';
 import { withTemporaryCopy } from '../storage/temporary-copy.ts';
 import { auditChain, startAudit, type Verification } from './chain-audit.ts';
 import { createSignatureAudit } from './signature-audit.ts';
@@ -30,21 +31,26 @@ const THREADS_MAX = 2;
 export async function verifyStore(
   home: string,
   onProgress: (height: Height, total: Height) => void,
+  onMigration?: Progress,
 ): Promise<Verification> {
   const opened = loadHome(home, process.env);
   const { genesis, dataDirectory } = opened;
   checkDirectoryOwner(dataDirectory);
   // Opening the store would create one.
   if (!hasDatabase(join(dataDirectory, 'level'))) throw noData(dataDirectory);
-  return withStore(opened, async (store, cache, modules) => {
-    if (store.recovered.final === null && store.recovered.replay.length === 0) throw noData(dataDirectory);
-    if (store.oldest > 0) throw pruned(store.oldest);
-    const rules = rulesOf(genesis, modules);
-    const start = startAudit(genesis, loadImportedState(opened.path, genesis), rules, cache);
-    const pool = await startThreads();
-    const signatures = createSignatureAudit(rules, pool);
-    return auditChain(start, store, signatures, onProgress).finally(pool?.stop);
-  });
+  return withStore(
+    opened,
+    async (store, cache, modules) => {
+      if (store.recovered.final === null && store.recovered.replay.length === 0) throw noData(dataDirectory);
+      if (store.oldest > 0) throw pruned(store.oldest);
+      const rules = rulesOf(genesis, modules);
+      const start = startAudit(genesis, loadImportedState(opened.path, genesis), rules, cache);
+      const pool = await startThreads();
+      const signatures = createSignatureAudit(rules, pool);
+      return auditChain(start, store, signatures, onProgress).finally(pool?.stop);
+    },
+    onMigration,
+  );
 }
 
 /** Returns null on a single core, or if no thread can be started. A thread that fails later only costs time. */
@@ -69,12 +75,16 @@ export async function dryRunStart(home: Home, forMs: Millis): Promise<'whole' | 
   };
   try {
     await withTemporaryCopy(dataDirectory, replica =>
-      withStore({ ...home, dataDirectory: replica }, async (store, cache, modules) => {
-        const readOnlyStore = { ...store, commit: async () => {} };
-        const loadImported = () => loadImportedState(home.path, genesis);
-        const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress, loadImported);
-        await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore);
-      }),
+      withStore(
+        { ...home, dataDirectory: replica },
+        async (store, cache, modules) => {
+          const readOnlyStore = { ...store, commit: async () => {} };
+          const loadImported = () => loadImportedState(home.path, genesis);
+          const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress, loadImported);
+          await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore);
+        },
+        progress,
+      ),
     );
     return 'whole';
   } catch (error) {

@@ -195,6 +195,8 @@ async function createFromGenesis(
   cache: StateCache,
 ): Promise<Chain> {
   await store.commit(committed);
+  // By itself: the journal takes the undo record of a later block in the same batch for what the database has.
+  await store.flush();
   cache.limit(state.tree.trie);
   return createChain(rules, { ...state, dedupWindow: createDedupWindow([], cache.idChunks) });
 }

@@ -51,7 +51,7 @@ export interface StateVersions {
 
 interface Rebuilt {
   readonly tree: Tree;
-  /** Approximate memory that it does not share with the newest state. */
+  /** Approximate memory of its changes, and of those made since. */
   bytes: number;
 }
 

@@ -85,6 +85,7 @@ class Generation {
 }
 
 export async function openStateJournal(level: Level, limits = JOURNAL_LIMITS): Promise<StateJournal> {
+  // Only the heights are decoded at first: all records together would take some hundred megabytes.
   const stored: { readonly slot: number; readonly height: Height; readonly bytes: Bytes }[] = [];
   for await (const page of level.scan(Uint8Array.of(BUCKET.journal)))
     for (const [key, bytes] of page) {

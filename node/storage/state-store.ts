@@ -82,7 +82,7 @@ export function openStateStore(level: Level, journal: StateJournal): StateStore 
     },
     async list(prefix, after, limit, bytesMax) {
       const last = after === null || after < prefix ? null : textKey(BUCKET.state, after);
-      let upToDate = journal.readerAt(-1);
+      let upToDate: ReturnType<StateJournal['readerAt']>;
       const page = await level.page(textKey(BUCKET.state, prefix), last, limit, bytesMax, view => {
         upToDate = journal.readerAt(readMeta(view, FINAL)?.height ?? -1);
       });

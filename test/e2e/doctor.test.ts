@@ -33,19 +33,12 @@ interface DoctorReport {
 }
 
 /**
- * Heap size that suffices for the settings of these homes, so that results do not depend on the memory of the machine.
- */
-const MEMORY = ['--max-old-space-size=4000'];
-
-/**
  * Runs `quorate doctor` on a home and returns its warnings and faults. Also checks exit code and error line. Only
  * options of Node need a process of their own, which takes longer to start than the doctor to examine the home.
  */
 async function problemsOf(home: string, args: readonly string[] = [], node: readonly string[] = []) {
   const command = ['doctor', '--home', home, '--json', ...args];
-  const { code, stdout, stderr } = await (node.length === 0
-    ? runCli(command)
-    : spawnCli(command, { node: [...MEMORY, ...node] }));
+  const { code, stdout, stderr } = await (node.length === 0 ? runCli(command) : spawnCli(command, { node: [...node] }));
   const { findings } = JSON.parse(stdout) as DoctorReport;
   const faults = findings.filter(each => each.state === 'fault');
   expect(stderr).toMatch(faults.length > 0 ? /^error: DOCTOR_FOUND_FAULTS: .+; .+\n$/ : /^$/);
@@ -54,8 +47,8 @@ async function problemsOf(home: string, args: readonly string[] = [], node: read
     findings
       .filter(each => each.state === 'warning' || each.state === 'fault')
       .map(each => `${each.state} ${each.check} ${each.code}`)
-      // A full or slow disk depends on this machine, and the memory of this process on its options.
-      .filter(each => !each.startsWith('warning disk') && (node.length > 0 || !each.startsWith('warning memory')))
+      // A full or slow disk depends on this machine.
+      .filter(each => !each.startsWith('warning disk'))
   );
 }
 

@@ -2,12 +2,11 @@
  * Joins the questions of concurrent writes to one peer. A request takes far longer than answering it, and the versions
  * of one offer share a fetch and a sync.
  */
-import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { IDS_MAX, KEYS_MAX } from '../replication/messages.ts';
-import type { Effect } from '../replication/replica.ts';
 
-type Ask = Extract<Effect, { type: 'ask' }>;
-export type Asker = (effect: Ask) => Promise<readonly Bytes[]>;
+import type { Bytes } from '../../../ledger/types/bytes.ts';
+import type { Millis } from '../../../ledger/types/ids.ts';
+import { IDS_MAX, KEYS_MAX } from '../replication/messages.ts';
+import { type Ask, type Asker, timeLimitOf } from './requests.ts';
 
 /** As many as may be open to a peer. Further questions wait for a group. */
 const OPEN_MAX = 2;
@@ -16,6 +15,7 @@ const GROUP_BYTES_MAX = 256 * 1024;
 
 interface Waiting extends PromiseWithResolvers<readonly Bytes[]> {
   readonly effect: Ask;
+  readonly deadline: Millis;
 }
 
 interface Line {
@@ -64,6 +64,9 @@ export function withGroups(ask: Asker, knowsCurrents: () => boolean): Asker {
       const answers = askTogether(ask, group);
       for (const [at, { resolve }] of group.entries()) resolve(answers.then(all => all[at]!));
       await answers.catch(() => {});
+      // Otherwise those for a silent peer would pile up.
+      while (line.waiting[0] !== undefined && line.waiting[0].deadline < performance.now())
+        line.waiting.shift()!.resolve([]);
     }
     if (--line.open === 0) lines.delete(name);
   }
@@ -74,7 +77,8 @@ export function withGroups(ask: Asker, knowsCurrents: () => boolean): Asker {
     const name = `${type} ${effect.peer} ${collection}`;
     const line = lines.get(name) ?? { waiting: [], open: 0 };
     lines.set(name, line);
-    const waiting = { effect, ...Promise.withResolvers<readonly Bytes[]>() };
+    const deadline = performance.now() + timeLimitOf(effect);
+    const waiting = { effect, deadline, ...Promise.withResolvers<readonly Bytes[]>() };
     line.waiting.push(waiting);
     if (line.open < OPEN_MAX) void serve(name, line);
     return waiting.promise;

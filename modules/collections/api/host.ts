@@ -1,7 +1,7 @@
 /** Runs replication in a node: performs its effects, answers peers, and keeps gossiping and erasing. */
 
 import { randomInt } from 'node:crypto';
-import { CONFIRMATIONS_KEPT } from '../../../ledger/rules-version.ts';
+import { KEYS_ASKED_TOGETHER } from '../../../ledger/rules-version.ts';
 import { accounts, formerKeys } from '../../../ledger/system/members/account.ts';
 import { nodes } from '../../../ledger/system/members/network-node.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
@@ -46,7 +46,7 @@ export function startHost(ports: ServicePorts): Host {
   const { chain, state, scheduler, nodeKey, recordError } = ports;
   const stopping = new AbortController();
   const { signal } = stopping;
-  const ask = withGroups(createAsker(ports, signal), () => rulesVersionOf(state.newest()) >= CONFIRMATIONS_KEPT);
+  const ask = withGroups(createAsker(ports, signal), () => rulesVersionOf(state.newest()) >= KEYS_ASKED_TOGETHER);
   const changes = createChanges();
   const memberOfNode = (key = nodeKey) => nodes.get(state.newest(), key)?.member ?? null;
   const running = new Set<Promise<unknown>>();

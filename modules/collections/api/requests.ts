@@ -2,16 +2,23 @@
 
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
+import type { Millis } from '../../../ledger/types/ids.ts';
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
 import { createPermits, type ServicePorts, sleep, TokenBucket } from '../../../node/module.ts';
 import { question } from '../replication/messages.ts';
+import type { Effect } from '../replication/replica.ts';
 import { BYTES_PER_MS_MIN, VALUE_BYTES_MAX } from '../rules/version.ts';
-import type { Asker } from './grouping.ts';
 
 /** A request ends if no large frame comes for this long, and longer by what the peer has to fetch at the slowest rate. */
 const IDLE_MS = 5_000;
 const ANSWER_BYTES_MAX = VALUE_BYTES_MAX + 2 * 1024 * 1024;
 const FRAMES_MAX = 512;
+
+export type Ask = Extract<Effect, { type: 'ask' }>;
+export type Asker = (effect: Ask) => Promise<readonly Bytes[]>;
+
+/** Includes the wait for its turn. */
+export const timeLimitOf = ({ bytes = 0 }: Ask): Millis => IDLE_MS + bytes / BYTES_PER_MS_MIN;
 
 export function createAsker({ request, config }: ServicePorts, stopped: AbortSignal): Asker {
   const perSecond = (config.collections.repairMegabits * 1e6) / 8;
@@ -21,12 +28,12 @@ export function createAsker({ request, config }: ServicePorts, stopped: AbortSig
   const others = createPermits({ total: 8, perCaller: 2 });
 
   return async effect => {
-    const { peer, bytes = 0, isRepair } = effect;
+    const { peer, isRepair } = effect;
     while (isRepair && repairs.left() < 0 && !stopped.aborted) await sleep(repairs.msUntil(0), stopped);
     const ended = new AbortController();
     const { signal } = ended;
     const stopListening = onAbort(stopped, () => ended.abort());
-    const timer = setTimeout(() => ended.abort(), IDLE_MS + bytes / BYTES_PER_MS_MIN);
+    const timer = setTimeout(() => ended.abort(), timeLimitOf(effect));
     if (stopped.aborted) ended.abort();
     const frames: Bytes[] = [];
     await (effect.question.type === 'offer' ? offers : others)({ caller: peer, signal }, async () => {

@@ -1,6 +1,7 @@
 /** Finds the blocks that have a transaction by its Ethereum hash, or logs of a contract or with a topic. */
-import { fromBinaryString, sha256Text } from '#crypto';
-import { toHex } from '../../../ledger/types/bytes.ts';
+
+import { sha256Text } from '#crypto';
+import { fromBinaryString, toHex } from '../../../ledger/types/bytes.ts';
 import { bool } from '../../../ledger/types/codec.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { BlockIndex, BlockIndexReader } from '../../../node/module.ts';
@@ -10,7 +11,7 @@ import type { Hex } from '../rules/port.ts';
 /** Short, as each log has up to five: if two terms collide, the reader of the block sees which one it has. */
 const KEY_BYTES = 8;
 
-const keyOf = (term: string): string => toHex(fromBinaryString(sha256Text(term), 0, KEY_BYTES));
+const keyOf = (term: string): string => toHex(fromBinaryString(sha256Text(term), KEY_BYTES));
 
 export const topicTerm = (topic: Hex, position: number): string => `${position} ${topic}`;
 /** The term of each block that has a log. Hashes and addresses are their own terms. */

@@ -3,9 +3,9 @@
  * written with each block and is not part of the state, because consensus does not use it.
  */
 
-import { fromBinaryString, sha256Text } from '#crypto';
+import { sha256Text } from '#crypto';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../../ledger/types/block.ts';
-import { toHex } from '../../../ledger/types/bytes.ts';
+import { fromBinaryString, toHex } from '../../../ledger/types/bytes.ts';
 import { type Codec, list, struct, uint } from '../../../ledger/types/codec.ts';
 import type { Height, Millis } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
@@ -58,7 +58,7 @@ const postings: Codec<readonly Posting[]> = list(
  */
 const NAME_BYTES = 6;
 
-const nameOf = (term: string): string => toHex(fromBinaryString(sha256Text(term), 0, NAME_BYTES));
+const nameOf = (term: string): string => toHex(fromBinaryString(sha256Text(term), NAME_BYTES));
 
 /** One event can have tens of thousands of terms, and consensus would wait until all of them are hashed. */
 const TERMS_PER_STEP = 256;

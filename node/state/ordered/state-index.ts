@@ -9,10 +9,20 @@ import type { StateEntry } from '../../storage/state-values.ts';
 import type { KeyPages } from './key-pages.ts';
 import { type OrderedKeys, orderedKeys } from './ordered-keys.ts';
 
-export interface OrderedRow {
+/** It holds no state: a query that is suspended would keep all later changes in memory. */
+class OrderedRow {
   readonly key: string;
-  /** Read on access, from the state at the time of the list. Only keys of the state have one. */
-  readonly value: Bytes;
+  readonly #reader: OrderedReader;
+
+  constructor(key: string, reader: OrderedReader) {
+    this.key = key;
+    this.#reader = reader;
+  }
+
+  /** Read it before the query yields. Only keys of the state have one. */
+  get value(): Bytes {
+    return this.#reader.get(this.key)!;
+  }
 }
 
 /** Reads the newest final state, which does not change while the event loop runs one task. */
@@ -73,16 +83,7 @@ export async function openStateIndex(
 ): Promise<OpenStateIndex> {
   const keys = orderedKeys(pages);
 
-  function rowsOf(listed: readonly string[]): OrderedRow[] {
-    const { tree } = chain.final;
-    return listed.map(key => ({
-      key,
-      get value() {
-        return tree.get(key)!;
-      },
-    }));
-  }
-
+  const rowsOf = (listed: readonly string[]): OrderedRow[] => listed.map(key => new OrderedRow(key, reader));
   /** The other modules whose keys were read. */
   const otherPrefixes: string[] = [];
   const isOther = (key: string): boolean => otherPrefixes.some(prefix => key.startsWith(prefix));

@@ -4,13 +4,14 @@
  */
 
 import { sha256Each } from '#crypto';
+import { hashTexts } from '../../../ledger/crypto/hash-texts.ts';
 import { ADDRESS_HEAD, ADDRESS_LENGTH, type Address } from '../../../ledger/types/address.ts';
 import { type Bytes, fromHex } from '../../../ledger/types/bytes.ts';
 import { HASH_LENGTH, type TransactionId } from '../../../ledger/types/ids.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { cachedLeaves, LEAF_BYTES, summaryOf } from '../../../ledger/types/transaction.ts';
 import type { StoredBlock } from '../block-store.ts';
-import { hashTexts, KIND, type Names, numberOf, tagOf } from '../runs/names.ts';
+import { KIND, type Names, numberOf, tagOf } from '../runs/names.ts';
 import type { Tag } from '../runs/run.ts';
 
 /** An account, or an id of a module, which begins with the module's name. */

@@ -1,4 +1,6 @@
 /** How the past state lies in the database (docs/protocol/storage.md, "The past state"). */
+
+import { hashTexts } from '../../../ledger/crypto/hash-texts.ts';
 import { BLOCK_TRANSACTIONS_MAX } from '../../../ledger/types/block.ts';
 import { type Bytes, dataViewOf, equalBytes } from '../../../ledger/types/bytes.ts';
 import { bytes, type Codec, decode, encode, fixed, list, option, struct } from '../../../ledger/types/codec.ts';
@@ -6,7 +8,7 @@ import { HASH_LENGTH, type Height } from '../../../ledger/types/ids.ts';
 import { storeDamaged } from '../../home/disk-faults.ts';
 import { BUCKET, heightKey } from '../level/database-keys.ts';
 import type { Level } from '../level/level.ts';
-import { hashTexts, KIND, type Names, numberOf } from '../runs/names.ts';
+import { KIND, type Names, numberOf } from '../runs/names.ts';
 
 /** A record has so much of the digest of its name. A tag alone could be that of another. */
 const DIGEST_BYTES = 16;

@@ -4,12 +4,13 @@
  */
 import { LRUCache } from 'lru-cache';
 import type { FinalBlock } from '../../../ledger/chain.ts';
+import { hashTexts } from '../../../ledger/crypto/hash-texts.ts';
 import { type Bytes, equalOptionalBytes } from '../../../ledger/types/bytes.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Level } from '../level/level.ts';
 import { FINAL, PAST, putMeta, readMeta } from '../metadata.ts';
 import type { NameIndex } from '../runs/name-index.ts';
-import { hashTexts, KIND, tagOf } from '../runs/names.ts';
+import { KIND, tagOf } from '../runs/names.ts';
 import { type EncodedRecords, encodeRecords, readPage, valueIn } from './pages.ts';
 
 export type PastBlock = Pick<FinalBlock, 'block' | 'receipts' | 'changes' | 'undo' | 'inputs'>;

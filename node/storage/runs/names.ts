@@ -1,10 +1,5 @@
-/**
- * The names that runs find positions by. Their tags are hashed with a secret of the database. Otherwise anyone could
- * make up an address with the tag of another, pay to it, and so appear in the other's history.
- */
-import { sha256Each } from '#crypto';
 import { BLOCK_TRANSACTIONS_MAX } from '../../../ledger/types/block.ts';
-import { type Bytes, dataViewOf, utf8 } from '../../../ledger/types/bytes.ts';
+import { type Bytes, dataViewOf } from '../../../ledger/types/bytes.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import { approximateOrder } from '../../../ledger/types/support/approximate-order.ts';
 import type { TransactionPosition } from '../block-store.ts';
@@ -30,19 +25,6 @@ export interface Names {
   readonly kind: number;
   readonly digests: Bytes;
   readonly positions: readonly number[];
-}
-
-export function hashTexts(secret: Bytes, texts: readonly string[]): Bytes {
-  const joined = texts.join('');
-  const bytes = utf8(joined);
-  const isAscii = bytes.length === joined.length;
-  const spans = new Array<number>(2 * texts.length);
-  for (let i = 0, at = 0; i < texts.length; i++) {
-    spans[2 * i] = at;
-    at += isAscii ? texts[i]!.length : utf8(texts[i]!).length;
-    spans[2 * i + 1] = at;
-  }
-  return sha256Each(secret, bytes, spans);
 }
 
 const checkOf = (digests: DataView, at: number, kind: number): number =>

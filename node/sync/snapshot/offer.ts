@@ -214,8 +214,8 @@ async function createPlan(
 }
 
 /**
- * No reference to the state tree may outlive this function. The later steps take minutes, and all nodes that are
- * replaced in the tree meanwhile would stay in memory.
+ * No reference to the state tree may outlive this function. The later steps take minutes, and all changes made
+ * meanwhile would stay in memory.
  */
 async function cutIntoChunks({ versions, scheduler }: SnapshotOfferPorts, height: Height): Promise<CutState | null> {
   const tree = await versions.at(height);

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { encode } from '../../../ledger/types/codec.ts';
 import { withGroups } from '../../../modules/collections/api/grouping.ts';
 import { question } from '../../../modules/collections/replication/messages.ts';
@@ -45,4 +45,15 @@ it('joins offers up to a number and a size, but not those for other peers or col
       .flatMap(id => [offer(id, { bytes: 200_000 }), offer(id, { peer: id }), offer(id, {}, `c${id.at(-1)}`)]),
   );
   expect(asked).toHaveLength(12);
+});
+
+it('gives up the questions that have waited behind a silent peer', async ({ onTestFinished }) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const silent = vi.fn(() => new Promise(resolve => setTimeout(resolve, 5_001, [])));
+  const ask = withGroups(silent, () => true);
+  const answers = Promise.all(keys.map(key => ask({ peer: 'one', question: { type: 'current', collection, key } })));
+  await vi.advanceTimersByTimeAsync(5_001);
+  expect(await answers).toEqual(keys.map(() => []));
+  expect(silent).toHaveBeenCalledTimes(2);
 });

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import * as native from '../../../../ledger/crypto/native.ts';
 import * as portable from '../../../../ledger/crypto/portable.ts';
-import { toHex, utf8 } from '../../../../ledger/types/bytes.ts';
+import { fromBinaryString, toHex, utf8 } from '../../../../ledger/types/bytes.ts';
 
 test.each([0, 1, 64, 65, 20_000])('%i bytes become a binary string and back, in both adapters', length => {
   const bytes = Uint8Array.from({ length: length + 2 }, (_, i) => (i * 7) % 256).subarray(1, -1);
   const text = Array.from(bytes, byte => String.fromCharCode(byte)).join('');
-  for (const { binaryStrings, fromBinaryString } of [native, portable]) {
+  for (const { binaryStrings } of [native, portable]) {
     expect(binaryStrings(bytes, [0, length])).toEqual([text]);
     expect(binaryStrings(bytes, [0, 0, 0, length >> 1, length >> 1, length])).toEqual([
       '',
       text.slice(0, length >> 1),
       text.slice(length >> 1),
     ]);
-    expect(fromBinaryString(`ab${text}c`, 2, length)).toEqual(bytes);
+    expect(fromBinaryString(`${text}c`, length)).toEqual(bytes);
   }
 });
 
@@ -27,13 +27,6 @@ test.each([0, 1, 55, 64, 515, 4096, 4097, 20_000])(
         expect(toHex(Uint8Array.from(sha256Binary(data), each => each.charCodeAt(0)))).toBe(native.sha256Hex(bytes));
   },
 );
-
-test('the start of a binary string can be hashed, in both adapters', () => {
-  const text = Array.from({ length: 5_000 }, (_, i) => String.fromCharCode((i * 7) % 256)).join('');
-  for (const { sha256Binary } of [native, portable])
-    for (const length of [0, 1, 1025, 4096, 4097])
-      expect(sha256Binary(text, length)).toBe(sha256Binary(text.slice(0, length)));
-});
 
 test('texts have the same hash as their UTF-8 encoding, in both adapters', () => {
   for (const text of ['', 'tokens/balance/QRT/1', 'ключ/ü', '\u{1f511}', 'half \ud83d of a pair', 'k'.repeat(5_000)])
