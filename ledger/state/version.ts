@@ -50,7 +50,7 @@ export class Version {
   }
 
   /** Returns the value of a key, or null if there is none. */
-  get(key: string): Bytes | null {
+  readonly get = (key: string): Bytes | null => {
     setDigest(path, 0, pathOf(key));
     for (let difference = this.#difference; difference !== null; difference = difference.base.#difference) {
       const { changes } = difference;
@@ -60,7 +60,7 @@ export class Version {
       return length === DELETED ? null : copyOf(changes.view, at + HEAD_BYTES, length);
     }
     return this.trie.get(path);
-  }
+  };
 
   /** Returns the version after sorted changes, and makes the trie hold it. */
   apply(changes: Changes): Version {

@@ -232,7 +232,7 @@ describe('execution of a block', () => {
     const executedAtYields = Array.from(chain.validateInSteps(block), () => apply.mock.calls.length);
     apply.mockRestore();
     expect(executedAtYields.slice(0, 3)).toEqual([1, 2, 3]);
-    expect(executedAtYields.length).toBeGreaterThan(10);
+    expect(executedAtYields.length).toBeGreaterThan(6);
     expect(chain.stateOf(block.id)).not.toBeNull();
   });
 

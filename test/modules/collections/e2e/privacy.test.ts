@@ -47,11 +47,6 @@ it('a value reaches only the members of its collection, and a purge leaves it in
   unwrap(await writer.put('scan', value));
   expect(value.equals(unwrap(await clientOf(1).get('scan')).versions[0]!.value)).toBe(true);
   expect(await textsOf(clientOf(1), 'juice')).toEqual([marker]);
-  const atOnce = Array.from({ length: 40 }, (_, i) => `many/${i}`);
-  for (const client of [writer, clientOf(1)])
-    for (const written of await Promise.all(atOnce.map(key => client.put(key, key))))
-      expect(unwrap(written).members).toHaveLength(2);
-  expect(await Promise.all(atOnce.map(key => textsOf(writer, key)))).toEqual(atOnce.map(key => [key]));
 
   const nodesWith = (text: string) =>
     nodes.filter(({ home }) => filesWith(home, text).length > 0).map(({ name }) => name);
@@ -179,4 +174,14 @@ it('works without a quorum of the ledger, keeps conflicts, and catches up', asyn
     async () => (await Array.fromAsync(third.history('k', { readQuorum: 'one' }))).length === 3,
   );
   expect(filesWith(node1.home, marker)).toEqual([]);
+});
+
+it('concurrent writes each reach the quorum, and replace what their own key had', async context => {
+  const { clientOf } = await startCollection(context, 2);
+  const writer = clientOf(0);
+  const atOnce = Array.from({ length: 40 }, (_, i) => `many/${i}`);
+  for (const client of [writer, clientOf(1)])
+    for (const written of await Promise.all(atOnce.map(key => client.put(key, key))))
+      expect(unwrap(written).members).toHaveLength(2);
+  expect(await Promise.all(atOnce.map(key => textsOf(writer, key)))).toEqual(atOnce.map(key => [key]));
 });

@@ -42,7 +42,7 @@ describe('verifier', () => {
     });
     async function firstSliceOf(caller: string) {
       slices = [];
-      const claims = new Array(200).fill({ ...SAME, isCofactored: true });
+      const claims = new Array(VERIFY_SLICE / BATCHED_COST).fill({ ...SAME, isCofactored: true });
       expect(await verifier.verify(claims, 'client', caller)).not.toContain(false);
       await setImmediate();
       return [slices[0]!.length, slices[0]![0]!.isCofactored === true];

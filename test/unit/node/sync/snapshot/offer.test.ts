@@ -6,8 +6,9 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { blockId } from '../../../../../ledger/crypto/ids.ts';
 import type { Genesis } from '../../../../../ledger/genesis/genesis.ts';
 import { manifest } from '../../../../../ledger/snapshot.ts';
+import { nodeOf } from '../../../../../ledger/state/node.ts';
 import { type ChunkEntries, verifiedChunks, verifyChunk } from '../../../../../ledger/state/outline.ts';
-import { buildPart, type Tree, treeFrom, treeFromParts, treeRoot } from '../../../../../ledger/state/tree.ts';
+import { type Tree, treeFrom, treeRoot } from '../../../../../ledger/state/tree.ts';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT } from '../../../../../ledger/types/certificate.ts';
 import { decodeTrusted } from '../../../../../ledger/types/codec.ts';
@@ -237,13 +238,21 @@ it('does not offer an outdated snapshot while it creates a new one', async () =>
 
 /** A tree in which each of 128 large values is at the end of a long way down, with short ones on both sides. */
 function treeOfChosenPaths(valueBytes: number): Tree {
-  const headOf = (path: string) => Buffer.from(path.padEnd(2 * 67, '0'), 'hex').toString('latin1');
-  const partAt = (first: number) => {
+  const headOf = (path: string, length: number) => path.padEnd(128, '0') + length.toString(16).padStart(8, '0');
+  const parts = Array.from({ length: 128 }, (_, first) => {
     const path = first.toString(16).padStart(2, '0').padEnd(7, '0');
     const short = [2, 3, 4, 5, 6, 7].flatMap(depth => [...'123456789abcdef'].map(each => path.slice(0, depth) + each));
-    return buildPart([{ head: headOf(path), length: valueBytes, read: () => '' }, ...short.map(headOf)], 0);
-  };
-  return treeFromParts(Array.from({ length: 256 }, (_, first) => (first < 128 ? partAt(first) : null)));
+    return [headOf(path, valueBytes), ...short.map(each => headOf(each, 0))].sort();
+  });
+  function nodeAt(prefix: string) {
+    const heads = prefix.length < 2 ? parts.flat() : parts[Number.parseInt(prefix.slice(0, 2), 16)]!;
+    const matching = heads.filter(head => head.startsWith(prefix));
+    return nodeOf(
+      matching.map(head => Buffer.from(head, 'hex').toString('latin1')),
+      prefix.length,
+    );
+  }
+  return { nodeAt, *prepareNodes() {} } as unknown as Tree;
 }
 
 it.each([
