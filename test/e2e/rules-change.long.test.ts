@@ -20,7 +20,11 @@ it('a network adopts version 7 under load, and a node that is behind blames no p
   const keys = [newKey(), newKey(), newKey()];
   const plans = keys.map(key => ({ keys: [publicKeyOf(key)], roles: ['submit', 'validate'] }) as const);
   const voters = keys.map((key, i) => ({ key, address: plannedAddress(plans[i]!) }));
-  const all = await startTestNetwork(context, { senders: 51, rulesVersion: 6, moreAccounts: plans.map(plan => [plan]) });
+  const all = await startTestNetwork(context, {
+    senders: 51,
+    rulesVersion: 6,
+    moreAccounts: plans.map(plan => [plan]),
+  });
   const [twister, ...senders] = all.senders;
   const network = { ...all, senders };
   const [first, behind] = [all.nodes[0]!, all.nodes[3]!];
@@ -31,16 +35,16 @@ it('a network adopts version 7 under load, and a node that is behind blames no p
 
   process.kill(runningPid(behind.home)!, 'SIGSTOP');
   const proposing = operationOf(propose, { change: { type: 'rules', version: 7 } });
-  const { id: proposal } = unwrap(await sendTransaction(first.rpc, voters[0]!, [proposing]));
+  const { transaction: proposal } = unwrap(await sendTransaction(first.rpc, voters[0]!, [proposing]));
   const otherIds: string[] = [proposal];
   for (const voter of voters.slice(1))
-    otherIds.push(unwrap(await sendTransaction(first.rpc, voter, [operationOf(vote, { proposal })])).id);
+    otherIds.push(unwrap(await sendTransaction(first.rpc, voter, [operationOf(vote, { proposal })])).transaction);
   expect((await callNode(first, 'chain_getStatus', {})).rulesVersion).toBe(7);
   // Its peers go on sending such transactions while it works through the blocks of version 6.
   for (let round = 0; round < 20; round++) {
     if (round === 5) process.kill(runningPid(behind.home)!, 'SIGCONT');
     const sent = await Promise.all(all.nodes.slice(0, 3).map(({ rpc }) => submitUntilFinal(rpc, twisted())));
-    otherIds.push(...sent.map(each => unwrap(each).id));
+    otherIds.push(...sent.map(each => unwrap(each).transaction));
   }
 
   const chain = await expectApplied(network, await load.finish(), otherIds);

@@ -87,7 +87,7 @@ function setup(state?: ChunkEntries, stateTree = state && treeFrom(state)) {
       final: tree,
       prune() {},
       async at() {
-        const version = { ...tree };
+        const version = { nodeAt: tree.nodeAt.bind(tree), prepareNodes: tree.prepareNodes.bind(tree) } as Tree;
         versions.push(new WeakRef(version));
         return version;
       },
