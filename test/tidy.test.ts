@@ -94,7 +94,8 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   {
     files: start(LIBRARY, 'modules/client.ts'),
     own: start(LIBRARY, 'modules/(rules|client).ts'),
-    packages: /^(#crypto|#http-post|@noble\/(curves|hashes|ciphers)\/.+|@scure\/(bip39|base)(\/.+)?)$/,
+    packages:
+      /^(#crypto|#http-post|@noble\/(curves|hashes|ciphers)\/.+|@scure\/(bip39|base)(\/.+)?|@exodus\/bytes\/base64.js)$/,
   },
   { files: start('explorer/scripts/'), own: /^$/, packages: /^(node:.+|rolldown)$/ },
   { files: start('explorer/browser/'), own: start('explorer/', 'modules/rules.ts', LIBRARY), packages: /^uplot/ },
