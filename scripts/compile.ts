@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bundle, replaceDirectory } from './bundle.ts';
+import { bundleLibrary, entryImports } from './bundle-library.ts';
 import { billOfMaterials, librariesIn, licensesOf } from './notices/notices.ts';
 
 const ROOT = join(import.meta.dirname, '..');
@@ -13,7 +14,7 @@ const TSC = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
 
 const readJson = (path: string) => JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
 
-function compileLibrary(target: string): void {
+async function compileLibrary(target: string): Promise<void> {
   const draft = `${target}.${process.pid}`;
   try {
     // npm prints the name of the tarball on stdout, and scripts read it there.
@@ -23,11 +24,17 @@ function compileLibrary(target: string): void {
     });
     if (status !== 0) throw new Error('COMPILE_FAILED: the library does not compile; correct the errors above');
     // The nearest package.json resolves `#crypto`, and lets bundlers leave out what an application does not use.
-    const { type, imports } = readJson('package.json');
+    const { type, imports, exports } = readJson('package.json');
     // The library never executes blocks.
     imports['#evm'] = imports['#evm'].library;
-    const scope = JSON.stringify({ type, imports, sideEffects: false }, null, 2);
+    const entries = Object.values<string>(exports).flatMap(path => /(?<=^\.\/lib\/).+(?=\.js$)/.exec(path) ?? []);
+    const scope = JSON.stringify(
+      { type, imports: { ...imports, ...entryImports(entries) }, sideEffects: false },
+      null,
+      2,
+    );
     writeFileSync(join(draft, 'package.json'), `${scope.replaceAll('.ts"', '.js"')}\n`);
+    await bundleLibrary(draft, entries);
     // client/testing.ts starts the launcher by its relative path.
     mkdirSync(join(draft, 'cli'));
     writeFileSync(join(draft, 'cli', 'quorate.js'), "import '../../cli/quorate.js';\n");
@@ -46,7 +53,7 @@ export function packedLibraries(): string[] {
 }
 
 export async function compile(): Promise<void> {
-  compileLibrary(join(ROOT, 'lib'));
+  await compileLibrary(join(ROOT, 'lib'));
   const program = join(ROOT, 'program');
   const libraries = librariesIn([...(await bundle(program)), ...packedLibraries().map(path => join(ROOT, path))]);
   writeFileSync(join(program, 'LICENSES.txt'), licensesOf(libraries));
