@@ -4,6 +4,7 @@
  */
 import type { Chain } from '../../../ledger/chain.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import type { ListState } from '../../storage/state-lister.ts';
 import type { StateEntry } from '../../storage/state-values.ts';
 import type { KeyPages } from './key-pages.ts';
@@ -60,6 +61,9 @@ export interface OpenStateIndex {
 }
 
 const PAGE_ENTRIES = 1_000;
+/** Queries read the same few records for each of thousands of things, and the tree hashes a key each time. */
+const RECENT_VALUES_MAX = 2_048;
+const RECENT_VALUE_BYTES_MAX = 1_024;
 /** Comes after every character of a key. */
 const LAST = '\x7f';
 
@@ -88,14 +92,19 @@ export async function openStateIndex(
   const otherPrefixes: string[] = [];
   const isOther = (key: string): boolean => otherPrefixes.some(prefix => key.startsWith(prefix));
   let revision = 0;
+  const recent = new BoundedMap<string, Bytes | null>(RECENT_VALUES_MAX);
 
   const reader: OrderedReader = {
     get revision() {
       return revision;
     },
     get(key) {
+      const known = recent.get(key);
+      if (known !== undefined) return known;
       if (!key.startsWith(index.prefix) && !isOther(key)) otherPrefixes.push(key.slice(0, key.indexOf('/') + 1));
-      return chain.final.tree.get(key);
+      const value = chain.final.tree.get(key);
+      if ((value?.length ?? 0) <= RECENT_VALUE_BYTES_MAX) recent.set(key, value);
+      return value;
     },
     list: (prefix, after, limit) => rowsOf(keys.list(prefix, after, limit)),
     listBack: (prefix, before, limit) => rowsOf(keys.listBack(prefix, before, limit)),
@@ -112,6 +121,7 @@ export async function openStateIndex(
   return {
     reader,
     apply(changes) {
+      recent.clear();
       const own: Changes[number][] = [];
       for (const [key, value] of changes) {
         if (!key.startsWith(index.prefix)) continue;
