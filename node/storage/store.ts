@@ -243,8 +243,6 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
   try {
     if (level.isNew) await setUpDatabase(level, genesisId);
     await putStateSentinel(level);
-    const indexStarts = new Map<BlockIndex, Height>();
-    for (const index of indexes.blocks) indexStarts.set(index, await startIndex(level, index));
     names = await openNameIndex(level, options);
     retention = await createRetention(
       level,
@@ -261,6 +259,9 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
       oldest: oldest(),
       progress: options.progress,
     });
+    // Only now: until the migration is done, the earlier release can add blocks, without entries in newer indexes.
+    const indexStarts = new Map<BlockIndex, Height>();
+    for (const index of indexes.blocks) indexStarts.set(index, await startIndex(level, index));
     const historyStart = await startHistory(level, options.accountHistory);
     const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
     if (recovered.records.size > 0) await unused.markUsed();

@@ -3,7 +3,16 @@ import { expect, it, vi } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { BUCKET, FORMER_BUCKETS, heightKey, idKey, textKey } from '../../../../node/storage/level/database-keys.ts';
 import { type Level, openLevel } from '../../../../node/storage/level/level.ts';
-import { deleteMeta, FORMAT, HISTORY, PAST, putMeta, readMeta, TAG_SECRET } from '../../../../node/storage/metadata.ts';
+import {
+  deleteMeta,
+  FORMAT,
+  HISTORY,
+  indexStart,
+  PAST,
+  putMeta,
+  readMeta,
+  TAG_SECRET,
+} from '../../../../node/storage/metadata.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { GENESIS, makeChain } from './chain.ts';
 import { copyBeforeEachWrite, open, stateOf } from './fixtures.ts';
@@ -83,4 +92,16 @@ it('refuses a database with a damaged block, and leaves it in format 4 with its 
     expect(readMeta(level, FORMAT)!.version).toBe(4);
     for (const bucket of FORMER_BUCKETS) expect(await level.firstKey(Uint8Array.of(bucket))).not.toBeNull();
   });
+});
+
+it('starts no newer index before it is done, as the earlier release may add blocks until then', async () => {
+  const directory = await storedInFormat4(0);
+  await withLevel(directory, level => level.write(batch => deleteMeta(batch, indexStart('nonEmpty'))));
+  const progress = () => {
+    throw new Error('stopped');
+  };
+  await expect(open(directory, { progress })).rejects.toThrow('stopped');
+  await withLevel(directory, async level => expect(readMeta(level, indexStart('nonEmpty'))).toBeNull());
+  await (await open(directory)).close();
+  await withLevel(directory, async level => expect(readMeta(level, indexStart('nonEmpty'))).toEqual({ from: 12 }));
 });
