@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -24,6 +25,8 @@ import { isSealedDirectory, sealedEntry } from './sealing.ts';
 
 /** A node that restarts meanwhile, or installs a snapshot, can spoil a copy. */
 const COPIES_MAX = 3;
+/** By then a running node has logged that a block is final, also on a slow disk. */
+const DECISION_LOGGED_MS = 2_500;
 
 type Files = Pick<Home, 'config' | 'genesis' | 'dataDirectory'>;
 
@@ -52,7 +55,7 @@ export async function writeBackup(
   const output = createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true });
   try {
     await once(output, 'ready');
-    const { height, data, services } = await copyData(files, copy);
+    const { height, data, services } = await copyFinalData(files, copy);
     const sealed = await privateEntries(home, dataDirectory, services);
     const description: Description = {
       format: FORMAT,
@@ -97,6 +100,22 @@ interface Copied {
   readonly data: readonly Entry[];
   /** The files of the services of modules, with names relative to `data/`. */
   readonly services: readonly Entry[];
+  /** Whether the next block may be final by this validator's own vote, which a backup does not keep. */
+  readonly mayLackBlock: boolean;
+}
+
+/** A node answers clients before it logs that their block is final. If it decides alone, no other has that block. */
+async function copyFinalData(files: Files, copy: string): Promise<Copied> {
+  const first = await copyData(files, copy);
+  if (!first.mayLackBlock) return first;
+  await rm(copy, { recursive: true });
+  await sleep(DECISION_LOGGED_MS);
+  const second = await copyData(files, copy);
+  if (second.height > first.height) return second;
+  throw failed(
+    `the node stopped while it decided block ${first.height + 1}, which may be final and would be missing`,
+    'start the node, which completes that block, and make the backup then',
+  );
 }
 
 /**
@@ -108,9 +127,13 @@ async function copyData(files: Files, copy: string, attempt = 1): Promise<Copied
     await mkdir(copy, { mode: 0o700 });
     const blobs = await copyLive(files.dataDirectory, copy);
     if (blobs === null) throw failed('the database changes too often', 'try again when the node has less to do');
-    const height = await withStore({ ...files, dataDirectory: copy }, async store => {
+    const { height, mayLackBlock } = await withStore({ ...files, dataDirectory: copy }, async store => {
+      const { replay, records, pending } = store.recovered;
+      const last = replay.at(-1)?.block.header.height ?? store.final?.height ?? 0;
+      const signers = (replay.at(-1)?.certificate ?? store.certificate(last))?.signatures ?? files.genesis.validators;
+      const hasVoted = records.size > 0 && pending.some(({ transactions }) => transactions.length > 0);
       await store.clearRecords();
-      return store.recovered.replay.at(-1)?.block.header.height ?? store.final?.height ?? 0;
+      return { height: last, mayLackBlock: hasVoted && signers.length === 1 };
     });
     const filesIn = async (database: string): Promise<string[]> =>
       (await levelFiles(join(copy, database))).filter(name => name !== 'blobs').map(name => `${database}/${name}`);
@@ -123,7 +146,7 @@ async function copyData(files: Files, copy: string, attempt = 1): Promise<Copied
     const data: Entry[] = [];
     for (const path of [...log, ...level, ...blobs.keys()])
       data.push(fileEntry(`data/${path}`, join(copy, path), blobs.get(path) ?? (await stat(join(copy, path))).size));
-    return { height, data, services };
+    return { height, data, services, mayLackBlock };
   } catch (error) {
     await rm(copy, { recursive: true, force: true });
     const { syscall, code } = error as NodeJS.ErrnoException;

@@ -1,13 +1,17 @@
 /** docs/backup.md, with real processes. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { readiness } from '../../cli/network/readiness.ts';
+import { withStore } from '../../node/audit/stopped-node.ts';
+import { loadHome } from '../../node/home/home.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { eventually } from '../support/wait-until.ts';
 import { runCli, spawnCli } from '../unit/cli/run.ts';
+import { makeChain } from '../unit/node/storage/chain.ts';
 import { expectRefusal } from './command-line.ts';
 import { expectApplied, makePayment, startLoad } from './load.ts';
 import {
@@ -109,4 +113,19 @@ test('a lone validator comes back with its chain, and votes only with consent', 
   expect(await restore(copy, home)).toMatchObject({ hasKeys: false });
   // A stopped node, and one without keys, can be backed up too.
   expect((await backUp(home, join(scratch, 'again.tar'))).height).toBeGreaterThanOrEqual(receipt.height);
+});
+
+test('a lone validator that stopped between its vote and the record of the decision is not backed up', async context => {
+  const network = await startTestNetwork(context, { senders: 2, validators: 1 });
+  const node = network.nodes[0]!;
+  const file = join(temporaryDirectory(), 'node0.tar');
+  const payment = await makePayment(network, node.rpc);
+  await stopAll(network);
+  const { height } = await backUp(node.home, file);
+  expect(height).toBeGreaterThanOrEqual(payment.height);
+  rmSync(file);
+  const undecided = makeChain(height + 2, { transactions: 1 }).blocks.at(-1)!;
+  await withStore(loadHome(node.home, {}), store => store.persist([], [undecided]));
+  expect(await expectRefusal(['node', 'backup', '--home', node.home, '--out', file])).toBe('BACKUP_FAILED');
+  expect(existsSync(file)).toBe(false);
 });
