@@ -124,7 +124,8 @@ describe('the installed package', () => {
 
   it('imports all of its dependencies and no other packages', () => {
     const { dependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
-    const allowed = new Set([...Object.keys(dependencies), '@automerge/automerge', '#crypto', '#evm', '#http-post']);
+    const { imports } = JSON.parse(readFileSync(join(installed, 'lib/package.json'), 'utf8'));
+    const allowed = new Set([...Object.keys(dependencies), '@automerge/automerge', ...Object.keys(imports)]);
     const imported = new Set<string>();
     for (const file of files().filter(each => each.endsWith('.js') && !each.includes('/example/'))) {
       const code = readFileSync(join(installed, file), 'utf8');
