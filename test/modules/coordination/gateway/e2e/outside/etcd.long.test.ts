@@ -5,16 +5,17 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { choosePorts } from '../../../../../../cli/network/ports.ts';
+import { condaPrograms, sh } from '../../../../../support/outside-programs.ts';
 import { eventually } from '../../../../../support/wait-until.ts';
 import { type Gateway, type Gateways, startGateways } from '../gateway.ts';
-import { conda, go, python, sh } from './tools.ts';
+import { go, python } from './tools.ts';
 
 let all: Gateways;
 let gateways: Gateway[];
 let env: Record<string, string>;
 
 beforeAll(async () => {
-  const bin = join(await conda(), 'env/bin');
+  const bin = await condaPrograms('etcd', 'kubernetes-server=1.34', 'kubernetes-client=1.34');
   all = await startGateways(4);
   gateways = await Promise.all([0, 1].map(member => all.start('etcd', member, 'apps')));
   env = { PATH: `${bin}:${process.env.PATH}`, A: gateways[0]!.address, B: gateways[1]!.address };

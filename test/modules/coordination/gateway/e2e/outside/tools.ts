@@ -1,36 +1,5 @@
-/** Installs other people's clients by name, once, and runs them. Needs micromamba, Go, Maven, Java and Python. */
-import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
-/** Runs a script, and returns what it has printed. Fails with that if it does. */
-export const sh = (script: string, cwd: string, env: Readonly<Record<string, string>> = {}): Promise<string> =>
-  new Promise((resolve, reject) =>
-    execFile(
-      'bash',
-      ['-ec', script],
-      { cwd, env: { ...process.env, ...env }, maxBuffer: 2 ** 26 },
-      (error, stdout, stderr) =>
-        error ? reject(new Error(`${script}\n${stdout.slice(-20_000)}${stderr.slice(-20_000)}`)) : resolve(stdout),
-    ),
-  );
-
-async function installed(name: string, script: string): Promise<string> {
-  const directory = join(tmpdir(), 'quorate-outside-clients', name);
-  if (existsSync(join(directory, 'installed'))) return directory;
-  mkdirSync(directory, { recursive: true });
-  await sh(script, directory);
-  writeFileSync(join(directory, 'installed'), '');
-  return directory;
-}
-
-/** With `env/bin/etcdctl`, `kube-apiserver` and `kubectl`. */
-export const conda = () =>
-  installed(
-    'conda',
-    'micromamba create -y -q -p "$PWD/env" -c conda-forge etcd kubernetes-server=1.34 kubernetes-client=1.34',
-  );
+/** Installs other people's clients by name, once. Needs Go, Maven, Java and Python. */
+import { installed } from '../../../../../support/outside-programs.ts';
 
 /** With `env/bin/python`, and the sources of kazoo. */
 export const python = () =>

@@ -1,8 +1,9 @@
 /** Programs for ZooKeeper, unmodified, against the gateways of two members. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { sh } from '../../../../../support/outside-programs.ts';
 import { type Gateway, type Gateways, startGateways } from '../gateway.ts';
-import { java, python, sh } from './tools.ts';
+import { java, python } from './tools.ts';
 
 let all: Gateways;
 let gateways: Gateway[];

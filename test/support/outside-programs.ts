@@ -1,0 +1,36 @@
+/** Installs other people's programs for long tests, once for each machine, and runs them. */
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+/** Runs a script, and returns what it has printed. Fails with that if it does. */
+export const sh = (script: string, cwd: string, env: Readonly<Record<string, string>> = {}): Promise<string> =>
+  new Promise((resolve, reject) =>
+    execFile(
+      'bash',
+      ['-ec', script],
+      { cwd, env: { ...process.env, ...env }, maxBuffer: 2 ** 26 },
+      (error, stdout, stderr) =>
+        error ? reject(new Error(`${script}\n${stdout.slice(-20_000)}${stderr.slice(-20_000)}`)) : resolve(stdout),
+    ),
+  );
+
+/** Runs `script` in a directory of that name, unless it has succeeded there before. Returns the directory. */
+export async function installed(name: string, script: string): Promise<string> {
+  const directory = join(tmpdir(), 'quorate-outside-clients', name);
+  if (existsSync(join(directory, 'installed'))) return directory;
+  mkdirSync(directory, { recursive: true });
+  await sh(script, directory);
+  writeFileSync(join(directory, 'installed'), '');
+  return directory;
+}
+
+/**
+ * Installs packages of conda-forge, such as `vault` or `kubernetes-server=1.34`, and returns the directory of their
+ * programs. Needs micromamba.
+ */
+export async function condaPrograms(...packages: readonly string[]): Promise<string> {
+  const script = `rm -rf env; micromamba create -y -q -p "$PWD/env" -c conda-forge ${packages.join(' ')}`;
+  return join(await installed(`conda-${packages.join('-').replaceAll('=', '-')}`, script), 'env', 'bin');
+}
