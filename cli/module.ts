@@ -5,7 +5,6 @@
 
 export { endpointText, isLoopback, loadConfig } from '../node/home/config.ts';
 export { stateFileOf } from '../node/home/imported-state.ts';
-export { loadKey } from '../node/home/keys.ts';
 export { replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
 export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
@@ -92,8 +91,17 @@ export { type UnitOf, unitsOfNode } from './output/units.ts';
 export { moduleFolder } from './package-paths.ts';
 export { abortOnTerminationSignal, onTerminationSignal, TERMINATION_SIGNALS } from './termination-signals.ts';
 export { PASSPHRASE_OPTION, type PassphraseOptions } from './wallet/passphrase.ts';
-export { openWallet, readAccountNames, readWallet, readWallets, resolveAddress } from './wallet/store.ts';
+export {
+  openSignatory,
+  openWallet,
+  readAccountNames,
+  readWallet,
+  readWallets,
+  resolveAddress,
+} from './wallet/store.ts';
 
 /** Loads what reads the database of a stopped node. */
 export const loadSuccession = (): Promise<typeof import('../node/audit/succession.ts')> =>
   import('../node/audit/succession.ts');
+export { openKey } from '../node/home/keys.ts';
+export { vaultReports } from './wallet/vault.ts';

@@ -47,4 +47,5 @@ export { addHardwareSignature, bytesToSign, ecdsaPublicKey } from './wallet/hard
 export { decryptKeys, encryptKeys } from './wallet/key-file.ts';
 export { signMessage, verifyMessage } from './wallet/message.ts';
 export { generateMnemonic } from './wallet/mnemonic.ts';
+export type { ExternalKey, Signatory } from './wallet/signing-key.ts';
 export { type Wallet, walletFromMnemonic } from './wallet/wallet.ts';

@@ -90,6 +90,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   { files: start('client/text/decode-text.ts'), own: start('ledger/types/'), packages: /^@exodus\/bytes\// },
   { files: start('consensus/'), own: start('consensus/', 'ledger/types/'), packages: /^$/ },
   { files: start('client/testing.ts', 'client/watchdog.ts'), own: start(LIBRARY), packages: /^node:/ },
+  { files: start('client/vault/'), own: start('(client|ledger)/'), packages: /^(#crypto|node:\w+)$/ },
   { files: start('client/rpc/http-post-node.ts'), own: start('client/'), packages: /^node:(http|timers\/promises)$/ },
   {
     files: start(LIBRARY, 'modules/client.ts'),
@@ -110,6 +111,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     own: start(
       '(node|consensus|ledger|explorer)/',
       'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency|timer)|text/(amount|decode-text|duration)).ts',
+      'client/(vault/\\w+|wallet/(signing-key|vault-reference)).ts',
       'modules/(evm/client/encoded|sources/client/(amounts|questions)).ts',
       'modules/(\\w+/)?(rules|abi|api|indexes|replication|settings|solidity)',
     ),

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import v8 from 'node:v8';
-import { Argument, type Command } from 'commander';
+import { Argument, type Command, Option } from 'commander';
 import { publicKeyOf } from '#crypto';
 import type { ValidatorState } from '../../client/api.ts';
 import { everyItem } from '../../client/reading/pages.ts';
@@ -13,10 +13,12 @@ import { copyStateFile, readStateFile, stateFileOf } from '../../node/home/impor
 import { createKey, createValidatorKey } from '../../node/home/keys.ts';
 import { administeredNode } from '../auth/own-node.ts';
 import { type Context, contextOf } from '../context.ts';
+import { usageError } from '../fault.ts';
 import { readTextBytes } from '../input/input-files.ts';
 import { nodesAt } from '../ledger/nodes.ts';
 import { createDirectory } from '../network/new-directory.ts';
 import { acquirePidFile, checkNotRunning, listeningText } from '../network/process.ts';
+import { prepareVaultValidator, signerFields, signerSteps, writeVaultValidator } from '../network/vault-validator.ts';
 import { paragraph } from '../output/help.ts';
 import { indentedText } from '../output/indented-text.ts';
 import { fieldTable, printable } from '../output/layout.ts';
@@ -37,6 +39,13 @@ export function registerNode(program: Command): void {
       '--genesis <file>',
       'the genesis.json of its network, which is copied to --home with its genesis.state, if any',
     )
+    .addOption(
+      new Option(
+        '--vault-key <name>',
+        'keep the validator key in the vault of VAULT_ADDR, such as transit/node0, and create a signer for it; see docs/vault.md',
+      ).conflicts('observer'),
+    )
+    .option('--signer-home <dir>', 'with --vault-key, the home of the signer; default: --home with -signer appended')
     .addHelpText(
       'after',
       paragraph(
@@ -109,31 +118,50 @@ function withNames(answer: object, validators: readonly ValidatorState[]): unkno
   return JSON.parse(JSON.stringify(answer), (_field, value) => named.get(value) ?? value);
 }
 
+interface CreateOptions {
+  readonly observer?: true;
+  readonly genesis?: string;
+  readonly vaultKey?: string;
+  readonly signerHome?: string;
+}
+
 /** Creates the home with which an organisation joins a network of others. Its keys never leave this home. */
-async function create({ observer, genesis }: { observer?: true; genesis?: string }, command: Command): Promise<void> {
+async function create({ observer, genesis, vaultKey, signerHome }: CreateOptions, command: Command): Promise<void> {
   const { home, output } = contextOf(command);
+  if (signerHome !== undefined && vaultKey === undefined)
+    throw usageError('--signer-home is only for a key in a vault', 'give --vault-key too');
   const genesisText = genesis === undefined ? null : readTextBytes(genesis);
   const state = genesisText && unwrap(parseGenesis(genesisText)).evm?.state;
   if (state) readStateFile(stateFileOf(genesis!), state.hash);
-  const { nodeKey, validatorKey } = await createDirectory(home, 'HOME_EXISTS', draft => {
+  const vaulted = vaultKey === undefined ? null : await prepareVaultValidator({ home, output }, vaultKey, signerHome);
+  const { nodeKey, validatorKey } = await createDirectory(home, 'HOME_EXISTS', async draft => {
     const keys = {
       nodeKey: publicKeyText(publicKeyOf(createKey(join(draft, 'keys', 'node.key')))),
-      validatorKey: observer ? null : publicKeyText(publicKeyOf(createValidatorKey(draft))),
+      validatorKey: observer
+        ? null
+        : publicKeyText(vaulted?.reference.publicKey ?? publicKeyOf(createValidatorKey(draft))),
     };
-    writeFileSync(join(draft, 'config.toml'), configText({ network: { listen: '127.0.0.1:7400', peers: [] } }));
+    const signer = vaulted && { validator: { signer: vaulted.setting } };
+    writeFileSync(
+      join(draft, 'config.toml'),
+      configText({ network: { listen: '127.0.0.1:7400', peers: [] }, ...signer }),
+    );
     if (genesisText !== null) writeFileSync(join(draft, 'genesis.json'), genesisText);
     if (state) copyStateFile(genesis!, draft);
+    if (vaulted) await writeVaultValidator(draft, vaulted, genesisText);
     return keys;
   });
-  output.answer({ home, nodeKey, validatorKey }, () =>
-    fieldTable([
-      ['home', home],
-      ['nodeKey', `${nodeKey}  for members add-node, and "nodes" in genesis.json`],
-      [
-        'validatorKey',
-        validatorKey === null ? '-' : `${validatorKey}  for validators propose add, and "validators" in genesis.json`,
-      ],
-    ]),
+  output.answer(
+    { home, nodeKey, validatorKey, ...(vaulted && signerFields(vaulted)) },
+    () =>
+      fieldTable([
+        ['home', home],
+        ['nodeKey', `${nodeKey}  for members add-node, and "nodes" in genesis.json`],
+        [
+          'validatorKey',
+          validatorKey === null ? '-' : `${validatorKey}  for validators propose add, and "validators" in genesis.json`,
+        ],
+      ]) + (vaulted ? `\n\n${signerSteps(vaulted, genesisText !== null)}` : ''),
   );
 }
 

@@ -14,8 +14,9 @@ export function registerSigner(program: Command): void {
     .addHelpText(
       'after',
       paragraph(
-        'For the engines pbft and pos. The home needs keys/validator.key and genesis.json, and the node must not ' +
-          'keep the key. Windows needs a port, through which every user of the machine can use the signer.',
+        'For every engine but pow. The home needs keys/validator.key and genesis.json, and the node must not ' +
+          'keep the key. A key in a vault needs VAULT_ADDR and a token: see docs/vault.md. ' +
+          'Windows needs a port, through which every user of the machine can use the signer.',
       ),
     )
     .addHelpText('after', '\nExample:\n  quorate signer --home signer0')

@@ -13,11 +13,10 @@ import { ownRpcUrl } from '../network/directory.ts';
 import { checkNewDirectory, createDirectory } from '../network/new-directory.ts';
 import { choosePorts } from '../network/ports.ts';
 import { checkNotRunning } from '../network/process.ts';
+import { signerSocketIn } from '../network/vault-validator.ts';
 import { paragraph } from '../output/help.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 
-/** Systems allow 104 to 108 bytes. */
-const SOCKET_PATH_BYTES_MAX = 100;
 /** Longer than a node tries, also with a long view timeout. */
 const PROMOTION_WAIT_MS = 60_000;
 
@@ -77,9 +76,7 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
   const signerHome =
     'secret' in validator.key ? checkNewDirectory(options.signerHome ?? `${home}-signer`, 'HOME_EXISTS') : null;
   if (signerHome === out) throw usageError('--out and --signer-home are the same', 'give two directories');
-  const address = 'secret' in validator.key ? join(signerHome!, 'signer.sock') : signerAddressText(validator.key);
-  if (Buffer.byteLength(address) > SOCKET_PATH_BYTES_MAX)
-    throw usageError(`${address} is too long for a socket`, 'choose a shorter path with --signer-home');
+  const address = 'secret' in validator.key ? signerSocketIn(signerHome!) : signerAddressText(validator.key);
   const signer = `${publicKeyText(validator.self)}@${address}`;
   const changeConfig = prepareChange(join(home, 'config.toml'), 'validator', { signer, standby: true });
   const [ports] = await choosePorts(0, 1);

@@ -29,7 +29,7 @@ import { indentedText } from '../output/indented-text.ts';
 import { printable } from '../output/layout.ts';
 import { type UnitOf, unitsOfGenesis, unitsOfNode } from '../output/units.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../wallet/passphrase.ts';
-import { openWallet } from '../wallet/store.ts';
+import { openSignatory } from '../wallet/store.ts';
 
 const WAIT_MS = 60_000;
 
@@ -62,12 +62,12 @@ export function registerTx(program: Command): void {
     .addHelpText('after', '\nExample:\n  quorate tx sign payment.json --wallet bob --out signed.json')
     .action(async (file: string, options: SignOptions, command: Command) => {
       const context = contextOf(command);
-      const { home, output } = context;
+      const { output } = context;
       const unsigned = readSigned(file);
       // Show the content before asking for the passphrase: nobody should sign what they have not seen.
       if (!output.json) output.note(await contentText(context, unsigned, options));
-      const { key } = await openWallet(home, options.wallet, options);
-      writeSigned(output, addSignature(unsigned, key), options.out ?? true);
+      const { key } = await openSignatory(context, options.wallet, options);
+      writeSigned(output, await addSignature(unsigned, key), options.out ?? true);
     });
   tx.command('get <id>')
     .description('show a transaction with its status and receipt')

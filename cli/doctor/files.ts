@@ -1,6 +1,7 @@
 /**
  * Checks whether the files of a home allow the node to start. Each file is checked, even if another one is at fault.
  */
+
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -12,10 +13,12 @@ import { foreignOwnedFiles, hasData } from '../../node/composition/preflight.ts'
 import { type Config, loadConfig } from '../../node/home/config.ts';
 import { genesisTimeFault, type Home, lastFault, loadGenesis, loadHome, loadKeys } from '../../node/home/home.ts';
 import { readStateFile, STATE_FILE } from '../../node/home/imported-state.ts';
+import { loadKeyFile, validatorKeyPath } from '../../node/home/keys.ts';
 import { faultOf } from '../fault.ts';
 import { runningPid } from '../network/process.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import { atFault, type Finding, fine, runCheck, truncatedList, warning } from './finding.ts';
+import { examineVault } from './vault.ts';
 
 const WITHOUT_STAKING = warning('genesis', {
   code: 'GENESIS_WITHOUT_STAKING',
@@ -40,16 +43,29 @@ export async function examineFiles(home: string) {
     }
   }
   const settings = join(home, 'config.toml');
-  const config = read(
-    'settings',
-    () => loadConfig(settings, process.env),
-    () => settings,
-  );
+  const keyFile = validatorKeyPath(home);
+  const isSigner = existsSync(keyFile) && !existsSync(settings) && !existsSync(join(home, 'keys', 'node.key'));
+  const config = isSigner
+    ? null
+    : read(
+        'settings',
+        () => loadConfig(settings, process.env),
+        () => settings,
+      );
   const genesis = read(
     'genesis',
     () => loadGenesis(join(home, 'genesis.json')),
     value => `${value.chainId}, ${genesisId(value)}`,
   );
+  if (isSigner) {
+    const key = read(
+      'keys',
+      () => loadKeyFile(keyFile),
+      () => 'of a signer',
+    );
+    if (key && !('secret' in key)) findings.push(...(await examineVault(key, true)));
+    return { config, genesis, keys: null, findings };
+  }
   const future = genesis && genesisTimeFault(genesis, Date.now());
   if (future) findings.push(warning('genesis', future));
   if (genesis?.consensus.engine === 'pos' && genesis.staking === null) findings.push(WITHOUT_STAKING);
@@ -58,6 +74,9 @@ export async function examineFiles(home: string) {
     () => loadKeys(home, config ?? { validator: { signer: null, standby: false } }),
     ({ validator }) => (validator === null ? 'of an observer, which does not vote' : 'of a validator'),
   );
+  // Beside a signer, the file can only name a key in a vault.
+  const named = keys && config?.validator.signer && existsSync(keyFile) ? loadKeyFile(keyFile) : null;
+  if (named && !('secret' in named)) findings.push(...(await examineVault(named, false)));
   // Some faults only show when all parts are loaded together.
   const loaded = config && genesis && keys && read('settings', () => loadHome(home, process.env));
   if (loaded && genesis.evm?.state) findings.push(examineStateFile(loaded, genesis.evm.state.hash));

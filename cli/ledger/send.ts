@@ -4,9 +4,9 @@
  */
 
 import { type Command, Option } from 'commander';
-import { createTransactionBody, signTransaction } from '../../client/transactions/transaction.ts';
+import { createTransactionBody, signBody } from '../../client/transactions/transaction.ts';
 import { transactionFile } from '../../client/transactions/transaction-file.ts';
-import type { Wallet } from '../../client/wallet/wallet.ts';
+import type { Signatory } from '../../client/wallet/signing-key.ts';
 import { toHex } from '../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
@@ -17,7 +17,7 @@ import { parseDuration, parseHash } from '../input/parse.ts';
 import type { Output } from '../output/output.ts';
 import { writeOutputFile } from '../output/output-file.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../wallet/passphrase.ts';
-import { openWallet, readWallet } from '../wallet/store.ts';
+import { openSignatory, readWallet } from '../wallet/store.ts';
 import { AttemptFiles } from './attempt-files.ts';
 import { type ChainInfo, chainInfoFromGenesis, chainInfoFromNode } from './chain-info.ts';
 import { selectForSending } from './nodes.ts';
@@ -157,12 +157,12 @@ export async function sendPrepared<O extends SendOptions>(
 ): Promise<void> {
   // Build the operations before asking for the passphrase, so that wrong arguments are reported at once.
   const { request, operations, objection } = await planRepeatable({ ...context, options, chainInfo }, build);
-  const wallet = await openWallet(context.home, options.wallet, options);
-  function sign(): IdentifiedTransaction {
+  const wallet = await openSignatory(context, options.wallet, options);
+  async function sign(): Promise<IdentifiedTransaction> {
     if (objection !== undefined) throw objection;
     return buildSigned(wallet, chainInfo, options, operations);
   }
-  if (options.offline !== undefined) writeSigned(context.output, sign(), options.offline);
+  if (options.offline !== undefined) writeSigned(context.output, await sign(), options.offline);
   else await sendRequest(context, request, sign, options.timeout);
 }
 
@@ -212,12 +212,12 @@ async function planRepeatable<O extends SendOptions>(
 }
 
 /** Signs a transaction of `operations` with the validity and the predecessor that the options of a command ask for. */
-export function buildSigned(
-  { address: sender, key }: Pick<Wallet, 'address' | 'key'>,
+export async function buildSigned(
+  { address: sender, key }: Signatory,
   { chainId, validUntil }: ChainInfo,
   { offline, validFor = offline === undefined ? undefined : OFFLINE_VALID_MS, after }: SendOptions,
   operations: readonly Operation[],
-): IdentifiedTransaction {
+): Promise<IdentifiedTransaction> {
   const body = createTransactionBody({
     chainId,
     sender,
@@ -225,7 +225,7 @@ export function buildSigned(
     operations,
     after: after ?? null,
   });
-  return signTransaction(body, [key]);
+  return signBody(body, key);
 }
 
 /** Writes a signed transaction to a file, or to stdout. */

@@ -1,6 +1,8 @@
 /** Gets the passphrase of a key file: from --passphrase-file, from QUORATE_PASSPHRASE, or typed without echo. */
+
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
+import { TOKEN_VARIABLES } from '../../client/vault/settings.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { readLossyText } from '../input/input-files.ts';
 import { protectFile } from '../output/protected-files.ts';
@@ -8,12 +10,13 @@ import { protectFile } from '../output/protected-files.ts';
 const VARIABLE = 'QUORATE_PASSPHRASE';
 
 /**
- * Returns `env` without the passphrase, for a process that outlives the command: the environment of a process can be
- * read for as long as it runs.
+ * Returns `env` without the passphrase and the token of a vault, which open wallets, for a process that outlives the
+ * command: the environment of a process can be read for as long as it runs.
  */
 export function withoutPassphrase(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const { [VARIABLE]: _secret, ...others } = env;
-  return others;
+  return Object.fromEntries(
+    Object.entries(env).filter(([name]) => name !== VARIABLE && !TOKEN_VARIABLES.includes(name)),
+  );
 }
 
 export interface PassphraseOptions {

@@ -2,6 +2,7 @@
  * The wallets of a home directory. Each is a key file wallets/NAME.json, readable only by its owner and written
  * completely or not at all. Files wallets/NAME.address beside them hold the local names of other accounts.
  */
+
 import {
   appendFileSync,
   constants,
@@ -14,8 +15,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { VaultKey } from '../../client/vault/transit.ts';
 import { randomBytes } from '../../client/wallet/entropy.ts';
-import { decryptKeys, encryptKeys, type KeyFileHead, parseKeyFile } from '../../client/wallet/key-file.ts';
+import { decryptKeys, encryptKeys, type KeyFileHead, keyInVault, parseKeyFile } from '../../client/wallet/key-file.ts';
+import type { Signatory } from '../../client/wallet/signing-key.ts';
 import type { Wallet } from '../../client/wallet/wallet.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
@@ -26,6 +29,7 @@ import { listDirectory, readText } from '../input/input-files.ts';
 import { normalizeAddress } from '../input/parse.ts';
 import { GIT_IGNORE, hideFromGit } from '../network/directory.ts';
 import { askPassphrase, type PassphraseOptions } from './passphrase.ts';
+import { vaultOf } from './vault.ts';
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 const SUFFIX = '.json';
@@ -120,8 +124,12 @@ function walletExists(home: string, name: string): FaultError {
 
 /** Encrypts a wallet and writes its key file. Throws WALLET_EXISTS rather than overwrite one. */
 export async function saveWallet(home: string, name: string, wallet: Wallet, passphrase: string): Promise<void> {
+  saveKeyFile(home, name, await encryptKeys(wallet, passphrase, randomBytes));
+}
+
+/** Throws WALLET_EXISTS rather than overwrite a key file. */
+export function saveKeyFile(home: string, name: string, text: string): void {
   const path = walletPath(home, name);
-  const text = await encryptKeys(wallet, passphrase, randomBytes);
   makeFolder(home);
   const draft = `${path}.${process.pid}.draft`;
   try {
@@ -222,10 +230,35 @@ export function resolveAddress({ home, modules }: Pick<Context, 'home' | 'module
   return readWallet(home, text).address;
 }
 
-/** Opens a wallet with its secret key. Throws WALLET_MISSING, WRONG_PASSPHRASE, and the faults of a damaged file. */
+/**
+ * Opens a wallet with its secret key. To sign, use {@link openSignatory}. Throws WALLET_MISSING, WRONG_PASSPHRASE,
+ * KEY_IN_VAULT, and the faults of a damaged file.
+ */
 export async function openWallet(home: string, name: string, options: PassphraseOptions): Promise<Wallet> {
   const text = readWalletFile(home, name);
   // Report a damaged file before asking for the passphrase.
-  headOf(walletPath(home, name), text);
+  const { vaultKey } = headOf(walletPath(home, name), text);
+  if (vaultKey !== undefined) throw new FaultError(keyInVault(vaultKey));
   return unwrap(await decryptKeys(text, await askPassphrase(options, `Passphrase of ${name}: `)));
+}
+
+export interface SignatoryOptions extends PassphraseOptions {
+  /** How long to wait for a vault before the first signature, in ms; a minute by default. */
+  readonly timeout?: number | undefined;
+}
+
+/**
+ * Opens a wallet to sign with it: with its passphrase, or in its vault. It waits for the vault now, so that no
+ * transaction expires during that wait. Throws the faults of {@link openWallet} and of the vault.
+ */
+export async function openSignatory(
+  { home, output }: Pick<Context, 'home' | 'output'>,
+  name: string,
+  options: SignatoryOptions,
+): Promise<Signatory> {
+  const { address, vaultKey } = readWallet(home, name);
+  if (vaultKey === undefined) return openWallet(home, name, options);
+  const key = new VaultKey(vaultOf(output), vaultKey);
+  await key.check({ timeoutMs: options.timeout });
+  return { address, key };
 }

@@ -92,7 +92,7 @@ export interface ChainOptions<T> {
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called only when the item is about to be sent, so that it does not expire while earlier ones are recorded. */
-  sign(item: T, after: TransactionId | null): IdentifiedTransaction;
+  sign(item: T, after: TransactionId | null): Promise<IdentifiedTransaction> | IdentifiedTransaction;
   /** Such an item is left out: no node would accept it, and all later ones would wait for it. */
   onTooLarge(item: T, bytes: number): void;
   onOutcome(item: T, outcome: Outcome, transaction: TransactionId): void;
@@ -109,10 +109,10 @@ export async function sendChain<T>(
 ): Promise<boolean> {
   const { batchSize, timeoutMs = TIMER_MS_MAX, signal } = options;
   const sent = new Map<TransactionId, T>();
-  function* transactions(): Generator<IdentifiedTransaction> {
+  async function* transactions(): AsyncGenerator<IdentifiedTransaction> {
     let after: TransactionId | null = null;
     for (const item of items) {
-      const signed = options.sign(item, after);
+      const signed = await options.sign(item, after);
       if (signed.size > options.transactionBytesMax) {
         options.onTooLarge(item, signed.size);
         continue;

@@ -1,11 +1,11 @@
 /** Signs operations, submits them and waits for their outcome, for accounts that need a single signature. */
-import type { SecretKey } from '../../ledger/crypto/port.ts';
-import type { Address } from '../../ledger/types/address.ts';
-import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
+
+import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../api.ts';
 import { type Rpc, readingLocally, withTimeLimit } from '../rpc/rpc.ts';
+import { asVaultFault, type Signatory, waitingAtMost } from '../wallet/signing-key.ts';
 import { type AttemptStore, NO_ATTEMPTS } from './attempts.ts';
 import { refusalFault } from './refusals.ts';
 import { OUTCOME_GRACE_MS, type SubmitOptions } from './submit.ts';
@@ -36,7 +36,7 @@ export type FindEarlier = (rpc: Rpc, refused: FinalReceipt | null) => Promise<Re
  */
 export async function sendTransaction(
   rpc: Rpc,
-  account: { readonly address: Address; readonly key: SecretKey },
+  account: Signatory,
   operations: readonly Operation[],
   { chainId, timeoutMs = TIMEOUT_MS, ...options }: TransactionOptions = {},
   findEarlier: FindEarlier = async () => null,
@@ -54,12 +54,16 @@ export async function sendTransaction(
   if (!status.ok) return status;
   const ledger = { now: status.value.now, chainId: (chainId ?? status.value.chainId) as ChainId };
   const request = { ledger: `${ledger.chainId} ${status.value.genesisId}`, sender: account.address, operations };
-  const { outcome: sent, close } = await submitRequest(rpc, request, {
+  const waiting = () => ({ timeoutMs: leftMs(), signal: options.signal });
+  const submitted = await submitRequest(rpc, request, {
     attempts,
     now: Date.parse(ledger.now),
-    sign: () => signOperations(ledger, account, operations),
+    sign: () =>
+      signOperations(ledger, { address: account.address, key: waitingAtMost(account.key, waiting()) }, operations),
     onSubmit: () => ({ ...options, timeoutMs: leftMs() }),
-  });
+  }).then(ok, asVaultFault);
+  if (!submitted.ok) return submitted;
+  const { outcome: sent, close } = submitted.value;
   close(true);
   if (!sent.ok || sent.value.succeeded) return sent;
   return (await findEarlier(limited, sent.value)) ?? err(refusalFault(sent.value, operations, account.address));

@@ -1,5 +1,5 @@
 /** Builds and signs transactions. Nothing here talks to a node. */
-import { publicKeyOf, sign } from '#crypto';
+
 import { identify, transactionId, transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import type { OperationDefinition } from '../../ledger/module/operation.ts';
@@ -20,6 +20,7 @@ import {
 } from '../../ledger/types/transaction.ts';
 import type { ChainStatus } from '../api.ts';
 import { type Entropy, randomBytes } from '../wallet/entropy.ts';
+import { publicKeyFor, type Signatory, type Signed, type SigningKey, withSignatureOf } from '../wallet/signing-key.ts';
 
 type Definition<P> = Pick<OperationDefinition<P>, 'kind' | 'schema' | 'subject' | 'overwrites' | 'expires'>;
 
@@ -130,14 +131,19 @@ export function createTransactionBody(draft: Draft, entropy: Entropy = randomByt
  * refuses more as well as fewer.
  */
 export function signTransaction(body: TransactionBody, keys: readonly SecretKey[]): IdentifiedTransaction {
-  return keys.reduce(addSignature, identify({ body, signatures: [] }));
+  return keys.reduce<IdentifiedTransaction>(addSignature, identify({ body, signatures: [] }));
 }
 
+/** Signs a transaction of an account that needs a single signature. */
+export const signBody = <K extends SigningKey>(body: TransactionBody, key: K): Signed<K, IdentifiedTransaction> =>
+  addSignature({ body, signatures: [] }, key);
+
 /** Adds the signature of another key to a transaction. If that key has signed before, its signature is replaced. */
-export function addSignature(transaction: Transaction, secret: SecretKey): IdentifiedTransaction {
+export function addSignature<K extends SigningKey>(transaction: Transaction, key: K): Signed<K, IdentifiedTransaction> {
   const { body } = transaction;
-  const signature = sign(secret, transactionSigningBytes(body.chainId, transactionId(body)));
-  return withSignature(transaction, { key: publicKeyOf(secret), signature });
+  return withSignatureOf(key, transactionSigningBytes(body.chainId, transactionId(body)), signature =>
+    withSignature(transaction, { key: publicKeyFor(key), signature }),
+  );
 }
 
 /** The same as {@link addSignature}, with a signature that exists already. */
@@ -166,14 +172,15 @@ export function validUntilOf(nodeNow: Millis, now: Millis, validMs: number = VAL
  * need a single signature; for others, see {@link createTransactionBody} and {@link signTransaction}.
  *
  * `status` is a recent result of `chain_getStatus`. The transaction can be recorded for `validMs`, five minutes by
- * default. Throws a {@link FaultError} with the code BAD_VALUE if there are no operations, or too many.
+ * default. Throws a {@link FaultError} with the code BAD_VALUE if there are no operations, or too many. With a
+ * key in a vault, it returns a promise.
  */
-export function signOperations(
+export function signOperations<K extends SigningKey>(
   { chainId, now }: Pick<ChainStatus, 'chainId' | 'now'>,
-  { address: sender, key }: { readonly address: Address; readonly key: SecretKey },
+  { address: sender, key }: Signatory<K>,
   operations: readonly Operation[],
   validMs?: number,
-): IdentifiedTransaction {
+): Signed<K, IdentifiedTransaction> {
   const validUntil = validUntilOf(Date.parse(now), Date.now(), validMs);
-  return signTransaction(createTransactionBody({ chainId, sender, validUntil, operations }), [key]);
+  return signBody(createTransactionBody({ chainId, sender, validUntil, operations }), key);
 }

@@ -1,17 +1,18 @@
 /** Consents to move an account to another member, as base64 text that people can pass on. */
-import { publicKeyOf, sign } from '#crypto';
-import type { SecretKey } from '../../ledger/crypto/port.ts';
+
 import { type Consent, consent, consentPayload, type Move } from '../../ledger/system/members/consent.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import { fromBase64, toBase64 } from '../transactions/transaction-file.ts';
+import { publicKeyFor, type Signed, type SigningKey, withSignatureOf } from './signing-key.ts';
 
 /** Signs the consent of one key to a move. Valid until `move.until`, on the network `chainId` alone. */
-export const signConsent = (key: SecretKey, chainId: ChainId, move: Move): Consent => ({
-  key: publicKeyOf(key),
-  until: move.until,
-  signature: sign(key, consentPayload(chainId, move)),
-});
+export const signConsent = <K extends SigningKey>(key: K, chainId: ChainId, move: Move): Signed<K, Consent> =>
+  withSignatureOf(key, consentPayload(chainId, move), signature => ({
+    key: publicKeyFor(key),
+    until: move.until,
+    signature,
+  }));
 
 /** Encodes a consent as base64. */
 export const consentText = (signed: Consent): string => toBase64(encode(consent, signed));

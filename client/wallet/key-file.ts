@@ -2,8 +2,9 @@
  * Encrypted key files. A key file is JSON with the address and the public key in the clear, and the mnemonic or the
  * secret key encrypted with a passphrase (scrypt, RFC 7914; XChaCha20-Poly1305). The cipher also authenticates the
  * clear fields. A checksum tells a damaged file from a wrong passphrase. Reading and writing the file is up to the
- * caller.
+ * caller. The file of a key that is in a vault has version 2, and only names the key.
  */
+
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { scryptAsync } from '@noble/hashes/scrypt.js';
 import { sha256Hex } from '#crypto';
@@ -15,9 +16,11 @@ import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types
 import { type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { objectOf, tryParseJson } from '../rpc/untrusted-json.ts';
 import type { Entropy } from './entropy.ts';
+import { parseVaultKeyReference, type VaultKeyReference, vaultKeyText } from './vault-reference.ts';
 import { type Wallet, walletFromMnemonic, walletFromSecret } from './wallet.ts';
 
 const VERSION = 1;
+const VAULT_VERSION = 2;
 /** scrypt cost parameter: each guess of a passphrase takes 64 MB of memory and a quarter of a second. */
 const SCRYPT_N = 2 ** 16;
 /**
@@ -33,6 +36,8 @@ const KEY_FILE_LENGTH_MAX = 8_192;
 export interface KeyFileHead {
   readonly address: Address;
   readonly publicKey: PublicKey;
+  /** Set if the key is in a vault. */
+  readonly vaultKey?: VaultKeyReference;
 }
 
 interface KeyFile extends KeyFileHead {
@@ -127,8 +132,25 @@ function formatFile(file: KeyFile): string {
  */
 export function parseKeyFile(contents: string): Result<KeyFileHead, Fault> {
   const file = parse(contents);
-  return file.ok ? ok({ address: file.value.address, publicKey: file.value.publicKey }) : file;
+  if (!file.ok || !('ciphertext' in file.value)) return file;
+  return ok({ address: file.value.address, publicKey: file.value.publicKey });
 }
+
+export function formatVaultKeyFile(owner: Address, key: VaultKeyReference): string {
+  const json = {
+    version: VAULT_VERSION,
+    address: owner,
+    publicKey: publicKeyText(key.publicKey),
+    vaultKey: vaultKeyText(key),
+  };
+  return `${JSON.stringify(json, null, 2)}\n`;
+}
+
+export const keyInVault = (key: VaultKeyReference): Fault => ({
+  code: 'KEY_IN_VAULT',
+  message: `this needs the secret key, which never leaves the vault: it is ${vaultKeyText(key)} there`,
+  hint: 'such a wallet has no words and no export: back up the vault, as docs/vault.md says',
+});
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
@@ -137,20 +159,28 @@ function bytesOf(value: unknown, length: number): Bytes | null {
   return bytes?.length === length ? bytes : null;
 }
 
-function parse(contents: string): Result<KeyFile, Fault> {
+function parse(contents: string): Result<KeyFile | Required<KeyFileHead>, Fault> {
   if (contents.length > KEY_FILE_LENGTH_MAX) return damaged('it is too long');
   const parsed = tryParseJson(contents);
   if (parsed === undefined) return damaged('it is not JSON');
   const json = objectOf(parsed);
-  if (Number.isSafeInteger(json.version) && (json.version as number) > VERSION)
+  if (Number.isSafeInteger(json.version) && (json.version as number) > VAULT_VERSION)
     return err({
       code: 'KEY_FILE_VERSION',
-      message: `this key file is of version ${json.version}, and version ${VERSION} is the latest this program knows`,
+      message: `this key file is of version ${json.version}, and version ${VAULT_VERSION} is the latest this program knows`,
       hint: 'open it with the program that wrote it, or a newer one',
     });
+  if (json.version === VAULT_VERSION) return vaultFieldsOf(json);
   const file = fieldsOf(json);
   if (file === null) return damaged('a field is missing or not valid');
   return json.checksum === checksumOf(file) ? ok(file) : damaged('its checksum is wrong');
+}
+
+function vaultFieldsOf(json: Readonly<Record<string, unknown>>): Result<Required<KeyFileHead>, Fault> {
+  const owner = textOf(json.address);
+  const vaultKey = parseVaultKeyReference(textOf(json.vaultKey), textOf(json.publicKey));
+  if (vaultKey === null || !isAddress(owner)) return damaged('a field is missing or not valid');
+  return ok({ address: owner, publicKey: vaultKey.publicKey, vaultKey });
 }
 
 function fieldsOf(json: Readonly<Record<string, unknown>>): KeyFile | null {
@@ -170,11 +200,12 @@ function fieldsOf(json: Readonly<Record<string, unknown>>): KeyFile | null {
 
 /**
  * Decrypts a key file, and returns its wallet. Takes about a quarter of a second. Returns the fault KEY_FILE_VERSION,
- * KEY_FILE_DAMAGED or WRONG_PASSPHRASE if it cannot.
+ * KEY_FILE_DAMAGED, KEY_IN_VAULT or WRONG_PASSPHRASE if it cannot.
  */
 export async function decryptKeys(contents: string, passphrase: string): Promise<Result<Wallet, Fault>> {
   const file = parse(contents);
   if (!file.ok) return file;
+  if (!('ciphertext' in file.value)) return err(keyInVault(file.value.vaultKey));
   const { n, salt, nonce, ciphertext } = file.value;
   const key = await passphraseKey(passphrase, n, salt);
   const plain = decrypt(key, nonce, encodeHead(file.value), ciphertext);

@@ -3,9 +3,9 @@
  * length in front, and the message. The tag keeps it from being valid for a transaction. It contains no chain id,
  * because a key is the same on every network.
  */
-import { publicKeyOf, sign, verify } from '#crypto';
+
+import { verify } from '#crypto';
 import { accountAddress } from '../../ledger/crypto/keys.ts';
-import type { SecretKey } from '../../ledger/crypto/port.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import { decode, encode, fixed, struct, text } from '../../ledger/types/codec.ts';
@@ -14,15 +14,17 @@ import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { type KeySignature, SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
 import { fromBase64, toBase64 } from '../transactions/transaction-file.ts';
+import { publicKeyFor, type Signed, type SigningKey, withSignatureOf } from './signing-key.ts';
 
 const TAG = encode(text(64), 'quorate/message/1' satisfies Tag);
 
 const keySignature = struct<KeySignature>({ key: publicKey, signature: fixed(SIGNATURE_BYTES) });
 
-/** Signs a message. Returns the signature and the public key as base64. */
-export function signMessage(key: SecretKey, message: Bytes): string {
-  const signature = sign(key, concatBytes(TAG, message));
-  return toBase64(encode(keySignature, { key: publicKeyOf(key), signature }));
+/** Signs a message. Returns the signature and the public key as base64; with a key in a vault, a promise of that. */
+export function signMessage<K extends SigningKey>(key: K, message: Bytes): Signed<K, string> {
+  return withSignatureOf(key, concatBytes(TAG, message), signature =>
+    toBase64(encode(keySignature, { key: publicKeyFor(key), signature })),
+  );
 }
 
 /**

@@ -8,15 +8,13 @@ import { configText } from '../home/config.ts';
 import { syncDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
 import { copyStateFile } from '../home/imported-state.ts';
-import { createKey } from '../home/keys.ts';
+import { createKey, validatorKeyPath } from '../home/keys.ts';
 import { endpointText, moduleValuesOf } from '../home/settings.ts';
 import { peerAddress } from '../network/multiaddr.ts';
 import { inheritAccess } from '../rpc/auth/related-homes.ts';
 import { beginRecord } from '../signer/server.ts';
 
 const UNSPECIFIED: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
-
-const validatorKeyPath = (home: string): string => join(home, 'keys', 'validator.key');
 
 /** Copies the validator's key into the home of a new signer. */
 export async function writeSignerHome(directory: string, primary: Home, validator: PublicKey): Promise<void> {

@@ -12,7 +12,7 @@ import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { checkEngine } from '../engines.ts';
 import { type Config, type Environment, loadConfig } from './config.ts';
-import { loadKey } from './keys.ts';
+import { loadKey, loadKeyFile, validatorKeyPath } from './keys.ts';
 import { parseSignerAddress, type SignerAddress } from './settings.ts';
 import { uncheckedFault } from './unchecked-signatures.ts';
 
@@ -91,10 +91,10 @@ const votedMarkerIn = (home: string): string => join(home, 'keys', 'validator.vo
  * it must not become an observer unnoticed, and KEY_BESIDE_SIGNER if a signer has the key and this home still has one.
  */
 export function loadKeys(home: string, config: Pick<Config, 'validator'>): Pick<Home, 'nodeKey' | 'validator'> {
-  const validatorKey = join(home, 'keys', 'validator.key');
+  const validatorKey = validatorKeyPath(home);
   const { signer } = config.validator;
   if (signer !== null) {
-    if (existsSync(validatorKey)) throw keyBesideSigner(validatorKey);
+    if (existsSync(validatorKey) && !namesVaultKey(validatorKey, signer.key)) throw keyBesideSigner(validatorKey);
     const address = parseSignerAddress(signer.address, home);
     return { nodeKey: loadKey(join(home, 'keys', 'node.key')), validator: { self: signer.key, key: address } };
   }
@@ -109,6 +109,16 @@ export function loadKeys(home: string, config: Pick<Config, 'validator'>): Pick<
       data: { path: validatorKey },
     });
   return { nodeKey: loadKey(join(home, 'keys', 'node.key')), validator: key && { self: publicKeyOf(key), key } };
+}
+
+/** A node may know the name of its signer's key in a vault, for proofs of possession: without a token it is of no use. */
+function namesVaultKey(path: string, key: NodeId): boolean {
+  try {
+    const found = loadKeyFile(path);
+    return !('secret' in found) && found.publicKey === key;
+  } catch {
+    return false;
+  }
 }
 
 const standbyWithoutSigner = (): FaultError =>

@@ -1,8 +1,10 @@
 /**
  * Key files of a node and a validator: one line, `ed25519:` and the 64 hex digits of the seed, in a file that only its
  * owner may read, or a file of root that its group may read. The key is not encrypted, so that a node can start
- * unattended: anyone who can read the file can act as the node.
+ * unattended: anyone who can read the file can act as the node. The file of a validator key that is in a vault only
+ * names it, and pins its version and public key: `vault:transit/node0@1 ed25519:…`.
  */
+
 import { randomFillSync } from 'node:crypto';
 import {
   closeSync,
@@ -17,13 +19,26 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { publicKeyOf } from '#crypto';
+import { decodeText } from '../../client/text/decode-text.ts';
+import { VaultKey } from '../../client/vault/transit.ts';
+import { Vault, type VaultOptions } from '../../client/vault/vault.ts';
+import { asExternalKey, type ExternalKey } from '../../client/wallet/signing-key.ts';
+import {
+  parseVaultKeyReference,
+  VAULT_KEY_NAME_LENGTH_MAX,
+  type VaultKeyReference,
+  vaultKeyText,
+} from '../../client/wallet/vault-reference.ts';
+import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { markUnused } from './unused-key.ts';
 
 const PREFIX = 'ed25519:';
-const TEXT_LENGTH = PREFIX.length + 64 + 1;
+const VAULT_PREFIX = 'vault:';
+/** More than any key file has, in any encoding. */
+const FILE_BYTES_MAX = 4 * VAULT_KEY_NAME_LENGTH_MAX;
 const OWNER_ONLY = 0o600;
 /** Mode bits of any access by the group or others. */
 const FOREIGN_ACCESS = 0o077;
@@ -34,9 +49,16 @@ const OPENED_TO_GROUP = 0o660;
 /** Windows controls access with lists that the mode bits do not reflect. */
 const HAS_MODES = process.platform !== 'win32';
 
+export const validatorKeyPath = (home: string): string => join(home, 'keys', 'validator.key');
+
 /** Writes a new key with mode 0600. Throws KEY_FILE_EXISTS, as it never overwrites a key, and KEY_FILE_UNWRITABLE. */
 export function createKey(path: string): SecretKey {
   const secret = randomFillSync(new Uint8Array(32));
+  writeKeyFile(path, PREFIX + toHex(secret));
+  return { type: 'ed25519', secret };
+}
+
+function writeKeyFile(path: string, line: string): void {
   const descriptor = attempt(path, 'KEY_FILE_UNWRITABLE', () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     return openSync(path, 'wx', OWNER_ONLY);
@@ -44,7 +66,7 @@ export function createKey(path: string): SecretKey {
   try {
     // The umask may have removed access from the owner too.
     fchmodSync(descriptor, OWNER_ONLY);
-    writeFileSync(descriptor, `${PREFIX}${toHex(secret)}\n`);
+    writeFileSync(descriptor, `${line}\n`);
     fsyncSync(descriptor);
   } catch (error) {
     // A partial key file would make the next attempt fail with KEY_FILE_EXISTS.
@@ -53,7 +75,6 @@ export function createKey(path: string): SecretKey {
   } finally {
     closeSync(descriptor);
   }
-  return { type: 'ed25519', secret };
 }
 
 /**
@@ -61,7 +82,7 @@ export function createKey(path: string): SecretKey {
  * {@link createKey}.
  */
 export function createValidatorKey(home: string): SecretKey {
-  const path = join(home, 'keys', 'validator.key');
+  const path = validatorKeyPath(home);
   const key = createKey(path);
   try {
     attempt(path, 'KEY_FILE_UNWRITABLE', () => markUnused(join(home, 'data'), publicKeyOf(key)));
@@ -73,28 +94,75 @@ export function createValidatorKey(home: string): SecretKey {
   return key;
 }
 
-/** Throws KEY_FILE_MISSING, KEY_FILE_UNREADABLE, KEY_FILE_PERMISSIONS, KEY_FILE_DAMAGED. */
+/**
+ * Names a key in a vault as the validator key of a new home. `isUnused` must be true only if the vault has generated
+ * it for this validator just now. Throws the faults of {@link createKey}.
+ */
+export function saveVaultValidatorKey(home: string, key: VaultKeyReference, isUnused: boolean): void {
+  const path = validatorKeyPath(home);
+  writeKeyFile(path, `${VAULT_PREFIX}${vaultKeyText(key)} ${publicKeyText(key.publicKey)}`);
+  if (isUnused) attempt(path, 'KEY_FILE_UNWRITABLE', () => markUnused(join(home, 'data'), key.publicKey));
+}
+
+/**
+ * Returns the validator key of a home for proofs of possession, whether it is in its file or in a vault. It signs
+ * anything: votes must go through the node or its signer. Throws the faults of {@link openKey}.
+ */
+export const openValidatorKey = (home: string, options?: VaultOptions): ExternalKey =>
+  openKey(validatorKeyPath(home), options);
+
+/** Returns the key that a file has or names. Throws the faults of {@link loadKeyFile}, and those of `new Vault`. */
+export function openKey(path: string, options?: VaultOptions): ExternalKey {
+  const key = loadKeyFile(path);
+  return 'secret' in key ? asExternalKey(key) : new VaultKey(new Vault(options), key);
+}
+
+/** Throws the faults of {@link loadKeyFile}, and KEY_IN_VAULT. */
 export function loadKey(path: string): SecretKey {
+  const key = loadKeyFile(path);
+  if ('secret' in key) return key;
+  throw new FaultError({
+    code: 'KEY_IN_VAULT',
+    message: `${path} names a key in a vault, but the key itself is needed`,
+    hint: 'a node uses a validator key in a vault through quorate signer: set validator.signer, as docs/vault.md says',
+    data: { path },
+  });
+}
+
+/** Throws KEY_FILE_MISSING, KEY_FILE_UNREADABLE, KEY_FILE_PERMISSIONS, KEY_FILE_DAMAGED. */
+export function loadKeyFile(path: string): SecretKey | VaultKeyReference {
   const descriptor = attempt(path, 'KEY_FILE_UNREADABLE', () => openSync(path, 'r'));
   try {
     // The mode and the contents are read from one open file, so that it cannot be swapped in between.
     const { mode: type, uid } = fstatSync(descriptor);
+    const bytes = attempt(path, 'KEY_FILE_UNREADABLE', () => readStart(descriptor));
+    // The name of a key is no secret, so anyone may read it.
+    if (decodeText(bytes).startsWith(VAULT_PREFIX)) return parseReference(path, decodeText(bytes));
     const mode = type & 0o777;
     const isSecret = uid === 0 && process.geteuid?.() !== 0;
     if (HAS_MODES && (mode & (isSecret ? FOREIGN_ACCESS_TO_SECRET : FOREIGN_ACCESS)) !== 0)
       throw permissions(path, mode, isSecret);
-    return parse(
-      path,
-      attempt(path, 'KEY_FILE_UNREADABLE', () => readText(descriptor)),
-    );
+    return parse(path, bytes.toString('latin1'));
   } finally {
     closeSync(descriptor);
   }
 }
 
-function readText(descriptor: number): string {
-  const buffer = Buffer.alloc(TEXT_LENGTH + 1);
-  return buffer.toString('latin1', 0, readSync(descriptor, buffer, 0, buffer.length, 0));
+function readStart(descriptor: number): Buffer {
+  const buffer = Buffer.alloc(FILE_BYTES_MAX);
+  return buffer.subarray(0, readSync(descriptor, buffer, 0, buffer.length, 0));
+}
+
+function parseReference(path: string, text: string): VaultKeyReference {
+  const [name = '', publicKey = '', ...more] = text.slice(VAULT_PREFIX.length).trim().split(/\s+/);
+  const reference = parseVaultKeyReference(name, publicKey);
+  if (reference !== null && more.length === 0) return reference;
+  throw new FaultError({
+    code: 'KEY_FILE_DAMAGED',
+    message: `${path} does not name a key in a vault`,
+    hint: `it must be one line with its name, version and public key, such as ${VAULT_PREFIX}transit/node0@1 ${PREFIX}…`,
+    data: { path },
+  });
 }
 
 function parse(path: string, text: string): SecretKey {

@@ -1,13 +1,12 @@
 /**
  * The process that holds a validator's key and signs for its node. It remembers what it has signed, in a data directory
- * of its own, and refuses what contradicts that: see `JudgeSigning` in consensus/core.ts.
+ * of its own, and refuses what contradicts that: see judgement.ts.
  */
 
 import { once } from 'node:events';
 import { lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
-import { publicKeyOf } from '#crypto';
 import type { JudgeSigning } from '../../consensus/core.ts';
 import { engines } from '../../consensus/registry.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
@@ -16,8 +15,8 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type PublicKey, publicKey } from '../../ledger/types/ids.ts';
+import type { Environment } from '../home/config.ts';
 import { loadGenesis } from '../home/home.ts';
-import { loadKey } from '../home/keys.ts';
 import { isLoopback, parseSignerAddress, type SignerAddress, signerAddressText } from '../home/settings.ts';
 import { createLog, type Log } from '../log/log.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
@@ -26,6 +25,7 @@ import { startIdleTimeout } from '../network/idle-timeout.ts';
 import { NO_INDEXES } from '../storage/indexes/module-indexes.ts';
 import { openStore, type Store } from '../storage/store.ts';
 import { createGuard, emptyRecord, promisesOf } from './guard.ts';
+import { openSignerKey } from './key.ts';
 import { createKeeper, type Keeper } from './lease/keeper.ts';
 import { LEASE_FRAME_BYTES_MAX, leaseMsOf } from './lease/wire.ts';
 import { doneFrame, FRAME_BYTES_MAX, refusalFrame, TAKEN } from './wire.ts';
@@ -38,6 +38,8 @@ export interface SignerOptions {
   /** The operator's consent to sign without a record of earlier signatures. */
   readonly votesLost?: boolean;
   readonly log?: Log;
+  /** Says where the vault is, if the key is in one. Default: that of the process. */
+  readonly environment?: Environment;
 }
 
 export interface RunningSigner {
@@ -50,17 +52,26 @@ export interface RunningSigner {
 
 /** Starts the signer of a home directory. Rejects with a {@link FaultError} if it cannot start. */
 export async function startSigner(options: SignerOptions): Promise<RunningSigner> {
-  const { votesLost = false, log = createLog({ level: 'info' }) } = options;
+  const { votesLost = false, log = createLog({ level: 'info' }), environment = process.env } = options;
   const home = resolve(options.home);
   const address = parseSignerAddress(options.listen ?? join(home, 'signer.sock'), process.cwd());
   if ('host' in address && !isLoopback(address.host)) throw beyondLoopback(address);
   const genesis = loadGenesis(join(home, 'genesis.json'));
-  const judgeSigning = judgementOf(genesis);
-  const key = loadKey(join(home, 'keys', 'validator.key'));
-  const self = publicKeyOf(key);
+  // No network changes to or from an engine without certificates. Otherwise the engine in genesis.json says nothing.
+  if (engines.get(genesis.consensus.engine)!.spec.certificate === null)
+    throw engineWithoutVotes(genesis.consensus.engine);
+  const key = await openSignerKey(home, environment, log);
+  const self = key.publicKey;
   const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   failed.catch(() => {});
-  const store = await openRecord(home, genesis, fail);
+  const store = await openRecord(home, genesis, fail).catch(error => {
+    key.close();
+    throw error;
+  });
+  async function close(): Promise<void> {
+    key.close();
+    await store.close();
+  }
   try {
     if (promisesOf(self, store.recovered.records) === null && !store.isUnused(self)) {
       if (!votesLost) throw recordLost(home);
@@ -68,20 +79,20 @@ export async function startSigner(options: SignerOptions): Promise<RunningSigner
       await store.persist([emptyRecord(self)], []);
     }
     const { chainId, consensus } = genesis;
-    const sign = createGuard({ chainId, key, judgeSigning, store, log });
+    const sign = createGuard({ chainId, key, store, log });
     const { records } = store.recovered;
     const keeper = createKeeper({ chainId, leaseMs: leaseMsOf(consensus.params), records, sign, log });
     const listener = await listen(address, doneFrame(encode(publicKey, self)), keeper, log);
     const setting = `${publicKeyText(self)}@${signerAddressText(address)}`;
     log.info({ setting }, 'the signer is up');
-    return { setting, failed, stop: () => listener.close().finally(store.close) };
+    return { setting, failed, stop: () => listener.close().finally(close) };
   } catch (error) {
-    await store.close();
+    await close();
     throw error;
   }
 }
 
-/** Throws SIGNER_ENGINE if the engine of a network has no signers. */
+/** Throws SIGNER_ENGINE if the engine of a network has no standby pairs. */
 export function judgementOf({ consensus: { engine } }: Genesis): JudgeSigning {
   const { judgeSigning } = engines.get(engine)!;
   if (judgeSigning === undefined) throw engineWithoutJudgement(engine);
@@ -222,11 +233,18 @@ const beyondLoopback = (address: SignerAddress): FaultError =>
       'see "A key outside the node" in docs/operations.md',
   });
 
+const engineWithoutVotes = (engine: string): FaultError =>
+  new FaultError({
+    code: 'SIGNER_ENGINE',
+    message: `under ${engine}, there are no votes for a signer to sign`,
+    hint: 'keep the key in keys/validator.key of the node, or choose another engine for a new network',
+  });
+
 const engineWithoutJudgement = (engine: string): FaultError =>
   new FaultError({
     code: 'SIGNER_ENGINE',
-    message: `under ${engine}, a signer cannot tell whether a validator contradicts itself`,
-    hint: 'keep the key in keys/validator.key of the node, or choose pbft or pos for a new network',
+    message: `under ${engine}, a signer cannot tell whether two nodes of a validator contradict each other`,
+    hint: 'run the validator on one node: standby pairs need pbft or pos',
   });
 
 const recordLost = (home: string): FaultError =>

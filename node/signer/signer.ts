@@ -27,7 +27,9 @@ export interface Signer {
   close(): void;
 }
 
-export interface SignerPorts extends Pick<SigningQueuePorts, 'chainId' | 'judgeSigning'> {
+export interface SignerPorts extends Pick<SigningQueuePorts, 'chainId'> {
+  /** Not read: the rules follow from each payload, as the engine can change while the signer is connected. */
+  readonly judgeSigning?: unknown;
   readonly self: NodeId;
   readonly key: SecretKey | SignerAddress;
   readonly nodeKey: SecretKey;
@@ -83,7 +85,7 @@ const NOT_ANSWERED = 'it has not answered yet';
 
 /** Keeps a connection with the signer, and opens it again whenever it is lost. */
 export function connectSigner(ports: SignerPorts, address: SignerAddress, extension?: Extension): RemoteSigner {
-  const { self, chainId, judgeSigning, log, bound, signerAnswered, refused } = ports;
+  const { self, chainId, log, bound, signerAnswered, refused } = ports;
   const authorisation = bindingPayload(chainId, publicKeyOf(ports.nodeKey));
   const signer = signerAddressText(address);
   let socket: Socket;
@@ -162,7 +164,7 @@ export function connectSigner(ports: SignerPorts, address: SignerAddress, extens
   function open(): void {
     const reader = createFrameReader(extension?.frameBytesMax ?? FRAME_BYTES_MAX);
     requests = [{ length: encode(publicKey, self).length, answered: greeted, refused: lose }];
-    enqueue = createSigningQueue({ chainId, judgeSigning, askVote, askInformation: ask });
+    enqueue = createSigningQueue({ chainId, askVote, askInformation: ask });
     socket = connect(address).setNoDelay();
     socket.on('data', chunk => {
       reader.push(chunk);

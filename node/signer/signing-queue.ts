@@ -2,12 +2,13 @@
  * Decides what a signer is asked, and when. A request cannot be taken back, and engines repeat their messages and move
  * on without waiting. If it were asked for everything, a slow signer would only ever sign what nobody needs any longer.
  */
+
 import { LRUCache } from 'lru-cache';
-import type { JudgeSigning } from '../../consensus/core.ts';
 import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
 import { tagOf } from '../../ledger/types/domain-tags.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import { VALIDATORS_MAX } from '../../ledger/types/validator.ts';
+import { judgeAnyEngine } from './judgement.ts';
 
 /**
  * `audience` identifies the recipients, unless the message is for all. No peer may be able to pose as many audiences.
@@ -16,8 +17,6 @@ export type Sign = (payload: Bytes, signed: (signature: Bytes) => void, audience
 
 export interface SigningQueuePorts {
   readonly chainId: ChainId;
-  /** Without it, every payload counts as a vote. */
-  readonly judgeSigning: JudgeSigning | undefined;
   /** Each asks the signer, and calls back with null if that refuses. Information is what promises nothing. */
   readonly askVote: Ask;
   readonly askInformation: Ask;
@@ -39,13 +38,13 @@ const NO_PROMISES: readonly Bytes[] = [];
  * Votes reach the signer in the order of the calls. One that still waits is dropped when a later one supersedes it. Any
  * request takes the place of a waiting one with the same tag and audience, so that no peer can crowd out the others.
  */
-export function createSigningQueue({ chainId, judgeSigning, askVote, askInformation }: SigningQueuePorts): Sign {
+export function createSigningQueue({ chainId, askVote, askInformation }: SigningQueuePorts): Sign {
   const votes = createLane(askVote, VOTES_ASKED_MAX);
   const information = createLane(askInformation, INFORMATION_ASKED_MAX);
   return (payload, signed, audience = 'all') => {
-    const promises = judgeSigning?.(chainId, NO_PROMISES, payload);
-    const lane = promises?.ok && promises.value === NO_PROMISES ? information : votes;
-    if (promises?.ok && lane === votes) votes.drop(earlier => !judgeSigning!(chainId, promises.value, earlier).ok);
+    const promises = judgeAnyEngine(chainId, NO_PROMISES, payload);
+    const lane = promises.ok && promises.value === NO_PROMISES ? information : votes;
+    if (promises.ok && lane === votes) votes.drop(earlier => !judgeAnyEngine(chainId, promises.value, earlier).ok);
     lane.add(`${tagOf(payload)} ${audience}`, { payload, hex: toHex(payload), signed });
   };
 }

@@ -11,7 +11,7 @@ import { readBytes } from '../../input/input-files.ts';
 import { unlessDown } from '../../ledger/nodes.ts';
 import { fieldTable } from '../../output/layout.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../passphrase.ts';
-import { openWallet, resolveAddress } from '../store.ts';
+import { openSignatory, resolveAddress } from '../store.ts';
 
 interface MessageOptions extends PassphraseOptions {
   readonly message?: string;
@@ -38,11 +38,11 @@ export function registerWalletMessages(wallet: Command): void {
     .option(...PASSPHRASE_OPTION)
     .addHelpText('after', '\nExample:\n  quorate wallet sign alice --message "I am alice"')
     .action(async (name: string, options: MessageOptions, command: Command) => {
-      const { home, output } = contextOf(command);
+      const context = contextOf(command);
       const message = messageOf(options);
-      const { address, key } = await openWallet(home, name, options);
-      const signature = signMessage(key, message);
-      output.answer({ address, signature }, () => signature);
+      const { address, key } = await openSignatory(context, name, options);
+      const signature = await signMessage(key, message);
+      context.output.answer({ address, signature }, () => signature);
     });
   wallet
     .command('verify <name-or-address>')

@@ -1,20 +1,21 @@
 import { buffer } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
 import { decodeText } from '../../../client/text/decode-text.ts';
+import { createVaultKey, findVaultKey, keyMissing, type VaultKey } from '../../../client/vault/transit.ts';
+import type { Vault } from '../../../client/vault/vault.ts';
+import { vaultKeyFile, vaultWallet } from '../../../client/vault/wallet.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
+import type { KeyFileHead } from '../../../client/wallet/key-file.ts';
 import { generateMnemonic } from '../../../client/wallet/mnemonic.ts';
-import {
-  type Wallet,
-  type WalletOptions,
-  walletFromMnemonic,
-  walletFromSecret,
-} from '../../../client/wallet/wallet.ts';
+import { vaultKeyText } from '../../../client/wallet/vault-reference.ts';
+import { type WalletOptions, walletFromMnemonic, walletFromSecret } from '../../../client/wallet/wallet.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { KeyType } from '../../../ledger/crypto/port.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { fromHex, toHex } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { contextOf } from '../../context.ts';
+import { type Context, contextOf } from '../../context.ts';
+import { usageError } from '../../fault.ts';
 import { parseAddress } from '../../input/parse.ts';
 import { paragraph } from '../../output/help.ts';
 import { fieldTable, table } from '../../output/layout.ts';
@@ -32,10 +33,12 @@ import {
   readAddressBook,
   readWallet,
   readWallets,
+  saveKeyFile,
   saveWallet,
   setAccountName,
   walletPath,
 } from '../store.ts';
+import { vaultOf } from '../vault.ts';
 import { registerWalletBalance, registerWalletProof } from './balance.ts';
 import { registerWalletHistory } from './history.ts';
 import { registerWalletMessages } from './message.ts';
@@ -45,6 +48,7 @@ const TYPE_DEFAULT: KeyType = 'ed25519';
 
 interface CreateOptions extends PassphraseOptions {
   readonly type: KeyType;
+  readonly vaultKey?: string;
 }
 
 interface ImportOptions extends PassphraseOptions {
@@ -52,7 +56,11 @@ interface ImportOptions extends PassphraseOptions {
   readonly path?: string;
   readonly address?: Address;
   readonly secretKey?: true;
+  readonly vaultKey?: string;
 }
+
+const vaultKeyOption = (description: string): Option =>
+  new Option('--vault-key <name>', `${description}; see docs/vault.md`).conflicts(['path', 'secretKey']);
 
 export function registerWallet(program: Command): void {
   const wallet = program.command('wallet').description('manage keys, send payments and show balances');
@@ -61,6 +69,7 @@ export function registerWallet(program: Command): void {
     .description('create a wallet; its 24 words are shown once and are its only backup')
     .addOption(new Option('--type <type>', 'the type of the key').choices(KEY_TYPES).default(TYPE_DEFAULT))
     .option(...PASSPHRASE_OPTION)
+    .addOption(vaultKeyOption('have the vault of VAULT_ADDR generate and keep the key, such as transit/alice'))
     .addHelpText('after', '\nExample:\n  quorate wallet create alice')
     .action(create);
   wallet
@@ -70,6 +79,7 @@ export function registerWallet(program: Command): void {
     .option('--path <path>', "the derivation path (default: m/44'/29042'/0'/0'/0')")
     .option('--address <address>', 'the account that it signs for, if that does not have this key alone', parseAddress)
     .option('--secret-key', 'read a secret key of 64 hex digits instead of words')
+    .addOption(vaultKeyOption('use a key that is in the vault of VAULT_ADDR, such as transit/alice or transit/alice@2'))
     .option(...PASSPHRASE_OPTION)
     .addHelpText(
       'after',
@@ -93,7 +103,7 @@ export function registerWallet(program: Command): void {
           [what, 'address'],
           accounts.map(({ name, address }) => [name, address]),
         );
-      const shown = wallets.map(wallet => ({ ...wallet, publicKey: publicKeyText(wallet.publicKey) }));
+      const shown = wallets.map(wallet => ({ name: wallet.name, ...fieldsOf(wallet) }));
       output.answer({ wallets: shown, names }, () =>
         [
           wallets.length === 0 ? `no wallets in ${home}` : listed('wallet', wallets),
@@ -136,16 +146,37 @@ export function registerWallet(program: Command): void {
   registerWalletStatement(wallet);
 }
 
-const shownOf = (home: string, name: string, { address, publicKey }: Pick<Wallet, 'address' | 'publicKey'>) => ({
-  name,
+const fieldsOf = ({ address, publicKey, vaultKey }: KeyFileHead) => ({
   address,
   publicKey: publicKeyText(publicKey),
+  ...(vaultKey && { vaultKey: vaultKeyText(vaultKey) }),
+});
+
+const shownOf = (home: string, name: string, head: KeyFileHead) => ({
+  name,
+  ...fieldsOf(head),
   file: walletPath(home, name),
 });
+
+/** Saves a wallet for the key that `keyIn` returns. It has neither words nor a passphrase. */
+async function saveVaultWallet(
+  { home, output }: Context,
+  name: string,
+  { type = 'ed25519', address }: ImportOptions,
+  keyIn: (vault: Vault) => Promise<VaultKey>,
+): Promise<void> {
+  if (type !== 'ed25519') throw usageError('a key in a vault must be of the type ed25519', 'leave out --type');
+  saveKeyFile(home, name, vaultKeyFile(vaultWallet(await keyIn(vaultOf(output)), address)));
+  const shown = shownOf(home, name, readWallet(home, name));
+  output.answer(shown, () => fieldTable(Object.entries(shown)));
+}
 
 async function create(name: string, options: CreateOptions, command: Command): Promise<void> {
   const { home, output } = contextOf(command);
   checkNameFree(home, name);
+  const { vaultKey } = options;
+  if (vaultKey !== undefined)
+    return saveVaultWallet(contextOf(command), name, options, vault => createVaultKey(vault, vaultKey));
   const words = generateMnemonic(randomBytes);
   const wallet = unwrap(await walletFromMnemonic(words, { type: options.type }));
   await saveWallet(home, name, wallet, await newPassphrase(options));
@@ -175,6 +206,13 @@ function inColumns(words: string): string {
 async function importWallet(name: string, options: ImportOptions, command: Command): Promise<void> {
   const { home, output } = contextOf(command);
   checkNameFree(home, name);
+  const { vaultKey } = options;
+  if (vaultKey !== undefined)
+    return saveVaultWallet(contextOf(command), name, options, async vault => {
+      const key = await findVaultKey(vault, vaultKey);
+      if (key === null) throw keyMissing(vaultKey);
+      return key;
+    });
   const text = process.stdin.isTTY
     ? await (options.secretKey ? promptHidden('Secret key: ') : promptHidden('Words, then an empty line: ', true))
     : decodeText(await buffer(process.stdin));

@@ -1,4 +1,5 @@
 /** Anchors a version, and pays in the same transaction. */
+
 import { createHash, createHmac } from 'node:crypto';
 import type { Command } from 'commander';
 import {
@@ -14,9 +15,11 @@ import {
 } from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { encode, text } from '../../../ledger/types/codec.ts';
+import type { Tag } from '../../../ledger/types/domain-tags.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
@@ -60,12 +63,16 @@ interface Anchoring {
   write(): Promise<{ readonly version: Hash }>;
 }
 
+const SECRET_PAYLOAD = encode(text(64), 'quorate/collection/anchor-secret/1' satisfies Tag);
+
 /**
  * Stands for the id of a version that is not written yet, as each write has another one. With --once a digest of it is
- * public, so it is keyed: otherwise others could guess the private value.
+ * public, so it is keyed: otherwise others could guess the private value. In place of a secret that is in a vault, it
+ * is keyed with a signature that is made for nothing else: Ed25519 always gives the same one.
  */
-function standIn({ key }: Wallet, parts: readonly (string | Bytes)[]): Hash {
-  const hmac = createHmac('sha256', key.secret).update('quorate anchor');
+async function standIn({ key }: Signatory, parts: readonly (string | Bytes)[]): Promise<Hash> {
+  const secret = 'secret' in key ? key.secret : await key.sign(SECRET_PAYLOAD);
+  const hmac = createHmac('sha256', secret).update('quorate anchor');
   for (const part of parts) hmac.update(createHash('sha256').update(part).digest());
   return hmac.digest('hex') as Hash;
 }
@@ -73,14 +80,14 @@ function standIn({ key }: Wallet, parts: readonly (string | Bytes)[]): Hash {
 /** Anchors a version, and prints the receipt. */
 export async function anchorVersion(
   context: Context,
-  { name, wallet }: { readonly name: string; readonly wallet: Wallet },
+  { name, wallet }: { readonly name: string; readonly wallet: Signatory },
   { subject, write }: Anchoring,
   payment: readonly Operation[],
   options: AnchorOptions,
 ): Promise<void> {
   const { address: sender } = wallet;
   const anchoring = (version: Hash): Operation[] => [operationOf(anchor, { name, version }), ...payment];
-  const wanted = anchoring(typeof subject === 'string' ? subject : standIn(wallet, subject));
+  const wanted = anchoring(typeof subject === 'string' ? subject : await standIn(wallet, subject));
   const named = options.once === undefined ? [] : [context.idempotency.once(sender, options.once, wanted)];
   let written: { readonly version: Hash } | undefined;
   async function sign(): Promise<IdentifiedTransaction> {

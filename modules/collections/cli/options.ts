@@ -1,9 +1,10 @@
 /** What the commands on private data share. */
+
 import { type Command, Option } from 'commander';
-import { accept, type Context, openWallet, PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/module.ts';
+import { accept, type Context, openSignatory, PASSPHRASE_OPTION, type PassphraseOptions } from '../../../cli/module.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type CollectionClient, collectionClient } from '../client/collection.ts';
 import { spellingsOf } from '../client/spellings.ts';
@@ -32,12 +33,12 @@ export const withWallet = (command: Command): Command =>
   command.requiredOption('--wallet <name>', 'an account of a member of the collection').option(...PASSPHRASE_OPTION);
 
 export async function openCollection(
-  { home, urls }: Context,
+  { home, output, urls }: Context,
   name: string,
   options: PrivateOptions,
-): Promise<CollectionClient & { readonly wallet: Wallet }> {
+): Promise<CollectionClient & { readonly wallet: Signatory }> {
   const checked = parseName(name);
-  const wallet = await openWallet(home, options.wallet, options);
+  const wallet = await openSignatory({ home, output }, options.wallet, options);
   return { ...collectionClient(checked, wallet, { urls }), wallet };
 }
 

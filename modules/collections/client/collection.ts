@@ -1,10 +1,12 @@
 /** Reads and writes a private collection for one account. */
-import { publicKeyOf, sha256Hex } from '#crypto';
+
+import { sha256Hex } from '#crypto';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { type RpcOptions, rpcClient } from '../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
+import { publicKeyFor } from '../../../client/wallet/signing-key.ts';
 import { type Bytes, concatBytes, EMPTY, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { decode, encode, struct } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -23,7 +25,6 @@ import {
   type Kind,
   SALT_BYTES,
   SESSION_BYTES,
-  signVersion,
   time,
   VALUE_BYTES_MAX,
   type Version,
@@ -31,6 +32,7 @@ import {
 import { asResult, createListings, type Listings, type ReadOptions } from './listings.ts';
 import { makeProof } from './proof.ts';
 import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
+import { signVersion } from './signing.ts';
 import { commonStart, isSameKey, spellingsOf } from './spellings.ts';
 import {
   documentFault,
@@ -134,16 +136,20 @@ const notAKey = () => badValue('that is not a key', `use ${KEY_FORM}`);
 export function collectionClient(name: string, signer: Signer, options: RpcOptions): CollectionClient {
   const withNode = replicaNodes(name, signer, options);
   const session = randomBytes(SESSION_BYTES);
-  const publicKey = publicKeyOf(signer.key);
+  const publicKey = publicKeyFor(signer.key);
   const listings = createListings(name, withNode);
   let lastTime = 0;
 
-  function sign(node: ReplicaNode, { dots: context, erasedUntil }: Seen, { key, kind, body, ttlMs }: Change): Signed {
+  async function sign(
+    node: ReplicaNode,
+    { dots: context, erasedUntil }: Seen,
+    { key, kind, body, ttlMs }: Change,
+  ): Promise<Signed> {
     lastTime = 1 + Math.max(node.now(), lastTime, erasedUntil, ...context.map(dot => dot.time));
     const erasesAt = ttlMs === 'purge' ? 0 : ttlMs === undefined ? null : lastTime + Math.ceil(ttlMs);
     const own = { collection: name, key, kind, author: signer.address, session, time: lastTime };
     const header: Header = { ...own, context, erasesAt, size: body.length, digest: sha256Hex(body) };
-    return { version: signVersion(node.chainId, header, signer.key, publicKey), body };
+    return { version: await signVersion(node.chainId, header, signer.key, publicKey), body };
   }
 
   /** Returns the first of the versions. They are signed once, so that another node that is tried gets the same. */
@@ -174,10 +180,12 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
       const seen = await replacedBy(node, name, key, kind, given);
       if (!seen.ok) return seen;
       const [first = composed, ...others] = seen.value.spellings;
-      return ok([
-        sign(node, seen.value, { key: first, kind, body, ttlMs: given.ttlMs }),
-        ...others.map(other => sign(node, seen.value, { key: other, kind: 'deletion', body: EMPTY })),
-      ]);
+      return ok(
+        await Promise.all([
+          sign(node, seen.value, { key: first, kind, body, ttlMs: given.ttlMs }),
+          ...others.map(other => sign(node, seen.value, { key: other, kind: 'deletion', body: EMPTY })),
+        ]),
+      );
     }, given.writeQuorum);
   }
 
@@ -201,7 +209,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
         // A purge must begin even if it cannot be completed.
         if (!current.ok) current = await read(node, name, spelling, 'one');
         if (!current.ok) return current;
-        signed.push(sign(node, current.value, { key: spelling, kind: 'deletion', body: EMPTY, ttlMs: 'purge' }));
+        signed.push(await sign(node, current.value, { key: spelling, kind: 'deletion', body: EMPTY, ttlMs: 'purge' }));
       }
       return ok(signed);
     }, writeQuorum);

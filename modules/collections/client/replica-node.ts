@@ -1,17 +1,15 @@
 /** Chooses the node of a collection. An ordinary client would fail over to any node, and show it the values. */
+
 import { type Rpc, type RpcOptions, rpcClient } from '../../../client/rpc/rpc.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { asVaultFault, type Signatory } from '../../../client/wallet/signing-key.ts';
 import { parsePublicKey } from '../../../ledger/crypto/keys.ts';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
-import type { Address } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
-import { ACCESS_MS_MAX, signAccess } from '../rules/access.ts';
+import { ACCESS_MS_MAX } from '../rules/access.ts';
+import { signAccess } from './signing.ts';
 
-export interface Signer {
-  readonly address: Address;
-  readonly key: SecretKey;
-}
+export type Signer = Signatory;
 
 export interface ReplicaNode {
   readonly rpc: Rpc;
@@ -50,7 +48,7 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
   const chainId = node.chainId as ChainId;
   const aheadMs = nodeTime - Date.now();
   const claim = { collection, account: address, node: nodeKey, until: nodeTime + ACCESS_MS_MAX };
-  const access = toBase64(signAccess(chainId, claim, key));
+  const access = toBase64(await signAccess(chainId, claim, key));
   return ok({ rpc, chainId, access, writeQuorum, now: () => Date.now() + aheadMs });
 }
 
@@ -65,9 +63,9 @@ export function replicaNodes(collection: string, signer: Signer, options: RpcOpt
     const first = last?.at ?? 0;
     for (const at of clients.map((_, i) => (first + i) % clients.length)) {
       const kept = last?.at === at && Math.abs(Date.now() - last.since) < RENEW_MS ? last.node : null;
-      const node = kept ? ok(kept) : await connect(clients[at]!, collection, signer);
+      const node = kept ? ok(kept) : await connect(clients[at]!, collection, signer).catch(asVaultFault);
       if (node.ok && !kept) last = { at, node: node.value, since: Date.now() };
-      const result = node.ok ? await use(node.value) : node;
+      const result = node.ok ? await use(node.value).catch(asVaultFault) : node;
       if (result.ok || !TRY_NEXT.includes(result.error.code)) return result;
       // That a replica is down tells more than that another node is none.
       if (at === first || result.error.code !== 'NOT_A_REPLICA') failure = result.error;

@@ -1,6 +1,5 @@
 /** The proof with which an account reads a collection from one node, for a few minutes. */
-import { publicKeyOf, sign, verify } from '#crypto';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
+import { verify } from '#crypto';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
 import { decode, encode, fixed, struct } from '../../../ledger/types/codec.ts';
@@ -20,18 +19,15 @@ export interface Claim {
 }
 
 const claim = struct<Claim>({ collection: collectionName, account: address, node: publicKey, until: millis });
-const access = struct({ claim, key: publicKey, signature: fixed(SIGNATURE_BYTES) });
+export const access = struct({ claim, key: publicKey, signature: fixed(SIGNATURE_BYTES) });
 
-const signedBytes = (chainId: ChainId, of: Claim): Bytes =>
+export const accessPayload = (chainId: ChainId, of: Claim): Bytes =>
   concatBytes(tagPrefix('quorate/collection/access/1', chainId), encode(claim, of));
-
-export const signAccess = (chainId: ChainId, of: Claim, key: SecretKey): Bytes =>
-  encode(access, { claim: of, key: publicKeyOf(key), signature: sign(key, signedBytes(chainId, of)) });
 
 /** Returns the claim and the key that has signed it; null if it is malformed or the signature is wrong. */
 export function readAccess(chainId: ChainId, bytes: Bytes): (Claim & { readonly key: PublicKey }) | null {
   const read = decode(access, bytes);
   if (!read.ok) return null;
   const { key, signature } = read.value;
-  return verify(key, signedBytes(chainId, read.value.claim), signature) ? { ...read.value.claim, key } : null;
+  return verify(key, accessPayload(chainId, read.value.claim), signature) ? { ...read.value.claim, key } : null;
 }

@@ -1,6 +1,5 @@
 /** A version of a key, as its author signs it. Replicas and clients check it; the ledger only ever sees its id. */
-import { publicKeyOf, sha256, sha256Hex, sign, verify } from '#crypto';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
+import { sha256, sha256Hex, verify } from '#crypto';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { type Bytes, compareText, concatBytes, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import {
@@ -104,18 +103,12 @@ export const version: Codec<Version> = struct<Version>({ header, key: publicKey,
 export const idOf = (chainId: ChainId, of: Header): Hash =>
   sha256Hex(tagPrefix('quorate/collection/version/1', chainId), encode(header, of));
 
-const signedBytes = (chainId: ChainId, of: Header): Bytes =>
+export const versionPayload = (chainId: ChainId, of: Header): Bytes =>
   concatBytes(tagPrefix('quorate/collection/signature/1', chainId), fromHex(idOf(chainId, of))!);
-
-export const signVersion = (chainId: ChainId, of: Header, key: SecretKey, signer = publicKeyOf(key)): Version => ({
-  header: of,
-  key: signer,
-  signature: sign(key, signedBytes(chainId, of)),
-});
 
 /** Says nothing about whose key it is. */
 export const isSigned = (chainId: ChainId, { header, key, signature }: Version): boolean =>
-  verify(key, signedBytes(chainId, header), signature);
+  verify(key, versionPayload(chainId, header), signature);
 
 export const isBodyOf = ({ size, digest }: Header, body: Bytes): boolean =>
   body.length === size && sha256Hex(body) === digest;

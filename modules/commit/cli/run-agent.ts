@@ -8,7 +8,7 @@ import {
   isForThisHost,
   type ListenOptions,
   type Output,
-  openWallet,
+  openSignatory,
   type PassphraseOptions,
   printable,
   TERMINATION_SIGNALS,
@@ -56,7 +56,10 @@ function poolAt(url: string, onFault: (fault: Fault) => void): Pool {
 
 export async function runAgent({ home, rpc, output }: Context, settings: AgentSettings, peers: Peers): Promise<void> {
   const { database, port } = settings;
-  const wallet = await openWallet(home, settings.wallet, settings);
+  const wallet = await openSignatory({ home, output }, settings.wallet, {
+    ...settings,
+    timeout: Number.POSITIVE_INFINITY,
+  });
   const onFault = warningsTo(output);
   const pool = poolAt(database, onFault);
   const participant = postgresParticipant(pool);

@@ -1,5 +1,7 @@
 /** The agent of a database. It finishes what applications have left in doubt, and speaks `3pc` for them. */
+
 import { pause } from '../../../client/rpc/timer.ts';
+import { waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
@@ -167,8 +169,9 @@ class ThreePhaseSteps {
     // Peers may vote on what no application here ever begins.
     if (this.#memories.size > 2 * ACTIVE_MAX) this.#memories.delete(this.#memories.keys().next().value!);
     if (sendTo.length > 0) {
-      const bytes = sealMessage(key, { terms, from: account, standing });
-      for (const to of sendTo) void reporting(post(participants[to]!, bytes));
+      // A message that a vault does not sign at once counts as lost.
+      const sealed = sealMessage(waitingAtMost(key, { timeoutMs: 0 }), { terms, from: account, standing });
+      for (const to of sendTo) void reporting(Promise.resolve(sealed).then(bytes => post(participants[to]!, bytes)));
     }
     if (hasChanged && isDecided(standing.phase)) await finish(entry, standing.phase);
   }

@@ -1,6 +1,7 @@
 /** The signed message that agents exchange under `3pc`. */
-import { publicKeyOf, sign, verify } from '#crypto';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
+
+import { verify } from '#crypto';
+import { publicKeyFor, type Signed, type SigningKey, withSignatureOf } from '../../../client/wallet/signing-key.ts';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
 import { decode, encode, fixed, oneOf, struct, uint } from '../../../ledger/types/codec.ts';
@@ -31,8 +32,10 @@ const signedCodec = struct({ message: messageCodec, key: publicKey, signature: f
 const signingBytes = (message: Message): Bytes =>
   concatBytes(tagPrefix('quorate/commit/standing/1', message.terms.ledger), encode(messageCodec, message));
 
-export const sealMessage = (key: SecretKey, message: Message): Bytes =>
-  encode(signedCodec, { message, key: publicKeyOf(key), signature: sign(key, signingBytes(message)) });
+export const sealMessage = <K extends SigningKey>(key: K, message: Message): Signed<K, Bytes> =>
+  withSignatureOf(key, signingBytes(message), signature =>
+    encode(signedCodec, { message, key: publicKeyFor(key), signature }),
+  );
 
 /** Returns a message with the key that has signed it; null if the bytes are anything else. */
 export function openMessage(bytes: Bytes): (Message & { readonly key: PublicKey }) | null {

@@ -1,9 +1,10 @@
 /** The steps that an application and its agent have in common. Both may take them at once, and any number of times. */
+
 import { fetchEntry } from '../../../client/reading/state-reader.ts';
 import { type Rpc, readingLocally } from '../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { isDecided } from '../protocol/standing.ts';
@@ -19,7 +20,7 @@ import type { Branch, JournalEntry, Participant } from './participant.ts';
 export interface Party<Work = never> {
   /** Nodes that the member trusts: the database does what they report. */
   readonly rpc: Rpc;
-  readonly wallet: Pick<Wallet, 'address' | 'key'>;
+  readonly wallet: Signatory;
   readonly participant: Participant<Work>;
 }
 

@@ -8,7 +8,7 @@ import {
   OFFLINE_OPTION,
   onceOption,
   onTerminationSignal,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
   parseHash,
@@ -29,7 +29,7 @@ import { isTransient } from '../../../client/rpc/node-faults.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -107,7 +107,7 @@ export function registerSettling(deal: Command): void {
       if (id === undefined) return settleAll(context, options);
       const session = await openSession(context, parseHash(id), options, null);
       const before = await fetchStates(session);
-      const account = await openWallet(context.home, options.wallet, options);
+      const account = await openSignatory(context, options.wallet, options);
       await printResult(session, await settleOne(session, before, account, options));
     });
 }
@@ -181,7 +181,7 @@ async function accept(given: Context, deal: TransactionId, options: AcceptOption
     throw await blockedFault(session, views, session.unreachable[0]!);
   await agreeToTerms(session, payer, views, options);
   if (options.offline !== undefined) return writeOffline(session, payer, views, options);
-  const account = await openWallet(home, options.wallet, options);
+  const account = await openSignatory({ home, output }, options.wallet, options);
   const settled = await settleOne(session, views, account, options);
   const status = dealStatus(settled.answers);
   if (status.outcome === 'off') throw dealOverFault(status);
@@ -361,7 +361,7 @@ const STEP_WORDS = {
 async function settle(
   session: DealSession,
   before: readonly QueriedDeal[],
-  account: Wallet,
+  account: Signatory,
   { timeout: timeoutMs, once: name }: AcceptOptions,
   note: (text: string) => void,
 ): Promise<Answers<QueriedDeal>> {
@@ -383,7 +383,7 @@ async function settle(
 }
 
 /** Settles the only deal of a command. */
-function settleOne(session: DealSession, before: readonly QueriedDeal[], account: Wallet, options: AcceptOptions) {
+function settleOne(session: DealSession, before: readonly QueriedDeal[], account: Signatory, options: AcceptOptions) {
   const { output } = session.context;
   const release = onTerminationSignal(() => output.fault(interruptedFault(settleCommand(session))));
   return settle(session, before, account, options, text => output.note(printable(text))).finally(release);
@@ -400,7 +400,7 @@ async function settleAll(context: Context, options: SettleOptions): Promise<void
   const { answers: ledgers, unreachable } = await connectLedgers([context, ...options.other]);
   const unknown = reportUnreachable(output, unreachable);
   const due = (await dealsOf(resolveAddress(context, options.wallet), ledgers)).filter(canSettle);
-  const account = due.length === 0 ? null : await openWallet(home, options.wallet, options);
+  const account = due.length === 0 ? null : await openSignatory({ home, output }, options.wallet, options);
   const release = onTerminationSignal(() => output.fault(interruptedFault('run the command again')));
   // This may try a deal twice, which does nothing twice.
   const deals = await lookUpAll(due, async ({ id }): Promise<SettledDeal> => {

@@ -11,7 +11,7 @@ import { wordsOf } from '../../../client/text/enum-words.ts';
 import { refusalText } from '../../../client/transactions/refusals.ts';
 import { CLOCK_SKEW_MS, submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../client/transactions/transaction.ts';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../../../ledger/types/ids.ts';
@@ -38,7 +38,7 @@ export interface DealLedgers {
 
 export interface SettleOptions {
   /** The account that signs the transactions on every ledger. */
-  readonly account: { readonly address: Address; readonly key: SecretKey };
+  readonly account: Signatory;
   /**
    * Whether to accept the deal: to set aside what the account is to pay in it. If false, the call only settles what is
    * set aside.
@@ -360,7 +360,7 @@ async function takeStep(
   leftMs: number,
 ): Promise<void> {
   const status = unwrap(await rpc.call('chain_getStatus', {}));
-  const signed = signOperations(status, account, [...before, operation]);
+  const signed = await signOperations(status, account, [...before, operation]);
   const sent = await submitUntilFinal(rpc, signed, Number.isFinite(leftMs) ? { timeoutMs: leftMs } : {});
   if (!sent.ok) {
     // The state of the account on the ledger explains the refusal better than its code.

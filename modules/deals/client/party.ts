@@ -1,15 +1,15 @@
 /** Checks whether an account can take part in a deal. */
-import { publicKeyOf } from '#crypto';
+
 import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { publicKeyFor, type SigningKey } from '../../../client/wallet/signing-key.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 
 /** An account, and the key that signs for it, if it is available. */
 export interface Party {
   readonly address: Address;
-  readonly key?: SecretKey;
+  readonly key?: SigningKey;
 }
 
 /**
@@ -51,7 +51,7 @@ export async function checkCanSign(rpc: Rpc, { address, key }: Party): Promise<R
       `needs the signatures of ${threshold} of its ${keys.length} keys on ${ledger}`,
       'sign in a file with all of its keys: quorate deal accept --offline, then quorate tx sign for each further key',
     );
-  if (key !== undefined && !keys.includes(publicKeyText(publicKeyOf(key))))
+  if (key !== undefined && !keys.includes(publicKeyText(publicKeyFor(key))))
     return refuse(
       'WRONG_KEYS',
       `has another key on ${ledger} than the one that signs`,

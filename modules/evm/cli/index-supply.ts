@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import {
   contextOf,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
   paragraph,
@@ -40,7 +40,7 @@ export function registerIndexSupply(evm: Command): void {
         });
       if (await applyRule(rpc, isSupplyIndexed))
         return output.answer({ keys: 0 }, () => 'contracts see all goods already; nothing was sent');
-      const wallet = await openWallet(home, options.wallet, options);
+      const wallet = await openSignatory({ home, output }, options.wallet, options);
       const send = async (keys: readonly string[], isLast: boolean) =>
         unwrap(await sendTransaction(rpc, wallet, [operationOf(indexSupply, { keys, isLast })]));
       let count = 0;

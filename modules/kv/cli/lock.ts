@@ -10,7 +10,7 @@ import {
   EXIT_FAILED,
   faultLine,
   faultOf,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
   printable,
@@ -22,7 +22,7 @@ import {
 import type { KeyValue } from '../../../client/api.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../client/transactions/transaction.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import { killWithParent } from '../../../client/watchdog.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
@@ -79,7 +79,7 @@ export function registerKvLock(kv: Command): void {
       const doneKey = options.once === undefined ? null : onceKey(key, options.once);
       const synced = await selectSynced(context);
       const { urls, rpc } = synced;
-      const holder = await openWallet(home, options.wallet, options);
+      const holder = await openSignatory({ home, output }, options.wallet, options);
       const onWaiting = ({ member, until }: KeyValue) => {
         const end = until === null ? 'it is deleted' : `${until}, or longer`;
         output.note(printable(`waiting: ${member} holds the lock ${key} until ${end}`));
@@ -125,14 +125,16 @@ const unrecordedSuccess = (doneKey: string, { code, message }: Fault): FaultErro
 async function recordWith(
   { guard, lost }: Lock,
   context: Context,
-  holder: Wallet,
+  holder: Signatory,
   operation: Operation,
 ): Promise<boolean> {
   const { rpc } = context;
   const operations = [guard, operation];
+  const signatory = { address: holder.address, key: waitingAtMost(holder.key, { signal: lost }) };
   const receipt = await rpc
     .call('chain_getStatus', {}, { retryTimeoutMs: Number.POSITIVE_INFINITY, signal: lost })
-    .then(status => submitUntilFinal(rpc, signOperations(unwrap(status), holder, operations), { signal: lost }))
+    .then(status => signOperations(unwrap(status), signatory, operations))
+    .then(signed => submitUntilFinal(rpc, signed, { signal: lost }))
     .then(unwrap, error => {
       throw lost.aborted ? new FaultError(lost.reason as Fault) : error;
     });

@@ -3,7 +3,7 @@ import {
   buildSigned,
   contextOf,
   explainFault,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   prepareSend,
   refusalOf,
@@ -15,7 +15,7 @@ import { eachPage } from '../../../client/reading/pages.ts';
 import { BatchSender, operationCapacity } from '../../../client/transactions/batches.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { isTicketKey } from '../client/lock-place.ts';
@@ -38,7 +38,7 @@ export function registerKvPrune(kv: Command): void {
     .action(async (text: string | undefined, options: SendOptions, command: Command) => {
       const prefix = text === undefined ? '' : parseKvKey(text);
       const { context, chainInfo } = await prepareSend(contextOf(command), options);
-      const wallet = await openWallet(context.home, options.wallet, options);
+      const wallet = await openSignatory(context, options.wallet, options);
       const deleted = await prune({ ...context, options, chainInfo }, wallet, prefix);
       context.output.answer({ deleted }, () => deletedText(deleted));
     });
@@ -58,10 +58,10 @@ const removalOf = (key: string): Removal => ({ key, operation: operationOf(remov
 const operationsOf = (batch: readonly Removal[]): Operation[] => batch.map(({ operation }) => operation);
 
 /** Returns the number of keys that it has deleted. */
-async function prune(context: SigningContext, wallet: Wallet, prefix: string): Promise<number> {
+async function prune(context: SigningContext, wallet: Signatory, prefix: string): Promise<number> {
   const { rpc, output, options, chainInfo } = context;
   const sender = new BatchSender<Removal>(operationCapacity(chainInfo.limits), async batch => {
-    const signed = buildSigned(wallet, chainInfo, options, operationsOf(batch));
+    const signed = await buildSigned(wallet, chainInfo, options, operationsOf(batch));
     const sent = await submitUntilFinal(rpc, signed, { timeoutMs: options.timeout });
     if (sent.ok) return sent;
     throw new FaultError(await explainFault(context, signed, sent.error, 'run the same command again, which is safe'));

@@ -14,8 +14,7 @@ import type { CallOptions, Rpc } from '../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../client/rpc/subscribe.ts';
 import { pause, startTimer } from '../../../client/rpc/timer.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
-import type { Address } from '../../../ledger/types/address.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
@@ -28,7 +27,7 @@ import { sendOperations } from './send.ts';
 
 export interface WaiterOptions extends AuthOptions {
   readonly urls: readonly string[];
-  readonly holder: { readonly address: Address; readonly key: SecretKey };
+  readonly holder: Signatory;
   readonly signal?: AbortSignal;
   readonly onWaiting?: (held: KeyValue) => void;
 }

@@ -12,8 +12,7 @@ import { backoffMs, pause, startTimer, TIMER_MS_MAX } from '../../../client/rpc/
 import { refusalFault } from '../../../client/transactions/refusals.ts';
 import { LEFT_MS_MIN, submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations, VALID_MS } from '../../../client/transactions/transaction.ts';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
-import type { Address } from '../../../ledger/types/address.ts';
+import { asVaultFault, type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import { type Bytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
@@ -33,7 +32,7 @@ export interface LockOptions extends AuthOptions {
    */
   readonly rpc?: Rpc;
   /** The account that takes the lock, which must need only one signature. The lock belongs to the account's member. */
-  readonly holder: { readonly address: Address; readonly key: SecretKey };
+  readonly holder: Signatory;
   /**
    * How long the lock stays taken after its holder has died, in ms. At least {@link LOCK_TTL_MS_MIN}, and several times
    * as long as a transaction takes to become final.
@@ -267,8 +266,11 @@ async function send(
   const startedAt = performance.now();
   const status = await rpc.call('chain_getStatus', {}, { ...waiting, totalTimeoutMs: timeoutMs() });
   if (!status.ok) return status;
-  const transaction = signOperations(status.value, holder, operations, validMs);
-  const receipt = await submitUntilFinal(rpc, transaction, { ...waiting, timeoutMs: timeoutMs() });
+  const signatory = { address: holder.address, key: waitingAtMost(holder.key, { ...waiting, timeoutMs: timeoutMs() }) };
+  const receipt = await Promise.resolve(signOperations(status.value, signatory, operations, validMs)).then(
+    transaction => submitUntilFinal(rpc, transaction, { ...waiting, timeoutMs: timeoutMs() }),
+    asVaultFault,
+  );
   if (!receipt.ok) return receipt;
   const { now, driftMs } = status.value;
   return receipt.value.succeeded

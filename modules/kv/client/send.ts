@@ -6,8 +6,7 @@ import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { ATTEMPTS_IN_MEMORY } from '../../../client/transactions/attempts.ts';
 import { type FindEarlier, sendTransaction, type TransactionOptions } from '../../../client/transactions/send.ts';
 import { waitUntilFinal } from '../../../client/transactions/submit.ts';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
-import type { Address } from '../../../ledger/types/address.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { findCompletedIn, once } from './idempotency.ts';
@@ -32,10 +31,11 @@ export interface SendOptions extends TransactionOptions {
  * - DONE_EARLIER: the transaction `data.id`, whose outcome was unknown, did the same more than twelve hours ago
  * - NAME_TAKEN: the account has used the name of `once` for other operations, in the transaction `data.transaction`
  * - ALREADY_DONE: an earlier transaction did this, but no node has returned its receipt
+ * - VAULT_SEALED and the other faults of a vault that has not signed within `timeoutMs`: nothing was sent
  */
 export async function sendOperations(
   rpc: Rpc,
-  account: { readonly address: Address; readonly key: SecretKey },
+  account: Signatory,
   operations: readonly Operation[],
   { once: name, ...options }: SendOptions = {},
 ): Promise<Result<FinalReceipt, Fault>> {

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { sha256Hex } from '#crypto';
 import {
   contextOf,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
   paragraph,
@@ -89,7 +89,7 @@ async function publishContract(text: string, file: string, options: Options, com
   if (isThis(earlier) && !isStronger) return report(earlier, 'was published already');
   if (basis === null) throw refusal('MAY_NOT_VOUCH');
   if (earlier !== null && !mayReplace(earlier, basis)) throw refusal('ALREADY_PUBLISHED');
-  const wallet = await openWallet(home, options.wallet, options);
+  const wallet = await openSignatory({ home, output }, options.wallet, options);
   let show: ((done: number) => void) | undefined;
   const outcome = await upload(rpc, {
     contract,

@@ -1,11 +1,10 @@
 import type { Command } from 'commander';
-import { publicKeyOf, sign } from '#crypto';
 import {
   type Context,
   contextOf,
   isChecked,
   isWithoutNode,
-  loadKey,
+  openKey,
   parseBaseUnits,
   parseDisplayName,
   parseKey,
@@ -16,6 +15,7 @@ import {
   send,
   sendAction,
   table,
+  vaultReports,
   withSendOptions,
 } from '../../../cli/module.ts';
 import type { BondState } from '../../../client/api.ts';
@@ -171,11 +171,13 @@ function registerOperations(staking: Command): void {
     .requiredOption('--wallet <name>', 'an account with the role validate')
     .addHelpText('after', '\nExample:\n  quorate staking declare node4/keys/validator.key --name node4 --wallet org4')
     .action(
-      sendAction((context: SigningContext<SendOptions & { readonly name: string }>, file: string) => {
+      sendAction(async (context: SigningContext<SendOptions & { readonly name: string }>, file: string) => {
         const { options, chainInfo } = context;
-        const key = loadKey(file);
-        const signature = sign(key, declarationPayload(chainInfo.chainId, resolveAddress(context, options.wallet)));
-        return [operationOf(declare, { validator: publicKeyOf(key), name: parseDisplayName(options.name), signature })];
+        const key = openKey(file, vaultReports(context.output));
+        const signature = await key.sign(
+          declarationPayload(chainInfo.chainId, resolveAddress(context, options.wallet)),
+        );
+        return [operationOf(declare, { validator: key.publicKey, name: parseDisplayName(options.name), signature })];
       }),
     );
   withSendOptions(

@@ -1,7 +1,7 @@
 import type { ChainInfo } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
-import { createTransactionBody, operationOf, signTransaction } from '../../../client/transactions/transaction.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import { createTransactionBody, operationOf, signBody } from '../../../client/transactions/transaction.ts';
+import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
 import { capture, captureOrFlag } from '../rules/capture.ts';
@@ -11,7 +11,7 @@ export interface CapturePorts {
   /** Batches are spread over these nodes: see `submitMany`. */
   readonly nodes: readonly Rpc[];
   readonly chainInfo: ChainInfo;
-  readonly wallet: Pick<Wallet, 'address' | 'key'>;
+  readonly wallet: Signatory;
   /** What becomes of a valid event that conflicts with the ledger; by default it is refused. */
   readonly onConflict?: 'refuse' | 'flag';
   /** The attributes of master data that are published besides those of the standard. */
@@ -34,11 +34,11 @@ export interface CapturePorts {
 export const captureOperation = ({ json, ignoreFields }: SplitEvent, { onConflict }: CapturePorts): Operation =>
   operationOf(onConflict === 'flag' ? captureOrFlag : capture, { type: 'event', event: json, ignoreFields });
 
-export function signWith(
-  { chainInfo: { chainId, validUntil }, wallet }: CapturePorts,
+export async function signWith(
+  { chainInfo: { chainId, validUntil }, wallet, timeoutMs, signal }: CapturePorts,
   operations: readonly Operation[],
   after: TransactionId | null = null,
-): IdentifiedTransaction {
+): Promise<IdentifiedTransaction> {
   const body = createTransactionBody({ chainId, sender: wallet.address, validUntil: validUntil(), after, operations });
-  return signTransaction(body, [wallet.key]);
+  return signBody(body, waitingAtMost(wallet.key, { timeoutMs, signal }));
 }

@@ -6,8 +6,7 @@ import { BatchSender, isTooMuch } from '../../../client/transactions/batches.ts'
 import { refusalText } from '../../../client/transactions/refusals.ts';
 import { sendTransaction, type TransactionOptions } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import type { SecretKey } from '../../../ledger/crypto/port.ts';
-import type { Address } from '../../../ledger/types/address.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { err, type Fault } from '../../../ledger/types/errors.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
 import { capture, EVENT_BYTES_MAX } from '../rules/capture.ts';
@@ -56,7 +55,7 @@ interface Waiting<T> {
  */
 export async function recordEvents<T extends object>(
   rpc: Rpc,
-  account: { readonly address: Address; readonly key: SecretKey },
+  account: Signatory,
   events: readonly T[],
   options: TransactionOptions = {},
 ): Promise<RecordedEvents<T>> {

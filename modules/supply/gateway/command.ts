@@ -12,7 +12,7 @@ import {
   type ModuleCli,
   needsCredentials,
   type Output,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
   unencryptedFault,
@@ -85,7 +85,7 @@ async function run(options: GatewayOptions, context: Context): Promise<void> {
   const conceal = options.conceal === undefined ? null : createConcealer(options.conceal, context.home);
   const contexts = readLocalContexts(options.context);
   const access = await accessOf(options, context.output);
-  const wallet = await openWallet(context.home, walletName, options);
+  const wallet = await openSignatory(context, walletName, { ...options, timeout: Number.POSITIVE_INFINITY });
   // Other commands start faster without the server.
   const { serve } = await import('./serve.ts');
   await serve({ walletName, wallet, port, access, conceal, contexts, onConflict, attributes, allowedHosts }, context);

@@ -104,7 +104,7 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
     operations.reduce((sum, { payload }) => sum + payload.length, 0) > transactionBytesMax
   )
     throw tooLarge();
-  const signed = signWith(ports, operations);
+  const signed = await signWith(ports, operations);
   if (signed.size > transactionBytesMax) throw tooLarge();
   const outcome = await submitUntilFinal(rpc, signed, signal && { signal });
   // A document that no node will ever accept must not hold up the queue.

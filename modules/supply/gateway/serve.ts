@@ -8,7 +8,7 @@ import {
   selectSynced,
   TERMINATION_SIGNALS,
 } from '../../../cli/module.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { captureDocuments } from '../capture/capture.ts';
 import type { Conceal } from '../capture/disclosures.ts';
@@ -34,7 +34,7 @@ import { startSubscriptions } from './subscriptions/subscriptions.ts';
 
 interface Settings {
   readonly walletName: string;
-  readonly wallet: Wallet;
+  readonly wallet: Signatory;
   readonly port: number;
   readonly access: Access;
   readonly conceal: Conceal | null;

@@ -3,6 +3,7 @@
  * up the others. With --offline the payments share as few transactions as possible, because several people may have to
  * sign each one; all payments of one transaction take effect together or not at all.
  */
+
 import { join, parse } from 'node:path';
 import {
   buildSigned,
@@ -10,8 +11,9 @@ import {
   type Context,
   type Display,
   displayOf,
+  faultLine,
   onTerminationSignal,
-  openWallet,
+  openSignatory,
   prepareSend,
   printable,
   readAccountNames,
@@ -33,9 +35,10 @@ import { startTimer } from '../../../client/rpc/timer.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import { submitMany } from '../../../client/transactions/submit-many.ts';
-import type { Wallet } from '../../../client/wallet/wallet.ts';
+import { asVaultFault, type Signatory } from '../../../client/wallet/signing-key.ts';
 import type { Address } from '../../../ledger/types/address.ts';
-import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { findPaid } from './earlier-payments.ts';
 import { isDue, type Payment, readPayments } from './payment-file.ts';
 
@@ -63,7 +66,7 @@ export async function payBatch(given: Context, file: string, options: Options): 
   const results =
     due.length === 0
       ? []
-      : await pay(context, chainInfo, await openWallet(home, options.wallet, options), options, due);
+      : await pay(context, chainInfo, await openSignatory({ home, output }, options.wallet, options), options, due);
   const byLine = new Map(results.map(result => [result.line, result]));
   const all = payments.map(payment => byLine.get(payment.line) ?? payment);
   output.answer(resultOf(all), () => listText(all, names));
@@ -156,17 +159,19 @@ async function refuseUnpayable({ rpc }: Context, sender: Address, payments: read
 async function pay(
   context: Context,
   chainInfo: ChainInfo,
-  wallet: Wallet,
+  wallet: Signatory,
   options: Options,
   due: readonly Payment[],
 ): Promise<readonly Payment[]> {
   const { output, urls } = context;
   const sent = new Map<string, Payment>();
-  function* signed() {
+  async function* signed() {
     for (const payment of due) {
-      const transaction = buildSigned(wallet, chainInfo, options, payment.operations);
-      sent.set(transaction.id, payment);
-      yield transaction;
+      const transaction = await buildSigned(wallet, chainInfo, options, payment.operations).then(ok, asVaultFault);
+      // What has been sent must still be reported. The other payments stay due.
+      if (!transaction.ok) return output.warn(faultLine(transaction.error));
+      sent.set(transaction.value.id, payment);
+      yield transaction.value;
     }
   }
   const outcomes = new Map<string, Result<FinalReceipt, Fault>>();
@@ -258,15 +263,12 @@ async function writeOffline(
       `the payments take ${parts.length} transactions, but stdout can take only one`,
       'give a file name to --offline',
     );
-  const wallet = await openWallet(home, options.wallet, options);
-  const signed = parts.map(part =>
-    buildSigned(
-      wallet,
-      chainInfo,
-      options,
-      part.flatMap(payment => payment.operations),
-    ),
-  );
+  const wallet = await openSignatory({ home, output }, options.wallet, options);
+  const signed: IdentifiedTransaction[] = [];
+  for (const part of parts) {
+    const operations = part.flatMap(payment => payment.operations);
+    signed.push(await buildSigned(wallet, chainInfo, options, operations));
+  }
   if (target === true) return writeSigned(output, signed[0]!, target);
   const { offlineTransactionsMax, windowMs } = chainInfo.limits;
   if (signed.length > offlineTransactionsMax && signed[0]!.body.validUntil > chainInfo.now() + windowMs)

@@ -1,17 +1,23 @@
 /** The signer's side of a standby pair: it signs only for the holder of the lease, and keeps that one's record of votes. */
+
 import type { Records, Write } from '../../../consensus/core.ts';
 import { recordOf } from '../../../consensus/record.ts';
 import { type Bytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode, encode, option } from '../../../ledger/types/codec.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
 import type { Log } from '../../log/log.ts';
+import { createLogThrottle } from '../../log/log-throttle.ts';
 import { isBindingPayload } from '../../network/hello.ts';
+import { isOfCrashEngine } from '../judgement.ts';
 import { doneFrame, refusalFrame, TAKEN } from '../wire.ts';
 import { createLease } from './lease.ts';
 import { type Claim, type ClaimAnswer, claimAnswer, isLeaseFrame, leaseRequest, votes } from './wire.ts';
 
 /** A primary, its standbys, and connections of theirs that have not timed out yet. */
 const JOINED_MAX = 8;
+
+const NO_STANDBY =
+  'a standby pair gets no signatures under raft or paxos: stop the standby, and remove validator.standby from the primary';
 
 const { recordIn, writeOf } = recordOf('standby', option(votes));
 
@@ -21,7 +27,7 @@ export interface KeeperPorts {
   readonly records: Records;
   /** Answers bytes to sign. If that promises something new, it makes what `writes` returns durable with the promise. */
   sign(payload: Bytes, writes: () => readonly Write[]): Promise<Bytes>;
-  readonly log: Pick<Log, 'info'>;
+  readonly log: Pick<Log, 'info' | 'error'>;
 }
 
 export interface Keeper {
@@ -39,6 +45,7 @@ export function createKeeper({ chainId, leaseMs, records, sign, log }: KeeperPor
   const holders = new WeakSet<object>();
   let kept = recordIn(records);
   let saved = kept;
+  const shouldLog = createLogThrottle();
 
   /** A record that no signature depends on may be lost: no vote of it has left the node. */
   function unsaved(): readonly Write[] {
@@ -74,6 +81,11 @@ export function createKeeper({ chainId, leaseMs, records, sign, log }: KeeperPor
     async answer(connection, frame) {
       if (holders.has(connection) && !lease.isHeldBy(connection)) return null;
       if (isLeaseFrame(frame)) return answerLease(connection, frame);
+      // Their elections are not guarded, and a standby has not stored the blocks that its primary has acknowledged.
+      if (joined.has(connection) && isOfCrashEngine(frame)) {
+        if (shouldLog('engine')) log.error({ code: 'SIGNER_ENGINE' }, NO_STANDBY);
+        return null;
+      }
       if (joined.has(connection))
         return lease.isHeldBy(connection) || isBindingPayload(chainId, frame) ? sign(frame, unsaved) : null;
       if (joined.size > 0) return refusalFrame(TAKEN);

@@ -267,7 +267,7 @@ describe('a key file', async () => {
   });
 
   test('of a later version says so', () => {
-    expect(codeOf(parseKeyFile(edit(json => (json.version = 2 as never))))).toBe('KEY_FILE_VERSION');
+    expect(codeOf(parseKeyFile(edit(json => (json.version = 3 as never))))).toBe('KEY_FILE_VERSION');
   });
 
   test('whose address somebody exchanged with skill, checksum and all, does not open', async () => {

@@ -1,16 +1,17 @@
 /** Runs a gateway until it is told to stop. */
+
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import {
   type Context,
   faultLine,
-  openWallet,
+  openSignatory,
   type PassphraseOptions,
   TERMINATION_SIGNALS,
 } from '../../../../cli/module.ts';
 import { createWarningLimit } from '../../../../cli/module-server.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
-import type { Wallet } from '../../../../client/wallet/wallet.ts';
+import type { Signatory } from '../../../../client/wallet/signing-key.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';
 import { type AccessOptions, accessOf, accessText } from '../../cli/access.ts';
 import type { Protocol } from '../../rules/state.ts';
@@ -35,7 +36,7 @@ export interface GatewayOptions extends ListenOptions, PassphraseOptions, Access
 export interface Backend {
   readonly namespace: Namespace;
   readonly keeper: Keeper;
-  readonly wallet: Wallet;
+  readonly wallet: Signatory;
   readonly options: GatewayOptions;
   /** The one that it listens on, also if the option is 0. */
   readonly port: number;
@@ -65,7 +66,10 @@ export async function runGateway(
   const listener = await listen(options, onFault);
   const stop = new AbortController();
   try {
-    const wallet = await openWallet(home, options.wallet, options);
+    const wallet = await openSignatory({ home, output }, options.wallet, {
+      ...options,
+      timeout: Number.POSITIVE_INFINITY,
+    });
     let showProgress: ((done: number) => void) | undefined;
     const onProgress = (done: number, total: number): void => {
       showProgress ??= output.progress(`Loading ${name}`, total);

@@ -5,8 +5,8 @@ import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { type BatchLimits, firstBatch, isTooMuch, operationCapacity } from '../../../../client/transactions/batches.ts';
 import { refusalFault } from '../../../../client/transactions/refusals.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
-import { createTransactionBody, signTransaction } from '../../../../client/transactions/transaction.ts';
-import type { Wallet } from '../../../../client/wallet/wallet.ts';
+import { createTransactionBody, signBody } from '../../../../client/transactions/transaction.ts';
+import { asVaultFault, type Signatory, waitingAtMost } from '../../../../client/wallet/signing-key.ts';
 import { type Fault, FaultError } from '../../../../ledger/types/errors.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import type { Revision } from '../../rules/records.ts';
@@ -44,7 +44,7 @@ interface Waiting extends SendOptions, PromiseWithResolvers<Outcome> {
 
 export interface WriterPorts {
   readonly rpc: Rpc;
-  readonly wallet: Pick<Wallet, 'address' | 'key'>;
+  readonly wallet: Signatory;
   readonly status: Pick<ChainStatus, 'chainId' | 'limits'>;
   readonly follower: Pick<Follower, 'now' | 'reach'>;
   readonly stopped: AbortSignal;
@@ -124,10 +124,10 @@ export class Writer {
       validUntil: follower.now() + VALID_MS,
       operations,
     };
-    const signed = signTransaction(createTransactionBody(draft), [wallet.key]);
-    const sent = await submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal }).catch(error =>
-      signal.aborted ? null : Promise.reject(error),
-    );
+    const key = waitingAtMost(wallet.key, { timeoutMs: REQUEST_TIMEOUT_MS, signal });
+    const sent = await Promise.resolve(signBody(createTransactionBody(draft), key))
+      .then(signed => submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal }))
+      .catch(error => (signal.aborted ? null : asVaultFault(error)));
     if (sent === null) return;
     this.#inFlight.delete(batch);
     if (!sent.ok) {

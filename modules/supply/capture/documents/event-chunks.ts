@@ -102,7 +102,7 @@ export async function chunkCostlyEvent(event: SplitEvent, ports: CapturePorts): 
   // Once divided, it must be divided again: when it is captured again, and when it is declared an error.
   const records = await fetchEntries(rpc, eventRecords, hashes);
   if ([...records.values()].some(record => record !== null)) return parts;
-  const tx = transactionText(signWith(ports, [captureOperation(event, ports)]));
+  const tx = transactionText(await signWith(ports, [captureOperation(event, ports)]));
   const trial = await rpc.call('tx_simulate', { tx });
   return trial.ok && trial.value.code === 'TOO_MUCH_WORK' ? parts : [event];
 }

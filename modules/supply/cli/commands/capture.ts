@@ -7,7 +7,7 @@ import {
   exitCodeOf,
   type Output,
   onTerminationSignal,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
   printable,
@@ -76,7 +76,7 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
   const ports = {
     nodes: roundRobinClients(urls),
     chainInfo: await chainInfoFromNode(rpc),
-    wallet: await openWallet(home, options.wallet, options),
+    wallet: await openSignatory({ home, output }, options.wallet, options),
     timeoutMs: options.timeout,
     onConflict: options.onConflict,
     attributes: options.attributes,

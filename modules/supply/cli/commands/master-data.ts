@@ -4,7 +4,7 @@ import {
   chainInfoFromNode,
   contextOf,
   fieldTable,
-  openWallet,
+  openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
   paragraph,
@@ -95,7 +95,7 @@ async function describe(file: string, options: DescribeOptions, context: Context
   const ports = {
     nodes: roundRobinClients(urls),
     chainInfo: await chainInfoFromNode(rpc),
-    wallet: await openWallet(home, options.wallet, options),
+    wallet: await openSignatory({ home, output }, options.wallet, options),
     timeoutMs: options.timeout,
     attributes: options.attributes,
     onMasterData(done: number, total: number) {

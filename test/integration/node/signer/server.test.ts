@@ -174,12 +174,11 @@ it('does not take the record of another key for that of a key which replaces it'
   await signer.stop();
 });
 
-it('refuses an address that others can reach, and an engine whose votes do not show a contradiction', async () => {
+it('refuses an address that others can reach, and an engine without votes', async () => {
   await expect(start(await createHome(), { listen: '0.0.0.0:0' })).rejects.toMatchObject({
     code: 'SIGNER_BEYOND_LOOPBACK',
   });
-  for (const engine of ['raft', 'paxos', 'pow'])
-    await expect(start(await createHome(engine))).rejects.toMatchObject({ code: 'SIGNER_ENGINE' });
+  await expect(start(await createHome('pow'))).rejects.toMatchObject({ code: 'SIGNER_ENGINE' });
 });
 
 it('keeps its record small, however many votes it signs', async () => {

@@ -4,7 +4,6 @@ import { createServer, type Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf, sign, verify } from '#crypto';
-import { judgeSigning } from '../../../../consensus/bft/signing.ts';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
@@ -24,7 +23,6 @@ function connected(home: string, ports: Partial<SignerPorts> = {}): Signer {
     self: publicKeyOf(keyIn(home)),
     key: { path: join(home, 'signer.sock') },
     chainId: CHAIN,
-    judgeSigning,
     nodeKey: keyIn(home, 'node'),
     log: { info() {}, warn() {} },
     bound() {},

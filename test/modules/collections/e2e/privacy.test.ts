@@ -11,7 +11,7 @@ import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { type CollectionClient, consent } from '../../../../modules/collections/client/index.ts';
-import { signAccess } from '../../../../modules/collections/rules/access.ts';
+import { signAccess } from '../../../../modules/collections/client/signing.ts';
 import { unseal } from '../../../../node/backup/sealing.ts';
 import { loadKey } from '../../../../node/home/keys.ts';
 import { runCommand } from '../../../e2e/command-line.ts';

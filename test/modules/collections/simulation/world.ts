@@ -1,4 +1,5 @@
 /** Replicas on a virtual clock, with maps as disks, and a network that delays, loses and cuts. */
+
 import { publicKeyOf, sha256Hex } from '#crypto';
 import { below, type Rng, rng } from '../../../../consensus/rng.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
@@ -8,12 +9,13 @@ import type { Address } from '../../../../ledger/types/address.ts';
 import { type Bytes, compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted, encode } from '../../../../ledger/types/codec.ts';
 import type { ChainId, Hash, MemberId, PublicKey } from '../../../../ledger/types/ids.ts';
+import { signVersion } from '../../../../modules/collections/client/signing.ts';
 import { compareOnce } from '../../../../modules/collections/replication/anti-entropy.ts';
 import { eraseDue } from '../../../../modules/collections/replication/erasure.ts';
 import { answer } from '../../../../modules/collections/replication/exchange.ts';
 import { type Question, question } from '../../../../modules/collections/replication/messages.ts';
 import type { Effect, Replica, Task } from '../../../../modules/collections/replication/replica.ts';
-import { type Header, idOf, signVersion, type Version } from '../../../../modules/collections/rules/version.ts';
+import { type Header, idOf, type Version } from '../../../../modules/collections/rules/version.ts';
 
 export const CHAIN_ID = 'simulated' as ChainId;
 export const NAME = 'shared';

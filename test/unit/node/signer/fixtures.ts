@@ -7,7 +7,7 @@ import { plannedAddress } from '../../../../cli/network/plan.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { ROLES } from '../../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
-import { votePayload } from '../../../../ledger/types/certificate.ts';
+import { CRASH_ACK, votePayload } from '../../../../ledger/types/certificate.ts';
 import type { BlockId, ChainId } from '../../../../ledger/types/ids.ts';
 import type { Log } from '../../../../node/log/log.ts';
 import { type RunningSigner, type SignerOptions, startSigner } from '../../../../node/signer/server.ts';
@@ -49,6 +49,10 @@ type Phase = 'proposal' | 'prepare' | 'commit';
 
 export const vote = (phase: Phase, height: number, view: number, letter: string, chain = CHAIN): Bytes =>
   votePayload(`quorate/pbft/${phase}/1`, chain, height, view, letter.repeat(64) as BlockId);
+
+/** The vote of `raft` and `paxos`. */
+export const ack = (height: number, term: number, letter: string, chain = CHAIN): Bytes =>
+  votePayload(CRASH_ACK.tag, chain, height, term, letter.repeat(64) as BlockId);
 
 /** A node written from docs/protocol/signers.md: sends payloads, and reads the answers. */
 export class RawNode {

@@ -1,9 +1,10 @@
 /** A hacked node against the guard of a signer whose disk fails and which crashes at any moment. */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { publicKeyOf, verify } from '#crypto';
+import { asExternalKey } from '../../../../client/wallet/signing-key.ts';
 import { type Message, signed } from '../../../../consensus/bft/messages.ts';
-import { judgeSigning } from '../../../../consensus/bft/signing.ts';
 import type { Write } from '../../../../consensus/core.ts';
 import { noveltyOf } from '../../../../consensus/votes.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
@@ -30,8 +31,7 @@ function failingDisk() {
       }
       return createGuard({
         chainId: CHAIN,
-        key,
-        judgeSigning,
+        key: asExternalKey(key),
         log: QUIET,
         store: { recovered: { records: durable }, persist },
       });

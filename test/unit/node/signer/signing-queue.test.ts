@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { INFORMATION_TAGS } from '../../../../consensus/bft/messages.ts';
-import { judgeSigning } from '../../../../consensus/bft/signing.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { votePayload } from '../../../../ledger/types/certificate.ts';
 import { tagPrefix } from '../../../../ledger/types/domain-tags.ts';
@@ -22,7 +21,7 @@ function setup() {
     asked.push(payload);
     answers.push(isRefused => answered(isRefused ? null : payload));
   };
-  const queue = createSigningQueue({ chainId: CHAIN, judgeSigning, askVote: ask, askInformation: ask });
+  const queue = createSigningQueue({ chainId: CHAIN, askVote: ask, askInformation: ask });
   return {
     asked,
     signed,
