@@ -19,6 +19,7 @@ import { outputTo } from './output/output.ts';
 const COMMANDS: readonly CommandPlace[] = [
   { word: 'network', load: async () => (await import('./commands/network.ts')).registerNetwork },
   { word: 'node', load: async () => (await import('./commands/node.ts')).registerNode },
+  { word: 'genesis', load: async () => (await import('./genesis/commands.ts')).registerGenesis },
   { word: 'auth', load: async () => (await import('./auth/commands.ts')).registerAuth },
   { word: 'signer', load: async () => (await import('./commands/signer.ts')).registerSigner },
   { word: 'doctor', load: async () => (await import('./commands/doctor.ts')).registerDoctor },

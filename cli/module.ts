@@ -105,3 +105,5 @@ export const loadSuccession = (): Promise<typeof import('../node/audit/successio
   import('../node/audit/succession.ts');
 export { openKey } from '../node/home/keys.ts';
 export { vaultReports } from './wallet/vault.ts';
+export { type Card, cardId, rolesOf } from './genesis/card.ts';
+export { readCard } from './genesis/card-file.ts';

@@ -1,20 +1,25 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { wordsOf } from '../../client/text/enum-words.ts';
 import { randomBytes } from '../../client/wallet/entropy.ts';
 import { generateMnemonic } from '../../client/wallet/mnemonic.ts';
 import { type Wallet, walletFromMnemonic } from '../../client/wallet/wallet.ts';
-import { ENGINE_PARAMS_DEFAULT, type Genesis, LIMITS_DEFAULT } from '../../ledger/genesis/genesis.ts';
+import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { ROLES } from '../../ledger/module/operation.ts';
-import { toHex } from '../../ledger/types/bytes.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
-import { ENGINE_NAMES, ownParamsOf } from '../../node/engines.ts';
 import { contextOf, modulesOf, RPC_URL_DEFAULT } from '../context.ts';
-import { integer, parseNamedNumbers, parseTokenSymbol } from '../input/parse.ts';
+import { integer, parseTokenSymbol } from '../input/parse.ts';
 import type { AmendGenesis } from '../module-cli.ts';
 import { CODE_BYTES_OPTION } from '../network/contract-options.ts';
 import { type CreatedNetwork, createNetwork } from '../network/create.ts';
 import { ignoreOwnAddresses, nodeDirectories } from '../network/directory.ts';
 import { checkNewDirectory } from '../network/new-directory.ts';
+import {
+  basicsOf,
+  type NetworkBasics,
+  type NetworkOptions,
+  noteChosenChainId,
+  withNetworkOptions,
+} from '../network/options.ts';
 import { type MemberPlan, type NetworkPlan, withToken } from '../network/plan.ts';
 import { checkPortsFree, choosePorts } from '../network/ports.ts';
 import { runningPid, stopNode } from '../network/process.ts';
@@ -77,30 +82,21 @@ export function registerNetwork(program: Command): void {
     });
 }
 
-interface CreateOptions extends PassphraseOptions {
+interface CreateOptions extends PassphraseOptions, NetworkOptions {
   readonly validators: number;
-  readonly engine: string;
   readonly out: string;
   readonly basePort: number;
-  readonly chainId?: string;
-  readonly params?: readonly string[];
-  readonly limits?: readonly string[];
   readonly ether?: string;
   readonly codeBytesMax?: number;
 }
 
 function registerCreate(network: Command): void {
   const extensions = modulesOf(network).flatMap(({ genesis }) => genesis ?? []);
-  const command = network
-    .command('create')
+  const command = withNetworkOptions(network.command('create'))
     .description('create the genesis, keys, settings and wallets of a new network')
     .option('--validators <n>', 'number of nodes, each of its own member', integer(1, NODES_MAX), 4)
-    .addOption(new Option('--engine <name>', 'the consensus engine').choices(ENGINE_NAMES).default('pbft'))
     .requiredOption('--out <dir>', 'the directory to create')
     .option(...BASE_PORT_OPTION)
-    .option('--params <name=value...>', 'engine parameters that differ from the defaults')
-    .option('--limits <name=value...>', 'ledger limits that differ from the defaults; they cannot be changed later')
-    .option('--chain-id <id>', 'the chain id, which no other network may have used (default: a random one)')
     .option(
       '--ether <symbol>',
       'the token that contracts know as ether: QRT, or a new one with 18 decimals',
@@ -132,9 +128,8 @@ function registerCreate(network: Command): void {
 }
 
 async function create(options: CreateOptions, amendments: readonly AmendGenesis[], output: Output): Promise<void> {
-  const { validators, engine, basePort, out, chainId = `quorate-${toHex(randomBytes(4))}` } = options;
-  const params = paramsFor(engine, options.params ?? []);
-  const limits = parseNamedNumbers(options.limits ?? [], Object.keys(LIMITS_DEFAULT));
+  const { validators, basePort, out } = options;
+  const basics = basicsOf(options);
   checkNewDirectory(out, 'NETWORK_EXISTS');
   if (basePort !== 0) await checkPortsFree(await choosePorts(basePort, validators));
   const given = givenNewPassphrase(options);
@@ -143,7 +138,7 @@ async function create(options: CreateOptions, amendments: readonly AmendGenesis[
   for (let i = 0; i < validators; i++) organisations.push({ name: `org${i}`, wallet: await newWallet() });
   const treasury = { name: 'treasury', wallet: await newWallet() };
   const all = [...organisations, treasury];
-  const usual = { ...planOf(chainId, engine, organisations, treasury), ...params, limits };
+  const usual = planOf(basics, organisations, treasury);
   // An import takes these options itself, and brings the holders of its ether.
   const plan = amendments.length > 0 ? usual : withContractOptions(usual, options, treasury);
   const imported: Record<string, unknown> = {};
@@ -161,11 +156,7 @@ async function create(options: CreateOptions, amendments: readonly AmendGenesis[
       }
     },
   });
-  if (options.chainId !== undefined)
-    output.note(
-      `note: transactions that are signed for another network with the chain id ${chainId}, ` +
-        'such as an earlier one or a test copy, are valid on this one, too, if its accounts have the same keys',
-    );
+  noteChosenChainId(options, output);
   const passphraseText =
     given === null
       ? `The passphrase of these wallets, which is not stored anywhere:\n  ${passphrase}`
@@ -176,15 +167,6 @@ async function create(options: CreateOptions, amendments: readonly AmendGenesis[
   else output.answer({ ...json, imported }, () => `${indentedText({ imported })}\n\n${text}`);
 }
 
-/** Separates the parameters that all engines have from those of this engine alone. */
-function paramsFor(engine: string, texts: readonly string[]): Pick<NetworkPlan, 'params' | 'own'> {
-  const common = Object.keys(ENGINE_PARAMS_DEFAULT);
-  const given = Object.entries(parseNamedNumbers(texts, [...common, ...Object.keys(ownParamsOf(engine))]));
-  const select = (isCommon: boolean) =>
-    Object.fromEntries(given.filter(([name]) => common.includes(name) === isCommon));
-  return { params: select(true), own: select(false) };
-}
-
 const newWallet = async (): Promise<Wallet> => unwrap(await walletFromMnemonic(generateMnemonic(randomBytes)));
 
 /**
@@ -192,8 +174,7 @@ const newWallet = async (): Promise<Wallet> => unwrap(await walletFromMnemonic(g
  * treasury.
  */
 function planOf(
-  chainId: string,
-  engine: string,
+  basics: NetworkBasics,
   organisations: readonly NamedWallet[],
   { wallet: treasury }: NamedWallet,
 ): NetworkPlan {
@@ -205,7 +186,7 @@ function planOf(
   });
   const holders = [{ address: treasury.address, amount: TREASURY_BASE_UNITS }];
   const token = { symbol: 'QRT', name: 'Quorate Token', decimals: 2, admins: [treasury.address], holders };
-  return withToken({ chainId, genesisTime: Date.now(), engine, members }, token);
+  return withToken({ ...basics, members }, token);
 }
 
 function withContractOptions(

@@ -49,8 +49,8 @@ export function registerNode(program: Command): void {
     .addHelpText(
       'after',
       paragraph(
-        'The directory must be empty. Without --genesis, put genesis.json there later. ' +
-          'The node listens on this machine only, until you set network.listen in its config.toml.',
+        'The directory must be empty. The node listens on this machine only, until quorate genesis join, or you, ' +
+          'set network.listen in its config.toml. That command also installs genesis.json.',
       ),
     )
     .addHelpText('after', '\nExample:\n  quorate node create --home node4 --genesis genesis.json')

@@ -83,8 +83,11 @@ export interface NetworkPlan {
 
 /** The public keys of a node: `node` identifies it to its peers, `validator` signs its votes. */
 export interface NodeKeys {
+  /** Default: {@link nodeName}. */
+  readonly name?: string;
   readonly node: PublicKey;
-  readonly validator: PublicKey;
+  /** null for an observer. */
+  readonly validator: PublicKey | null;
 }
 
 /** Returns the address of an account in a plan. */
@@ -110,22 +113,26 @@ function genesisJson(plan: NetworkPlan, nodes: readonly NodeKeys[]): unknown {
     genesisTime: new Date(genesisTime).toISOString(),
     rulesVersion: plan.rulesVersion ?? RULES_VERSION_MAX,
     consensus: { engine, params: { ...ENGINE_PARAMS_DEFAULT, ...params }, ...(Object.keys(own).length > 0 && { own }) },
-    validators: nodes.map(({ validator }, i) => ({
-      name: nodeName(i),
-      publicKey: publicKeyText(validator),
-      power: staking?.power ?? 1,
-      member: memberOf(i),
-    })),
+    validators: nodes.flatMap(({ name, validator }, i) =>
+      validator === null
+        ? []
+        : {
+            name: name ?? nodeName(i),
+            publicKey: publicKeyText(validator),
+            power: staking?.power ?? 1,
+            member: memberOf(i),
+          },
+    ),
     members: members.map(({ gs1Prefixes = [], ...member }) => ({
       ...member,
       gs1Prefixes,
       accounts: member.accounts.map(accountJson),
     })),
-    nodes: nodes.map(({ node }, i) => ({
-      name: nodeName(i),
+    nodes: nodes.map(({ name, node, validator }, i) => ({
+      name: name ?? nodeName(i),
       nodeKey: publicKeyText(node),
       member: memberOf(i),
-      role: 'validator',
+      role: validator === null ? 'observer' : 'validator',
     })),
     modules: {
       tokens: tokens.map(tokenJson),
@@ -138,7 +145,7 @@ function genesisJson(plan: NetworkPlan, nodes: readonly NodeKeys[]): unknown {
 }
 
 /** The engine whose voting power depends on bonds. */
-const STAKING_ENGINE = 'pos';
+export const STAKING_ENGINE = 'pos';
 /** Base units for one unit of voting power: one token of two decimals. */
 const POWER_UNIT = 100n;
 /**
@@ -177,11 +184,15 @@ function stakingJson(
   plan: NetworkPlan,
   nodes: readonly NodeKeys[],
 ) {
-  const bonds = nodes.map(({ validator }, i) => ({
-    validator: publicKeyText(validator),
-    account: plannedAddress(plan.members[i % plan.members.length]!.accounts[0]!),
-    amount: String(unit * BigInt(power)),
-  }));
+  const bonds = nodes.flatMap(({ validator }, i) =>
+    validator === null
+      ? []
+      : {
+          validator: publicKeyText(validator),
+          account: plannedAddress(plan.members[i % plan.members.length]!.accounts[0]!),
+          amount: String(unit * BigInt(power)),
+        },
+  );
   return { token, unit: String(unit), rewardPpt, rewards: String(rewards), bonds };
 }
 

@@ -119,6 +119,8 @@ function readGenesis(part: JsonNode): Genesis {
   const KEYS = [
     ...['chainId', 'genesisTime', 'rulesVersion', 'consensus', 'validators', 'members', 'nodes', 'modules', 'limits'],
     'successions',
+    // Only `quorate genesis` reads the founders' cards. They are no part of the genesis.
+    'cards',
   ] as const;
   const file = fields(part, KEYS);
   const consensus = fields(file.consensus, ['engine', 'params', 'own']);

@@ -19,6 +19,7 @@ export type Tag =
   | 'quorate/hello/1'
   | 'quorate/declaration/1'
   | 'quorate/consent/1'
+  | 'quorate/card/1'
   | 'quorate/proof/1'
   | 'quorate/work-proof/1'
   /** Signed engine messages: engine, then message type. */

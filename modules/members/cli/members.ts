@@ -3,6 +3,7 @@ import { contextOf, parseMemberId, printable, table } from '../../../cli/module.
 import { everyItem } from '../../../client/reading/pages.ts';
 import { hasLeft } from '../../../ledger/system/members/member.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { registerAdmit } from './cards.ts';
 import { registerMemberChanges } from './changes.ts';
 
 export function registerMembers(program: Command): void {
@@ -71,5 +72,6 @@ export function registerMembers(program: Command): void {
         ),
       );
     });
+  registerAdmit(members);
   registerMemberChanges(members);
 }

@@ -9,10 +9,17 @@ export const membersCli: ModuleCli = {
   name: 'members',
   commands: [
     { word: 'wallet', after: 'wallet verify', load: async () => (await import('./consent.ts')).registerWalletConsent },
+    {
+      word: 'validators',
+      after: 'validators propose add',
+      load: async () => (await import('./cards.ts')).registerProposeCard,
+    },
     { word: 'members', after: 'validators', load: async () => (await import('./members.ts')).registerMembers },
   ],
   hints: {
     UNKNOWN_MEMBER: 'see quorate members list',
+    MEMBER_EXISTS:
+      'if quorate members accounts lists the right key for it, it is admitted already; otherwise it needs another id',
     UNKNOWN_ACCOUNT: 'see quorate members accounts',
     ACCOUNT_EXISTS:
       'if quorate members accounts does not list it, another member has it: ' +

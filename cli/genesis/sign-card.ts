@@ -1,0 +1,193 @@
+/** `genesis card` and `genesis sign`: make a card, and sign it with the keys that are at hand. */
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { publicKeyOf, sign } from '#crypto';
+import { accountAddress, keyTypeOf, publicKeyText } from '../../ledger/crypto/keys.ts';
+import type { SecretKey } from '../../ledger/crypto/port.ts';
+import { compareText } from '../../ledger/types/bytes.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
+import type { MemberId, PublicKey } from '../../ledger/types/ids.ts';
+import { loadKeys } from '../../node/home/home.ts';
+import { loadKey } from '../../node/home/keys.ts';
+import { replaceFile } from '../../node/home/replace-file.ts';
+import type { Context } from '../context.ts';
+import { usageError } from '../fault.ts';
+import { configOf } from '../network/directory.ts';
+import { indentedText } from '../output/indented-text.ts';
+import type { Output } from '../output/output.ts';
+import { writeOutputFile } from '../output/output-file.ts';
+import { COMMAND, quoted } from '../output/shell.ts';
+import type { PassphraseOptions } from '../wallet/passphrase.ts';
+import { openWallet, readWallet } from '../wallet/store.ts';
+import {
+  CARD_PREFIXES_MAX,
+  type Card,
+  type CardContent,
+  cardId,
+  cardPayload,
+  cardSummary,
+  type KeyName,
+  keysOf,
+  unsignedKeys,
+} from './card.ts';
+import { cardText, ownCardPath, readDraftCard } from './card-file.ts';
+
+export interface SignOptions extends PassphraseOptions {
+  readonly wallet?: string;
+}
+
+export interface CardOptions extends SignOptions {
+  readonly member: MemberId;
+  readonly name: string;
+  readonly address: string;
+  readonly out: string;
+  readonly gs1Prefix?: readonly string[];
+  readonly walletHome?: string;
+  readonly accountKey?: PublicKey;
+  readonly validatorKey?: PublicKey;
+  readonly observer?: true;
+}
+
+export async function makeCard({ home, output }: Context, options: CardOptions): Promise<void> {
+  const { member, name, address, out, wallet, walletHome = home } = options;
+  const { nodeKey, validator } = loadKeys(home, configOf(home));
+  const content: CardContent = {
+    member,
+    name,
+    gs1Prefixes: prefixesOf(options.gs1Prefix ?? []),
+    address,
+    accountKey: accountKeyOf(walletHome, options),
+    nodeKey: publicKeyOf(nodeKey),
+    validatorKey: validatorKeyOf(home, validator?.self ?? null, options),
+  };
+  const keys = keysOf(content).map(([, key]) => key);
+  if (new Set(keys).size < keys.length)
+    throw usageError(
+      'the account, the node and the validator need three different keys',
+      'check the keys that you gave',
+    );
+  const earlier = earlierCard(out, content);
+  let card: Card = { ...content, signatures: earlier && cardId(earlier) === cardId(content) ? earlier.signatures : {} };
+  card = withSignature(card, 'nodeKey', nodeKey);
+  card = await signedByValidator(card, home);
+  if (wallet !== undefined) card = await signedByWallet(card, walletHome, wallet, options);
+  writeOutputFile(out, cardText(card));
+  replaceFile(ownCardPath(home), cardText(card));
+  report(card, out, output);
+}
+
+export async function signCard({ home, output }: Context, file: string, options: SignOptions): Promise<void> {
+  const draft = readDraftCard(file);
+  const { wallet } = options;
+  const card =
+    wallet === undefined ? await signedByValidator(draft, home) : await signedByWallet(draft, home, wallet, options);
+  if (card === draft)
+    throw new FaultError({
+      code: 'KEY_NOT_ON_CARD',
+      message: `${wallet === undefined ? home : `the wallet ${wallet}`} has no key that is to sign ${file}`,
+      hint:
+        "give the signer's home with --home, or the account's wallet with --wallet; " +
+        'quorate genesis show lists the keys',
+    });
+  writeOutputFile(file, cardText(card));
+  report(card, file, output);
+}
+
+const withSignature = (card: Card, keyName: KeyName, key: SecretKey): Card => ({
+  ...card,
+  signatures: { ...card.signatures, [keyName]: sign(key, cardPayload(card)) },
+});
+
+/** Returns the same card if the home does not have its validator key. */
+async function signedByValidator(card: Card, home: string): Promise<Card> {
+  const path = join(home, 'keys', 'validator.key');
+  if (!existsSync(path)) return card;
+  const key = loadKey(path);
+  return publicKeyOf(key) === card.validatorKey ? withSignature(card, 'validatorKey', key) : card;
+}
+
+/** Returns the same card if the wallet does not have its account key. */
+async function signedByWallet(card: Card, home: string, name: string, options: PassphraseOptions): Promise<Card> {
+  if (walletKey(home, name) !== card.accountKey) return card;
+  return withSignature(card, 'accountKey', (await openWallet(home, name, options)).key);
+}
+
+function walletKey(home: string, name: string): PublicKey {
+  const { address, publicKey } = readWallet(home, name);
+  if (address === accountAddress(1, [publicKey])) return publicKey;
+  throw usageError(
+    `the wallet ${name} signs for ${address}, which is not the account of its key alone`,
+    'create a wallet for the card; its account can get several keys later, with quorate members rotate-keys',
+  );
+}
+
+function accountKeyOf(walletHome: string, { wallet, accountKey }: CardOptions): PublicKey {
+  if (wallet !== undefined) return walletKey(walletHome, wallet);
+  if (accountKey !== undefined) return accountKey;
+  throw usageError('a card needs an account', 'give --wallet, or --account-key if the wallet is on another machine');
+}
+
+function validatorKeyOf(
+  home: string,
+  own: PublicKey | null,
+  { validatorKey, observer }: CardOptions,
+): PublicKey | null {
+  if (own !== null && (observer || (validatorKey ?? own) !== own))
+    throw usageError(
+      `the node of ${home} votes with ${publicKeyText(own)}`,
+      'leave out --observer and --validator-key, or use a home that quorate node create --observer has made',
+    );
+  if (observer) return null;
+  const key = own ?? validatorKey;
+  if (key === undefined)
+    throw usageError(
+      `${home} has no validator key`,
+      'if a signer has it, give it with --validator-key; to take part without a vote, give --observer',
+    );
+  if (keyTypeOf(key) !== 'ed25519')
+    throw usageError(`${publicKeyText(key)} is not a validator key`, "give the ed25519 key of the signer's home");
+  return key;
+}
+
+function prefixesOf(given: readonly string[]): string[] {
+  const prefixes = [...new Set(given)].sort(compareText);
+  if (prefixes.length > CARD_PREFIXES_MAX)
+    throw usageError(
+      `a card has at most ${CARD_PREFIXES_MAX} GS1 prefixes`,
+      'have the others registered later, with quorate members add-prefix',
+    );
+  const longer = prefixes.findIndex((digits, i) => i > 0 && digits.startsWith(prefixes[i - 1]!));
+  if (longer > 0)
+    throw usageError(`the GS1 prefix ${prefixes[longer]} begins with ${prefixes[longer - 1]}`, 'give only one of them');
+  return prefixes;
+}
+
+/** Returns the card of the same node that `path` has, if any. Throws FILE_EXISTS if it has anything else. */
+function earlierCard(path: string, { nodeKey }: CardContent): Card | null {
+  if (!statSync(path, { throwIfNoEntry: false })?.size) return null;
+  try {
+    const card = readDraftCard(path);
+    if (card.nodeKey === nodeKey) return card;
+  } catch (error) {
+    if (!(error instanceof FaultError)) throw error;
+  }
+  throw new FaultError({
+    code: 'FILE_EXISTS',
+    message: `${path} exists, and is not a valid card of this node`,
+    hint: 'choose another name, or move that file away',
+    data: { path },
+  });
+}
+
+function report(card: Card, file: string, output: Output): void {
+  const command = `${COMMAND} genesis sign ${quoted(file)}`;
+  const steps = unsignedKeys(card).map(keyName =>
+    keyName === 'accountKey' ? `  ${command} --home WALLETS --wallet NAME` : `  ${command} --home SIGNER`,
+  );
+  const next =
+    steps.length === 0
+      ? `Send ${file} to the others. It has no secret.`
+      : `The card is not complete. Sign it where its other keys are kept:\n${steps.join('\n')}`;
+  const summary = cardSummary(card);
+  output.answer({ file, ...summary }, () => `${indentedText(summary)}\n\n${next}`);
+}
