@@ -1,14 +1,13 @@
 /** `genesis card` and `genesis sign`: make a card, and sign it with the keys that are at hand. */
 import { existsSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { publicKeyOf, sign } from '#crypto';
+import { publicKeyOf } from '#crypto';
+import { type SigningKey, withSignatureOf } from '../../client/wallet/signing-key.ts';
 import { accountAddress, keyTypeOf, publicKeyText } from '../../ledger/crypto/keys.ts';
-import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { compareText } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { MemberId, PublicKey } from '../../ledger/types/ids.ts';
 import { loadKeys } from '../../node/home/home.ts';
-import { loadKey } from '../../node/home/keys.ts';
+import { openValidatorKey, validatorKeyPath } from '../../node/home/keys.ts';
 import { replaceFile } from '../../node/home/replace-file.ts';
 import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
@@ -18,7 +17,8 @@ import type { Output } from '../output/output.ts';
 import { writeOutputFile } from '../output/output-file.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import type { PassphraseOptions } from '../wallet/passphrase.ts';
-import { openWallet, readWallet } from '../wallet/store.ts';
+import { openSignatory, readWallet } from '../wallet/store.ts';
+import { vaultReports } from '../wallet/vault.ts';
 import {
   CARD_PREFIXES_MAX,
   type Card,
@@ -68,19 +68,23 @@ export async function makeCard({ home, output }: Context, options: CardOptions):
     );
   const earlier = earlierCard(out, content);
   let card: Card = { ...content, signatures: earlier && cardId(earlier) === cardId(content) ? earlier.signatures : {} };
-  card = withSignature(card, 'nodeKey', nodeKey);
-  card = await signedByValidator(card, home);
-  if (wallet !== undefined) card = await signedByWallet(card, walletHome, wallet, options);
+  card = await withSignature(card, 'nodeKey', nodeKey);
+  // A node's home may name a key in a vault to which its user has no access.
+  if (options.validatorKey === undefined) card = await signedByValidator(card, { home, output });
+  if (wallet !== undefined) card = await signedByWallet(card, { home: walletHome, output }, wallet, options);
   writeOutputFile(out, cardText(card));
   replaceFile(ownCardPath(home), cardText(card));
   report(card, out, output);
 }
 
-export async function signCard({ home, output }: Context, file: string, options: SignOptions): Promise<void> {
+export async function signCard(context: Context, file: string, options: SignOptions): Promise<void> {
+  const { home, output } = context;
   const draft = readDraftCard(file);
   const { wallet } = options;
   const card =
-    wallet === undefined ? await signedByValidator(draft, home) : await signedByWallet(draft, home, wallet, options);
+    wallet === undefined
+      ? await signedByValidator(draft, context)
+      : await signedByWallet(draft, context, wallet, options);
   if (card === draft)
     throw new FaultError({
       code: 'KEY_NOT_ON_CARD',
@@ -93,23 +97,26 @@ export async function signCard({ home, output }: Context, file: string, options:
   report(card, file, output);
 }
 
-const withSignature = (card: Card, keyName: KeyName, key: SecretKey): Card => ({
-  ...card,
-  signatures: { ...card.signatures, [keyName]: sign(key, cardPayload(card)) },
-});
+const withSignature = async (card: Card, keyName: KeyName, key: SigningKey): Promise<Card> =>
+  withSignatureOf(key, cardPayload(card), signature => ({
+    ...card,
+    signatures: { ...card.signatures, [keyName]: signature },
+  }));
+
+/** Where keys are looked for, and where a wait for a vault is reported. */
+type KeyPlace = Pick<Context, 'home' | 'output'>;
 
 /** Returns the same card if the home does not have its validator key. */
-async function signedByValidator(card: Card, home: string): Promise<Card> {
-  const path = join(home, 'keys', 'validator.key');
-  if (!existsSync(path)) return card;
-  const key = loadKey(path);
-  return publicKeyOf(key) === card.validatorKey ? withSignature(card, 'validatorKey', key) : card;
+async function signedByValidator(card: Card, { home, output }: KeyPlace): Promise<Card> {
+  if (!existsSync(validatorKeyPath(home))) return card;
+  const key = openValidatorKey(home, vaultReports(output));
+  return key.publicKey === card.validatorKey ? withSignature(card, 'validatorKey', key) : card;
 }
 
 /** Returns the same card if the wallet does not have its account key. */
-async function signedByWallet(card: Card, home: string, name: string, options: PassphraseOptions): Promise<Card> {
-  if (walletKey(home, name) !== card.accountKey) return card;
-  return withSignature(card, 'accountKey', (await openWallet(home, name, options)).key);
+async function signedByWallet(card: Card, place: KeyPlace, name: string, options: PassphraseOptions): Promise<Card> {
+  if (walletKey(place.home, name) !== card.accountKey) return card;
+  return withSignature(card, 'accountKey', (await openSignatory(place, name, options)).key);
 }
 
 function walletKey(home: string, name: string): PublicKey {

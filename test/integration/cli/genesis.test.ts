@@ -4,11 +4,14 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { sha256Hex } from '#crypto';
 import { cardPayload } from '../../../cli/genesis/card.ts';
 import { readCard } from '../../../cli/genesis/card-file.ts';
+import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { genesisId } from '../../../ledger/genesis/genesis.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { tagOf } from '../../../ledger/types/domain-tags.ts';
 import { loadConfig } from '../../../node/home/config.ts';
 import { loadGenesis } from '../../../node/home/home.ts';
+import { saveVaultValidatorKey } from '../../../node/home/keys.ts';
+import { REFERENCE, startFakeVault } from '../../support/fake-vault.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { type CommandResult, runCli } from '../../unit/cli/run.ts';
 
@@ -84,6 +87,18 @@ describe('genesis card', () => {
     'refuses the address %s',
     async address => expectError(await makeCard('north', '--address', address), 'USAGE', 'not an address'),
   );
+
+  it('has a vault sign for the validator key that it keeps', async () => {
+    const vault = await startFakeVault();
+    rmSync(at('north/keys/validator.key'));
+    saveVaultValidatorKey(at('north'), REFERENCE, true);
+    const key = publicKeyText(REFERENCE.publicKey);
+    appendFileSync(at('north/config.toml'), `[validator]\nsigner = "${key}@signer.sock"\n`);
+    expect((await makeCard('north', '--validator-key', key, '--json')).json().unsigned).toEqual(['validatorKey']);
+    await runCli(['genesis', 'sign', at('north.card'), '--home', at('north')], { env: vault.environment });
+    expect(vault.signed.map(tagOf)).toEqual(['quorate/card/1']);
+    expect(readCard(at('north.card')).validatorKey).toBe(REFERENCE.publicKey);
+  });
 
   it('is complete only once the signer has signed, and keeps that signature', async () => {
     rmSync(at('north/keys/validator.key'));
